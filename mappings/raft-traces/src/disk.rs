@@ -3,6 +3,7 @@
 use crate::variables::Variables;
 use proofmark_model_raft_rules::{Log, Server, State};
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 
 /// The disk of a server.
 #[derive(Default)]
@@ -12,7 +13,7 @@ pub(crate) struct Disk {
     /// Whether the trace shows what is written.
     has_writes: bool,
     /// The state that survives a crash.
-    durable: Server,
+    durable: Arc<Server>,
     /// Later states, which may not survive one, with the number of each write.
     written: VecDeque<(u64, Image)>,
     /// The index up to which the log has matched that of the leader, in each term, when it was synced.
@@ -21,8 +22,9 @@ pub(crate) struct Disk {
 
 /// A server when it wrote.
 struct Image {
-    server: Server,
-    matched: BTreeMap<u64, u64>,
+    server: Arc<Server>,
+    /// The index up to which its log has matched that of the leader, in each term since the write before.
+    matched: Vec<(u64, u64)>,
 }
 
 impl Disk {
@@ -32,8 +34,8 @@ impl Disk {
     }
 
     /// The server starts for the first time, with what it has now.
-    pub(crate) fn begin(&mut self, server: &Server) {
-        self.durable = server.clone();
+    pub(crate) fn begin(&mut self, server: &Arc<Server>) {
+        self.durable = Arc::clone(server);
     }
 
     /// Notes that the server has given the disk all that it has changed so far.
@@ -60,7 +62,7 @@ impl Disk {
     }
 
     fn image(&self, state: &State, i: usize) -> Image {
-        let server = state.servers[i].as_ref().clone();
+        let server = Arc::clone(&state.servers[i]);
         // Only since the write before can a match be new.
         let since = self.written.back().map_or(&self.durable, |(_, image)| &image.server).current_term;
         let terms = state.terms.range(since.min(server.current_term)..=server.current_term);
@@ -73,10 +75,10 @@ impl Disk {
     }
 
     /// Returns what a server finds after a crash. Writes that were not synced may have survived, in their order.
-    pub(crate) fn recover(&mut self, shown: &Variables, before: &Server) -> Server {
+    pub(crate) fn recover(&mut self, shown: &Variables, before: &Arc<Server>) -> Server {
         if self.has_syncs {
             let written = self.written.drain(..).map(|(_, image)| image.server);
-            let unnamed = (!self.has_writes).then(|| before.clone());
+            let unnamed = (!self.has_writes).then(|| Arc::clone(before));
             let found = written.chain(unnamed).find(|server| shown.fits_disk(server));
             if !shown.fits_disk(&self.durable)
                 && let Some(found) = found
@@ -84,14 +86,14 @@ impl Disk {
                 self.durable = found;
             }
         } else {
-            self.durable = before.clone();
+            self.durable = Arc::clone(before);
         }
-        self.durable.clone()
+        Server::clone(&self.durable)
     }
 
     /// Returns whether a server can no longer vote for another candidate in a term, even after a crash.
     pub(crate) fn has_vote(&self, term: u64, candidate: usize) -> bool {
-        let Server { current_term, voted_for, .. } = self.durable;
+        let Server { current_term, voted_for, .. } = *self.durable;
         current_term > term || (current_term, voted_for) == (term, Some(candidate))
     }
 

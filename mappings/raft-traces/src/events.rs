@@ -8,12 +8,23 @@ use crate::follower::{Follower, Unexplained};
 use crate::message::{Kind, Message};
 use crate::names::Names;
 use crate::variables::{Variables, Vote, known};
-use proofmark_conform::outside::{Event, FileError, Followed, Source, header, in_words, ordered, read_events};
+use proofmark_conform::outside::{
+    Event, FileError, Followed, Place, Source, header, in_causal_order, in_words, read_events,
+};
 use proofmark_model_raft_rules::{Action, Role, Server, State};
 use proofmark_vocabulary::{BitSet, Scene, Value};
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
 
 mod stored;
+
+/// An event with its place. Its messages are numbers, the same one for equal messages.
+struct Recorded<'a> {
+    place: Place,
+    event: &'a Event,
+    received: Option<usize>,
+    sent: Vec<usize>,
+}
 
 /// An event whose contents were read.
 struct Read {
@@ -46,47 +57,70 @@ pub(crate) fn recognises(text: &str) -> bool {
 /// Checks a trace.
 pub(crate) fn judge(sources: &[Source<'_>]) -> Result<Followed, FileError> {
     let events = read_events(sources)?;
-    let mut nodes: BTreeSet<_> = events.iter().map(|(_, event)| event.node.clone()).collect();
+    // Few nodes are different, and to collect the set would sort all.
+    let mut nodes = BTreeSet::new();
+    nodes.extend(events.iter().map(|(_, event)| &event.node));
     let voters = events
         .iter()
         .flat_map(|(_, event)| [event.state.get("voters"), event.state.get("latest_voters")].into_iter().flatten());
     nodes.extend(voters.flat_map(members));
     // A server may have joined and recorded nothing yet.
     let sent = events.iter().flat_map(|(_, event)| &event.sent);
-    nodes.extend(
-        sent.filter_map(|sent| if let Value::Record(fields) = sent { fields.get("to").cloned() } else { None }),
-    );
+    nodes.extend(sent.filter_map(|sent| if let Value::Record(fields) = sent { fields.get("to") } else { None }));
     let names = Names::of(nodes, events.iter().map(|(_, event)| event));
     if names.len() > BitSet::<1>::CAPACITY {
         let most = BitSet::<1>::CAPACITY;
         return Err(FileError::new(format!("the trace has {} servers; the limit is {most}", names.len())));
     }
-    let mut read = Vec::new();
-    for (place, event) in ordered(events) {
-        let contents = Read::of(&event, &names);
-        let contents = contents.map_err(|why| FileError::new(format!("{}: {why}", place.of(sources))))?;
-        read.push(((place, event), contents));
+    let (recorded, messages) = with_numbers(&events);
+    let recorded = in_causal_order(
+        recorded,
+        |recorded| names.number(&recorded.event.node).unwrap_or_default(),
+        |recorded| recorded.sent.clone(),
+        |recorded| recorded.received,
+    );
+    let mut read = Vec::with_capacity(recorded.len());
+    for recorded in recorded {
+        let contents = Read::of(recorded.event, &names);
+        let contents = contents.map_err(|why| FileError::new(format!("{}: {why}", recorded.place.of(sources))))?;
+        read.push((recorded, contents));
     }
     let syncs = read.iter().filter(|(_, read)| read.kind == Some(Step::Sync)).map(|(_, read)| read.node).collect();
     // Such a program does not tell which voters it acts by: they are always the latest.
     let at_once = read.iter().any(|(_, Read { kind, variables, .. })| {
         *kind == Some(Step::Start) && variables.voters.is_none() && variables.latest_voters.is_some()
     });
-    let mut run = Run::new(names, at_once, &syncs);
-    let end = read.iter().enumerate().find_map(|(before, ((place, event), read))| {
-        let why = run.take(event, read).err();
-        if why.is_none() {
+    let mut run = Run::new(names, messages, at_once, &syncs);
+    let end = read.iter().enumerate().find_map(|(before, (recorded, read))| match run.take(recorded, read) {
+        Ok(()) => {
             run.follower.explained(before, read.node);
+            None
         }
-        Some((place.of(sources), before, why?))
+        Err(why) => Some((recorded.place.of(sources), before, why)),
     });
-    let missing = known().filter(|variable| !read.iter().any(|((_, event), _)| event.state.contains_key(*variable)));
+    let missing = known().filter(|variable| !events.iter().any(|(_, event)| event.state.contains_key(*variable)));
     let missing = missing.map(ToOwned::to_owned).collect();
     let show = |at: usize| {
-        let ((_, event), read) = &read[at];
+        let (Recorded { event, .. }, read) = &read[at];
         (event.to_string(), scene(event, read), event.state.clone())
     };
     Ok(run.follower.finish(read.len(), end, missing, show))
+}
+
+/// Returns the events with the numbers of their messages, and how many different messages there are.
+fn with_numbers(events: &[(Place, Event)]) -> (Vec<Recorded<'_>>, usize) {
+    let mut numbers = HashMap::new();
+    let mut number = |message| {
+        let next = numbers.len();
+        *numbers.entry(message).or_insert(next)
+    };
+    let recorded = events.iter().map(|(place, event)| Recorded {
+        place: *place,
+        event,
+        received: event.received.as_ref().map(&mut number),
+        sent: event.sent.iter().map(&mut number).collect(),
+    });
+    (recorded.collect(), numbers.len())
 }
 
 /// Returns an event as a diagram shows it.
@@ -100,10 +134,10 @@ fn scene(event: &Event, read: &Read) -> Scene {
 }
 
 /// Returns the names in a list of voters, which is a list of two lists if the configuration is joint.
-fn members(voters: &Value) -> Vec<Value> {
+fn members(voters: &Value) -> Vec<&Value> {
     match voters {
         Value::List(names) => names.iter().flat_map(members).collect(),
-        name => vec![name.clone()],
+        name => vec![name],
     }
 }
 
@@ -135,8 +169,8 @@ impl Read {
 struct Run {
     follower: Follower,
     nodes: Vec<Node>,
-    /// The messages that were sent.
-    sent: HashSet<Value>,
+    /// Whether each message was sent.
+    sent: Vec<bool>,
     /// Digests of the state machine after each entry, and the server that had it first.
     digests: HashMap<u64, (Value, usize)>,
 }
@@ -154,7 +188,7 @@ struct Node {
 }
 
 impl Run {
-    fn new(names: Names, at_once: bool, syncs: &BTreeSet<usize>) -> Self {
+    fn new(names: Names, messages: usize, at_once: bool, syncs: &BTreeSet<usize>) -> Self {
         let nodes = (0..names.len()).map(|i| Node {
             has_started: false,
             has_stored: false,
@@ -165,14 +199,14 @@ impl Run {
         Self {
             nodes: nodes.collect(),
             follower: Follower::new(names, at_once),
-            sent: HashSet::new(),
+            sent: vec![false; messages],
             digests: HashMap::new(),
         }
     }
 
-    fn take(&mut self, event: &Event, read: &Read) -> Result<(), Unexplained> {
+    fn take(&mut self, recorded: &Recorded<'_>, read: &Read) -> Result<(), Unexplained> {
         let i = read.node;
-        self.sent.extend(event.sent.iter().cloned());
+        recorded.sent.iter().for_each(|&message| self.sent[message] = true);
         match read.kind {
             Some(Step::Start) => self.start(i, &read.variables)?,
             _ if !self.nodes[i].has_started => {
@@ -188,8 +222,8 @@ impl Run {
             }
             None => {}
         }
-        if let (Some(message), Some(received)) = (&event.received, &read.received) {
-            if !self.sent.contains(message) {
+        if let (Some(message), Some(received)) = (recorded.received, &read.received) {
+            if !self.sent[message] {
                 return Err(Unexplained::new("message-sent", "no event sends this message"));
             }
             if received.to != i {
@@ -214,7 +248,7 @@ impl Run {
     /// A server starts with what its disk has. The first time, that is what the trace says.
     fn start(&mut self, i: usize, variables: &Variables) -> Result<(), Unexplained> {
         if self.nodes[i].has_started {
-            let before = self.follower.server(i).clone();
+            let before = Arc::clone(&self.follower.state().servers[i]);
             let mut server = self.nodes[i].disk.recover(variables, &before);
             server.stop();
             // It may not know any more what is committed.
@@ -243,7 +277,7 @@ impl Run {
             self.follower.begin_term(term);
         }
         self.nodes[i].has_started = true;
-        self.nodes[i].disk.begin(self.follower.server(i));
+        self.nodes[i].disk.begin(&self.follower.state().servers[i]);
         Ok(())
     }
 
@@ -449,7 +483,7 @@ impl Run {
             let from = self.follower.id(message.from);
             return Err(Unexplained::new("message-from", format!("the message says that it is from server {from}")));
         }
-        let server = self.follower.server(i).clone();
+        let server = Arc::clone(&self.follower.state().servers[i]);
         let said = self.follower.state().terms.get(&message.term).cloned();
         let is_late = message.term < server.current_term;
         let disk = &self.nodes[i].disk;

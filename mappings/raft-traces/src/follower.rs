@@ -6,7 +6,7 @@ use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::outside::Followed;
 use proofmark_model_raft_rules::{Action, Configuration, Log, RaftRules, Role, Server, State, Term};
-use proofmark_vocabulary::{BitSet, Describe, Value};
+use proofmark_vocabulary::{BitSet, Describe};
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
@@ -202,11 +202,6 @@ impl Follower {
         Ok(())
     }
 
-    /// Returns a term as the trace has it.
-    pub(crate) fn term(&self, term: u64) -> Value {
-        self.names.term(term)
-    }
-
     /// Returns the name of a server, as it is in the trace.
     pub(crate) fn id(&self, i: usize) -> String {
         self.names.node(i)
@@ -230,8 +225,20 @@ impl Follower {
 
     /// Compares a variable that the program recorded with the model's.
     pub(crate) fn compare<V: PartialEq + Display>(&mut self, variable: &'static str, program: &V, model: &V) {
+        self.compare_as(variable, program, model, |_, value| value.to_string());
+    }
+
+    /// Compares a variable like [`compare`](Self::compare). `show` returns a value as the trace has it.
+    pub(crate) fn compare_as<V: PartialEq + Copy>(
+        &mut self,
+        variable: &'static str,
+        program: V,
+        model: V,
+        show: impl Fn(&Names, V) -> String,
+    ) {
         *self.compared.entry(variable).or_default() += 1;
         if program != model {
+            let [program, model] = [program, model].map(|value| show(&self.names, value));
             self.different.push((variable, format!("{variable} is {program}, and must be {model}")));
         }
     }
@@ -245,8 +252,10 @@ impl Follower {
 
     /// Compares a term in a message with what the model says of its sender.
     pub(crate) fn expect_term(&mut self, part: &'static str, program: u64, model: u64) {
-        let (program, model) = (self.term(program), self.term(model));
-        self.expect(part, &program, &model);
+        if program != model {
+            let [program, model] = [program, model].map(|term| self.names.term(term));
+            self.expect(part, &program, &model);
+        }
     }
 
     /// Returns what differed since the last call.

@@ -84,7 +84,10 @@ impl Message {
             _ => Kind::Other,
         };
         let term = if kind == Kind::Other { 0 } else { term_of("term")? };
-        let commit = number("commit_index").unwrap_or(0);
+        let commit = match fields.get("commit_index") {
+            Some(Value::Integer(index)) => u64::try_from(*index).unwrap_or(0),
+            _ => 0,
+        };
         Ok(Self { from: node("from")?, to: node("to")?, term, commit, kind })
     }
 

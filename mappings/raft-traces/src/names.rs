@@ -1,8 +1,8 @@
 //! The nodes and terms of a trace, and the numbers that the model has for them.
 
 use proofmark_conform::outside::Event;
-use proofmark_model_raft_rules::{Action, Server, variables, words};
-use proofmark_vocabulary::Value;
+use proofmark_model_raft_rules::{Action, Configuration, Server, variables, words};
+use proofmark_vocabulary::{BitSet, Value};
 use std::collections::BTreeSet;
 
 /// Nodes by their number. Terms are numbers already, or pairs of a number and the node that can lead it.
@@ -23,23 +23,25 @@ impl Names {
     }
 
     /// Returns the names in a trace. The nodes are ordered.
-    pub(crate) fn of<'a>(nodes: BTreeSet<Value>, events: impl Iterator<Item = &'a Event>) -> Self {
+    pub(crate) fn of<'a>(nodes: BTreeSet<&Value>, events: impl Iterator<Item = &'a Event>) -> Self {
         let pairs = events.flat_map(|event| {
             let messages = event.sent.iter().chain(&event.received);
             let fields = messages.filter_map(|message| match message {
                 Value::Record(fields) => Some(fields),
                 _ => None,
             });
-            let terms =
-                fields.chain([&event.state]).flat_map(|fields| TERMS.iter().filter_map(|term| fields.get(*term)));
+            let lists = fields.chain([&event.state]).flatten().filter(|(_, value)| matches!(value, Value::List(_)));
+            let terms = lists.filter(|(name, _)| TERMS.contains(&name.as_str())).map(|(_, value)| value);
             let log = match event.state.get("log") {
                 Some(Value::List(runs)) => runs.as_slice(),
                 _ => &[],
             };
             terms.chain(log.iter().filter_map(first)).filter(|term| matches!(term, Value::List(_)))
         });
-        let pairs: BTreeSet<_> = pairs.cloned().collect();
-        Self { nodes: nodes.into_iter().collect(), pairs: pairs.into_iter().collect() }
+        // Few pairs are different, and to collect the set would sort all.
+        let mut ordered = BTreeSet::new();
+        ordered.extend(pairs);
+        Self { nodes: nodes.into_iter().cloned().collect(), pairs: ordered.into_iter().cloned().collect() }
     }
 
     /// Returns the number of nodes.
@@ -68,6 +70,17 @@ impl Names {
     pub(crate) fn term(&self, number: u64) -> Value {
         let pair = number.checked_sub(1).and_then(|at| self.pairs.get(at as usize));
         pair.cloned().unwrap_or_else(|| (number as usize).into())
+    }
+
+    /// Returns the name of the candidate that a server voted for.
+    pub(crate) fn vote(&self, vote: Option<usize>) -> String {
+        vote.map_or_else(|| "none".to_owned(), |i| self.node(i))
+    }
+
+    /// Returns the names of voters.
+    pub(crate) fn voters(&self, Configuration { voters, outgoing }: Configuration) -> String {
+        let set = |voters: BitSet| voters.iter().map(|i| self.node(i)).collect::<Vec<_>>().join(" ");
+        if outgoing.is_empty() { set(voters) } else { format!("{} with {}", set(voters), set(outgoing)) }
     }
 
     /// Returns what the diagrams call a node.

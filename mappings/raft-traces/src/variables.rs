@@ -5,6 +5,7 @@ use crate::names::Names;
 use proofmark_model_raft_rules::{Configuration, Log, Role, Server};
 use proofmark_vocabulary::{BitSet, Value};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// The candidate that a server voted for, or none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -130,42 +131,37 @@ impl Variables {
 
     /// Compares the variables with those of the model.
     pub(crate) fn compare(&self, follower: &mut Follower, i: usize) {
-        let server = follower.server(i).clone();
-        let name = |vote: Option<usize>| vote.map_or_else(|| "none".to_owned(), |j| follower.id(j));
-        let vote = self.voted_for.map(|Vote(vote)| (name(vote), name(server.voted_for)));
+        let server = Arc::clone(&follower.state().servers[i]);
         let in_force = follower.in_force(i);
-        let set = |voters: BitSet| voters.iter().map(|j| follower.id(j)).collect::<Vec<_>>().join(" ");
-        let names = |Configuration { voters, outgoing }: Configuration| {
-            if outgoing.is_empty() { set(voters) } else { format!("{} with {}", set(voters), set(outgoing)) }
-        };
-        let voters = self.voters.map(|voters| (names(voters), names(in_force)));
-        let has_entries = server.log.last_index() > 0;
-        let latest = self.latest_voters.filter(|_| follower.model().at_once && has_entries);
-        let latest = latest.map(|voters| (names(voters), names(in_force)));
         if let Some(role) = self.role {
             follower.compare("role", &role.name(), &server.role.name());
         }
-        if let Some((shown, vote)) = vote {
-            follower.compare("voted_for", &shown, &vote);
+        if let Some(Vote(vote)) = self.voted_for {
+            follower.compare_as("voted_for", vote, server.voted_for, Names::vote);
         }
-        if let Some((shown, voters)) = voters {
-            follower.compare("voters", &shown, &voters);
+        if let Some(voters) = self.voters {
+            follower.compare_as("voters", voters, in_force, Names::voters);
         }
-        if let Some((shown, voters)) = latest {
-            follower.compare("latest_voters", &shown, &voters);
+        if let Some(latest) = self.latest_voters
+            && follower.model().at_once
+            && server.log.last_index() > 0
+        {
+            follower.compare_as("latest_voters", latest, in_force, Names::voters);
         }
-        let (term, number) = (|term| follower.term(term), |number: u64| (number as usize).into());
-        let variables: [(_, Option<Value>, Value); 4] = [
-            ("current_term", self.current_term.map(term), term(server.current_term)),
-            ("commit_index", self.commit_index.map(number), number(server.commit_index)),
-            ("last_log_index", self.last_log_index.map(number), number(server.log.last_index())),
-            ("last_log_term", self.last_log_term.map(term), term(server.log.last_term())),
-        ];
+        let term = |names: &Names, term| names.term(term).to_string();
+        let number = |_: &Names, number: u64| number.to_string();
         // The first that differs names the evidence.
-        for (variable, shown, value) in variables {
-            if let Some(shown) = shown {
-                follower.compare(variable, &shown, &value);
-            }
+        if let Some(shown) = self.current_term {
+            follower.compare_as("current_term", shown, server.current_term, term);
+        }
+        if let Some(shown) = self.commit_index {
+            follower.compare_as("commit_index", shown, server.commit_index, number);
+        }
+        if let Some(shown) = self.last_log_index {
+            follower.compare_as("last_log_index", shown, server.log.last_index(), number);
+        }
+        if let Some(shown) = self.last_log_term {
+            follower.compare_as("last_log_term", shown, server.log.last_term(), term);
         }
     }
 }

@@ -7,3 +7,6 @@ mod defects;
 mod runs;
 #[cfg(feature = "v0_10")]
 mod v0_10;
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -5,3 +5,6 @@ mod flawed;
 mod lease;
 mod runs;
 mod sole_voter;
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
