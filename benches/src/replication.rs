@@ -43,7 +43,7 @@ pub mod proofmark {
     use super::{Duration, Load, Replicates};
     use proofmark_core::{Core, Input, Log, NodeId, Output, Time, Wait};
     use proofmark_impl::Planted;
-    use proofmark_impl::raft::{Config, Raft, Reply, Request, Timer};
+    use proofmark_impl::raft::{Config, Membership, Raft, Reply, Request, Timer};
     use std::collections::VecDeque;
     use std::io;
     use std::sync::Arc;
@@ -76,15 +76,18 @@ pub mod proofmark {
         pub fn new() -> Self {
             let config = |id| Config {
                 id: NodeId(id),
-                servers: 3,
+                members: Membership::new((0..3).map(NodeId), []),
                 election: Wait { least: Duration::from_millis(300), most: Duration::from_millis(600) },
                 heartbeat: Wait::of(Duration::from_millis(100)),
                 batch: 64,
                 window: 1024,
+                uncommitted: 1 << 20,
                 keep: 0,
                 snapshot_part: 1 << 16,
                 pre_vote: true,
                 check_quorum: true,
+                lease: None,
+                follower_reads: true,
                 planted: Planted::none(),
             };
             let servers = (0..3).map(|id| Server::recover(&config(id), &[]).0).collect();

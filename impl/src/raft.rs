@@ -2,7 +2,7 @@
 //! 2, and Ongaro, *Consensus: Bridging Theory and Practice* (2014, the thesis).
 //!
 //! Implemented: elections with pre-vote and check-quorum, log replication with flow control, commitment, snapshots, reads
-//! without a log entry, leadership transfer, recovery from the log of records. Membership changes are not implemented yet.
+//! without a log entry (at followers, or under a lease, too), leadership transfer, changes of the members by joint consensus, recovery from the log of records.
 //!
 //! The application gives the server snapshots of its state, which replace entries. The server holds the latest one in
 //! memory, and sends it to followers that lack these entries.
@@ -13,31 +13,39 @@
 
 mod bug;
 mod elections;
+mod follower_reads;
+mod leases;
 mod log;
+mod membership;
 mod node;
 mod reads;
+mod recovery;
 mod replication;
 mod snapshots;
 mod transfer;
 
 pub use bug::Bug;
-pub use log::{Entry, Log};
+pub use log::{Entry, IndexedMembership, Log, Payload};
+pub use membership::Membership;
 pub use node::{Progress, ProgressState, Raft, Role};
 pub use reads::Reads;
+pub use recovery::replace_lost_quorum;
 
 pub use crate::replicated::{Reply, Request};
 
 use crate::Planted;
-use proofmark_core::{NodeId, Wait};
+use proofmark_core::{NodeId, Time, Wait};
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 /// The configuration of a server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Config {
     /// The server.
     pub id: NodeId,
-    /// The number of servers. Their identifiers begin with 0.
-    pub servers: u16,
+    /// The first members of the cluster. All of them must be given the same ones, at each start. A server that joins later
+    /// may have none: it learns the members from the log. Never use an identifier again.
+    pub members: Membership,
     /// The election timeout. A new one is drawn from this range for every campaign.
     pub election: Wait,
     /// The time between two heartbeats.
@@ -46,6 +54,9 @@ pub struct Config {
     pub batch: usize,
     /// The greatest number of entries that a follower is sent before it acknowledges them.
     pub window: u64,
+    /// The greatest number of entries that are not committed. A leader refuses more commands, so that its memory stays
+    /// limited when no quorum answers.
+    pub uncommitted: u64,
     /// The greatest number of entries that the server keeps for followers that may lack them, after the application has
     /// saved a snapshot.
     pub keep: u64,
@@ -54,8 +65,14 @@ pub struct Config {
     /// Whether a server asks for pre-votes before it increments its term (thesis, section 9.6).
     pub pre_vote: bool,
     /// Whether a leader without a quorum steps down (section 6.2), and servers that hear from a leader ignore requests
-    /// for votes (section 4.2.3).
+    /// for votes (section 4.2.3). Without it, a server that was removed can disturb the others.
     pub check_quorum: bool,
+    /// The time for which a leader answers reads at once after a quorum has promised to vote for nobody else. It must be
+    /// shorter than the shortest election timeout by more than two clocks drift apart in that time, and clocks must not
+    /// jump. Needs `check_quorum`. With it, a restarted server takes no part within the shortest election timeout.
+    pub lease: Option<Duration>,
+    /// Whether a follower takes reads, which the leader confirms. Otherwise it refuses them and names the leader.
+    pub follower_reads: bool,
     /// The planted bug.
     pub planted: Planted<Bug>,
 }
@@ -153,6 +170,8 @@ pub enum Message<C> {
         index: u64,
         /// The term of that entry.
         last_term: u64,
+        /// The members at that entry.
+        members: Box<IndexedMembership>,
         /// The number of bytes before this part.
         offset: u64,
         /// The bytes.
@@ -166,6 +185,32 @@ pub enum Message<C> {
         index: u64,
         /// The number of bytes that the follower has.
         offset: u64,
+    },
+    /// A follower asks the leader to confirm reads.
+    ReadIndex {
+        /// The reads, by the numbers that the application of the follower has given them.
+        reads: Vec<u64>,
+    },
+    /// The leader has confirmed reads.
+    ReadIndexResponse {
+        /// The reads.
+        reads: Vec<u64>,
+        /// The leader's commit index, which is not less than it was when the reads began.
+        index: u64,
+    },
+    /// A leader asks for the promise to vote for nobody else within the shortest election timeout.
+    Lease {
+        /// Its term.
+        term: u64,
+        /// The time by its own clock.
+        asked: Time,
+    },
+    /// The server promises that.
+    LeaseResponse {
+        /// The term.
+        term: u64,
+        /// The time at which the leader has asked.
+        asked: Time,
     },
     /// A leader that hands over tells a follower to stand for election at once.
     TimeoutNow {
@@ -197,6 +242,8 @@ pub enum Record<C> {
         index: u64,
         /// The term of that entry.
         term: u64,
+        /// The members at that entry.
+        members: Box<IndexedMembership>,
         /// The state of the application.
         snapshot: Vec<u8>,
     },

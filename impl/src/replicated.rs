@@ -12,6 +12,7 @@ pub use sessions::{SessionCommand, SessionOutput, Sessions};
 
 use proofmark_core::{Core, NodeId, Part};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// A node of a replicated log: it appends commands to a log that is the same on all nodes.
 pub trait ReplicatedLog<C: Part>: Core<Request = Request<C>, Reply = Reply<C>> {
@@ -26,7 +27,7 @@ pub enum Request<C> {
     /// Append commands to the log. Several at once share a write and a message.
     Propose(Vec<C>),
     /// Confirm reads, so that the application can answer them from its state machine without an entry in the log. The
-    /// application gives each read a number of its own.
+    /// application gives each read a number of its own, which it never uses again, even after a restart.
     Read(Vec<u64>),
     /// Replace the entries up to an index by a snapshot of the application, which has applied them. The node may keep them
     /// for others that lack them. Ask again later, with a newer snapshot.
@@ -38,6 +39,14 @@ pub enum Request<C> {
     },
     /// Hand the leadership over to another node. Until that leads or the leader gives up, commands are refused.
     Transfer(NodeId),
+    /// Change the members of the cluster to these. Only the leader does that, in several steps. If it fails meanwhile,
+    /// ask the next one again; the members tell when the change is complete.
+    SetMembers {
+        /// The nodes that vote. New ones first get the log.
+        voters: BTreeSet<NodeId>,
+        /// The nodes that only get the log.
+        learners: BTreeSet<NodeId>,
+    },
 }
 
 /// A reply to the application that runs on the node.
@@ -66,6 +75,8 @@ pub enum Reply<C> {
         /// The leader or the next one, if the node knows it.
         leader: Option<NodeId>,
     },
+    /// The node has not appended the commands, because too many others are not committed yet. Ask again later.
+    Busy(Vec<C>),
     /// The application can answer these reads now. It has applied all entries that it must show, if it has applied all
     /// that the node has reported.
     Readable(Vec<u64>),

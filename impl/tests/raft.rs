@@ -3,8 +3,12 @@
 
 use proofmark_core::{Core, Input, MemoryLog, NodeId, Output, Time, Wait};
 use proofmark_impl::Planted;
-use proofmark_impl::raft::{Config, Entry, Message, ProgressState, Raft, Record, Reply, Request, Role, Timer};
+use proofmark_impl::raft::{
+    Config, Entry, Membership, Message, Payload, ProgressState, Raft, Record, Reply, Request, Role, Timer,
+    replace_lost_quorum,
+};
 use proptest::prelude::*;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 type Server = Raft<u8>;
@@ -12,15 +16,18 @@ type Server = Raft<u8>;
 fn config(servers: u16) -> Config {
     Config {
         id: NodeId(0),
-        servers,
+        members: Membership::new((0..servers).map(NodeId), []),
         election: Wait { least: Duration::from_millis(300), most: Duration::from_millis(600) },
         heartbeat: Wait::of(Duration::from_millis(100)),
         batch: 2,
         window: 3,
+        uncommitted: 10,
         keep: 0,
         snapshot_part: 3,
         pre_vote: true,
         check_quorum: true,
+        lease: None,
+        follower_reads: true,
         planted: Planted::none(),
     }
 }
@@ -61,12 +68,16 @@ impl Running {
     }
 
     /// Makes it the leader of term 1.
+    fn elect(&mut self) {
+        self.take(Input::Fired(Timer::Election));
+        self.receive(1, Message::PreVoteResponse { term: 1, granted: true });
+        self.receive(1, Message::RequestVoteResponse { term: 1, granted: true });
+        assert!(matches!(self.server.role(), Role::Leader(_)));
+    }
+
     fn elected() -> Self {
         let mut running = Self::new(3);
-        running.take(Input::Fired(Timer::Election));
-        running.receive(1, Message::PreVoteResponse { term: 1, granted: true });
-        running.receive(1, Message::RequestVoteResponse { term: 1, granted: true });
-        assert!(matches!(running.server.role(), Role::Leader(_)));
+        running.elect();
         running
     }
 }
@@ -170,10 +181,20 @@ fn is_committed(output: &Output<Server>) -> bool {
     matches!(output, Output::Reply(Reply::Committed { .. }))
 }
 
+fn servers() -> impl Strategy<Value = BTreeSet<NodeId>> {
+    proptest::collection::btree_set((0..4_u16).prop_map(NodeId), 0..4)
+}
+
 fn messages() -> impl Strategy<Value = Message<u8>> {
     let term = || 0..4_u64;
     let index = || 0..6_u64;
-    let entry = (term(), any::<Option<u8>>()).prop_map(|(term, command)| Entry { term, command });
+    let members = (servers(), servers()).prop_map(|(voters, learners)| Membership::new(voters, learners));
+    let payload = prop_oneof![
+        Just(Payload::Blank),
+        any::<u8>().prop_map(Payload::Command),
+        members.prop_map(|members| Payload::Membership(Box::new(members))),
+    ];
+    let entry = (term(), payload).prop_map(|(term, payload)| Entry { term, payload });
     let entries = proptest::collection::vec(entry, 0..3);
     prop_oneof![
         (term(), index(), term()).prop_map(|(term, last, last_term)| Message::PreVote { term, last, last_term }),
@@ -211,6 +232,9 @@ fn inputs() -> impl Strategy<Value = Input<Server>> {
         1 => proptest::collection::vec(any::<u8>(), 0..3).prop_map(|commands| Input::Request(Request::Propose(commands))),
         1 => any::<u64>().prop_map(|read| Input::Request(Request::Read(vec![read]))),
         1 => (0..4_u16).prop_map(|to| Input::Request(Request::Transfer(NodeId(to)))),
+        1 => (servers(), servers()).prop_map(|(voters, learners)| {
+            Input::Request(Request::SetMembers { voters, learners })
+        }),
         2 => timers.prop_map(Input::Fired),
     ]
 }
@@ -290,7 +314,7 @@ fn a_snapshot_arrives_in_parts_that_can_be_lost() {
     assert_eq!(parts(&running.receive(1, next(0))), first);
     running.receive(1, Message::Match { term: 1, index: 4, round: 0 });
     let Role::Leader(progress) = running.server.role() else { panic!("it leads") };
-    assert_eq!((progress[1].state, progress[1].next), (ProgressState::Replicate, 5));
+    assert_eq!((progress[&NodeId(1)].state, progress[&NodeId(1)].next), (ProgressState::Replicate, 5));
 }
 
 #[test]
@@ -299,6 +323,7 @@ fn a_follower_continues_from_a_snapshot() {
         term: 2,
         index: 4,
         last_term: 1,
+        members: Box::new((0, config(3).members)),
         offset: offset as u64,
         part: snapshot(4)[offset..end].to_vec(),
         is_last: end == 4,
@@ -330,7 +355,7 @@ fn entries_are_kept_for_slow_followers() {
             term: 1,
             previous: 0,
             previous_term: 0,
-            entries: vec![Entry { term: 1, command: None }; 5],
+            entries: vec![Entry { term: 1, payload: Payload::Blank }; 5],
             commit: 5,
             round: 0,
         },
@@ -343,11 +368,164 @@ fn entries_are_kept_for_slow_followers() {
             term: 1,
             previous: 5,
             previous_term: 1,
-            entries: vec![Entry { term: 1, command: None }],
+            entries: vec![Entry { term: 1, payload: Payload::Blank }],
             commit: 5,
             round: 0,
         },
     );
     running.take(compact(3));
     assert_eq!((running.server.log().start(), running.server.log().after(0).len()), (3, 3));
+}
+
+/// A follower answers a read once it has committed what the leader had, and asks again if that takes long.
+#[test]
+fn a_follower_answers_reads_that_the_leader_confirms() {
+    let heartbeat = |commit| Message::AppendEntries {
+        term: 1,
+        previous: 1,
+        previous_term: 1,
+        entries: Vec::new(),
+        commit,
+        round: 0,
+    };
+    let mut running = Running::new(3);
+    let read = || Input::Request(Request::Read(vec![7]));
+    assert_eq!(running.take(read()), [Output::Reply(Reply::ReadRefused { reads: vec![7], leader: None })]);
+    let entries = vec![Entry { term: 1, payload: Payload::Blank }];
+    let first = Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 0, round: 0 };
+    running.receive(2, first);
+    let asks = Output::Send { to: NodeId(2), message: Message::ReadIndex { reads: vec![7] } };
+    assert_eq!(running.take(read()), std::slice::from_ref(&asks));
+    assert!(running.receive(2, heartbeat(0)).contains(&asks));
+    assert!(running.receive(2, Message::ReadIndexResponse { reads: vec![7], index: 1 }).is_empty());
+    let outputs = running.receive(2, heartbeat(1));
+    assert!(outputs.contains(&Output::Reply(Reply::Readable(vec![7]))) && !outputs.contains(&asks), "{outputs:?}");
+}
+
+/// The leader counts the time from when it asked, and has no lease after it has told another server to stand.
+#[test]
+fn a_leader_answers_reads_at_once_while_it_has_a_lease() {
+    let lease = Some(Duration::from_millis(200));
+    let mut running = Running::with(&Config { lease, ..config(3) });
+    running.elect();
+    running.receive(1, Message::Match { term: 1, index: 1, round: 0 });
+    let answers = |running: &mut Running, millis: u64| {
+        let now = Time::default() + Duration::from_millis(millis);
+        let effects = running.server.step(now, Input::Request(Request::Read(vec![millis])));
+        let outputs = effects.release(&mut MemoryLog::new()).expect("it is in memory");
+        outputs.contains(&Output::Reply(Reply::Readable(vec![millis])))
+    };
+    assert!(!answers(&mut running, 1));
+    let ask = Message::Lease { term: 1, asked: Time::default() };
+    assert!(running.take(Input::Fired(Timer::Heartbeat)).contains(&Output::Send { to: NodeId(1), message: ask }));
+    running.receive(1, Message::LeaseResponse { term: 1, asked: Time::default() });
+    assert!(answers(&mut running, 199) && !answers(&mut running, 200));
+    running.take(Input::Request(Request::Transfer(NodeId(1))));
+    running.take(Input::Fired(Timer::Transfer));
+    assert!(!answers(&mut running, 2), "the message to stand can be late");
+}
+
+/// A server promises only what it keeps, also after a restart.
+#[test]
+fn a_server_that_has_promised_a_lease_does_not_vote() {
+    let config = Config { lease: Some(Duration::from_millis(200)), ..config(3) };
+    let mut running = Running::with(&config);
+    let ask = || Message::Lease { term: 1, asked: Time::default() };
+    assert!(running.receive(2, ask()).is_empty(), "it has not heard from this leader");
+    let entries = vec![Entry { term: 1, payload: Payload::Blank }];
+    let append = Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 0, round: 0 };
+    running.receive(2, append);
+    let promise = Message::LeaseResponse { term: 1, asked: Time::default() };
+    let renewed = Output::Arm { timer: Timer::Silence, wait: Wait::of(Duration::from_millis(300)) };
+    assert_eq!(running.receive(2, ask()), [Output::Send { to: NodeId(2), message: promise }, renewed]);
+
+    let mut restarted = Running { server: Server::recover(&config, &running.disk).0, disk: running.disk };
+    let request = || Message::RequestVote { term: 2, last: 1, last_term: 1, transfer: false };
+    assert!(restarted.receive(1, request()).is_empty());
+    restarted.take(Input::Fired(Timer::Silence));
+    let vote = Message::RequestVoteResponse { term: 2, granted: true };
+    assert!(restarted.receive(1, request()).contains(&Output::Send { to: NodeId(1), message: vote }));
+}
+
+#[test]
+fn a_leader_without_a_quorum_refuses_commands_in_the_end() {
+    let mut running = Running::elected();
+    running.take(Input::Request(Request::Propose(vec![7; 9])));
+    let outputs = running.take(Input::Request(Request::Propose(vec![8])));
+    assert_eq!((outputs, running.server.log().last()), (vec![Output::Reply(Reply::Busy(vec![8]))], 10));
+    running.receive(1, Message::Match { term: 1, index: 2, round: 0 });
+    running.take(Input::Request(Request::Propose(vec![8])));
+    assert_eq!(running.server.log().last(), 11);
+}
+
+/// The last of three servers goes on alone, and adds another one.
+#[test]
+fn a_server_goes_on_after_the_loss_of_a_quorum() {
+    let mut lost = Running::new(3);
+    let entries = vec![Entry { term: 1, payload: Payload::Blank }, Entry { term: 1, payload: Payload::Command(7) }];
+    lost.receive(2, Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 1, round: 0 });
+    let alone = Membership::new([NodeId(0)], []);
+    lost.disk.extend(replace_lost_quorum(&config(3), &lost.disk, alone.clone()));
+
+    let mut running = Running { server: Server::recover(&config(3), &lost.disk).0, disk: lost.disk };
+    assert_eq!(running.server.members(), &alone);
+    let outputs = running.take(Input::Fired(Timer::Election));
+    let commands = vec![None, Some(7), None, None];
+    assert!(outputs.contains(&Output::Reply(Reply::Committed { first: 1, commands })), "{outputs:?}");
+    let grow = Request::SetMembers { voters: [NodeId(0), NodeId(3)].into(), learners: BTreeSet::new() };
+    assert_eq!(members_sent(&running.take(Input::Request(grow)), 3), [Membership::new([NodeId(0)], [NodeId(3)])]);
+}
+
+/// Returns the members that the outputs tell server `to` about.
+fn members_sent(outputs: &[Output<Server>], to: u16) -> Vec<Membership> {
+    let entries = |output: &Output<Server>| match output {
+        Output::Send { to: other, message: Message::AppendEntries { entries, .. } } if other.0 == to => entries.clone(),
+        _ => Vec::new(),
+    };
+    let members = |entry: Entry<u8>| {
+        if let Payload::Membership(members) = entry.payload { Some(*members) } else { None }
+    };
+    outputs.iter().flat_map(entries).filter_map(members).collect()
+}
+
+/// A server learns, then both the old and the new voters must agree, and a leader that was removed steps down.
+#[test]
+fn members_change_in_steps() {
+    let servers = |ids: &[u16]| ids.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
+    let of = |voters: &[u16], learners: &[u16]| Membership::new(servers(voters), servers(learners));
+    let mut running = Running::elected();
+    let matches = |index| Message::Match { term: 1, index, round: 0 };
+    let replace = Request::SetMembers { voters: servers(&[1, 2, 3]), learners: BTreeSet::new() };
+    assert!(running.take(Input::Request(replace)).is_empty(), "it has committed nothing in its own term");
+
+    assert_eq!(members_sent(&running.receive(1, matches(1)), 3), [of(&[0, 1, 2], &[3])]);
+    assert!(members_sent(&running.receive(1, matches(2)), 1).is_empty(), "server 3 lacks the log");
+    let outputs = running.receive(3, matches(2));
+    let joint = members_sent(&outputs, 1);
+    assert!(joint[0].is_joint() && joint[0].members() == servers(&[0, 1, 2, 3]), "{outputs:?}");
+
+    assert!(members_sent(&running.receive(1, matches(3)), 2).is_empty(), "one new voter of three has it");
+    running.receive(3, matches(3));
+    assert_eq!(running.server.members(), &of(&[1, 2, 3], &[]));
+    running.receive(1, matches(4));
+    assert!(matches!(running.server.role(), Role::Leader(_)), "its removal is not committed");
+    running.receive(3, matches(4));
+    assert_eq!((running.server.role(), running.server.commit()), (&Role::Follower, 4));
+    running.take(Input::Fired(Timer::Election));
+    assert_eq!(running.server.term(), 1, "it does not stand");
+}
+
+/// A server that joins has no members until the log or a snapshot tells them.
+#[test]
+fn a_server_that_joins_does_not_stand_for_election() {
+    let mut running = Running::with(&Config { members: Membership::default(), ..config(3) });
+    running.take(Input::Fired(Timer::Election));
+    assert_eq!(running.server.term(), 0);
+    let members = Membership::new([NodeId(0), NodeId(1)], []);
+    let entries = vec![Entry { term: 1, payload: Payload::Membership(Box::new(members.clone())) }];
+    let message = Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 0, round: 0 };
+    running.receive(1, message);
+    assert_eq!(running.server.members(), &members);
+    running.take(Input::Fired(Timer::Election));
+    assert!(matches!(running.server.role(), Role::PreCandidate(_)));
 }

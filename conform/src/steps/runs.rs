@@ -157,6 +157,9 @@ pub(super) fn run<P: Protocol>(
     let simulated = SimulatedCluster::of(Simulated(cluster.protocol().clone()));
     let requests = cluster.scenario().asked;
     let mut options = sim::Options { most_events: MOST_EVENTS, most_time: FAULTY + CALM, ..options(seed, requests) };
+    if !cluster.scenario().clocks_jump {
+        options.faults = options.faults.without(sim::Fault::Jump);
+    }
     // More requests do not take longer.
     options.pause.most = options.pause.most * REQUESTS as u32 / requests.max(REQUESTS) as u32;
     let summary = sim::simulate(&simulated, &options, &mut |happening| {

@@ -16,6 +16,7 @@ pub struct Scenario<C: Core> {
     pub(super) messages: Option<usize>,
     pub(super) within: Arc<dyn Fn(&C) -> bool + Send + Sync>,
     pub(super) syncs_later: bool,
+    pub(super) clocks_jump: bool,
     pub(super) rename: Option<Rename<C>>,
 }
 
@@ -38,6 +39,7 @@ impl<C: Core> Scenario<C> {
             messages: None,
             within: Arc::new(|_| true),
             syncs_later: false,
+            clocks_jump: true,
             rename: None,
         }
     }
@@ -83,6 +85,13 @@ impl<C: Core> Scenario<C> {
     #[must_use]
     pub fn syncs_later(mut self, later: bool) -> Self {
         self.syncs_later = later;
+        self
+    }
+
+    /// In simulated runs, clocks drift but never jump. Leases rely on that.
+    #[must_use]
+    pub fn clocks_do_not_jump(mut self) -> Self {
+        self.clocks_jump = false;
         self
     }
 

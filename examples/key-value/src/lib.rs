@@ -2,7 +2,7 @@
 
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time, Wait};
 use proofmark_impl::Planted;
-use proofmark_impl::raft::{self, Raft};
+use proofmark_impl::raft::{self, Membership, Raft};
 use proofmark_impl::replicated::{Config, Operation, Proposal, Response, Server, StateMachine};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
@@ -46,15 +46,18 @@ fn config(id: NodeId) -> Config<raft::Config> {
     let millis = Duration::from_millis;
     let log = raft::Config {
         id,
-        servers: SERVERS,
+        members: Membership::new((0..SERVERS).map(NodeId), []),
         election: Wait { least: millis(300), most: millis(600) },
         heartbeat: Wait::of(millis(100)),
         batch: 64,
         window: 1024,
+        uncommitted: 10_000,
         keep: 10_000,
         snapshot_part: 1 << 20,
         pre_vote: true,
         check_quorum: true,
+        lease: None,
+        follower_reads: true,
         planted: Planted::none(),
     };
     Config { id, log, snapshot_every: 10_000 }

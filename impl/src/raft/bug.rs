@@ -49,6 +49,10 @@ pub enum Bug {
     ReadsInEarlierTerm,
     /// Answers to messages of an earlier round of reads confirm a later one.
     RoundsAlike,
+    /// A follower answers a confirmed read before it has committed what the leader had.
+    FollowerReadsEarly,
+    /// A leader that has told another server to stand keeps its lease.
+    TransferKeepsLease,
     /// A server replaces entries by a snapshot before they are committed.
     CompactsUncommitted,
     /// A leader sends entries that a snapshot has replaced.
@@ -69,6 +73,24 @@ pub enum Bug {
     LateTimeoutNowObeyed,
     /// Servers that hear from a leader ignore the candidate to which it hands over.
     SuccessorIgnored,
+    /// A leader changes the members before it has committed an entry of its own term.
+    ChangesEarly,
+    /// Only the leader that appended a joint membership leaves it.
+    JointNotLeft,
+    /// In a joint membership, a majority of all voters is taken for a quorum.
+    JointQuorumOfUnion,
+    /// A server acts by the latest members that it knows to be committed.
+    UncommittedIgnored,
+    /// A server that the latest change removes does not stand for election.
+    RemovedStandsNoMore,
+    /// A leader that is no voter by the latest members sends nothing more.
+    RetiresEarly,
+    /// A server that does not know that it is a voter refuses its vote.
+    LearnerRefuses,
+    /// A server that continues from a snapshot keeps its own members.
+    SnapshotWithoutMembers,
+    /// A server that continues from a snapshot of a joint membership knows only the new voters.
+    SnapshotDropsJoint,
     /// A server keeps its first election timeout, a multiple of a coarse tick.
     FixedElectionTimeout,
 }

@@ -1,7 +1,9 @@
 //! How a leader is elected and how it steps down.
 
+use super::leases::Lease;
 use super::node::Effects;
-use super::{Bug, Entry, Message, Progress, ProgressState, Raft, Role, Timer};
+use super::replication::SendIf;
+use super::{Bug, Entry, Message, Payload, Progress, Raft, Role, Timer};
 use proofmark_core::{NodeId, Part, Wait};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -12,40 +14,57 @@ impl<C: Part> Raft<C> {
         if matches!(self.role, Role::Leader(_)) {
             return self.check_quorum();
         }
+        if !self.may_stand() {
+            return Effects::none().arm(Timer::Election, self.election_wait());
+        }
         self.hears_leader = false;
+        let refused = self.refuse_reads(Effects::none());
         let effects = if self.config.pre_vote { self.pre_campaign() } else { self.campaign() };
-        effects.disarm(Timer::Silence)
+        refused.then(effects).disarm(Timer::Silence)
     }
 
     /// Section 9.6: before a server increments its term, it asks whether it would be elected.
     fn pre_campaign(&mut self) -> Effects<C> {
-        self.role = Role::PreCandidate(BTreeSet::from([self.config.id]));
+        let votes = self.own_vote();
+        let is_elected = self.is_quorum(|server| votes.contains(&server));
+        self.role = Role::PreCandidate(votes);
         self.leader = None;
         self.is_successor = false;
-        if self.is_majority(1) {
+        if is_elected {
             return self.campaign();
         }
         let (term, last, last_term) = (self.term + 1, self.log.last(), self.log.last_term());
         let effects = Effects::none().arm(Timer::Election, self.election_wait());
-        self.others().fold(effects, |all, other| all.send_early(other, Message::PreVote { term, last, last_term }))
+        self.voters().fold(effects, |all, other| all.send_early(other, Message::PreVote { term, last, last_term }))
     }
 
     /// Section 3.4: a candidate increments its term and votes for itself. It asks for votes when that is durable.
     pub(super) fn campaign(&mut self) -> Effects<C> {
         self.term += 1;
         self.voted_for = Some(self.config.id);
-        self.role = Role::Candidate(BTreeSet::from([self.config.id]));
+        self.role = Role::Candidate(self.own_vote());
         self.leader = None;
         self.is_successor = false;
         let effects = self.when_durable().arm(Timer::Election, self.election_wait());
         if self.config.planted.is(Bug::AsksBeforeSync) {
-            return self.others().fold(effects, |all, other| all.send_early(other, self.vote_request()));
+            return self.voters().fold(effects, |all, other| all.send_early(other, self.vote_request()));
         }
         effects
     }
 
+    /// Its own vote counts only if it is a voter by its latest members (section 4.2.2).
+    fn own_vote(&self) -> BTreeSet<NodeId> {
+        Some(self.config.id).filter(|&id| self.membership().is_voter(id)).into_iter().collect()
+    }
+
+    /// The other servers that are asked for votes.
+    pub(super) fn voters(&self) -> impl Iterator<Item = NodeId> + use<C> {
+        let id = self.config.id;
+        self.membership().all_voters().into_iter().filter(move |&other| other != id)
+    }
+
     pub(super) fn request_votes(&self) -> Effects<C> {
-        self.others().fold(Effects::none(), |all, other| all.send(other, self.vote_request()))
+        self.voters().fold(Effects::none(), |all, other| all.send(other, self.vote_request()))
     }
 
     fn vote_request(&self) -> Message<C> {
@@ -74,15 +93,15 @@ impl<C: Part> Raft<C> {
             let is_later = term > self.term && !self.config.planted.is(Bug::RefusedTermIgnored);
             return if is_later { self.follow(term) } else { Effects::none() };
         }
-        let own_term = self.term;
-        let majority = |votes: &BTreeSet<_>| 2 * votes.len() > usize::from(self.config.servers);
+        let is_next = term == self.term + 1;
         match &mut self.role {
-            Role::PreCandidate(votes) if term == own_term + 1 => {
+            Role::PreCandidate(votes) if is_next => {
                 votes.insert(from);
-                if majority(votes) { self.campaign() } else { Effects::none() }
             }
-            _ => Effects::none(),
+            _ => return Effects::none(),
         }
+        let Role::PreCandidate(votes) = &self.role else { return Effects::none() };
+        if self.is_quorum(|server| votes.contains(&server)) { self.campaign() } else { Effects::none() }
     }
 
     /// One vote in a term, and only for a candidate whose log is as up-to-date as the server's own (section 3.6.1).
@@ -101,7 +120,9 @@ impl<C: Part> Raft<C> {
             self.voted_for.is_none_or(|candidate| candidate == from) || self.config.planted.is(Bug::VotesAgain);
         let is_up_to_date =
             last >= (self.log.last_term(), self.log.last()) || self.config.planted.is(Bug::LogsNotCompared);
-        let granted = term == self.term && is_free && is_up_to_date;
+        // A server may be a voter and not know it yet.
+        let refuses = self.config.planted.is(Bug::LearnerRefuses) && !self.members().is_voter(self.config.id);
+        let granted = term == self.term && is_free && is_up_to_date && !refuses;
         let effects = effects.send(from, Message::RequestVoteResponse { term: self.term, granted });
         if !granted {
             return effects;
@@ -116,7 +137,7 @@ impl<C: Part> Raft<C> {
         }
         let counts = granted && (term == self.term || self.config.planted.is(Bug::StaleVoteCounted));
         let counted_again = self.config.planted.is(Bug::RepeatedVoteCounted);
-        let others: Vec<_> = if counted_again { self.others().collect() } else { Vec::new() };
+        let others: Vec<_> = if counted_again { self.voters().collect() } else { Vec::new() };
         match &mut self.role {
             Role::Candidate(votes) if counts => {
                 let missing = others.into_iter().find(|other| !votes.contains(other));
@@ -131,37 +152,36 @@ impl<C: Part> Raft<C> {
     /// A new leader appends an entry without a command: once that is committed, so is all before it.
     pub(super) fn lead_if_elected(&mut self) -> Effects<C> {
         let Role::Candidate(votes) = &self.role else { return Effects::none() };
-        if !self.is_majority(votes.len()) {
+        if !self.is_quorum(|server| votes.contains(&server)) {
             return Effects::none();
         }
-        let next = self.log.last() + 1;
-        let state = ProgressState::Probe;
-        let new = Progress { next, matched: 0, state, paused: false, active: false, offset: 0 };
-        self.role = Role::Leader(vec![new; self.config.servers.into()]);
+        let new = Progress::new(self.log.last() + 1);
+        let members = self.members().members().into_iter().chain([self.config.id]);
+        self.role = Role::Leader(members.map(|member| (member, new)).collect());
         self.leader = Some(self.config.id);
         self.is_successor = false;
-        let appended = self.append(vec![Entry { term: self.term, command: None }]);
+        let appended = self.append(vec![Entry { term: self.term, payload: Payload::Blank }]);
         let effects = if self.config.check_quorum {
             appended.arm(Timer::Election, self.election_wait()).disarm(Timer::Silence)
         } else {
             appended.disarm(Timer::Election)
         };
-        self.replicate(effects.arm(Timer::Heartbeat, self.config.heartbeat))
+        self.replicate(SendIf::LacksEntries, effects.arm(Timer::Heartbeat, self.config.heartbeat))
     }
 
     /// Section 6.2: a leader that has not heard from a quorum since the last check steps down. So does one whose disk has
     /// not synced since: its clients get no answers.
     fn check_quorum(&mut self) -> Effects<C> {
-        let (id, last) = (self.config.id.index(), self.log.last());
+        let (id, last) = (self.config.id, self.log.last());
         let Role::Leader(progress) = &mut self.role else { return Effects::none() };
-        let is_synced = progress[id].matched >= last;
-        let stalls = !is_synced && !progress[id].active && !self.config.planted.is(Bug::StalledDiskIgnored);
-        let active = progress.iter().enumerate().filter(|(other, known)| known.active || *other == id).count();
-        for known in progress.iter_mut() {
-            known.active = false;
+        let active: BTreeSet<_> = progress.iter().filter(|(_, known)| known.active).map(|(&other, _)| other).collect();
+        let is_synced = progress.get(&id).is_some_and(|own| own.matched >= last);
+        for (other, known) in progress {
+            known.active = *other == id && is_synced;
         }
-        progress[id].active = is_synced;
-        if self.is_majority(active) && !stalls || self.config.planted.is(Bug::LeadsUnheard) {
+        let stalls = !is_synced && !active.contains(&id) && !self.config.planted.is(Bug::StalledDiskIgnored);
+        let is_heard = self.is_quorum(|server| server == id || active.contains(&server));
+        if is_heard && !stalls || self.config.planted.is(Bug::LeadsUnheard) {
             return Effects::none().arm(Timer::Election, self.election_wait());
         }
         self.step_down()
@@ -186,6 +206,8 @@ impl<C: Part> Raft<C> {
     pub(super) fn step_down(&mut self) -> Effects<C> {
         self.leader = None;
         self.is_successor = false;
+        self.target = None;
+        self.lease = Lease::default();
         let effects =
             if self.transferee.take().is_some() { Effects::none().disarm(Timer::Transfer) } else { Effects::none() };
         let effects = self.refuse_reads(effects);

@@ -1,15 +1,37 @@
 //! A server's log in memory.
 
+use super::Membership;
 use serde::{Deserialize, Serialize};
 
 /// An entry of the replicated log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Entry<C> {
     /// The term in which a leader appended it.
     pub term: u64,
-    /// The command. A leader begins its term with an entry without one.
-    pub command: Option<C>,
+    /// The contents.
+    pub payload: Payload<C>,
 }
+
+/// The contents of an entry.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Payload<C> {
+    /// Nothing: a leader begins its term with such an entry.
+    Blank,
+    /// A command of the application.
+    Command(C),
+    /// The members of the cluster from this entry on.
+    Membership(Box<Membership>),
+}
+
+impl<C> Entry<C> {
+    /// Returns the command, if the entry has one.
+    pub fn command(&self) -> Option<&C> {
+        if let Payload::Command(command) = &self.payload { Some(command) } else { None }
+    }
+}
+
+/// The members of a cluster, with the index of the entry that says so, 0 for the first members.
+pub type IndexedMembership = (u64, Membership);
 
 /// The entries of a server. Their indexes begin with 1. A snapshot can replace the first ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -19,15 +41,16 @@ pub struct Log<C> {
     /// The term of that entry.
     start_term: u64,
     entries: Vec<Entry<C>>,
-}
-
-impl<C> Default for Log<C> {
-    fn default() -> Self {
-        Self { start: 0, start_term: 0, entries: Vec::new() }
-    }
+    /// The memberships of the log in order, of which the first one holds at its start.
+    memberships: Vec<IndexedMembership>,
 }
 
 impl<C: Clone + PartialEq> Log<C> {
+    /// Returns an empty log of a cluster with these members.
+    pub(super) fn new(members: Membership) -> Self {
+        Self { start: 0, start_term: 0, entries: Vec::new(), memberships: vec![(0, members)] }
+    }
+
     /// Returns the index of the last entry that a snapshot has replaced, 0 if there is none.
     pub fn start(&self) -> u64 {
         self.start
@@ -70,18 +93,37 @@ impl<C: Clone + PartialEq> Log<C> {
         self.start + before.partition_point(|entry| entry.term <= term) as u64
     }
 
+    /// Returns the members up to the entry at `index`. Of entries that a snapshot has replaced, only the last one counts.
+    pub fn membership_at(&self, index: u64) -> &IndexedMembership {
+        let later = self.memberships.iter().rev().find(|(at, _)| *at <= index);
+        later.unwrap_or(&self.memberships[0])
+    }
+
+    /// Returns the latest members.
+    pub fn membership(&self) -> &IndexedMembership {
+        self.membership_at(u64::MAX)
+    }
+
     pub(super) fn extend(&mut self, entries: &[Entry<C>]) {
+        for (index, entry) in (self.last() + 1..).zip(entries) {
+            if let Payload::Membership(members) = &entry.payload {
+                self.memberships.push((index, Membership::clone(members)));
+            }
+        }
         self.entries.extend_from_slice(entries);
     }
 
     /// Replaces all entries after index `previous`.
     pub(super) fn replace(&mut self, previous: u64, entries: &[Entry<C>]) {
         self.entries.truncate(previous.saturating_sub(self.start) as usize);
-        self.entries.extend_from_slice(entries);
+        let last = self.last();
+        self.memberships.retain(|(index, _)| *index <= last);
+        self.extend(entries);
     }
 
-    /// Takes a snapshot up to the entry at `index` of that term. Entries after it stay if the log has that entry.
-    pub(super) fn begin_after(&mut self, index: u64, term: u64) {
+    /// Takes a snapshot up to the entry at `index` of that term, with the members there. Entries after it stay if the log
+    /// has that entry.
+    pub(super) fn begin_after(&mut self, index: u64, term: u64, members: IndexedMembership) {
         if index < self.start {
             return;
         }
@@ -91,5 +133,8 @@ impl<C: Clone + PartialEq> Log<C> {
             self.entries.clear();
         }
         (self.start, self.start_term) = (index, term);
+        let last = self.last();
+        self.memberships.retain(|(at, _)| (index + 1..=last).contains(at));
+        self.memberships.insert(0, members);
     }
 }

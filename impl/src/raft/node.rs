@@ -1,10 +1,12 @@
 //! A Raft server: its state, recovery and inputs.
 
+use super::follower_reads::FollowerReads;
+use super::leases::Lease;
 use super::snapshots::{Incoming, SnapshotPart};
-use super::{Bug, Config, Log, Message, Reads, Record, Reply, Request, Timer};
+use super::{Bug, Config, IndexedMembership, Log, Membership, Message, Reads, Record, Reply, Request, Timer};
 use crate::replicated::ReplicatedLog;
-use proofmark_core::{Core, Input, NodeId, Part, Symmetric, Time};
-use std::collections::BTreeSet;
+use proofmark_core::{Core, Input, NodeId, Part, Symmetric, Time, Wait};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A Raft server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -26,7 +28,13 @@ pub struct Raft<C> {
     pub(super) transferee: Option<NodeId>,
     /// Whether a leader told this candidate to stand.
     pub(super) is_successor: bool,
+    /// The members that this leader was asked for.
+    pub(super) target: Option<Membership>,
     pub(super) reads: Reads,
+    pub(super) follower_reads: FollowerReads,
+    pub(super) lease: Lease,
+    /// Whether the server has started so recently that it must not vote yet.
+    pub(super) rests: bool,
 }
 
 /// The role of a server, with the state that belongs to it.
@@ -38,8 +46,8 @@ pub enum Role {
     PreCandidate(BTreeSet<NodeId>),
     /// It asks for votes, and has got these.
     Candidate(BTreeSet<NodeId>),
-    /// It replicates its log. There is a progress for every server, in the order of their identifiers.
-    Leader(Vec<Progress>),
+    /// It replicates its log. There is a progress for itself and every other member.
+    Leader(BTreeMap<NodeId, Progress>),
 }
 
 /// A leader's record of a server.
@@ -82,19 +90,19 @@ impl<C: Part> Core for Raft<C> {
     type Timer = Timer;
 
     fn recover(config: &Config, records: &[Record<C>]) -> (Self, Effects<C>) {
-        let (mut term, mut voted_for, mut log, mut snapshot) = (0, None, Log::default(), Vec::new());
+        let (mut term, mut voted_for, mut log, mut snapshot) = (0, None, Log::new(config.members.clone()), Vec::new());
         for record in records {
             match record {
                 Record::Vote { term: written, voted_for: vote } => (term, voted_for) = (*written, *vote),
                 Record::Entries { previous, entries } => log.replace(*previous, entries),
-                Record::Snapshot { index, term, snapshot: saved } => {
-                    log.begin_after(*index, *term);
+                Record::Snapshot { index, term, members, snapshot: saved } => {
+                    log.begin_after(*index, *term, IndexedMembership::clone(members));
                     snapshot.clone_from(saved);
                 }
             }
         }
         let config = config.clone();
-        let server = Self {
+        let mut server = Self {
             config,
             term,
             voted_for,
@@ -107,9 +115,18 @@ impl<C: Part> Core for Raft<C> {
             hears_leader: false,
             transferee: None,
             is_successor: false,
+            target: None,
             reads: Reads::default(),
+            follower_reads: FollowerReads::default(),
+            lease: Lease::default(),
+            rests: false,
         };
-        let effects = Effects::none().arm(Timer::Election, server.election_wait());
+        server.rests = server.must_rest();
+        let effects = if server.rests {
+            Effects::none().arm(Timer::Silence, Wait::of(server.config.election.least))
+        } else {
+            Effects::none().arm(Timer::Election, server.election_wait())
+        };
         if server.commit == 0 {
             return (server, effects);
         }
@@ -118,17 +135,21 @@ impl<C: Part> Core for Raft<C> {
     }
 
     /// A changed term or vote is durable before any answer leaves.
-    fn step(&mut self, _: Time, input: Input<Self>) -> Effects<C> {
+    fn step(&mut self, now: Time, input: Input<Self>) -> Effects<C> {
+        if self.rests {
+            return self.rest(input);
+        }
         let before = (self.term, self.voted_for);
         let effects = match input {
-            Input::Receive { from, message } => self.receive(from, message),
+            Input::Receive { from, message } => self.receive(from, message, now),
             Input::Request(Request::Propose(commands)) => self.propose(commands),
-            Input::Request(Request::Read(reads)) => self.read(reads),
+            Input::Request(Request::Read(reads)) => self.read(reads, now),
             Input::Request(Request::Transfer(to)) => self.transfer(to),
+            Input::Request(Request::SetMembers { voters, learners }) => self.set_members(voters, learners),
             Input::Request(Request::Compact { index, snapshot }) => self.compact_log(index, snapshot),
             Input::Fired(Timer::Election) => self.election_timeout(),
             Input::Fired(Timer::Silence) => self.expire(),
-            Input::Fired(Timer::Heartbeat) => self.heartbeat(),
+            Input::Fired(Timer::Heartbeat) => self.heartbeat(now),
             Input::Fired(Timer::Transfer) => self.abort_transfer(),
         };
         let is_changed = before != (self.term, self.voted_for);
@@ -140,13 +161,13 @@ impl<C: Part> Core for Raft<C> {
 
     /// The last vote, the last snapshot and the log after it are enough.
     fn compact(records: &mut Vec<Record<C>>) {
-        let (mut vote, mut log, mut snapshot) = (None, Log::default(), None);
+        let (mut vote, mut log, mut snapshot) = (None, Log::new(Membership::default()), None);
         for record in records.drain(..) {
             match record {
                 Record::Vote { .. } => vote = Some(record),
                 Record::Entries { previous, entries } => log.replace(previous, &entries),
-                Record::Snapshot { index, term, .. } => {
-                    log.begin_after(index, term);
+                Record::Snapshot { index, term, ref members, .. } => {
+                    log.begin_after(index, term, IndexedMembership::clone(members));
                     snapshot = Some(record);
                 }
             }
@@ -160,7 +181,7 @@ impl<C: Part> Core for Raft<C> {
 }
 
 impl<C: Part> Raft<C> {
-    fn receive(&mut self, from: NodeId, message: Message<C>) -> Effects<C> {
+    fn receive(&mut self, from: NodeId, message: Message<C>, now: Time) -> Effects<C> {
         match message {
             Message::Durable { term, last } if from == self.config.id => self.handle_durable(term, last),
             Message::Durable { .. } => Effects::none(),
@@ -177,24 +198,19 @@ impl<C: Part> Raft<C> {
             Message::Mismatch { term, index, hint, hint_term, round } => {
                 self.handle_mismatch(from, term, index, (hint, hint_term), round)
             }
-            Message::InstallSnapshot { term, index, last_term, offset, part, is_last } => self.handle_snapshot(
-                from,
-                term,
-                SnapshotPart { last: (index, last_term), offset, bytes: part, is_last },
-            ),
+            Message::InstallSnapshot { term, index, last_term, members, offset, part, is_last } => self
+                .handle_snapshot(
+                    from,
+                    term,
+                    SnapshotPart { last: (index, last_term), members, offset, bytes: part, is_last },
+                ),
             Message::NextPart { index, offset } => self.handle_next_part(from, index, offset),
+            Message::ReadIndex { reads } => self.read_at_leader(from, reads, now),
+            Message::ReadIndexResponse { reads, index } => self.handle_read_index_response(&reads, index),
+            Message::Lease { term, asked } => self.handle_lease(from, term, asked),
+            Message::LeaseResponse { term, asked } => self.handle_lease_response(from, term, asked),
             Message::TimeoutNow { term } => self.handle_timeout_now(term),
         }
-    }
-
-    /// The other servers.
-    pub(super) fn others(&self) -> impl Iterator<Item = NodeId> + use<C> {
-        let id = self.config.id;
-        (0..self.config.servers).map(NodeId).filter(move |&other| other != id)
-    }
-
-    pub(super) fn is_majority(&self, servers: usize) -> bool {
-        2 * servers > usize::from(self.config.servers)
     }
 
     /// Asks the disk: the answer comes when the term, the vote and the log of this step are durable.
@@ -208,12 +224,16 @@ impl<C: Part> Raft<C> {
             Role::Follower | Role::PreCandidate(_) => Effects::none(),
             Role::Candidate(_) => self.request_votes().then(self.lead_if_elected()),
             Role::Leader(progress) => {
-                let own = &mut progress[self.config.id.index()];
-                own.matched = own.matched.max(last);
-                own.active = self.config.check_quorum;
+                if let Some(own) = progress.get_mut(&self.config.id) {
+                    own.matched = own.matched.max(last);
+                    own.active = self.config.check_quorum;
+                }
                 let effects = self.advance_commit(Effects::none());
-                // A sync can have several answers. Reads that wait for it begin with the last one.
-                if last == self.log.last() { self.begin_round(effects) } else { effects }
+                // A sync can have several answers. What waits for it begins with the last one.
+                if last < self.log.last() {
+                    return effects;
+                }
+                self.begin_waiting(effects)
             }
         }
     }
@@ -226,7 +246,12 @@ impl<C: Part> ReplicatedLog<C> for Raft<C> {
 }
 
 /// Read access for drivers and applications.
-impl<C> Raft<C> {
+impl<C: Part> Raft<C> {
+    /// Returns its configuration.
+    pub fn config(&self) -> &Config {
+        &self.config
+    }
+
     /// Returns the latest term that the server has seen.
     pub fn term(&self) -> u64 {
         self.term
@@ -240,6 +265,11 @@ impl<C> Raft<C> {
     /// Returns its role.
     pub fn role(&self) -> &Role {
         &self.role
+    }
+
+    /// Returns the members of the cluster by its log. A change may still be under way.
+    pub fn members(&self) -> &Membership {
+        &self.log.membership().1
     }
 
     /// Returns its log.
@@ -262,9 +292,19 @@ impl<C> Raft<C> {
         self.hears_leader
     }
 
-    /// Returns the reads that it has taken as the leader.
+    /// Returns the reads that it confirms as the leader.
     pub fn reads(&self) -> &Reads {
         &self.reads
+    }
+
+    /// Returns whether it has just started and takes no part yet, which is only so with [`Config::lease`].
+    pub fn rests(&self) -> bool {
+        self.rests
+    }
+
+    /// Returns whether it has taken reads that have no answer yet.
+    pub fn has_reads(&self) -> bool {
+        !(self.reads.is_empty() && self.follower_reads.is_empty())
     }
 
     /// Returns the server to which this leader hands over.
@@ -278,6 +318,7 @@ impl<C> Raft<C> {
     }
 }
 
+/// Servers are alike as long as all of them are members, so the members need no new names.
 impl<C: Part> Symmetric for Raft<C> {
     fn renamed(&self, names: &[NodeId]) -> Self {
         let name = |id: NodeId| names[id.index()];
@@ -293,11 +334,7 @@ impl<C: Part> Symmetric for Raft<C> {
             Role::Follower => Role::Follower,
             Role::PreCandidate(votes) => Role::PreCandidate(all(votes)),
             Role::Candidate(votes) => Role::Candidate(all(votes)),
-            Role::Leader(progress) => {
-                let mut renamed = progress.clone();
-                progress.iter().zip(names).for_each(|(known, new)| renamed[new.index()] = *known);
-                Role::Leader(renamed)
-            }
+            Role::Leader(progress) => Role::Leader(progress.iter().map(|(&id, known)| (name(id), *known)).collect()),
         };
         server
     }
@@ -319,7 +356,7 @@ impl<C: Part> Symmetric for Raft<C> {
             Reply::ReadRefused { reads, leader } => {
                 Reply::ReadRefused { reads: reads.clone(), leader: leader.map(|id| names[id.index()]) }
             }
-            Reply::Committed { .. } | Reply::Readable(_) | Reply::Restored { .. } => reply.clone(),
+            Reply::Committed { .. } | Reply::Busy(_) | Reply::Readable(_) | Reply::Restored { .. } => reply.clone(),
         }
     }
 }

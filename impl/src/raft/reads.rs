@@ -6,22 +6,25 @@
 
 use super::node::Effects;
 use super::replication::SendIf;
-use super::{Bug, Raft, Reply, Role};
-use proofmark_core::{NodeId, Part};
-use std::collections::BTreeSet;
+use super::{Bug, Message, Raft, Reply, Role};
+use proofmark_core::{NodeId, Part, Time};
+use std::collections::{BTreeMap, BTreeSet};
 
-/// The reads that a server has taken as the leader.
+/// The reads that a leader confirms.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Reads {
     /// The number of the latest round.
     round: u64,
     /// The reads that it confirms. Without any, no round is under way.
-    asked: BTreeSet<u64>,
+    asked: BTreeSet<Read>,
     /// The servers that have answered in this round.
     confirmed: BTreeSet<NodeId>,
     /// The reads of the next round.
-    waiting: BTreeSet<u64>,
+    waiting: BTreeSet<Read>,
 }
+
+/// The server that has taken a read, and the number that its application has given it.
+type Read = (NodeId, u64);
 
 impl Reads {
     /// Returns the number of the round that is under way, 0 if there is none.
@@ -39,47 +42,60 @@ impl Reads {
         &self.confirmed
     }
 
-    /// Returns the reads that have no answer yet.
-    pub fn unanswered(&self) -> impl Iterator<Item = u64> {
-        self.asked.iter().chain(&self.waiting).copied()
+    pub(super) fn is_empty(&self) -> bool {
+        self.asked.is_empty() && self.waiting.is_empty()
     }
 
     pub(super) fn renamed(&self, names: &[NodeId]) -> Self {
+        let renamed = |reads: &BTreeSet<Read>| reads.iter().map(|(id, read)| (names[id.index()], *read)).collect();
         let confirmed = self.confirmed.iter().map(|id| names[id.index()]).collect();
-        Self { confirmed, ..self.clone() }
+        Self { round: self.round, confirmed, asked: renamed(&self.asked), waiting: renamed(&self.waiting) }
     }
 
     /// Ends the round, and returns its reads.
-    fn end(&mut self) -> Vec<u64> {
+    fn end(&mut self) -> BTreeSet<Read> {
         self.confirmed.clear();
-        std::mem::take(&mut self.asked).into_iter().collect()
+        std::mem::take(&mut self.asked)
     }
 }
 
 impl<C: Part> Raft<C> {
-    pub(super) fn read(&mut self, reads: Vec<u64>) -> Effects<C> {
-        if !matches!(self.role, Role::Leader(_)) {
-            return Effects::none().reply(Reply::ReadRefused { reads, leader: self.leader });
+    pub(super) fn read(&mut self, reads: Vec<u64>, now: Time) -> Effects<C> {
+        if matches!(self.role, Role::Leader(_)) {
+            self.read_at_leader(self.config.id, reads, now)
+        } else {
+            self.read_at_follower(reads)
         }
-        self.reads.waiting.extend(reads);
-        self.begin_round(Effects::none())
     }
 
-    /// Begins a round for the reads that wait, unless one is under way, and tells the followers.
-    pub(super) fn begin_round(&mut self, effects: Effects<C>) -> Effects<C> {
+    /// Takes reads of a server, which may be this one.
+    pub(super) fn read_at_leader(&mut self, from: NodeId, reads: Vec<u64>, now: Time) -> Effects<C> {
+        if !matches!(self.role, Role::Leader(_)) {
+            return Effects::none();
+        }
+        if self.has_lease(now) {
+            return self.answer(from, reads, Effects::none());
+        }
+        self.reads.waiting.extend(reads.into_iter().map(|read| (from, read)));
+        self.begin_waiting(Effects::none())
+    }
+
+    /// Begins what may have waited for a commit: a round of reads, unless one is under way, and the next step of a change
+    /// of members. Then it tells the followers.
+    pub(super) fn begin_waiting(&mut self, effects: Effects<C>) -> Effects<C> {
         let before = self.reads.round();
-        let effects = self.number_round(effects);
+        let numbered = self.number_round(effects);
+        let effects = self.continue_change(numbered);
         if self.reads.round() == before {
             return effects;
         }
         // A follower that is sent nothing for now gets the number with the next heartbeat.
-        self.others().fold(effects, |all, other| self.replicate_to(other, SendIf::NotPaused, all))
+        self.replicate(SendIf::NotPaused, effects)
     }
 
-    /// Begins a round without a message of its own. A new leader first commits an entry of its own term: until then, it
-    /// may not know all that is committed.
+    /// Begins a round without a message of its own.
     pub(super) fn number_round(&mut self, effects: Effects<C>) -> Effects<C> {
-        let is_in_own_term = self.log.term(self.commit) == self.term || self.config.planted.is(Bug::ReadsInEarlierTerm);
+        let is_in_own_term = self.is_in_own_term() || self.config.planted.is(Bug::ReadsInEarlierTerm);
         let is_idle = self.reads.asked.is_empty() && !self.reads.waiting.is_empty();
         if !matches!(self.role, Role::Leader(_)) || !is_idle || !is_in_own_term {
             return effects;
@@ -95,17 +111,34 @@ impl<C: Part> Raft<C> {
             return effects;
         }
         self.reads.confirmed.insert(from);
-        if !self.is_majority(self.reads.confirmed.len()) && !self.config.planted.is(Bug::ReadsUnconfirmed) {
+        let is_confirmed = self.is_quorum(|server| self.reads.confirmed.contains(&server));
+        if !is_confirmed && !self.config.planted.is(Bug::ReadsUnconfirmed) {
             return effects;
         }
-        let reads = self.reads.end();
-        effects.reply(Reply::Readable(reads))
+        let mut of_servers: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        self.reads.end().into_iter().for_each(|(server, read)| of_servers.entry(server).or_default().push(read));
+        of_servers.into_iter().fold(effects, |all, (server, reads)| self.answer(server, reads, all))
     }
 
-    /// A server that no longer leads answers no reads.
+    /// Tells a server that its reads are confirmed.
+    fn answer(&self, server: NodeId, reads: Vec<u64>, effects: Effects<C>) -> Effects<C> {
+        if server == self.config.id {
+            effects.reply(Reply::Readable(reads))
+        } else {
+            effects.send_early(server, Message::ReadIndexResponse { reads, index: self.commit })
+        }
+    }
+
+    /// Whether the leader has committed an entry of its own term. Until then, it may not know all that is committed.
+    pub(super) fn is_in_own_term(&self) -> bool {
+        self.log.term(self.commit) == self.term
+    }
+
+    /// A server that no longer leads, or follows another leader, answers no reads.
     pub(super) fn refuse_reads(&mut self, effects: Effects<C>) -> Effects<C> {
-        let mut reads = self.reads.end();
-        reads.extend(std::mem::take(&mut self.reads.waiting));
+        let taken = self.reads.end().into_iter().chain(std::mem::take(&mut self.reads.waiting));
+        let own = taken.filter(|(server, _)| *server == self.config.id).map(|(_, read)| read);
+        let reads: Vec<_> = own.chain(self.follower_reads.end()).collect();
         if reads.is_empty() { effects } else { effects.reply(Reply::ReadRefused { reads, leader: None }) }
     }
 }

@@ -1,8 +1,9 @@
 //! How a leader replicates its log and commits entries.
 
 use super::node::Effects;
-use super::{Bug, Entry, Message, Progress, ProgressState, Raft, Record, Reply, Role, Timer};
-use proofmark_core::{NodeId, Part};
+use super::{Bug, Entry, Message, Payload, Progress, ProgressState, Raft, Record, Reply, Role, Timer};
+use proofmark_core::{NodeId, Part, Time};
+use std::ops::Bound;
 
 /// When a leader sends a message to a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,10 +27,13 @@ impl<C: Part> Raft<C> {
         if commands.is_empty() {
             return Effects::none();
         }
-        let entry = |command| Entry { term: self.term, command: Some(command) };
+        if self.log.last().saturating_sub(self.commit) + commands.len() as u64 > self.config.uncommitted {
+            return Effects::none().reply(Reply::Busy(commands));
+        }
+        let entry = |command| Entry { term: self.term, payload: Payload::Command(command) };
         let entries = commands.into_iter().map(entry).collect();
         let appended = self.append(entries);
-        self.replicate(appended)
+        self.replicate(SendIf::LacksEntries, appended)
     }
 
     /// Appends entries to the leader's own log.
@@ -39,13 +43,22 @@ impl<C: Part> Raft<C> {
         self.when_durable().write(Record::Entries { previous, entries })
     }
 
-    /// Sends each follower the entries that it lacks.
-    pub(super) fn replicate(&mut self, effects: Effects<C>) -> Effects<C> {
-        self.others().fold(effects, |all, other| self.replicate_to(other, SendIf::LacksEntries, all))
+    /// Sends each other member the entries that it lacks.
+    pub(super) fn replicate(&mut self, send_if: SendIf, mut effects: Effects<C>) -> Effects<C> {
+        let mut before = Bound::Unbounded;
+        while let Role::Leader(progress) = &self.role
+            && let Some((&member, _)) = progress.range((before, Bound::Unbounded)).next()
+        {
+            if member != self.config.id {
+                effects = self.replicate_to(member, send_if, effects);
+            }
+            before = Bound::Excluded(member);
+        }
+        effects
     }
 
     /// A heartbeat sends every follower an `AppendEntries`, even without entries and if the follower is paused.
-    pub(super) fn heartbeat(&mut self) -> Effects<C> {
+    pub(super) fn heartbeat(&mut self, now: Time) -> Effects<C> {
         if !matches!(self.role, Role::Leader(_)) {
             return Effects::none();
         }
@@ -55,15 +68,17 @@ impl<C: Part> Raft<C> {
             Effects::none().arm(Timer::Heartbeat, self.config.heartbeat)
         };
         let effects = self.number_round(effects);
-        let effects = self.others().fold(effects, |all, other| self.replicate_to(other, SendIf::Always, all));
+        let replicated = self.replicate(SendIf::Always, effects);
+        let effects = self.ask_for_lease(now, replicated);
         self.hand_over(effects)
     }
 
     /// The message may leave before the leader's own disk has the entries, since it does not say that the leader has
     /// them.
     pub(super) fn replicate_to(&mut self, other: NodeId, send_if: SendIf, effects: Effects<C>) -> Effects<C> {
+        let retires = self.config.planted.is(Bug::RetiresEarly) && !self.members().is_voter(self.config.id);
         let Role::Leader(progress) = &mut self.role else { return effects };
-        let known = &mut progress[other.index()];
+        let Some(known) = progress.get_mut(&other).filter(|_| !retires) else { return effects };
         if known.is_paused() && send_if != SendIf::Always {
             return effects;
         }
@@ -119,6 +134,7 @@ impl<C: Part> Raft<C> {
             let hint_term = self.log.term(hint);
             return effects.send(from, Message::Mismatch { term, index: previous, hint, hint_term, round });
         }
+        let effects = if entries.is_empty() { self.ask_again(from, effects) } else { effects };
         let previous = previous.min(self.log.last());
         let index = previous + entries.len() as u64;
         let is_ignored = entries.is_empty() && self.config.planted.is(Bug::HeartbeatCommitIgnored);
@@ -165,7 +181,7 @@ impl<C: Part> Raft<C> {
         let committed =
             if is_new && index > self.commit { self.advance_commit(Effects::none()) } else { Effects::none() };
         let confirmed = self.confirm_round(from, round, committed);
-        let begun = self.begin_round(confirmed);
+        let begun = self.begin_waiting(confirmed);
         let effects = self.replicate_to(from, SendIf::LacksEntries, begun);
         if is_new && self.transferee == Some(from) { self.hand_over(effects) } else { effects }
     }
@@ -202,7 +218,7 @@ impl<C: Part> Raft<C> {
             is_late = true;
         }
         let confirmed = self.confirm_round(from, round, Effects::none());
-        let begun = self.begin_round(confirmed);
+        let begun = self.begin_waiting(confirmed);
         if is_late { begun } else { self.replicate_to(from, SendIf::LacksEntries, begun) }
     }
 
@@ -212,7 +228,7 @@ impl<C: Part> Raft<C> {
         let check_quorum = self.config.check_quorum;
         match &mut self.role {
             Role::Leader(progress) if is_own_term => {
-                let known = progress.get_mut(from.index())?;
+                let known = progress.get_mut(&from)?;
                 known.active |= check_quorum;
                 Some(known)
             }
@@ -223,13 +239,13 @@ impl<C: Part> Raft<C> {
     /// Commits the latest entry that a majority has, if it is of the leader's own term (section 3.6.2).
     pub(super) fn advance_commit(&mut self, effects: Effects<C>) -> Effects<C> {
         let Role::Leader(progress) = &self.role else { return effects };
-        let (id, unsynced) = (self.config.id.index(), self.config.planted.is(Bug::UnsyncedCounted));
-        let has = |index: u64| {
-            let stored = |(server, known): &(usize, &Progress)| known.matched >= index || unsynced && *server == id;
-            progress.iter().enumerate().filter(stored).count()
+        let unsynced = self.config.planted.is(Bug::UnsyncedCounted);
+        let has = |server: NodeId, index: u64| {
+            progress.get(&server).is_some_and(|known| known.matched >= index) || unsynced && server == self.config.id
         };
-        let stored = progress.iter().map(|known| known.matched).filter(|&index| self.is_majority(has(index))).max();
-        let Some(index) = stored.filter(|&index| index > self.commit) else { return effects };
+        let is_stored = |index: &u64| self.is_quorum(|server| has(server, *index));
+        let matched = progress.values().map(|known| known.matched).filter(|&index| index > self.commit);
+        let Some(index) = matched.filter(is_stored).max() else { return effects };
         if self.log.term(index) != self.term && !self.config.planted.is(Bug::CommitsOldTerm) {
             return effects;
         }
@@ -243,12 +259,17 @@ impl<C: Part> Raft<C> {
         }
         let previous = std::mem::replace(&mut self.commit, index);
         let entries = &self.log.after(previous)[..(index - previous) as usize];
-        let commands = entries.iter().map(|entry| entry.command.clone()).collect();
-        effects.reply(Reply::Committed { first: previous + 1, commands })
+        let commands = entries.iter().map(|entry| entry.command().cloned()).collect();
+        self.answer_reads(effects.reply(Reply::Committed { first: previous + 1, commands }))
     }
 }
 
 impl Progress {
+    /// Of a server of which nothing is known.
+    pub(super) fn new(next: u64) -> Self {
+        Self { next, matched: 0, state: ProgressState::Probe, paused: false, active: false, offset: 0 }
+    }
+
     /// Whether the leader sends nothing but heartbeats.
     fn is_paused(&self) -> bool {
         self.paused || self.state == ProgressState::Snapshot

@@ -6,7 +6,7 @@
 
 use super::node::Effects;
 use super::replication::SendIf;
-use super::{Bug, Message, Progress, ProgressState, Raft, Record, Reply, Role};
+use super::{Bug, IndexedMembership, Message, Progress, ProgressState, Raft, Record, Reply, Role};
 use proofmark_core::{NodeId, Part};
 
 /// A snapshot of which a follower does not have all parts yet.
@@ -21,6 +21,7 @@ pub(super) struct Incoming {
 pub(super) struct SnapshotPart {
     /// The index and the term of the last entry that the snapshot replaces.
     pub(super) last: (u64, u64),
+    pub(super) members: Box<IndexedMembership>,
     pub(super) offset: u64,
     pub(super) bytes: Vec<u8>,
     pub(super) is_last: bool,
@@ -37,25 +38,25 @@ impl<C: Part> Raft<C> {
         if index <= self.log.start() || index > last || self.is_needed(index) {
             return Effects::none();
         }
-        let term = self.log.term(index);
-        self.log.begin_after(index, term);
+        let (term, members) = (self.log.term(index), self.log.membership_at(index).clone());
+        self.log.begin_after(index, term, members.clone());
         self.snapshot.clone_from(&snapshot);
         let effects = if let Role::Leader(progress) = &mut self.role {
-            for known in progress {
+            for known in progress.values_mut() {
                 known.offset = 0;
             }
             self.when_durable()
         } else {
             Effects::none()
         };
-        effects.write(Record::Snapshot { index, term, snapshot })
+        effects.write(Record::Snapshot { index, term, members: Box::new(members), snapshot })
     }
 
     /// Whether a follower may need entries up to `index`, and the log is not too long to keep them.
     fn is_needed(&self, index: u64) -> bool {
         let lacks = |known: &Progress| known.matched < index;
         let may_lack = match &self.role {
-            Role::Leader(progress) => progress.iter().any(lacks),
+            Role::Leader(progress) => progress.values().any(lacks),
             _ => true,
         };
         may_lack && self.log.last() - self.log.start() <= self.config.keep
@@ -64,21 +65,23 @@ impl<C: Part> Raft<C> {
     /// Sends a follower the next part of the snapshot.
     pub(super) fn send_snapshot(&mut self, to: NodeId, effects: Effects<C>) -> Effects<C> {
         let (index, last_term) = (self.log.start(), self.log.term(self.log.start()));
+        let members = Box::new(self.log.membership_at(index).clone());
         let Role::Leader(progress) = &mut self.role else { return effects };
-        let known = &mut progress[to.index()];
+        let Some(known) = progress.get_mut(&to) else { return effects };
         *known = Progress { next: index + 1, state: ProgressState::Snapshot, paused: false, ..*known };
         let rest = self.snapshot.get(known.offset as usize..).unwrap_or_default();
         let part = &rest[..rest.len().min(self.config.snapshot_part.max(1))];
         let is_last = part.len() == rest.len();
         let (offset, part) = (known.offset, part.to_vec());
-        effects.send_early(to, Message::InstallSnapshot { term: self.term, index, last_term, offset, part, is_last })
+        let term = self.term;
+        effects.send_early(to, Message::InstallSnapshot { term, index, last_term, members, offset, part, is_last })
     }
 
     /// A follower has the snapshot up to `offset`.
     pub(super) fn handle_next_part(&mut self, from: NodeId, index: u64, offset: u64) -> Effects<C> {
         let start = self.log.start();
         let Role::Leader(progress) = &mut self.role else { return Effects::none() };
-        let Some(known) = progress.get_mut(from.index()) else { return Effects::none() };
+        let Some(known) = progress.get_mut(&from) else { return Effects::none() };
         // A message that arrives twice must not double all that follow.
         if index != start || offset == known.offset {
             return Effects::none();
@@ -93,7 +96,7 @@ impl<C: Part> Raft<C> {
 
     /// Figure 5.3, receiver implementation. Without all of the snapshot, the follower only asks for the rest.
     pub(super) fn handle_snapshot(&mut self, from: NodeId, term: u64, part: SnapshotPart) -> Effects<C> {
-        let (index, last_term) = part.last;
+        let ((index, last_term), members) = (part.last, IndexedMembership::clone(&part.members));
         if term < self.term {
             let refusal = Message::Mismatch { term: self.term, index, hint: 0, hint_term: 0, round: 0 };
             return Effects::none().send(from, refusal);
@@ -111,13 +114,15 @@ impl<C: Part> Raft<C> {
         };
         let effects = self.hear(from, term);
         let keeps_conflict = self.config.planted.is(Bug::SnapshotKeepsConflict) && index <= self.log.last();
-        self.log.begin_after(index, if keeps_conflict { self.log.term(index) } else { last_term });
+        let kept_term = if keeps_conflict { self.log.term(index) } else { last_term };
+        let members = self.restored_members(members);
+        self.log.begin_after(index, kept_term, members.clone());
         self.commit = index;
         self.snapshot.clone_from(&snapshot);
-        effects
-            .write(Record::Snapshot { index, term: last_term, snapshot: snapshot.clone() })
-            .reply(Reply::Restored { index, snapshot })
-            .send(from, Message::Match { term, index, round: 0 })
+        let effects = effects
+            .write(Record::Snapshot { index, term: last_term, members: Box::new(members), snapshot: snapshot.clone() })
+            .reply(Reply::Restored { index, snapshot });
+        self.answer_reads(effects).send(from, Message::Match { term, index, round: 0 })
     }
 
     /// Adds a part to the snapshot. Returns the whole if that was the last one.

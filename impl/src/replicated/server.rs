@@ -58,6 +58,11 @@ pub enum Response<O> {
         /// The result.
         output: O,
     },
+    /// The node has too many operations that are not committed. This one does not take effect.
+    Busy {
+        /// Its identifier.
+        id: u64,
+    },
     /// The node does not lead. The operation does not take effect.
     NotLeader {
         /// Its identifier.
@@ -138,6 +143,12 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         self.step_log(now, Input::Request(Request::Transfer(to)))
     }
 
+    /// Changes the members of the cluster to these, if this node leads: see [`Request::SetMembers`]. The effects are carried
+    /// out like those of a step.
+    pub fn set_members(&mut self, now: Time, voters: BTreeSet<NodeId>, learners: BTreeSet<NodeId>) -> Effects<Self> {
+        self.step_log(now, Input::Request(Request::SetMembers { voters, learners }))
+    }
+
     fn step_log(&mut self, now: Time, input: Input<L>) -> Effects<Self> {
         let effects = self.log.step(now, input);
         let mut effects = self.carry_out(effects);
@@ -187,6 +198,12 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
                 let refused =
                     |Proposal { operation, .. }: ProposalOf<S>| Response::NotLeader { id: operation.id, leader };
                 commands.into_iter().map(refused).fold(effects, Effects::reply)
+            }
+            Output::Reply(Reply::Busy(commands)) => {
+                commands.into_iter().fold(effects, |all, Proposal { operation, .. }| {
+                    self.waiting.remove(&operation.id);
+                    all.reply(Response::Busy { id: operation.id })
+                })
             }
             Output::Reply(Reply::Readable(reads)) => {
                 reads.into_iter().fold(effects, |all, id| self.answer_query(all, id))

@@ -4,7 +4,7 @@
 //!
 //! | model | implementation |
 //! |---|---|
-//! | `role`, `current_term`, `voted_for`, `log`, `commit_index`, `votes`, `progress`, `active`, `fresh`, `transferee`, `ordered`, `reading`, `read_acks` | what the server holds; while it is down, what it would recover |
+//! | `role`, `current_term`, `voted_for`, `log`, `configuration`, `commit_index`, `votes`, `progress`, `active`, `fresh`, `transferee`, `ordered`, `reading`, `read_acks` | what the server holds; while it is down, what it would recover |
 //! | `disk` | what the server would recover from its disk |
 //! | `network` | the message that the server receives, those that it sends, and those that wait for its disk |
 //! | `read_index` | nothing: what is committed is applied at once, so every read shows it |
@@ -12,24 +12,28 @@
 
 #![forbid(unsafe_code)]
 
+mod explained;
+mod members;
 mod mutants;
 mod runs;
 mod view;
 
+use explained::Explained;
+use members::{First, Members};
 use proofmark_conform::cluster::Envelope;
 use proofmark_conform::links::CodeMutant;
 use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario, State};
 use proofmark_core::{Core, NodeId, Wait};
 use proofmark_impl::Planted;
-use proofmark_impl::raft::{self, Bug, Config, Entry, Log, Message, Request, Role, Timer};
-use proofmark_model_raft::{self as model, Action, Guard, ProgressState, READS};
+use proofmark_impl::raft::{self, Bug, Config, Entry, Log, Message, Request, Role};
+use proofmark_model_raft::{self as model, Action, Change, Guard, ProgressState, READS};
 use proofmark_registry::SystemRow;
 use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Temporal, Value};
 use std::time::Duration;
 use view::{MOST_MESSAGES, MOST_REQUESTS, MOST_TERMS, READS_BEFORE, View};
 
-/// The guards of the model that the model-driven tests (L3) reach. That of snapshots matters at the bounds of L1. The others
-/// belong to membership changes and leases.
+/// The guards of the model that the model-driven tests (L3) reach. Those of snapshots and of changes of members
+/// matter at the bounds of L1. The others belong to leases and to members that change when an entry is applied.
 const GUARDS: &[Guard] = &[
     Guard::QuorumPreVoted,
     Guard::OwnVoteSynced,
@@ -62,10 +66,14 @@ pub(crate) struct Raft {
     async_disk: bool,
     transfers: bool,
     reads: u8,
+    follower_reads: bool,
+    lease: bool,
     snapshots: u8,
     keep: u64,
+    changes: u8,
     slow: u16,
     bug: Option<Bug>,
+    members: Members,
     view: View,
 }
 
@@ -76,15 +84,19 @@ impl Raft {
         let is_slow = self.bug == Some(Bug::FixedElectionTimeout) && id.0 < self.slow;
         Config {
             id,
-            servers: self.servers,
+            members: self.members.first(),
             election: millis(if is_slow { 600 } else { 300 }, 600),
             heartbeat: millis(100, 100),
             batch: self.batch,
             window: self.window as u64,
+            uncommitted: u64::MAX,
             keep: self.keep,
             snapshot_part: 1,
             pre_vote: self.pre_vote,
             check_quorum: self.check_quorum,
+            // Clocks drift by a hundredth at most.
+            lease: self.lease.then_some(Duration::from_millis(290)),
+            follower_reads: self.follower_reads,
             planted: self.bug.map_or_else(Planted::none, Planted::some),
         }
     }
@@ -126,8 +138,12 @@ impl Protocol for Raft {
             is("async-disk", "whether servers take steps while their disks sync"),
             is("transfers", "whether clients ask leaders to hand over"),
             number("reads", 0, 100, "how many rounds of reads a server confirms; 0 if clients do not read"),
+            is("follower-reads", "whether followers take reads too"),
+            is("lease", "whether leaders answer reads under a lease, in simulated runs"),
             number("snapshots", 0, 5, "how many parts a snapshot has; 0 if logs are not compacted"),
             number("keep", 0, 100, "how many entries a server keeps for others after a snapshot"),
+            number("changes", 0, 10, "how many changes of members the log has room for; 0 if members do not change"),
+            is("all-vote", "whether all servers vote at first if members change, and not only half of them"),
             number(
                 "slow",
                 0,
@@ -142,8 +158,12 @@ impl Protocol for Raft {
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
+        let servers = constants.number("servers") as u16;
+        let changes = constants.number("changes") as u8;
+        let first = if constants.is("all-vote") { First::All } else { First::Half };
+        let members = Members::of(servers, (changes > 0).then_some(first));
         Ok(Self {
-            servers: constants.number("servers") as u16,
+            servers,
             terms: constants.number("terms") as u64,
             requests: constants.number("requests") as u8,
             crashes: constants.number("crashes") as u32,
@@ -155,11 +175,15 @@ impl Protocol for Raft {
             async_disk: constants.is("async-disk"),
             transfers: constants.is("transfers"),
             reads: constants.number("reads") as u8,
+            follower_reads: constants.is("follower-reads"),
+            lease: constants.is("lease"),
             snapshots: constants.number("snapshots") as u8,
             keep: constants.number("keep") as u64,
+            changes,
             slow: constants.number("slow") as u16,
             bug,
-            view: View::default(),
+            view: View::of_all(members.clone()),
+            members,
         })
     }
 
@@ -167,12 +191,15 @@ impl Protocol for Raft {
         let ids = || (0..self.servers).map(NodeId);
         let requests =
             (1..=self.requests).flat_map(|request| ids().map(move |id| (id, Request::Propose(vec![request]))));
-        // In long runs, about one request in seven is a transfer.
-        let times = if self.transfers { usize::from(self.requests / 10).max(1) } else { 0 };
+        // In long runs, about one request in seven is a transfer, and one in four a change of members.
+        let often = usize::from(self.requests / 10).max(1);
+        let times = if self.transfers { often } else { 0 };
         let pairs = || ids().flat_map(move |id| ids().filter(move |&to| to != id).map(move |to| (id, to)));
         let transfers = (0..times).flat_map(|_| pairs().map(|(id, to)| (id, Request::Transfer(to))));
         let reads = (0..self.reads).flat_map(|read| ids().map(move |id| (id, Request::Read(vec![read.into()]))));
-        let most_entries = self.terms + u64::from(self.requests);
+        // A server that joins learns first.
+        let of_change = if self.members.first().voters().len() < self.servers.into() { 3 } else { 2 };
+        let most_entries = self.terms + u64::from(self.requests) + of_change * u64::from(self.changes);
         let last = if self.snapshots > 0 { most_entries.min(MOST_SNAPSHOTS) } else { 0 };
         // In long runs, most requests are compactions, since few of them come at the right time.
         let times = usize::from(self.requests / 20).max(1);
@@ -181,7 +208,8 @@ impl Protocol for Raft {
             ids().map(move |id| (id, Request::Compact { index, snapshot: snapshot.clone() }))
         });
         let (terms, rounds) = (self.terms, self.reads.into());
-        let requests = requests.chain(transfers).chain(reads).chain(compactions).collect();
+        let changes = (0..often).flat_map(|_| ids()).flat_map(|id| self.members.requests().map(move |to| (id, to)));
+        let requests = requests.chain(transfers).chain(reads).chain(compactions).chain(changes).collect();
         let scenario = Scenario::new(ids().map(|id| self.config(id)).collect())
             .requests(requests, accepts)
             .crashes(self.crashes)
@@ -189,8 +217,9 @@ impl Protocol for Raft {
                 server.term() <= terms && server.reads().latest() <= rounds && server.log().last() <= most_entries
             })
             .syncs_later(self.async_disk)
-            .requests_in_run(if self.snapshots > 0 { 200 } else { 20 })
-            .symmetric();
+            .requests_in_run(if self.snapshots > 0 || self.changes > 0 || self.lease { 200 } else { 20 });
+        let scenario = if self.changes == 0 { scenario.symmetric() } else { scenario };
+        let scenario = if self.lease { scenario.clocks_do_not_jump() } else { scenario };
         if self.messages == 0 { scenario } else { scenario.messages(self.messages) }
     }
 
@@ -223,7 +252,9 @@ impl Protocol for Raft {
         let chosen = Constants::choose(&model::Raft::constants(), &constants, []).expect("the model's constants");
         let model = model::Raft::new(&chosen, None).expect("constants that fit together");
         // No log of a single step has as many entries as there could be terms and requests.
-        model::Raft { terms: MOST_TERMS, ..model }
+        let changes = u8::from(self.changes > 0);
+        let change = if self.changes > 0 { Change::Joint } else { Change::None };
+        model::Raft { terms: MOST_TERMS, configurations: self.members.configurations(), change, changes, ..model }
     }
 
     fn holds(&self, state: &mut model::State, node: NodeId, held: &Node<Server>) {
@@ -234,6 +265,7 @@ impl Protocol for Raft {
             state.disk.current_term.set(i, self.view.term(durable.term()));
             state.disk.voted_for.set(i, durable.voted_for().map(|vote| vote.0 as u8));
             state.disk.log[i] = self.view.log(&durable);
+            state.disk.snapshot_configuration.set(i, self.view.first_configuration(&durable));
             self.waits(state, node, held);
         }
         let durable;
@@ -247,6 +279,8 @@ impl Protocol for Raft {
         state.current_term.set(i, self.view.term(server.term()));
         state.voted_for.set(i, server.voted_for().map(|vote| vote.0 as u8));
         state.log[i] = self.view.log(server);
+        state.configuration.set(i, self.members.number(server.members()));
+        state.snapshot_configuration.set(i, self.view.first_configuration(server));
         state.commit_index.set(i, self.view.index(server.commit()));
         state.fresh = if server.hears_leader() { state.fresh.with(i) } else { state.fresh.without(i) };
         state.ordered = if server.is_successor() { state.ordered.with(i) } else { state.ordered.without(i) };
@@ -260,11 +294,11 @@ impl Protocol for Raft {
             Role::PreCandidate(got) | Role::Candidate(got) => votes = got.iter().map(|vote| vote.index()).collect(),
             Role::Leader(known) => {
                 // The model also has an entry for the leader itself, which nothing reads.
-                progress = state.progress[i];
-                if self.async_disk && known[i].active {
+                progress = model::Progress::default().with_next(i, state.progress[i].next(i));
+                if self.async_disk && known[&node].active {
                     active = active.with(i);
                 }
-                for (j, known) in known.iter().enumerate().filter(|&(j, _)| j != i) {
+                for (j, known) in known.iter().map(|(j, known)| (j.index(), known)).filter(|&(j, _)| j != i) {
                     let sends = match known.state {
                         raft::ProgressState::Probe => ProgressState::Probe,
                         raft::ProgressState::Replicate => ProgressState::Replicate,
@@ -282,7 +316,7 @@ impl Protocol for Raft {
     }
 
     fn sends(&self, state: &mut model::State, sent: &Envelope<Message<u8>>) {
-        if !matches!(sent.message, Message::NextPart { .. }) {
+        if is_seen(&sent.message) {
             state.network.insert(self.view.message(sent));
         }
     }
@@ -303,74 +337,7 @@ impl Protocol for Raft {
         event: &Event<Server>,
         sent: &[Envelope<Message<u8>>],
     ) -> Vec<Vec<Action>> {
-        let i = event.node().index();
-        let sends = sent.iter().flat_map(|sent| sending(from, event, sent));
-        let sends: Vec<_> = sends.collect();
-        let then = |actions: &[Action]| [actions, &sends].concat();
-        // A leader may also end a round of reads and begin the next one.
-        let then_reads = |actions: &[Action]| {
-            let reads: &[&[Action]] = if self.reads == 0 {
-                &[&[]]
-            } else {
-                let (serve, begin) = (Action::ServeRead(i), Action::ReadIndex(i));
-                &[&[], &[serve], &[begin], &[serve, begin], &[begin, serve]]
-            };
-            reads.iter().map(|reads| then(&[actions, *reads].concat())).collect::<Vec<_>>()
-        };
-        match event {
-            Event::Receive(Envelope { message: Message::NextPart { .. }, .. }) => vec![sends],
-            Event::Receive(received) => {
-                let receive = Action::Receive(self.view.message(received), false);
-                match received.message {
-                    Message::PreVoteResponse { .. } => {
-                        vec![vec![receive], then(&[receive, Action::BecomeCandidate(i)])]
-                    }
-                    Message::RequestVoteResponse { .. } => {
-                        vec![vec![receive], then(&[receive, Action::BecomeLeader(i)])]
-                    }
-                    Message::Match { .. } | Message::Mismatch { .. } => {
-                        [then_reads(&[receive]), then_reads(&[receive, Action::AdvanceCommit(i)])].concat()
-                    }
-                    Message::TimeoutNow { .. } => vec![then(&[receive])],
-                    // To the model, a snapshot of which parts are missing is lost.
-                    Message::InstallSnapshot { .. } if asks_for_part(sent) => {
-                        vec![vec![Action::Lose(self.view.message(received))]]
-                    }
-                    _ => vec![vec![receive]],
-                }
-            }
-            Event::Request(_, Request::Read(_)) => {
-                let is_in_own_term = from.log[i].term(from.commit_index.get(i)) == from.current_term.get(i);
-                let begins = from.role.get(i) == model::Role::Leader && is_in_own_term && from.reading.get(i) == 0;
-                let begin = Action::ReadIndex(i);
-                if begins { vec![then(&[begin]), then(&[begin, Action::ServeRead(i)])] } else { vec![Vec::new()] }
-            }
-            Event::Request(_, Request::Compact { index, .. }) => {
-                vec![vec![Action::Compact(i, self.view.index(*index))], Vec::new()]
-            }
-            // A leader that hands over refuses other requests.
-            Event::Request(..) if from.role.get(i) != model::Role::Leader || from.transferee.get(i).is_some() => {
-                vec![Vec::new()]
-            }
-            Event::Request(_, Request::Transfer(to)) => vec![then(&[Action::Transfer(i, to.index())])],
-            Event::Request(..) => {
-                let request = then(&[Action::ClientRequest(i)]);
-                vec![request.clone(), [request, vec![Action::AdvanceCommit(i)]].concat()]
-            }
-            Event::Fire(_, Timer::Heartbeat) => then_reads(&[]),
-            Event::Fire(_, Timer::Silence) => vec![vec![Action::Expire(i)]],
-            Event::Fire(_, Timer::Transfer) => vec![vec![Action::AbortTransfer(i)]],
-            Event::Fire(_, Timer::Election) if from.role.get(i) == model::Role::Leader => {
-                vec![vec![Action::CheckQuorum(i)]]
-            }
-            Event::Fire(_, Timer::Election) => [then(&[Action::Timeout(i)])].into_iter().chain(self.alone(i)).collect(),
-            Event::Sync(_) => {
-                [then_reads(&[Action::Sync(i)]), then_reads(&[Action::Sync(i), Action::AdvanceCommit(i)])].concat()
-            }
-            Event::Crash(_) => vec![vec![Action::Crash(i)]],
-            Event::Restart(_) => vec![vec![Action::Restart(i)]],
-            _ => Vec::new(),
-        }
+        Explained::new(self, from, event, sent).by(event, sent)
     }
 
     fn leaves_out(&self, state: &model::State, action: &Action) -> Option<&'static str> {
@@ -379,7 +346,19 @@ impl Protocol for Raft {
                 Some("the shortest election timeout passes before another")
             }
             Action::RequestVote(i, _) if self.has_asked(state, i) => Some("a candidate asks each server once"),
+            Action::BecomeLeader(i) if self.async_disk && !is_vote_durable(state, i) => {
+                Some("a candidate counts its own vote when that is durable")
+            }
             Action::ReportSnapshot(_, _, false) => Some("a follower reports that it lacks parts of a snapshot"),
+            Action::ChangeConfiguration(i, next) if !self.is_next(state, i, next) => {
+                Some("new voters first get the log as learners")
+            }
+            Action::ChangeConfiguration(i, _) if state.transferee.get(i).is_some() => {
+                Some("a leader that hands over does not change the members")
+            }
+            Action::LeaveJoint(i) | Action::StepDown(i) if !is_in_own_term(state, i) => {
+                Some("a new leader first commits an entry of its own term")
+            }
             Action::ReadIndex(i) if state.reading.get(i) > 0 => Some("reads wait for the end of the round before"),
             Action::ClientRequest(i) if state.transferee.get(i).is_some() => {
                 Some("a leader that hands over takes no requests")
@@ -409,8 +388,10 @@ impl Protocol for Raft {
 
     fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
         let is = |bit: u32| Value::from(seed >> bit & 1 == 1);
+        let changes = matches!(seed % 100, 50..60 | 90..100);
+        let leases = matches!(seed % 100, 80..85 | 92..95);
         vec![
-            ("servers", if seed % 4 == 3 { 5_i64 } else { 3 }.into()),
+            ("servers", if seed % 4 == 3 || changes { 5_i64 } else { 3 }.into()),
             ("terms", 1_000_i64.into()),
             ("requests", 100_i64.into()),
             ("crashes", 1_000_i64.into()),
@@ -418,13 +399,17 @@ impl Protocol for Raft {
             ("batch", (1 + seed as usize / 4 % 4).into()),
             ("window", (1 + seed as usize / 16 % 3).into()),
             ("pre-vote", is(1)),
-            ("check-quorum", is(2)),
+            // Servers that were removed could disturb the others, and leases need it.
+            ("check-quorum", if changes || leases { true.into() } else { is(2) }),
             ("async-disk", is(3)),
             // All other seeds make the same runs as before these features, and find the same bugs.
             ("transfers", (80..100).contains(&(seed % 100)).into()),
-            ("reads", if (60..80).contains(&(seed % 100)) { 100_i64 } else { 0 }.into()),
+            ("reads", if matches!(seed % 100, 60..85 | 90..95) { 100_i64 } else { 0 }.into()),
+            ("follower-reads", is(0)),
+            ("lease", leases.into()),
             ("snapshots", if (35..60).contains(&(seed % 100)) { 1 + seed.cast_signed() % 3 } else { 0 }.into()),
             ("keep", if seed.is_multiple_of(3) { 4_i64 } else { 0 }.into()),
+            ("changes", if changes { 10_i64 } else { 0 }.into()),
             ("slow", (seed % 3).cast_signed().into()),
         ]
     }
@@ -447,7 +432,7 @@ impl Protocol for Raft {
         (at_once <= MOST_MESSAGES).then_some(())?;
         let sent = sent.iter().chain(&held_before).chain(&held_after);
         let messages = received.into_iter().chain(sent.map(|envelope| &envelope.message));
-        let view = View::of(&in_memory, &on_disk, &messages)?;
+        let view = View::of(&self.members, &in_memory, &on_disk, &messages)?;
         Some(Self { view, ..self.clone() })
     }
 
@@ -462,9 +447,18 @@ impl Protocol for Raft {
                 state.nodes().filter_map(Node::core).any(|server| matches!(server.role(), Role::Leader(_)))
             }),
         ];
+        if self.changes > 0 {
+            properties.push(Temporal::can("can change the members", |_, state: &State<Server>| {
+                let is_changed = |server: &Server| (1..=server.commit()).contains(&server.log().membership().0);
+                state
+                    .nodes()
+                    .filter_map(Node::core)
+                    .any(|server| is_changed(server) && server.members().voters().len() > 1)
+            }));
+        }
         if self.requests > 0 {
             properties.push(Temporal::can("can commit a request", |_, state| {
-                committed(state).any(|entries| entries.iter().any(|entry| entry.command.is_some()))
+                committed(state).any(|entries| entries.iter().any(|entry| entry.command().is_some()))
             }));
         }
         properties
@@ -493,17 +487,21 @@ fn have_same(one: &Log<u8>, other: &Log<u8>, up_to: u64) -> bool {
 }
 
 impl Raft {
-    /// A single server that times out is elected at once.
-    fn alone(&self, i: usize) -> Option<Vec<Action>> {
-        let pre_vote = self.pre_vote.then_some(Action::BecomeCandidate(i));
-        let elected = [Action::Timeout(i)].into_iter().chain(pre_vote).chain([Action::BecomeLeader(i)]);
-        (self.servers == 1).then(|| elected.chain([Action::AdvanceCommit(i)]).collect())
+    /// Whether a leader can append other members next. Those that come to vote must have its log.
+    fn is_next(&self, state: &model::State, i: usize, next: u8) -> bool {
+        let current = state.configuration.get(i);
+        let voters = |number: u8| self.members.configurations()[usize::from(number)].voters;
+        let progress = state.progress[i];
+        let has_log = |j: usize| {
+            let lacks = usize::from(state.log[i].last_index() - progress.matched(j));
+            voters(current).contains(j) || progress.state(j) == ProgressState::Replicate && lacks <= self.window
+        };
+        self.members.is_next(current.into(), next.into()) && voters(next).iter().all(has_log)
     }
 
     /// A candidate asks for votes when its own is durable. A pre-candidate asks at once.
     fn has_asked(&self, state: &model::State, i: usize) -> bool {
-        let is_durable = state.disk.current_term.get(i) == state.current_term.get(i);
-        state.role.get(i) == model::Role::PreCandidate || is_durable || !self.async_disk
+        state.role.get(i) == model::Role::PreCandidate || is_vote_durable(state, i) || !self.async_disk
     }
 
     /// Messages that wait for the disk of a server are held back in the model.
@@ -520,16 +518,17 @@ impl Raft {
     }
 }
 
-/// A server can be asked to replace any entry by a snapshot. A leader can be asked for a read if it has none to answer and, unless it is handing over, for what is not in its log
-/// and to hand over.
+/// A server can be asked to replace any entry by a snapshot, and for a read if it knows a leader and has none to answer. A
+/// leader that is not handing over can be asked for what is not in its log, to hand over, and to change the members.
 fn accepts(server: &Server, request: &Request<u8>) -> bool {
     let is_new = match request {
         Request::Compact { index, .. } => return (server.log().start() + 1..=server.log().last()).contains(index),
         Request::Read(_) => {
-            return matches!(server.role(), Role::Leader(_)) && server.reads().unanswered().count() == 0;
+            let takes_reads = server.config().follower_reads && server.leader().is_some();
+            return (takes_reads || matches!(server.role(), Role::Leader(_))) && !server.has_reads();
         }
         Request::Propose(commands) => {
-            let is_other = |entry: &Entry<u8>| entry.command.is_none_or(|command| !commands.contains(&command));
+            let is_other = |entry: &Entry<u8>| entry.command().is_none_or(|command| !commands.contains(command));
             // What a snapshot has replaced may be the same command.
             server.log().start() == 0 && server.log().after(0).iter().all(is_other)
         }
@@ -540,6 +539,7 @@ fn accepts(server: &Server, request: &Request<u8>) -> bool {
 
 fn role(server: &Server) -> model::Role {
     match server.role() {
+        _ if server.rests() => model::Role::Down,
         Role::Follower => model::Role::Follower,
         Role::PreCandidate(_) => model::Role::PreCandidate,
         Role::Candidate(_) => model::Role::Candidate,
@@ -547,33 +547,26 @@ fn role(server: &Server) -> model::Role {
     }
 }
 
-/// The actions by which a server sends a message that is no answer. A paused follower gets one after a heartbeat.
-fn sending(from: &model::State, event: &Event<Server>, sent: &Envelope<Message<u8>>) -> Vec<Action> {
-    let (i, j) = (sent.from.index(), sent.to.index());
-    match sent.message {
-        Message::PreVote { .. } | Message::RequestVote { .. } => vec![Action::RequestVote(i, j)],
-        Message::AppendEntries { .. } => resuming(from, event, i, j).chain([Action::Replicate(i, j)]).collect(),
-        Message::InstallSnapshot { .. } => resuming(from, event, i, j).chain([Action::InstallSnapshot(i, j)]).collect(),
-        Message::TimeoutNow { .. } => vec![Action::TimeoutNow(i, j)],
-        _ => Vec::new(),
-    }
+/// Whether the disk of a candidate has its vote for itself.
+fn is_vote_durable(state: &model::State, i: usize) -> bool {
+    state.disk.current_term.get(i) == state.current_term.get(i)
 }
 
-/// The actions by which a leader sends a follower something again.
-fn resuming(from: &model::State, event: &Event<Server>, i: usize, j: usize) -> impl Iterator<Item = Action> {
-    let waits_for_snapshot = from.progress[i].state(j) == ProgressState::Snapshot;
-    let (is_paused, reported) = match event {
-        Event::Fire(_, Timer::Heartbeat) => (from.progress[i].is_paused(j), waits_for_snapshot.then_some(true)),
-        Event::Receive(Envelope { message: Message::NextPart { .. }, .. }) => (true, Some(false)),
-        _ => (false, None),
-    };
-    let report = reported.map(|finished| Action::ReportSnapshot(i, j, finished));
-    report.into_iter().chain(is_paused.then_some(Action::HeartbeatResponse(i, j)))
+/// Whether a leader has committed an entry of its own term.
+fn is_in_own_term(state: &model::State, i: usize) -> bool {
+    state.log[i].term(state.commit_index.get(i)) == state.current_term.get(i)
 }
 
-/// Whether a follower lacks parts of a snapshot.
-fn asks_for_part(sent: &[Envelope<Message<u8>>]) -> bool {
-    sent.iter().any(|sent| matches!(sent.message, Message::NextPart { .. }))
+/// Whether the model has such a message.
+fn is_seen(message: &Message<u8>) -> bool {
+    !matches!(
+        message,
+        Message::NextPart { .. }
+            | Message::ReadIndex { .. }
+            | Message::ReadIndexResponse { .. }
+            | Message::Lease { .. }
+            | Message::LeaseResponse { .. }
+    )
 }
 
 /// The greatest index of a snapshot.

@@ -21,8 +21,12 @@ fn ci() -> Vec<(&'static str, Value)> {
         ("async-disk", false.into()),
         ("transfers", false.into()),
         number("reads", 0),
+        ("follower-reads", false.into()),
+        ("lease", false.into()),
         number("snapshots", 0),
         number("keep", 0),
+        number("changes", 0),
+        ("all-vote", false.into()),
         number("slow", 0),
     ]
 }
@@ -58,7 +62,7 @@ fn is(name: &'static str) -> (&'static str, Value) {
 }
 
 pub(super) fn bounds() -> Vec<Bound> {
-    [elections_and_logs(), reads_and_transfers(), snapshots(), deep()].concat()
+    [elections_and_logs(), reads_and_transfers(), snapshots(), members(), deep()].concat()
 }
 
 fn elections_and_logs() -> Vec<Bound> {
@@ -159,6 +163,12 @@ fn reads_and_transfers() -> Vec<Bound> {
             ],
             [398_649, 25_347, 29],
         ),
+        bound(
+            "follower-reads",
+            "a leader that confirms reads for a follower",
+            &[number("servers", 2), number("requests", 0), number("reads", 2), is("follower-reads")],
+            [719_411, 163_941, 32],
+        ),
     ]
 }
 
@@ -175,6 +185,41 @@ fn snapshots() -> Vec<Bound> {
             "snapshots that replace conflicting entries",
             &[number("crashes", 0), number("snapshots", 1)],
             [9_141_283, 1_699_776, 48],
+        ),
+    ]
+}
+
+fn members() -> Vec<Bound> {
+    vec![
+        bound(
+            "members-two",
+            "a second server joins, and one leaves",
+            &[number("servers", 2), number("requests", 0), number("changes", 1)],
+            [509_823, 86_300, 43],
+        ),
+        bound(
+            "members",
+            "a third server joins, and one leaves",
+            &[number("requests", 0), number("crashes", 0), number("changes", 1)],
+            [4_024_668, 647_657, 54],
+        ),
+        bound(
+            "members-leave",
+            "a server that is removed while it leads",
+            &[number("requests", 0), number("crashes", 0), number("changes", 1), is("all-vote")],
+            [5_019_318, 875_500, 43],
+        ),
+        bound(
+            "members-snapshots",
+            "a new server that gets a snapshot",
+            &[
+                number("terms", 1),
+                number("requests", 0),
+                number("crashes", 0),
+                number("changes", 1),
+                number("snapshots", 1),
+            ],
+            [2_754_381, 297_398, 48],
         ),
     ]
 }
@@ -197,7 +242,7 @@ fn deep() -> Vec<Bound> {
             "deep-all",
             "two servers with everything that can be on",
             &[number("servers", 2), is("pre-vote"), is("check-quorum"), is("async-disk")],
-            [14_671_679, 2_636_548, 55],
+            [14_669_691, 2_636_548, 55],
         ),
     ]
 }
@@ -372,6 +417,13 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         lesson: "answers to earlier messages confirm no later read (etcd-io/etcd#20418)",
     },
     CodeMutant {
+        name: "follower-reads-early",
+        bug: Bug::FollowerReadsEarly,
+        bound: "follower-reads",
+        expected: &[(Link::L5, READS_ALL)],
+        lesson: "a follower answers a read when it has committed as much as the leader had",
+    },
+    CodeMutant {
         name: "compacts-uncommitted",
         bug: Bug::CompactsUncommitted,
         bound: "snapshots",
@@ -382,7 +434,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "etcd-ae-after-compaction-panic",
         bug: Bug::SendsReplaced,
         bound: "snapshots",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, ENDLESS)],
+        expected: &[(Link::L1, TAKES_ALL), SIMULATED, (Link::L5, ENDLESS)],
         lesson: "a follower that lacks replaced entries gets a snapshot",
     },
     CodeMutant {
@@ -440,6 +492,69 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         bound: "transfer",
         expected: &[EXPLORED, SIMULATED],
         lesson: "servers that hear from a leader vote for its successor at once",
+    },
+    CodeMutant {
+        name: "raft-single-server-change-2015",
+        bug: Bug::ChangesEarly,
+        bound: "members",
+        expected: &[EXPLORED, SIMULATED],
+        lesson: "a new leader does not know whether a change is committed before it commits an entry of its own",
+    },
+    CodeMutant {
+        name: "etcd-joint-autoleave-stuck",
+        bug: Bug::JointNotLeft,
+        bound: "members",
+        expected: &[(Link::L1, TAKES_ALL), (Link::L5, RECOVERS)],
+        lesson: "whoever leads leaves a joint membership",
+    },
+    CodeMutant {
+        name: "async-raft-joint-single-counter",
+        bug: Bug::JointQuorumOfUnion,
+        bound: "members",
+        expected: &[EXPLORED, SIMULATED],
+        lesson: "a joint membership needs a majority of the old voters and one of the new",
+    },
+    CodeMutant {
+        name: "nuraft-ignore-uncommitted-conf",
+        bug: Bug::UncommittedIgnored,
+        bound: "members",
+        expected: &[(Link::L1, TAKES_ALL), SIMULATED],
+        lesson: "new members count as soon as they are in the log",
+    },
+    CodeMutant {
+        name: "raft-joint-paper-liveness",
+        bug: Bug::RemovedStandsNoMore,
+        bound: "members-leave",
+        expected: &[(Link::L1, TAKES_ALL)],
+        lesson: "until its removal is committed, a server may be the only one that can win an election",
+    },
+    CodeMutant {
+        name: "ccf-premature-retirement",
+        bug: Bug::RetiresEarly,
+        bound: "members-leave",
+        expected: &[(Link::L1, TAKES_ALL)],
+        lesson: "a leader that is to be removed replicates until that is committed",
+    },
+    CodeMutant {
+        name: "etcd-learner-must-vote",
+        bug: Bug::LearnerRefuses,
+        bound: "members",
+        expected: &[EXPLORED, SIMULATED],
+        lesson: "a server may be a voter before it knows",
+    },
+    CodeMutant {
+        name: "snapshot-without-configuration",
+        bug: Bug::SnapshotWithoutMembers,
+        bound: "members-snapshots",
+        expected: &[EXPLORED, SIMULATED],
+        lesson: "a snapshot tells who the members are",
+    },
+    CodeMutant {
+        name: "etcd-restore-drops-joint",
+        bug: Bug::SnapshotDropsJoint,
+        bound: "members-snapshots",
+        expected: &[EXPLORED, SIMULATED],
+        lesson: "a snapshot can be of a joint membership",
     },
     CodeMutant {
         name: "fixed-election-timeout",

@@ -1,7 +1,7 @@
 //! What the applications on the servers see in a simulated run.
 
 use super::{Server, have_same};
-use proofmark_conform::steps::{CALM, Event, Run};
+use proofmark_conform::steps::{CALM, Event, Node, Run};
 use proofmark_core::NodeId;
 use proofmark_impl::raft::{Reply, Request, Role};
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +22,11 @@ pub(super) fn judge(run: &Run<Server>) -> Result<(), (&'static str, String)> {
             Event::Request(_, Request::Propose(commands)) => seen.requested.extend(commands),
             Event::Request(_, Request::Read(reads)) => {
                 let committed = seen.last();
-                seen.servers[node.index()].reads.extend(reads.iter().map(|&read| (read, committed)));
+                for &read in reads {
+                    if seen.asked.insert((node, read)) {
+                        seen.servers[node.index()].reads.push((read, committed));
+                    }
+                }
             }
             Event::Restart(_) => seen.servers[node.index()] = Application::default(),
             _ => {}
@@ -35,7 +39,7 @@ pub(super) fn judge(run: &Run<Server>) -> Result<(), (&'static str, String)> {
                 Reply::ReadRefused { reads, .. } => {
                     seen.servers[node.index()].end(reads);
                 }
-                Reply::NotLeader { .. } => {}
+                Reply::NotLeader { .. } | Reply::Busy(_) => {}
             }
         }
     }
@@ -56,6 +60,9 @@ struct Seen {
     /// The greatest index of a snapshot from which a server has continued. A server that crashes may have committed
     /// entries, and replaced them, before any has reported them.
     restored: u64,
+    /// The reads so far, each with the server that was asked. If a number is used again, the answer may be to the earlier
+    /// read.
+    asked: BTreeSet<(NodeId, u64)>,
     servers: Vec<Application>,
 }
 
@@ -132,14 +139,17 @@ impl Seen {
 /// At the end, one server leads, and all have its log and have committed it.
 fn has_recovered(run: &Run<Server>) -> Result<(), (&'static str, String)> {
     let servers: Vec<_> = run.nodes().iter().filter_map(|node| node.core()).collect();
-    let leads = |server: &&&Server| matches!(server.role(), Role::Leader(_));
+    let leads = |server: &&&Server| matches!(server.role(), Role::Leader(_)) && !server.members().is_joint();
     let leader = servers.iter().filter(leads).max_by_key(|server| server.term());
     let follows = |leader: &Server| {
         let last = leader.log().last();
         let is_same = |server: &&Server| {
             server.log().last() == last && server.commit() == last && have_same(server.log(), leader.log(), last)
         };
-        servers.iter().all(is_same)
+        let has_log = |(id, node): (NodeId, &Node<Server>)| {
+            !leader.members().is_member(id) || node.core().is_some_and(|server| is_same(&server))
+        };
+        (0..).map(NodeId).zip(run.nodes()).all(has_log)
     };
     if servers.len() == run.nodes().len() && leader.is_some_and(|leader| follows(leader)) {
         return Ok(());

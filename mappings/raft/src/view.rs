@@ -5,14 +5,16 @@
 //! order stays, and so does what is next to each other.
 
 use super::Server;
+use super::members::Members;
 use proofmark_conform::cluster::Envelope;
-use proofmark_impl::raft::{Entry, Log, Message, Role};
+use proofmark_impl::raft::{Entry, IndexedMembership, Log, Message, Payload, Role};
 use proofmark_model_raft::{self as model, Command, Kind};
 use std::collections::BTreeSet;
 
 /// Terms and indexes as the model's.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct View {
+    members: Members,
     /// The terms of a step, in order: the first is the model's term 1. Empty if terms are seen as they are.
     terms: Vec<u64>,
     /// The number of entries at the start of each log that are not seen.
@@ -35,9 +37,15 @@ pub(crate) const READS_BEFORE: u8 = 2;
 pub(crate) const MOST_REQUESTS: u8 = 4;
 
 impl View {
+    /// Returns the view in which all is seen as it is.
+    pub(crate) fn of_all(members: Members) -> Self {
+        Self { members, terms: Vec::new(), omitted: 0, replaced: Vec::new(), round: 0 }
+    }
+
     /// Returns the view of a step by a server, as it is in memory and on disk before and after the step, and by these
     /// messages. `None` if the model has no room for it.
     pub(crate) fn of<'a>(
+        members: &Members,
         in_memory: &[Server],
         on_disk: &[Server],
         messages: &(impl Iterator<Item = &'a Message<u8>> + Clone),
@@ -59,7 +67,7 @@ impl View {
         let latest =
             || messages.clone().flat_map(terms_of).chain(servers.iter().map(|server| server.term())).chain(in_logs);
         if fits(last, MOST_ENTRIES) && latest().all(|term| fits(term, MOST_TERMS.into())) {
-            return Some(Self { replaced, round, ..Self::default() });
+            return Some(Self { replaced, round, ..Self::of_all(members.clone()) });
         }
         // The entry before the first that is touched is compared too. Index 0 stands for no entry.
         let omitted = touched.min().unwrap_or_default().saturating_sub(1);
@@ -74,7 +82,8 @@ impl View {
         terms.extend(next);
         terms.remove(&0);
         let has_room = fits(last - omitted, MOST_ENTRIES) && fits(terms.len() as u64, MOST_TERMS.into());
-        has_room.then(|| Self { terms: terms.into_iter().collect(), omitted, replaced, round })
+        let terms = terms.into_iter().collect();
+        has_room.then(|| Self { members: members.clone(), terms, omitted, replaced, round })
     }
 
     /// The round of a read: the latest before the step, the next one, or any other.
@@ -108,19 +117,33 @@ impl View {
         let (log, start) = (server.log(), server.log().start());
         let previous = start.max(self.omitted);
         let seen = self.entries(previous, log.after(previous));
-        if start > self.omitted { seen.put(self.index(start), self.replaced(log.term(start))) } else { seen }
+        let last_replaced = || self.last_replaced(start, log.term(start), log.membership_at(start));
+        if start > self.omitted { seen.put(self.index(start), last_replaced()) } else { seen }
     }
 
-    /// The last entry that a snapshot replaces.
-    fn replaced(&self, term: u64) -> model::Entry {
-        model::Entry::new(self.term(term), Command::Blank)
+    /// The last entry that a snapshot replaces, with the members there.
+    fn last_replaced(&self, index: u64, term: u64, (changed, members): &IndexedMembership) -> model::Entry {
+        let is_change = *changed == index;
+        let command = if is_change { Command::Configure(self.members.number(members)) } else { Command::Blank };
+        model::Entry::new(self.term(term), command)
+    }
+
+    /// The number of the members before the entries of a server that are seen.
+    pub(crate) fn first_configuration(&self, server: &Server) -> u8 {
+        let log = server.log();
+        self.members.number(&log.membership_at(log.start().max(self.omitted)).1)
     }
 
     /// The entries after index `previous`.
     fn entries(&self, previous: u64, entries: &[Entry<u8>]) -> model::Log {
         (previous + 1..).zip(entries).fold(model::Log::default(), |log, (index, entry)| {
-            let command = entry.command.filter(|_| !self.replaced.contains(&index));
-            let command = command.map_or(Command::Blank, |request| Command::Request(Self::request(request)));
+            let command = match &entry.payload {
+                Payload::Membership(members) => Command::Configure(self.members.number(members)),
+                Payload::Command(request) if !self.replaced.contains(&index) => {
+                    Command::Request(Self::request(*request))
+                }
+                _ => Command::Blank,
+            };
             log.put(self.index(index), model::Entry::new(self.term(entry.term), command))
         })
     }
@@ -149,12 +172,18 @@ impl View {
                 .entry(self.index(*index), self.term(*hint_term))
                 .hinting(self.index(*hint))
                 .context(self.round(*round)),
-            Message::InstallSnapshot { index, last_term, .. } => {
-                let (index, last) = (self.index(*index), self.replaced(*last_term));
+            Message::InstallSnapshot { index, last_term, members, .. } => {
+                let last = self.last_replaced(*index, *last_term, members);
+                let index = self.index(*index);
                 let log = model::Log::default().put(index, last);
-                new(Kind::InstallSnapshot).entry(index, last.term()).entries(log, index, 1)
+                let snapshot = new(Kind::InstallSnapshot).entry(index, last.term()).entries(log, index, 1);
+                snapshot.context(self.members.number(&members.1))
             }
-            Message::NextPart { .. } => unreachable!("the model has no parts of snapshots"),
+            Message::NextPart { .. }
+            | Message::ReadIndex { .. }
+            | Message::ReadIndexResponse { .. }
+            | Message::Lease { .. }
+            | Message::LeaseResponse { .. } => unreachable!("the model has no such message"),
             Message::TimeoutNow { .. } => new(Kind::TimeoutNow),
         }
     }
@@ -172,8 +201,10 @@ fn term(message: &Message<u8>) -> u64 {
         | Message::Match { term, .. }
         | Message::Mismatch { term, .. }
         | Message::InstallSnapshot { term, .. }
+        | Message::Lease { term, .. }
+        | Message::LeaseResponse { term, .. }
         | Message::TimeoutNow { term } => *term,
-        Message::NextPart { .. } => 0,
+        Message::NextPart { .. } | Message::ReadIndex { .. } | Message::ReadIndexResponse { .. } => 0,
     }
 }
 
@@ -247,8 +278,10 @@ fn indexes_of(server: &Server) -> Vec<u64> {
     let mut indexes = vec![server.log().last()];
     // What a snapshot has replaced is committed.
     indexes.extend(Some(server.commit()).filter(|&commit| commit > server.log().start()));
+    // A server asks whether its latest members are committed.
+    indexes.extend(Some(server.log().membership().0).filter(|&changed| changed > server.commit()));
     if let Role::Leader(progress) = server.role() {
-        for known in progress {
+        for known in progress.values() {
             indexes.push(known.next - 1);
             indexes.extend(Some(known.matched).filter(|&matched| matched > 0));
         }

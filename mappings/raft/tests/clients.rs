@@ -6,7 +6,7 @@ use proofmark_conform::links::CodeMutant;
 use proofmark_conform::sim::{self, Faults, Options};
 use proofmark_core::{NodeId, Wait};
 use proofmark_impl::Planted;
-use proofmark_impl::raft::{self, Message, Raft};
+use proofmark_impl::raft::{self, Membership, Message, Raft};
 use proofmark_impl::replicated::{
     Config, Operation, Proposal, Response, Server, SessionCommand, SessionOutput, Sessions, StateMachine,
 };
@@ -73,15 +73,18 @@ impl<M: StateMachine + Default> System for Service<M> {
     fn configs(&self) -> Vec<Config<raft::Config>> {
         let config = |id| raft::Config {
             id,
-            servers: SERVERS,
+            members: Membership::new((0..SERVERS).map(NodeId), []),
             election: between(300, 600),
             heartbeat: between(100, 100),
             batch: 4,
             window: 8,
+            uncommitted: 100,
             keep: 0,
             snapshot_part: 1,
             pre_vote: true,
             check_quorum: true,
+            lease: None,
+            follower_reads: true,
             planted: Planted::none(),
         };
         (0..SERVERS).map(NodeId).map(|id| Config { id, log: config(id), snapshot_every: 5 }).collect()

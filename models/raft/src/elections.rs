@@ -1,6 +1,6 @@
 //! How a leader is elected (thesis, sections 3.4 and 9.6), and how it steps down (section 6.2).
 
-use super::{Bug, Command, Entry, Guard, Kind, Message, Progress, Raft, Role, Servers, State};
+use super::{Bug, Command, Entry, Guard, Kind, Message, Raft, Role, Servers, State};
 
 impl Raft {
     /// A server that hears from no leader stands, or first asks whether it would be elected.
@@ -132,7 +132,7 @@ impl Raft {
         self.require(self.is_quorum(s, i, s.votes.get(i)), Guard::QuorumVoted)?;
         let term = s.current_term.get(i);
         Self::become_idle(s, i, Role::Leader);
-        s.progress[i] = Progress::new(self.servers, s.log[i].last_index() + 1);
+        let next = s.log[i].last_index() + 1;
         s.leaders.set(term.into(), s.leaders.get(term.into()).with(i));
         // There is room for it, unless a bug has appended more than the constants count.
         if self.blank && s.log[i].has_room() {
@@ -142,6 +142,7 @@ impl Raft {
             let committed = s.log[i].configuration(0, s.commit_index.get(i)).map_or(0, |(_, number)| number);
             s.configuration.set(i, committed);
         }
+        self.track_members(s, i, next);
         Ok(())
     }
 

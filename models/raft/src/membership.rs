@@ -1,7 +1,7 @@
 //! How members change: by joint consensus (thesis, section 4.3) or one server at a time (section 4.1), with learners
 //! (section 4.2.1, where they are non-voting members), in force when appended (section 4.1) or when applied (etcd).
 
-use super::{Bug, CHANGES, Command, Entry, Guard, Raft, Servers, State};
+use super::{Bug, CHANGES, Command, Entry, Guard, Progress, Raft, Role, Servers, State};
 
 /// Who votes and who only learns.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -122,7 +122,23 @@ impl Raft {
     pub(super) fn reconfigure(&self, s: &mut State, i: usize) {
         if self.change != Change::None {
             s.configuration.set(i, self.configuration_by_log(s, i));
+            if s.role.get(i) == Role::Leader {
+                self.track_members(s, i, s.log[i].last_index());
+            }
         }
+    }
+
+    /// A leader keeps a progress for each member and no others. Those that join are sent the entry at `next` first.
+    pub(super) fn track_members(&self, s: &mut State, i: usize, next: u8) {
+        let members = self.in_force(s, i).members();
+        for j in self.all() {
+            if !members.contains(j) {
+                s.progress[i] = s.progress[i].with_server(j, Progress::default(), 0);
+            } else if !s.progress[i].has(j) {
+                s.progress[i] = s.progress[i].with_next(j, next);
+            }
+        }
+        s.active.set(i, s.active.get(i).intersection(members.with(i)));
     }
 
     /// A leader begins a change: one at a time, and not before it has committed in its own term, for until then it does
@@ -136,8 +152,10 @@ impl Raft {
         self.require(s.log[i].term(commit) == s.current_term.get(i), Guard::CommittedInOwnTerm)?;
         let current = s.configuration.get(i);
         let simple = self.configurations.len() as u8;
+        // The quorums of the same voters meet.
+        let is_same = self.configuration(target).voters == self.in_force(s, i).voters;
         let number = match self.change {
-            Change::Joint if current < simple => simple + current * simple + target,
+            Change::Joint if current < simple && !is_same => simple + current * simple + target,
             _ => target,
         };
         Self::spend(s, CHANGES);

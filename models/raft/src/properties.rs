@@ -300,7 +300,7 @@ fn in_flight_fits(m: &Raft, s: &State) -> bool {
     let mut leaders = m.all().filter(|&i| s.role.get(i) == Role::Leader);
     leaders.all(|i| {
         let (last, progress) = (s.log[i].last_index(), s.progress[i]);
-        m.all().all(|j| {
+        m.all().filter(|&j| progress.has(j)).all(|j| {
             progress.in_flight(j) <= m.window && progress.matched(j) < progress.next(j) && progress.next(j) <= last + 1
         })
     })
@@ -404,6 +404,7 @@ fn commit_never_falls(m: &Raft, before: &State, action: &Action, after: &State) 
     unchanged || m.all().all(|i| before.commit_index.get(i) <= after.commit_index.get(i) || crashes(i))
 }
 
+/// A leader forgets what it knows of a server that is no longer a member.
 fn match_never_falls(m: &Raft, before: &State, _: &Action, after: &State) -> bool {
     if before.progress == after.progress {
         return true;
@@ -411,7 +412,8 @@ fn match_never_falls(m: &Raft, before: &State, _: &Action, after: &State) -> boo
     let led = |s: &State, i| (s.role.get(i) == Role::Leader).then(|| s.current_term.get(i));
     let changed = m.all().filter(|&i| before.progress[i] != after.progress[i]);
     let mut leaders = changed.filter(|&i| led(before, i).is_some() && led(before, i) == led(after, i));
-    leaders.all(|i| m.all().all(|j| before.progress[i].matched(j) <= after.progress[i].matched(j)))
+    let falls = |i: usize, j| after.progress[i].matched(j) < before.progress[i].matched(j);
+    leaders.all(|i| m.all().all(|j| !after.progress[i].has(j) || !falls(i, j)))
 }
 
 /// A crash takes what is not on disk, also where a quorum of others has it; nothing else takes what is committed.

@@ -121,7 +121,8 @@ impl Raft {
             }
             return Self::see_term(s, i, answer.term());
         }
-        if s.role.get(i) != Role::Leader || answer.term() < term {
+        let is_member = self.in_force(s, i).members().contains(j);
+        if s.role.get(i) != Role::Leader || answer.term() < term || !is_member {
             return;
         }
         if self.check_quorum {

@@ -76,16 +76,22 @@ impl ProgressState {
     }
 }
 
-/// What a leader knows of every server: all zeros where there is no leader.
+/// A leader's record of the members: all zeros for other servers, and where there is no leader.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, IntoBytes, Immutable)]
 #[repr(transparent)]
 pub struct Progress(u64);
 
 impl Progress {
-    /// Of a new leader (Figure 2): `nextIndex` is one beyond its last entry, and nothing is known to match.
+    /// Returns the progress of this number of servers, of which nothing is known to match (Figure 2).
     #[inline]
     pub fn new(servers: usize, next: u8) -> Self {
         (0..servers).fold(Self::default(), |all, server| all.with_next(server, next))
+    }
+
+    /// Whether the server is a member.
+    #[inline]
+    pub const fn has(self, server: usize) -> bool {
+        self.next(server) > 0
     }
 
     /// `nextIndex`: the entry that the server is sent next.
