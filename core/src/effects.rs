@@ -8,16 +8,15 @@ use std::time::Duration;
 
 /// Effects of one step: records to write, and outputs that may leave once these are durable.
 ///
-/// The other outputs are returned by [`Self::release`] alone, so no driver can forget to sync. Those that need not wait
-/// for the records are returned by [`Self::take_early`]. A driver that does not ask for them gets them from `release`.
+/// Only [`Self::release`] and [`Self::drain`] return these outputs, so no driver can forget to sync. Those that need not
+/// wait for the records are returned by [`Self::take_early`], or else with the others.
 #[must_use = "effects that are not released are records and messages lost"]
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Effects<C: Core> {
     writes: Vec<C::Record>,
-    /// Those that need not wait for the records come first.
     outputs: Vec<Output<C>>,
-    /// The number of outputs that need not wait.
-    early: usize,
+    /// Messages that need not wait for the records.
+    early: Vec<Output<C>>,
 }
 
 /// An output of a step.
@@ -62,7 +61,7 @@ impl Wait {
 impl<C: Core> Effects<C> {
     /// Returns effects without records and outputs.
     pub fn none() -> Self {
-        Self { writes: Vec::new(), outputs: Vec::new(), early: 0 }
+        Self { writes: Vec::new(), outputs: Vec::new(), early: Vec::new() }
     }
 
     // Calls that are not inlined copy each message once more, which costs as much as allocating it.
@@ -70,7 +69,7 @@ impl<C: Core> Effects<C> {
     /// Adds a record, which is durable before any output of these effects is seen.
     #[inline]
     pub fn write(mut self, record: C::Record) -> Self {
-        self.writes.push(record);
+        self.push_record(record);
         self
     }
 
@@ -83,8 +82,7 @@ impl<C: Core> Effects<C> {
     /// Adds a message that may leave before the records are durable, because it promises nothing about them.
     #[inline]
     pub fn send_early(mut self, to: NodeId, message: C::Message) -> Self {
-        self.outputs.insert(self.early, Output::Send { to, message });
-        self.early += 1;
+        self.push_early(to, message);
         self
     }
 
@@ -106,28 +104,47 @@ impl<C: Core> Effects<C> {
         self.output(Output::Disarm(timer))
     }
 
+    /// Adds an output in place.
+    #[inline]
+    pub fn push(&mut self, output: Output<C>) {
+        self.outputs.push(output);
+    }
+
+    /// Adds a message in place, like [`Self::send_early`].
+    #[inline]
+    pub fn push_early(&mut self, to: NodeId, message: C::Message) {
+        self.early.push(Output::Send { to, message });
+    }
+
+    /// Adds a record in place, like [`Self::write`].
+    #[inline]
+    pub fn push_record(&mut self, record: C::Record) {
+        self.writes.push(record);
+    }
+
+    /// Adds a record after the first `position` records.
+    ///
+    /// # Panics
+    /// If there are fewer records.
+    pub fn insert_record(&mut self, position: usize, record: C::Record) {
+        self.writes.insert(position, record);
+    }
+
     /// Puts a later step's effects behind these, so that both share one sync.
     #[inline]
     pub fn then(mut self, later: Self) -> Self {
         self.writes.extend(later.writes);
-        if self.outputs.is_empty() {
-            (self.outputs, self.early) = (later.outputs, later.early);
-            return self;
-        }
-        let mut outputs = later.outputs.into_iter();
-        self.outputs.splice(self.early..self.early, outputs.by_ref().take(later.early));
-        self.early += later.early;
-        self.outputs.extend(outputs);
+        self.early.extend(later.early);
+        self.outputs.extend(later.outputs);
         self
     }
 
     /// Removes and returns the outputs that need not wait for the records: early messages, and timers, which a node
     /// needs while its disk is slow. A driver carries them out while the log syncs.
     pub fn take_early(&mut self) -> Vec<Output<C>> {
-        let mut late = self.outputs.split_off(std::mem::take(&mut self.early));
         let is_timer = |output: &mut Output<C>| matches!(output, Output::Arm { .. } | Output::Disarm(_));
-        self.outputs.extend(late.extract_if(.., is_timer));
-        std::mem::replace(&mut self.outputs, late)
+        self.early.extend(self.outputs.extract_if(.., is_timer));
+        std::mem::take(&mut self.early)
     }
 
     /// Returns the number of records to write.
@@ -137,7 +154,7 @@ impl<C: Core> Effects<C> {
 
     /// Returns the number of outputs.
     pub fn outputs(&self) -> usize {
-        self.outputs.len()
+        self.early.len() + self.outputs.len()
     }
 
     /// Makes the records durable and only then hands over the outputs.
@@ -146,17 +163,41 @@ impl<C: Core> Effects<C> {
     /// When the log fails. That is a crash: the outputs are gone, what is on disk is unknown, and the node must
     /// [`Core::recover`] from its log.
     #[inline]
-    pub fn release(self, log: &mut impl Log<C::Record>) -> io::Result<Vec<Output<C>>> {
-        if !self.writes.is_empty() {
-            log.append(&self.writes)?;
-            log.sync()?;
+    pub fn release(mut self, log: &mut impl Log<C::Record>) -> io::Result<Vec<Output<C>>> {
+        self.sync(log)?;
+        if self.early.is_empty() {
+            return Ok(self.outputs);
         }
-        Ok(self.outputs)
+        self.early.append(&mut self.outputs);
+        Ok(self.early)
+    }
+
+    /// Releases the effects, and keeps their memory for later steps ([`Core::step_into`]).
+    ///
+    /// # Errors
+    /// As for [`Self::release`].
+    #[inline]
+    pub fn drain<L: Log<C::Record>>(
+        &mut self,
+        log: &mut L,
+    ) -> io::Result<impl Iterator<Item = Output<C>> + use<'_, C, L>> {
+        self.sync(log)?;
+        Ok(self.early.drain(..).chain(self.outputs.drain(..)))
+    }
+
+    /// Moves the records to the log. If that fails, the outputs are dropped, so that no second attempt returns them.
+    #[inline]
+    fn sync(&mut self, log: &mut impl Log<C::Record>) -> io::Result<()> {
+        if !self.writes.is_empty() {
+            log.append(&self.writes).and_then(|()| log.sync()).inspect_err(|_| *self = Self::none())?;
+            self.writes.clear();
+        }
+        Ok(())
     }
 
     #[inline]
     fn output(mut self, output: Output<C>) -> Self {
-        self.outputs.push(output);
+        self.push(output);
         self
     }
 }
@@ -180,7 +221,7 @@ impl<C: Symmetric> Effects<C> {
         Self {
             writes: self.writes.iter().map(|record| C::renamed_record(record, names)).collect(),
             outputs: self.outputs.iter().map(renamed).collect(),
-            early: self.early,
+            early: self.early.iter().map(renamed).collect(),
         }
     }
 }

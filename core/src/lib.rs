@@ -5,7 +5,7 @@
 //! checker) carries the effects out. So the code that is checked is the code that is shipped.
 //!
 //! What must be on disk before anything is sent is a matter of types: the outputs of a step are private, and
-//! leave by [`Effects::release`] alone, after its records have been synced.
+//! leave by [`Effects::release`] or [`Effects::drain`], after its records have been synced.
 
 mod effects;
 mod log;
@@ -42,6 +42,12 @@ pub trait Core: Clone + Debug + Eq + Hash + Send + Sync + 'static {
 
     /// Takes one input. Any input may come at any time, and none is an error.
     fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self>;
+
+    /// Takes one input, and adds its effects to those of earlier steps, so that they share a sync. With
+    /// [`Effects::drain`], a driver can use one buffer for all steps.
+    fn step_into(&mut self, now: Time, input: Input<Self>, effects: &mut Effects<Self>) {
+        *effects = std::mem::take(effects).then(self.step(now, input));
+    }
 
     /// Removes the records that recovery does not need: from what is left, [`Self::recover`] returns the same node. A
     /// driver may do this at any time, and replaces its log with what is left in one step.

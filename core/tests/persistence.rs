@@ -110,3 +110,16 @@ fn early_messages_of_several_steps_keep_their_order() {
     assert_eq!(messages(effects.take_early()), [(8, 1), (8, 2), (8, 3)]);
     assert_eq!(messages(effects.release(&mut Observed::default()).unwrap()), [(7, 1), (7, 2)]);
 }
+
+#[test]
+fn a_buffer_is_empty_after_it_is_drained_and_after_a_failure() {
+    let (mut log, mut effects) = (Observed { fails_at: Some(3), ..Observed::default() }, Effects::none());
+    let input = |message| Input::Receive { from: NodeId(7), message };
+    Echo.step_into(Time::default(), input(1), &mut effects);
+    Echo.step_into(Time::default(), input(2), &mut effects);
+    assert!(effects.drain(&mut log).unwrap().eq([1, 2].map(|message| Output::Send { to: NodeId(7), message })));
+    Echo.step_into(Time::default(), input(3), &mut effects);
+    assert!(effects.drain(&mut log).is_err());
+    assert_eq!(effects.drain(&mut log).unwrap().count(), 0);
+    assert_eq!(log.asked, ["append [1, 2]", "sync", "append [3]", "sync"]);
+}
