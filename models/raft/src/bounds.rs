@@ -228,6 +228,13 @@ const ROWS: &[Row] = &[
         [3_347_467, 477_475, 45],
     ),
     (
+        "window-batch",
+        "appends of two entries in flight",
+        "servers=2 requests=3 messages=2 batch=2 window=2",
+        SAFETY,
+        [137_557, 28_446, 34],
+    ),
+    (
         "window-conflicts",
         "appends in flight of two leaders",
         "terms=2 requests=2 window=2",

@@ -100,7 +100,9 @@ impl Raft {
             _ => self.is_up_to_date(s, request),
         };
         let entitled = self.bug != Some(Bug::LearnerRefuses) || self.voters(s, i).contains(i);
-        let granted = request.term() >= term && free && up_to_date && entitled;
+        // A promise outlasts the term: a late answer can tell the server a term of which its leader does not know.
+        let has_promised = self.leases && s.fresh.contains(i) && !request.says_yes();
+        let granted = request.term() >= term && free && up_to_date && entitled && !has_promised;
         if granted || self.bug == Some(Bug::SeenVoteGranted) && request.term() > term {
             s.voted_for.set(i, Some(request.from() as u8));
         }

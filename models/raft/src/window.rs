@@ -11,11 +11,14 @@
 use super::{Action, Bug, Log, Message, Progress, ProgressState, Raft, Servers, State};
 
 impl Raft {
-    /// How many more entries can be in flight.
+    /// How many more entries can be in flight. A probe has one.
     #[inline]
     pub(super) fn room(&self, progress: Progress, j: usize) -> u8 {
-        let is_limited = progress.state(j) == ProgressState::Replicate && self.bug != Some(Bug::SendsBeyondWindow);
-        if is_limited { self.window.saturating_sub(progress.in_flight(j)) } else { u8::MAX }
+        match progress.state(j) {
+            _ if self.window == 0 || self.bug == Some(Bug::SendsBeyondWindow) => u8::MAX,
+            ProgressState::Replicate => self.window.saturating_sub(progress.in_flight(j)),
+            _ => 1,
+        }
     }
 
     /// `SentEntries`: what is sent is thought to arrive, and is in flight; a probe with an entry is the only one.
