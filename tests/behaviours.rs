@@ -26,7 +26,7 @@ fn violated(ending: &Ending) -> Vec<&str> {
 #[test]
 fn every_script_is_as_it_says() {
     let scripts = scripts();
-    assert!(scripts.len() >= 14, "scripts were lost: {scripts:?}");
+    assert!(scripts.len() >= 15, "scripts were lost: {scripts:?}");
     for file in scripts {
         let scripted = stepped(&file);
         let (case, told) = scripted.told();

@@ -2,11 +2,13 @@
 
 use proofmark::registry;
 use proofmark_harness::beside::BesideVerdict;
+use proofmark_harness::check::{Finding, Options};
 use proofmark_harness::conform::{ConformVerdict, Conformance};
 use proofmark_harness::interleave::Runner;
 use proofmark_harness::links::{Link, Plan};
 use proofmark_harness::mutants;
 use proofmark_harness::registry::SystemRow;
+use proofmark_harness::steps::REFINES;
 use proofmark_vocabulary::Profile;
 use proptest::prelude::*;
 use serde_json::Value;
@@ -52,6 +54,25 @@ fn every_mutant_is_noticed_as_it_says() {
             }
             assert!(!mutant.expected.is_empty(), "no link notices {}", mutant.name);
         }
+    }
+}
+
+/// Long runs show the model only the entries that a step compares. On small logs, that raises no false alarm and hides no
+/// planted bug.
+#[test]
+fn cutting_the_logs_of_raft_changes_no_verdict() {
+    let registry = registry();
+    let cluster = &registry.find_system("raft").unwrap().cluster;
+    let refines = |bound, mutant| {
+        let case = cluster.case(bound, &[("cut-logs".to_owned(), "true".to_owned())], mutant).unwrap();
+        let options = Options { symmetry: case.takes_symmetry(), fail_fast: true, ..Options::default() };
+        case.subject.check(&|name| name == REFINES, &options, &()).unwrap().properties.remove(0).finding
+    };
+    for bound in ["conflicts", "async-log", "window-messages", "snapshots", "members-two"] {
+        assert!(matches!(refines(Some(bound), None), Finding::Holds), "{bound}");
+    }
+    for mutant in cluster.mutants.iter().filter(|mutant| mutant.evidence(Link::L1) == [REFINES]) {
+        assert!(matches!(refines(None, Some(mutant.name)), Finding::Violated(_)), "{}", mutant.name);
     }
 }
 

@@ -65,7 +65,7 @@ const WHOLE: &[(&str, &[&str])] = &[
             "every waiter is granted, times out or is cancelled: owner 2",
         ],
     ),
-    ("raft.cluster", &["servers agree on committed entries"]),
+    ("raft.cluster", &["a snapshot is that of the entries that it replaces", "servers agree on committed entries"]),
     (
         "two-phase-commit.cluster",
         &["a client is told of durable commits", "a client is told once", "who is decided about is told"],

@@ -1,8 +1,9 @@
-//! Three servers in one thread that commit commands, with their logs in memory.
+//! Three servers in one thread that commit commands, with their logs in memory. Each server hands the committed
+//! commands to its application.
 
 use serde::Serialize;
 use std::iter::repeat_n;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 /// The commands of a run.
 #[derive(Clone, Copy, Serialize)]
@@ -40,11 +41,9 @@ pub fn measure(mut cluster: impl Replicates, load: Load) -> f64 {
 
 /// Our Raft.
 pub mod proofmark {
-    use super::{Duration, Load, Replicates};
-    use proofmark_core::{Core, Input, Log, NodeId, Output, Time, Wait};
-    use proofmark_impl::Planted;
+    use super::{Load, Replicates};
+    use proofmark_core::{Core, Effects, Input, Log, NodeId, Output, Time};
     use proofmark_impl::raft::{Config, Membership, Raft, Reply, Request, Timer};
-    use std::collections::VecDeque;
     use std::io;
     use std::sync::Arc;
 
@@ -66,58 +65,41 @@ pub mod proofmark {
     /// Its servers.
     pub struct Cluster {
         servers: Vec<Server>,
-        /// The outputs of each step that were not carried out yet, with its server.
-        steps: VecDeque<(NodeId, Vec<Output<Server>>)>,
+        /// The effects of each server that were not carried out yet.
+        effects: [Effects<Server>; 3],
+        /// Takes the place of the effects that are being carried out.
+        spare: Effects<Server>,
     }
 
     impl Cluster {
         /// Elects the first server.
         #[expect(clippy::new_without_default, reason = "it does work")]
         pub fn new() -> Self {
-            let config = |id| Config {
-                id: NodeId(id),
-                members: Membership::new((0..3).map(NodeId), []),
-                election: Wait { least: Duration::from_millis(300), most: Duration::from_millis(600) },
-                heartbeat: Wait::of(Duration::from_millis(100)),
-                batch: 64,
-                window: 1024,
-                uncommitted: 1 << 20,
-                keep: 0,
-                snapshot_part: 1 << 16,
-                pre_vote: true,
-                check_quorum: true,
-                lease: None,
-                follower_reads: true,
-                planted: Planted::none(),
-            };
+            let config = |id| Config::new(NodeId(id), Membership::new((0..3).map(NodeId), []));
             let servers = (0..3).map(|id| Server::recover(&config(id), &[]).0).collect();
-            let mut cluster = Self { servers, steps: VecDeque::new() };
+            let mut cluster = Self { servers, effects: Default::default(), spare: Effects::none() };
             cluster.take(NodeId(0), Input::Fired(Timer::Election));
             cluster.deliver();
             cluster
         }
 
         fn take(&mut self, server: NodeId, input: Input<Server>) {
-            let effects = self.servers[server.index()].step(Time::default(), input);
-            let outputs = effects.release(&mut Forgets).unwrap_or_default();
-            if !outputs.is_empty() {
-                self.steps.push_back((server, outputs));
-            }
+            self.servers[server.index()].step_into(Time::default(), input, &mut self.effects[server.index()]);
         }
 
         fn deliver(&mut self) -> usize {
-            let mut committed = 0;
-            while let Some((from, outputs)) = self.steps.pop_front() {
-                for output in outputs {
-                    match output {
-                        Output::Send { to, message } => self.take(to, Input::Receive { from, message }),
-                        Output::Reply(Reply::Committed { commands, .. }) if from == NodeId(0) => {
-                            committed += commands.iter().flatten().count();
-                        }
-                        _ => {}
+            let (mut committed, mut effects) = (0, std::mem::take(&mut self.spare));
+            while let Some(from) = (0..3).map(NodeId).find(|server| self.effects[server.index()].outputs() > 0) {
+                std::mem::swap(&mut effects, &mut self.effects[from.index()]);
+                effects.drain(&mut Forgets).expect("this log does not fail").for_each(|output| match output {
+                    Output::Send { to, message } => self.take(to, Input::Receive { from, message }),
+                    Output::Reply(Reply::Committed { commands, .. }) if from == NodeId(0) => {
+                        committed += commands.iter().flatten().count();
                     }
-                }
+                    _ => {}
+                });
             }
+            self.spare = effects;
             committed
         }
     }
@@ -207,15 +189,17 @@ pub mod raft_rs {
 pub mod omnipaxos {
     use super::{Load, Replicates};
     use omnipaxos::errors::ConfigError;
+    use omnipaxos::messages::Message;
     use omnipaxos::storage::{Entry, NoSnapshot};
     use omnipaxos::{ClusterConfig, OmniPaxos, OmniPaxosConfig, ServerConfig};
     use omnipaxos_storage::memory_storage::MemoryStorage;
+    use std::sync::Arc;
 
     /// A command.
     #[derive(Clone, Debug)]
     pub struct Command {
         /// Its content.
-        pub bytes: Vec<u8>,
+        pub bytes: Arc<[u8]>,
     }
 
     impl Entry for Command {
@@ -226,7 +210,10 @@ pub mod omnipaxos {
     pub struct Cluster {
         servers: Vec<OmniPaxos<Command, MemoryStorage<Command>>>,
         leader: usize,
-        decided: usize,
+        /// The number of entries that each server has handed to its application.
+        decided: [usize; 3],
+        /// The buffer for messages in flight.
+        messages: Vec<Message<Command>>,
     }
 
     impl Cluster {
@@ -242,7 +229,7 @@ pub mod omnipaxos {
                 OmniPaxosConfig { cluster_config, server_config }.build(MemoryStorage::default())
             };
             let servers = (1..=3).map(server).collect::<Result<_, _>>()?;
-            let mut cluster = Self { servers, leader: 0, decided: 0 };
+            let mut cluster = Self { servers, leader: 0, decided: [0; 3], messages: Vec::new() };
             loop {
                 cluster.servers.iter_mut().for_each(OmniPaxos::tick);
                 cluster.deliver();
@@ -254,9 +241,9 @@ pub mod omnipaxos {
         }
 
         fn deliver(&mut self) {
-            let mut messages = Vec::new();
+            let messages = &mut self.messages;
             loop {
-                self.servers.iter_mut().for_each(|server| server.take_outgoing_messages(&mut messages));
+                self.servers.iter_mut().for_each(|server| server.take_outgoing_messages(messages));
                 if messages.is_empty() {
                     return;
                 }
@@ -274,9 +261,11 @@ pub mod omnipaxos {
                 self.servers[self.leader].append(Command { bytes }).expect("the configuration does not change");
             }
             self.deliver();
-            let entries = self.servers[self.leader].read_decided_suffix(self.decided).unwrap_or_default();
-            self.decided += entries.len();
-            entries.len()
+            let before = self.decided[self.leader];
+            for (server, decided) in self.servers.iter().zip(&mut self.decided) {
+                *decided += server.read_decided_suffix(*decided).unwrap_or_default().len();
+            }
+            self.decided[self.leader] - before
         }
     }
 }

@@ -24,6 +24,7 @@ mod node;
 mod nodes;
 mod runs;
 mod scenario;
+mod shared;
 mod trace;
 
 pub use cluster::{Cluster, State};
@@ -36,7 +37,7 @@ pub use trace::Recorder;
 
 use crate::cluster::Envelope;
 use crate::links::CodeMutant;
-use proofmark_core::{Core, NodeId};
+use proofmark_core::{Core, NodeId, Time};
 use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Model, Temporal, Value};
 
 /// The code of a protocol, and how it is compared with its model.
@@ -126,15 +127,17 @@ pub trait Protocol: Clone + Send + Sync + 'static {
 
     /// Returns the protocol with a view of the nodes that fits the model for one step. Runs are long, and models have
     /// room for small numbers. `None` if the step does not fit. Runs count it as undecided; an exhaustive
-    /// search ends with an error.
+    /// search ends with an error. `now` is the node's clock in runs of a scenario that
+    /// [relies on clocks](Scenario::relies_on_clocks). Otherwise it stands still.
     fn fitted(
         &self,
+        now: Time,
         before: &Node<Self::Core>,
         event: &Event<Self::Core>,
         after: &Node<Self::Core>,
         sent: &[Envelope<MessageOf<Self>>],
     ) -> Option<Self> {
-        let _ = (before, event, after, sent);
+        let _ = (now, before, event, after, sent);
         Some(self.clone())
     }
 

@@ -2,7 +2,8 @@
 //! 2, and Ongaro, *Consensus: Bridging Theory and Practice* (2014, the thesis).
 //!
 //! Implemented: elections with pre-vote and check-quorum, log replication with flow control, commitment, snapshots, reads
-//! without a log entry (at followers, or under a lease, too), leadership transfer, changes of the members by joint consensus, recovery from the log of records.
+//! without a log entry (also at followers, or under a lease), leadership transfer, membership changes by joint
+//! consensus, and recovery from the write-ahead log.
 //!
 //! The application gives the server snapshots of its state, which replace entries. The server holds the latest one in
 //! memory, and sends it to followers that lack these entries.
@@ -12,12 +13,16 @@
 //! and that waits for the sync.
 
 mod bug;
+mod config;
 mod elections;
 mod follower_reads;
 mod leases;
 mod log;
 mod membership;
 mod node;
+mod outbox;
+mod parts;
+mod progress;
 mod reads;
 mod recovery;
 mod replication;
@@ -25,57 +30,19 @@ mod snapshots;
 mod transfer;
 
 pub use bug::Bug;
-pub use log::{Entry, IndexedMembership, Log, Payload};
+pub use config::{Config, ConfigError, Limits};
+pub use follower_reads::FollowerReads;
+pub use log::{ENTRY_BYTES, Entry, IndexedMembership, Log, Payload};
 pub use membership::Membership;
-pub use node::{Progress, ProgressState, Raft, Role};
+pub use node::{Raft, Role};
+pub use progress::{Progress, ProgressState};
 pub use reads::Reads;
 pub use recovery::replace_lost_quorum;
 
-pub use crate::replicated::{Reply, Request};
+pub use crate::replicated::{Batch, Bytes, Reply, Request};
 
-use crate::Planted;
-use proofmark_core::{NodeId, Time, Wait};
+use proofmark_core::{NodeId, Time};
 use serde::{Deserialize, Serialize};
-use std::time::Duration;
-
-/// The configuration of a server.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Config {
-    /// The server.
-    pub id: NodeId,
-    /// The first members of the cluster. All of them must be given the same ones, at each start. A server that joins later
-    /// may have none: it learns the members from the log. Never use an identifier again.
-    pub members: Membership,
-    /// The election timeout. A new one is drawn from this range for every campaign.
-    pub election: Wait,
-    /// The time between two heartbeats.
-    pub heartbeat: Wait,
-    /// The greatest number of entries in a message.
-    pub batch: usize,
-    /// The greatest number of entries that a follower is sent before it acknowledges them.
-    pub window: u64,
-    /// The greatest number of entries that are not committed. A leader refuses more commands, so that its memory stays
-    /// limited when no quorum answers.
-    pub uncommitted: u64,
-    /// The greatest number of entries that the server keeps for followers that may lack them, after the application has
-    /// saved a snapshot.
-    pub keep: u64,
-    /// The greatest number of bytes of a snapshot in a message.
-    pub snapshot_part: usize,
-    /// Whether a server asks for pre-votes before it increments its term (thesis, section 9.6).
-    pub pre_vote: bool,
-    /// Whether a leader without a quorum steps down (section 6.2), and servers that hear from a leader ignore requests
-    /// for votes (section 4.2.3). Without it, a server that was removed can disturb the others.
-    pub check_quorum: bool,
-    /// The time for which a leader answers reads at once after a quorum has promised to vote for nobody else. It must be
-    /// shorter than the shortest election timeout by more than two clocks drift apart in that time, and clocks must not
-    /// jump. Needs `check_quorum`. With it, a restarted server takes no part within the shortest election timeout.
-    pub lease: Option<Duration>,
-    /// Whether a follower takes reads, which the leader confirms. Otherwise it refuses them and names the leader.
-    pub follower_reads: bool,
-    /// The planted bug.
-    pub planted: Planted<Bug>,
-}
 
 /// A message between servers.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -131,12 +98,12 @@ pub enum Message<C> {
         /// The term of that entry.
         previous_term: u64,
         /// The new entries.
-        entries: Vec<Entry<C>>,
+        entries: Batch<Entry<C>>,
         /// The leader's commit index.
         commit: u64,
-        /// The number of the round of reads that the leader confirms, 0 if there is none. The answer repeats it.
+        /// The stamp, which the answer repeats.
         #[serde(default)]
-        round: u64,
+        stamp: Stamp,
     },
     /// The follower's log matches the leader's.
     Match {
@@ -144,9 +111,9 @@ pub enum Message<C> {
         term: u64,
         /// The index up to which the logs match.
         index: u64,
-        /// The round of reads of the leader's message.
+        /// The stamp of the leader's message.
         #[serde(default)]
-        round: u64,
+        stamp: Stamp,
     },
     /// The follower's log does not match the leader's, or the follower is in a later term.
     Mismatch {
@@ -158,9 +125,9 @@ pub enum Message<C> {
         hint: u64,
         /// The term of that entry.
         hint_term: u64,
-        /// The round of reads of the leader's message.
+        /// The stamp of the leader's message.
         #[serde(default)]
-        round: u64,
+        stamp: Stamp,
     },
     /// A leader sends a part of its snapshot in place of entries that it no longer has.
     InstallSnapshot {
@@ -175,7 +142,7 @@ pub enum Message<C> {
         /// The number of bytes before this part.
         offset: u64,
         /// The bytes.
-        part: Vec<u8>,
+        part: Bytes,
         /// Whether no part follows.
         is_last: bool,
     },
@@ -185,38 +152,40 @@ pub enum Message<C> {
         index: u64,
         /// The number of bytes that the follower has.
         offset: u64,
+        /// Whether the part that it answers began after these, so that an earlier one is missing.
+        gap: bool,
     },
     /// A follower asks the leader to confirm reads.
     ReadIndex {
+        /// Its term.
+        term: u64,
         /// The reads, by the numbers that the application of the follower has given them.
         reads: Vec<u64>,
     },
     /// The leader has confirmed reads.
     ReadIndexResponse {
+        /// Its term.
+        term: u64,
         /// The reads.
         reads: Vec<u64>,
         /// The leader's commit index, which is not less than it was when the reads began.
         index: u64,
-    },
-    /// A leader asks for the promise to vote for nobody else within the shortest election timeout.
-    Lease {
-        /// Its term.
-        term: u64,
-        /// The time by its own clock.
-        asked: Time,
-    },
-    /// The server promises that.
-    LeaseResponse {
-        /// The term.
-        term: u64,
-        /// The time at which the leader has asked.
-        asked: Time,
     },
     /// A leader that hands over tells a follower to stand for election at once.
     TimeoutNow {
         /// The term of the leader.
         term: u64,
     },
+}
+
+/// Tells a leader how recent an answer is. It is set in `AppendEntries`, and the answer repeats it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Stamp {
+    /// The number of the round of reads that the leader confirms, 0 if there is none.
+    pub round: u64,
+    /// With leases: the time of sending, by the leader's clock. A server that repeats it promises not to vote within
+    /// the shortest election timeout.
+    pub sent: Option<Time>,
 }
 
 /// A record in a server's write-ahead log.
@@ -234,7 +203,7 @@ pub enum Record<C> {
         /// The index of the entry before them.
         previous: u64,
         /// The entries.
-        entries: Vec<Entry<C>>,
+        entries: Batch<Entry<C>>,
     },
     /// A snapshot. It replaces the entries up to its index, and all others unless they follow its last entry.
     Snapshot {
@@ -245,7 +214,7 @@ pub enum Record<C> {
         /// The members at that entry.
         members: Box<IndexedMembership>,
         /// The state of the application.
-        snapshot: Vec<u8>,
+        snapshot: Bytes,
     },
 }
 
@@ -260,4 +229,6 @@ pub enum Timer {
     Heartbeat,
     /// The time after which a leader gives up handing over.
     Transfer,
+    /// The time after which a follower asks again for the confirmation of its reads.
+    Read,
 }

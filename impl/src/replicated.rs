@@ -7,12 +7,16 @@
 mod server;
 mod sessions;
 
+pub use bytes::Bytes;
 pub use server::{Config, Operation, Proposal, Response, Server};
 pub use sessions::{SessionCommand, SessionOutput, Sessions};
 
 use proofmark_core::{Core, NodeId, Part};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+
+/// A list that holds a single item without an allocation. Make one with `[item].into()`, `vec.into()` or `collect()`.
+pub type Batch<T> = smallvec::SmallVec<[T; 1]>;
 
 /// A node of a replicated log: it appends commands to a log that is the same on all nodes.
 pub trait ReplicatedLog<C: Part>: Core<Request = Request<C>, Reply = Reply<C>> {
@@ -25,17 +29,17 @@ pub trait ReplicatedLog<C: Part>: Core<Request = Request<C>, Reply = Reply<C>> {
 #[non_exhaustive]
 pub enum Request<C> {
     /// Append commands to the log. Several at once share a write and a message.
-    Propose(Vec<C>),
+    Propose(Batch<C>),
     /// Confirm reads, so that the application can answer them from its state machine without an entry in the log. The
     /// application gives each read a number of its own, which it never uses again, even after a restart.
     Read(Vec<u64>),
     /// Replace the entries up to an index by a snapshot of the application, which has applied them. The node may keep them
-    /// for others that lack them. Ask again later, with a newer snapshot.
+    /// for others that lack them, until a later request of this kind.
     Compact {
         /// The index of the last entry that the snapshot replaces.
         index: u64,
         /// The snapshot.
-        snapshot: Vec<u8>,
+        snapshot: Bytes,
     },
     /// Hand the leadership over to another node. Until that leads or the leader gives up, commands are refused.
     Transfer(NodeId),
@@ -58,7 +62,7 @@ pub enum Reply<C> {
         /// The index of the last entry that the snapshot replaces.
         index: u64,
         /// The snapshot.
-        snapshot: Vec<u8>,
+        snapshot: Bytes,
     },
     /// Entries are committed. Between two starts, a node reports each entry at most once, in the order of the log. It
     /// reports all but those that a snapshot replaces.
@@ -66,17 +70,19 @@ pub enum Reply<C> {
         /// The index of the first one.
         first: u64,
         /// The commands of the entries. Logs also have entries without one.
-        commands: Vec<Option<C>>,
+        commands: Batch<Option<C>>,
     },
     /// The node does not lead or is handing over, so it has not appended the commands.
     NotLeader {
         /// The commands.
-        commands: Vec<C>,
+        commands: Batch<C>,
         /// The leader or the next one, if the node knows it.
         leader: Option<NodeId>,
     },
     /// The node has not appended the commands, because too many others are not committed yet. Ask again later.
-    Busy(Vec<C>),
+    Busy(Batch<C>),
+    /// The node has not taken these reads, because too many others wait. Ask again later.
+    ReadsBusy(Vec<u64>),
     /// The application can answer these reads now. It has applied all entries that it must show, if it has applied all
     /// that the node has reported.
     Readable(Vec<u64>),
@@ -90,6 +96,9 @@ pub enum Reply<C> {
 }
 
 /// A deterministic state machine. Its value, in the format of [`postcard`], is its snapshot.
+///
+/// That format has no field names. It cannot read serde's `flatten`, `skip_serializing_if`, `tag` and `untagged`, nor a
+/// snapshot of a type with other fields. A server panics rather than replace entries by a snapshot that it cannot read.
 pub trait StateMachine: Part {
     /// A command, which may change the state or only read it.
     type Command: Part;

@@ -2,10 +2,9 @@
 //! against the model.
 
 use proofmark_core::{Core, Input, MemoryLog, NodeId, Output, Time, Wait};
-use proofmark_impl::Planted;
 use proofmark_impl::raft::{
-    Config, Entry, Membership, Message, Payload, ProgressState, Raft, Record, Reply, Request, Role, Timer,
-    replace_lost_quorum,
+    Batch, Bytes, Config, Entry, Membership, Message, Payload, ProgressState, Raft, Record, Reply, Request, Role,
+    Stamp, Timer, replace_lost_quorum,
 };
 use proptest::prelude::*;
 use std::collections::BTreeSet;
@@ -14,22 +13,27 @@ use std::time::Duration;
 type Server = Raft<u8>;
 
 fn config(servers: u16) -> Config {
-    Config {
-        id: NodeId(0),
-        members: Membership::new((0..servers).map(NodeId), []),
-        election: Wait { least: Duration::from_millis(300), most: Duration::from_millis(600) },
-        heartbeat: Wait::of(Duration::from_millis(100)),
-        batch: 2,
-        window: 3,
-        uncommitted: 10,
-        keep: 0,
-        snapshot_part: 3,
-        pre_vote: true,
-        check_quorum: true,
-        lease: None,
-        follower_reads: true,
-        planted: Planted::none(),
-    }
+    let mut config = Config::new(NodeId(0), Membership::new((0..servers).map(NodeId), []));
+    let limits = &mut config.limits;
+    (limits.message_entries, limits.window_entries, limits.uncommitted_entries) = (2, 3, 10);
+    (limits.keep_entries, limits.snapshot_part_bytes) = (0, 3);
+    config
+}
+
+fn changed(change: impl FnOnce(&mut Config)) -> Config {
+    let mut config = config(3);
+    change(&mut config);
+    config
+}
+
+fn in_round(round: u64) -> Stamp {
+    Stamp { round, sent: None }
+}
+
+/// Returns a message of the leader of term 1 with this number of blank entries.
+fn append(previous: u64, count: usize, commit: u64, stamp: Stamp) -> Message<u8> {
+    let entries = vec![Entry { term: 1, payload: Payload::Blank }; count].into();
+    Message::AppendEntries { term: 1, previous, previous_term: previous.min(1), entries, commit, stamp }
 }
 
 /// A server with its disk, which syncs after every step.
@@ -86,21 +90,18 @@ impl Running {
 fn a_single_server_commits_what_it_is_asked_for() {
     let mut running = Running::new(1);
     running.take(Input::Fired(Timer::Election));
-    let outputs = running.take(Input::Request(Request::Propose(vec![7, 8])));
-    let commands = vec![Some(7), Some(8)];
+    let outputs = running.take(Input::Request(Request::Propose(vec![7, 8].into())));
+    let commands = vec![Some(7), Some(8)].into();
     assert!(outputs.contains(&Output::Reply(Reply::Committed { first: 2, commands })), "{outputs:?}");
 }
 
 #[test]
 fn a_follower_says_who_leads() {
     let mut running = Running::new(3);
-    let asked = || Input::Request(Request::Propose(vec![7]));
-    let refused = |leader| vec![Output::Reply(Reply::NotLeader { commands: vec![7], leader })];
+    let asked = || Input::Request(Request::Propose(vec![7].into()));
+    let refused = |leader| vec![Output::Reply(Reply::NotLeader { commands: vec![7].into(), leader })];
     assert_eq!(running.take(asked()), refused(None));
-    running.receive(
-        2,
-        Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries: vec![], commit: 0, round: 0 },
-    );
+    running.receive(2, append(0, 0, 0, in_round(0)));
     assert_eq!(running.take(asked()), refused(Some(NodeId(2))));
 }
 
@@ -108,12 +109,15 @@ fn a_follower_says_who_leads() {
 #[test]
 fn a_leader_sends_entries_before_they_are_durable() {
     let mut running = Running::elected();
-    running.receive(1, Message::Match { term: 1, index: 1, round: 0 });
-    let mut effects = running.server.step(Time::default(), Input::Request(Request::Propose(vec![7])));
+    running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) });
+    let mut effects = running.server.step(Time::default(), Input::Request(Request::Propose(vec![7].into())));
     let is_append = |output: &Output<Server>| matches!(output, Output::Send { to: NodeId(1), message: Message::AppendEntries { entries, .. } } if entries.len() == 1);
     assert!(effects.take_early().iter().any(is_append));
     assert!(
-        running.receive(1, Message::Match { term: 1, index: 2, round: 0 }).iter().all(|output| !is_committed(output))
+        running
+            .receive(1, Message::Match { term: 1, index: 2, stamp: in_round(0) })
+            .iter()
+            .all(|output| !is_committed(output))
     );
     let outputs = effects.release(&mut MemoryLog::new()).expect("it is in memory");
     let durable = outputs.into_iter().find_map(|output| match output {
@@ -132,9 +136,9 @@ fn a_leader_hands_over_to_a_server_that_has_its_log() {
             .any(|output| matches!(output, Output::Send { to: NodeId(1), message: Message::TimeoutNow { term: 1 } }))
     };
     assert!(!told(&running.take(Input::Request(Request::Transfer(NodeId(1))))));
-    assert!(told(&running.receive(1, Message::Match { term: 1, index: 1, round: 0 })));
-    let asked = || Input::Request(Request::Propose(vec![7]));
-    let refused = Output::Reply(Reply::NotLeader { commands: vec![7], leader: Some(NodeId(1)) });
+    assert!(told(&running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) })));
+    let asked = || Input::Request(Request::Propose(vec![7].into()));
+    let refused = Output::Reply(Reply::NotLeader { commands: vec![7].into(), leader: Some(NodeId(1)) });
     assert_eq!(running.take(asked()), [refused]);
     assert!(told(&running.take(Input::Fired(Timer::Heartbeat))), "the message can be lost");
     running.take(Input::Fired(Timer::Transfer));
@@ -145,10 +149,7 @@ fn a_leader_hands_over_to_a_server_that_has_its_log() {
 #[test]
 fn a_server_that_is_to_lead_stands_without_a_pre_vote() {
     let mut running = Running::new(3);
-    running.receive(
-        2,
-        Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries: vec![], commit: 0, round: 0 },
-    );
+    running.receive(2, append(0, 0, 0, in_round(0)));
     let outputs = running.receive(2, Message::TimeoutNow { term: 1 });
     let request = Message::RequestVote { term: 2, last: 0, last_term: 0, transfer: true };
     assert!(outputs.contains(&Output::Send { to: NodeId(1), message: request }), "{outputs:?}");
@@ -163,16 +164,16 @@ fn a_leader_answers_reads_when_a_quorum_has_answered() {
     assert!(running.take(read(7)).is_empty(), "it has committed nothing in its own term");
     let round = |outputs: &[Output<Server>]| {
         outputs.iter().find_map(|output| match output {
-            Output::Send { message: Message::AppendEntries { round, .. }, .. } => Some(*round),
+            Output::Send { message: Message::AppendEntries { stamp, .. }, .. } => Some(stamp.round),
             _ => None,
         })
     };
-    assert_eq!(round(&running.receive(1, Message::Match { term: 1, index: 1, round: 0 })), Some(1));
+    assert_eq!(round(&running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) })), Some(1));
     running.take(read(8));
     let readable = |reads: &[u64]| Output::Reply(Reply::Readable(reads.to_vec()));
-    let outputs = running.receive(2, Message::Match { term: 1, index: 1, round: 1 });
+    let outputs = running.receive(2, Message::Match { term: 1, index: 1, stamp: in_round(1) });
     assert!(outputs.contains(&readable(&[7])) && round(&outputs) == Some(2), "{outputs:?}");
-    assert!(!running.receive(1, Message::Match { term: 1, index: 1, round: 1 }).contains(&readable(&[8])));
+    assert!(!running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(1) }).contains(&readable(&[8])));
     let outputs = running.receive(1, Message::RequestVote { term: 2, last: 9, last_term: 1, transfer: true });
     assert!(outputs.contains(&Output::Reply(Reply::ReadRefused { reads: vec![8], leader: None })), "{outputs:?}");
 }
@@ -188,6 +189,8 @@ fn servers() -> impl Strategy<Value = BTreeSet<NodeId>> {
 fn messages() -> impl Strategy<Value = Message<u8>> {
     let term = || 0..4_u64;
     let index = || 0..6_u64;
+    let stamp = || (0..3_u64).prop_map(in_round);
+    let reads = || proptest::collection::vec(0..2_u64, 0..2);
     let members = (servers(), servers()).prop_map(|(voters, learners)| Membership::new(voters, learners));
     let payload = prop_oneof![
         Just(Payload::Blank),
@@ -195,7 +198,7 @@ fn messages() -> impl Strategy<Value = Message<u8>> {
         members.prop_map(|members| Payload::Membership(Box::new(members))),
     ];
     let entry = (term(), payload).prop_map(|(term, payload)| Entry { term, payload });
-    let entries = proptest::collection::vec(entry, 0..3);
+    let entries = proptest::collection::vec(entry, 0..3).prop_map(Batch::from);
     prop_oneof![
         (term(), index(), term()).prop_map(|(term, last, last_term)| Message::PreVote { term, last, last_term }),
         (term(), any::<bool>()).prop_map(|(term, granted)| Message::PreVoteResponse { term, granted }),
@@ -206,30 +209,43 @@ fn messages() -> impl Strategy<Value = Message<u8>> {
             transfer
         }),
         (term(), any::<bool>()).prop_map(|(term, granted)| Message::RequestVoteResponse { term, granted }),
-        (term(), index(), term(), entries, index(), 0..3_u64).prop_map(
-            |(term, previous, previous_term, entries, commit, round)| Message::AppendEntries {
+        (term(), index(), term(), entries, index(), stamp()).prop_map(
+            |(term, previous, previous_term, entries, commit, stamp)| Message::AppendEntries {
                 term,
                 previous,
                 previous_term,
                 entries,
                 commit,
-                round
+                stamp
             }
         ),
-        (term(), index(), 0..3_u64).prop_map(|(term, index, round)| Message::Match { term, index, round }),
-        (term(), index(), index(), term(), 0..3_u64).prop_map(|(term, index, hint, hint_term, round)| {
-            Message::Mismatch { term, index, hint, hint_term, round }
+        (term(), index(), stamp()).prop_map(|(term, index, stamp)| Message::Match { term, index, stamp }),
+        (term(), index(), index(), term(), stamp()).prop_map(|(term, index, hint, hint_term, stamp)| {
+            Message::Mismatch { term, index, hint, hint_term, stamp }
         }),
         term().prop_map(|term| Message::TimeoutNow { term }),
+        (term(), index(), term(), 0..2_u64, any::<bool>()).prop_map(|(term, index, last_term, offset, is_last)| {
+            let members = Box::new((0, config(3).members));
+            Message::InstallSnapshot { term, index, last_term, members, offset, part: snapshot(1), is_last }
+        }),
+        (index(), index(), any::<bool>()).prop_map(|(index, offset, gap)| Message::NextPart { index, offset, gap }),
+        (term(), reads()).prop_map(|(term, reads)| Message::ReadIndex { term, reads }),
+        (term(), reads(), index()).prop_map(|(term, reads, index)| Message::ReadIndexResponse { term, reads, index }),
     ]
 }
 
 fn inputs() -> impl Strategy<Value = Input<Server>> {
-    let timers =
-        prop_oneof![Just(Timer::Election), Just(Timer::Silence), Just(Timer::Heartbeat), Just(Timer::Transfer)];
+    let timers = prop_oneof![
+        Just(Timer::Election),
+        Just(Timer::Silence),
+        Just(Timer::Heartbeat),
+        Just(Timer::Transfer),
+        Just(Timer::Read)
+    ];
     prop_oneof![
         4 => (1..3_u16, messages()).prop_map(|(from, message)| Input::Receive { from: NodeId(from), message }),
-        1 => proptest::collection::vec(any::<u8>(), 0..3).prop_map(|commands| Input::Request(Request::Propose(commands))),
+        1 => (0..3_u8).prop_map(|count| Input::Request(Request::Propose((0..count).collect()))),
+        1 => (0..6_u64).prop_map(compact),
         1 => any::<u64>().prop_map(|read| Input::Request(Request::Read(vec![read]))),
         1 => (0..4_u16).prop_map(|to| Input::Request(Request::Transfer(NodeId(to)))),
         1 => (servers(), servers()).prop_map(|(voters, learners)| {
@@ -242,8 +258,11 @@ fn inputs() -> impl Strategy<Value = Input<Server>> {
 proptest! {
     /// Whatever a server is told, it goes on, and its disk has its term, its vote and its log, compacted or not.
     #[test]
-    fn a_server_takes_any_input_and_recovers_from_its_disk(inputs in proptest::collection::vec(inputs(), 0..40)) {
-        let mut running = Running::new(3);
+    fn a_server_takes_any_input_and_recovers_from_its_disk(
+        leads: bool,
+        inputs in proptest::collection::vec(inputs(), 0..40),
+    ) {
+        let mut running = if leads { Running::elected() } else { Running::new(3) };
         for input in inputs {
             running.take(input);
             let (recovered, _) = Server::recover(&config(3), &running.disk);
@@ -251,14 +270,14 @@ proptest! {
             prop_assert_eq!(durable(&recovered), durable(&running.server));
             let mut compacted = running.disk.clone();
             Server::compact(&mut compacted);
-            prop_assert!(compacted.len() <= 2);
+            prop_assert!(compacted.len() <= 3);
             prop_assert_eq!(Server::recover(&config(3), &compacted).0, recovered);
         }
     }
 }
 
 /// Snapshots of the tests have one byte for each entry.
-fn snapshot(index: u64) -> Vec<u8> {
+fn snapshot(index: u64) -> Bytes {
     (1..=index as u8).collect()
 }
 
@@ -270,7 +289,7 @@ fn compact(index: u64) -> Input<Server> {
 fn parts(outputs: &[Output<Server>]) -> Vec<(u64, Vec<u8>, bool)> {
     let part = |output: &Output<Server>| match output {
         Output::Send { to: NodeId(1), message: Message::InstallSnapshot { offset, part, is_last, .. } } => {
-            Some((*offset, part.clone(), *is_last))
+            Some((*offset, part.to_vec(), *is_last))
         }
         _ => None,
     };
@@ -280,9 +299,9 @@ fn parts(outputs: &[Output<Server>]) -> Vec<(u64, Vec<u8>, bool)> {
 /// A leader of term 1 whose log is a snapshot up to entry 4, which server 2 has.
 fn compacted() -> Running {
     let mut running = Running::elected();
-    running.take(Input::Request(Request::Propose(vec![7, 8, 9])));
-    running.receive(2, Message::Match { term: 1, index: 1, round: 0 });
-    running.receive(2, Message::Match { term: 1, index: 4, round: 0 });
+    running.take(Input::Request(Request::Propose(vec![7, 8, 9].into())));
+    running.receive(2, Message::Match { term: 1, index: 1, stamp: in_round(0) });
+    running.receive(2, Message::Match { term: 1, index: 4, stamp: in_round(0) });
     assert_eq!(running.server.commit(), 4);
     running.take(compact(5));
     assert_eq!(running.server.log().start(), 0, "entry 5 is not committed");
@@ -300,21 +319,23 @@ fn a_snapshot_arrives_in_parts_that_can_be_lost() {
             _ => None,
         })
     };
-    let outputs = running.receive(1, Message::Mismatch { term: 1, index: 0, hint: 0, hint_term: 0, round: 0 });
+    let outputs = running.take(Input::Fired(Timer::Heartbeat));
     let first = vec![(0, vec![1, 2, 3], false)];
     assert_eq!(parts(&outputs), first);
-    let next = |offset| Message::NextPart { index: 4, offset };
-    assert_eq!(parts(&running.receive(1, next(3))), [(3, vec![4], true)]);
-    assert!(parts(&running.receive(1, next(3))).is_empty(), "the message is repeated");
+    let next = |offset, gap| Message::NextPart { index: 4, offset, gap };
+    assert_eq!(parts(&running.receive(1, next(3, false))), [(3, vec![4], true)]);
+    assert!(parts(&running.receive(1, next(3, false))).is_empty(), "the message is repeated");
     // The last part is lost.
     assert_eq!(previous(&running.take(Input::Fired(Timer::Heartbeat))), Some(4));
-    let lacks = Message::Mismatch { term: 1, index: 4, hint: 0, hint_term: 0, round: 0 };
-    assert_eq!(parts(&running.receive(1, lacks)), [(3, vec![4], true)]);
+    let lacks = Message::Mismatch { term: 1, index: 4, hint: 0, hint_term: 0, stamp: in_round(0) };
+    assert_eq!(parts(&running.receive(1, lacks)), [(4, vec![], true)]);
+    assert_eq!(parts(&running.receive(1, next(3, true))), [(3, vec![4], true)]);
+    assert!(parts(&running.receive(1, next(3, true))).is_empty(), "the gap is known");
     // The follower has crashed, and begins again.
-    assert_eq!(parts(&running.receive(1, next(0))), first);
-    running.receive(1, Message::Match { term: 1, index: 4, round: 0 });
-    let Role::Leader(progress) = running.server.role() else { panic!("it leads") };
-    assert_eq!((progress[&NodeId(1)].state, progress[&NodeId(1)].next), (ProgressState::Replicate, 5));
+    assert_eq!(parts(&running.receive(1, next(0, true))), first);
+    running.receive(1, Message::Match { term: 1, index: 4, stamp: in_round(0) });
+    let progress = running.server.progress(NodeId(1)).expect("it leads");
+    assert_eq!((progress.state, progress.next), (ProgressState::Replicate, 5));
 }
 
 #[test]
@@ -325,17 +346,19 @@ fn a_follower_continues_from_a_snapshot() {
         last_term: 1,
         members: Box::new((0, config(3).members)),
         offset: offset as u64,
-        part: snapshot(4)[offset..end].to_vec(),
+        part: snapshot(4).slice(offset..end),
         is_last: end == 4,
     };
     let mut running = Running::new(3);
-    let wants = |offset| vec![Output::Send { to: NodeId(2), message: Message::NextPart { index: 4, offset } }];
-    assert_eq!(running.receive(2, part(3, 4)), wants(0));
-    assert_eq!(running.receive(2, part(0, 3)), wants(3));
+    let wants =
+        |offset, gap| vec![Output::Send { to: NodeId(2), message: Message::NextPart { index: 4, offset, gap } }];
+    assert_eq!(running.receive(2, part(3, 4)), wants(0, true));
+    assert_eq!(running.receive(2, part(0, 3)), wants(3, false));
     let restored = Output::Reply(Reply::Restored { index: 4, snapshot: snapshot(4) });
     let outputs = running.receive(2, part(3, 4));
     assert!(outputs.contains(&restored), "{outputs:?}");
-    let matches = |index| Output::Send { to: NodeId(2), message: Message::Match { term: 2, index, round: 0 } };
+    let matches =
+        |index| Output::Send { to: NodeId(2), message: Message::Match { term: 2, index, stamp: in_round(0) } };
     assert!(outputs.contains(&matches(4)));
     // It has the entry, so it needs no snapshot.
     assert!(running.receive(2, part(0, 3)).contains(&matches(4)));
@@ -345,70 +368,44 @@ fn a_follower_continues_from_a_snapshot() {
     assert!(effects.release(&mut MemoryLog::new()).expect("it is in memory").contains(&restored));
 }
 
-/// A server keeps what others may lack, until that is too much.
+/// It may lead next, and does not know what the others have.
 #[test]
-fn entries_are_kept_for_slow_followers() {
-    let mut running = Running::with(&Config { keep: 5, ..config(3) });
-    running.receive(
-        2,
-        Message::AppendEntries {
-            term: 1,
-            previous: 0,
-            previous_term: 0,
-            entries: vec![Entry { term: 1, payload: Payload::Blank }; 5],
-            commit: 5,
-            round: 0,
-        },
-    );
+fn a_follower_keeps_its_latest_entries() {
+    let mut running = Running::with(&changed(|config| config.limits.keep_entries = 3));
+    running.receive(2, append(0, 5, 5, in_round(0)));
     running.take(compact(3));
     assert_eq!(running.server.log().start(), 0);
-    running.receive(
-        2,
-        Message::AppendEntries {
-            term: 1,
-            previous: 5,
-            previous_term: 1,
-            entries: vec![Entry { term: 1, payload: Payload::Blank }],
-            commit: 5,
-            round: 0,
-        },
-    );
-    running.take(compact(3));
+    running.receive(2, append(5, 1, 6, in_round(0)));
+    running.take(compact(6));
     assert_eq!((running.server.log().start(), running.server.log().after(0).len()), (3, 3));
 }
 
 /// A follower answers a read once it has committed what the leader had, and asks again if that takes long.
 #[test]
 fn a_follower_answers_reads_that_the_leader_confirms() {
-    let heartbeat = |commit| Message::AppendEntries {
-        term: 1,
-        previous: 1,
-        previous_term: 1,
-        entries: Vec::new(),
-        commit,
-        round: 0,
-    };
     let mut running = Running::new(3);
     let read = || Input::Request(Request::Read(vec![7]));
     assert_eq!(running.take(read()), [Output::Reply(Reply::ReadRefused { reads: vec![7], leader: None })]);
-    let entries = vec![Entry { term: 1, payload: Payload::Blank }];
-    let first = Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 0, round: 0 };
-    running.receive(2, first);
-    let asks = Output::Send { to: NodeId(2), message: Message::ReadIndex { reads: vec![7] } };
-    assert_eq!(running.take(read()), std::slice::from_ref(&asks));
-    assert!(running.receive(2, heartbeat(0)).contains(&asks));
-    assert!(running.receive(2, Message::ReadIndexResponse { reads: vec![7], index: 1 }).is_empty());
-    let outputs = running.receive(2, heartbeat(1));
-    assert!(outputs.contains(&Output::Reply(Reply::Readable(vec![7]))) && !outputs.contains(&asks), "{outputs:?}");
+    running.receive(2, append(0, 1, 0, in_round(0)));
+    let asks =
+        |reads: &[u64]| Output::Send { to: NodeId(2), message: Message::ReadIndex { term: 1, reads: reads.into() } };
+    assert!(running.take(read()).contains(&asks(&[7])));
+    assert!(running.take(Input::Request(Request::Read(vec![8, 9]))).is_empty());
+    assert!(running.take(Input::Fired(Timer::Read)).contains(&asks(&[7])));
+    let response = || Message::ReadIndexResponse { term: 1, reads: vec![7], index: 1 };
+    assert_eq!(running.receive(2, response()), [Output::Disarm(Timer::Read)]);
+    let outputs = running.receive(2, append(1, 0, 1, in_round(0)));
+    assert!(outputs.contains(&Output::Reply(Reply::Readable(vec![7]))) && outputs.contains(&asks(&[8, 9])));
+    assert!(running.receive(2, response()).is_empty(), "it confirms no later read");
 }
 
 /// The leader counts the time from when it asked, and has no lease after it has told another server to stand.
 #[test]
 fn a_leader_answers_reads_at_once_while_it_has_a_lease() {
     let lease = Some(Duration::from_millis(200));
-    let mut running = Running::with(&Config { lease, ..config(3) });
+    let mut running = Running::with(&changed(|config| config.lease = lease));
     running.elect();
-    running.receive(1, Message::Match { term: 1, index: 1, round: 0 });
+    running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) });
     let answers = |running: &mut Running, millis: u64| {
         let now = Time::default() + Duration::from_millis(millis);
         let effects = running.server.step(now, Input::Request(Request::Read(vec![millis])));
@@ -416,9 +413,10 @@ fn a_leader_answers_reads_at_once_while_it_has_a_lease() {
         outputs.contains(&Output::Reply(Reply::Readable(vec![millis])))
     };
     assert!(!answers(&mut running, 1));
-    let ask = Message::Lease { term: 1, asked: Time::default() };
-    assert!(running.take(Input::Fired(Timer::Heartbeat)).contains(&Output::Send { to: NodeId(1), message: ask }));
-    running.receive(1, Message::LeaseResponse { term: 1, asked: Time::default() });
+    let stamp = Stamp { round: 1, sent: Some(Time::default()) };
+    let heartbeat = Output::Send { to: NodeId(1), message: append(1, 0, 1, stamp) };
+    assert!(running.take(Input::Fired(Timer::Heartbeat)).contains(&heartbeat));
+    running.receive(1, Message::Match { term: 1, index: 1, stamp });
     assert!(answers(&mut running, 199) && !answers(&mut running, 200));
     running.take(Input::Request(Request::Transfer(NodeId(1))));
     running.take(Input::Fired(Timer::Transfer));
@@ -428,16 +426,14 @@ fn a_leader_answers_reads_at_once_while_it_has_a_lease() {
 /// A server promises only what it keeps, also after a restart.
 #[test]
 fn a_server_that_has_promised_a_lease_does_not_vote() {
-    let config = Config { lease: Some(Duration::from_millis(200)), ..config(3) };
+    let config = changed(|config| config.lease = Some(Duration::from_millis(200)));
     let mut running = Running::with(&config);
-    let ask = || Message::Lease { term: 1, asked: Time::default() };
-    assert!(running.receive(2, ask()).is_empty(), "it has not heard from this leader");
-    let entries = vec![Entry { term: 1, payload: Payload::Blank }];
-    let append = Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 0, round: 0 };
-    running.receive(2, append);
-    let promise = Message::LeaseResponse { term: 1, asked: Time::default() };
+    let asked = Stamp { round: 0, sent: Some(Time::default()) };
+    let answer = |stamp| Output::Send { to: NodeId(2), message: Message::Match { term: 1, index: 1, stamp } };
+    assert!(Running::new(3).receive(2, append(0, 1, 0, asked)).contains(&answer(in_round(0))), "it has no leases");
+    running.receive(2, append(0, 1, 0, in_round(0)));
     let renewed = Output::Arm { timer: Timer::Silence, wait: Wait::of(Duration::from_millis(300)) };
-    assert_eq!(running.receive(2, ask()), [Output::Send { to: NodeId(2), message: promise }, renewed]);
+    assert_eq!(running.receive(2, append(1, 0, 0, asked)), [renewed, answer(asked)]);
 
     let mut restarted = Running { server: Server::recover(&config, &running.disk).0, disk: running.disk };
     let request = || Message::RequestVote { term: 2, last: 1, last_term: 1, transfer: false };
@@ -450,11 +446,11 @@ fn a_server_that_has_promised_a_lease_does_not_vote() {
 #[test]
 fn a_leader_without_a_quorum_refuses_commands_in_the_end() {
     let mut running = Running::elected();
-    running.take(Input::Request(Request::Propose(vec![7; 9])));
-    let outputs = running.take(Input::Request(Request::Propose(vec![8])));
-    assert_eq!((outputs, running.server.log().last()), (vec![Output::Reply(Reply::Busy(vec![8]))], 10));
-    running.receive(1, Message::Match { term: 1, index: 2, round: 0 });
-    running.take(Input::Request(Request::Propose(vec![8])));
+    running.take(Input::Request(Request::Propose(vec![7; 9].into())));
+    let outputs = running.take(Input::Request(Request::Propose(vec![8].into())));
+    assert_eq!((outputs, running.server.log().last()), (vec![Output::Reply(Reply::Busy(vec![8].into()))], 10));
+    running.receive(1, Message::Match { term: 1, index: 2, stamp: in_round(0) });
+    running.take(Input::Request(Request::Propose(vec![8].into())));
     assert_eq!(running.server.log().last(), 11);
 }
 
@@ -462,15 +458,19 @@ fn a_leader_without_a_quorum_refuses_commands_in_the_end() {
 #[test]
 fn a_server_goes_on_after_the_loss_of_a_quorum() {
     let mut lost = Running::new(3);
-    let entries = vec![Entry { term: 1, payload: Payload::Blank }, Entry { term: 1, payload: Payload::Command(7) }];
-    lost.receive(2, Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 1, round: 0 });
+    let entries =
+        vec![Entry { term: 1, payload: Payload::Blank }, Entry { term: 1, payload: Payload::Command(7) }].into();
+    lost.receive(
+        2,
+        Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 1, stamp: in_round(0) },
+    );
     let alone = Membership::new([NodeId(0)], []);
     lost.disk.extend(replace_lost_quorum(&config(3), &lost.disk, alone.clone()));
 
     let mut running = Running { server: Server::recover(&config(3), &lost.disk).0, disk: lost.disk };
     assert_eq!(running.server.members(), &alone);
     let outputs = running.take(Input::Fired(Timer::Election));
-    let commands = vec![None, Some(7), None, None];
+    let commands = vec![None, Some(7), None, None].into();
     assert!(outputs.contains(&Output::Reply(Reply::Committed { first: 1, commands })), "{outputs:?}");
     let grow = Request::SetMembers { voters: [NodeId(0), NodeId(3)].into(), learners: BTreeSet::new() };
     assert_eq!(members_sent(&running.take(Input::Request(grow)), 3), [Membership::new([NodeId(0)], [NodeId(3)])]);
@@ -479,7 +479,9 @@ fn a_server_goes_on_after_the_loss_of_a_quorum() {
 /// Returns the members that the outputs tell server `to` about.
 fn members_sent(outputs: &[Output<Server>], to: u16) -> Vec<Membership> {
     let entries = |output: &Output<Server>| match output {
-        Output::Send { to: other, message: Message::AppendEntries { entries, .. } } if other.0 == to => entries.clone(),
+        Output::Send { to: other, message: Message::AppendEntries { entries, .. } } if other.0 == to => {
+            entries.to_vec()
+        }
         _ => Vec::new(),
     };
     let members = |entry: Entry<u8>| {
@@ -494,7 +496,7 @@ fn members_change_in_steps() {
     let servers = |ids: &[u16]| ids.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
     let of = |voters: &[u16], learners: &[u16]| Membership::new(servers(voters), servers(learners));
     let mut running = Running::elected();
-    let matches = |index| Message::Match { term: 1, index, round: 0 };
+    let matches = |index| Message::Match { term: 1, index, stamp: in_round(0) };
     let replace = Request::SetMembers { voters: servers(&[1, 2, 3]), learners: BTreeSet::new() };
     assert!(running.take(Input::Request(replace)).is_empty(), "it has committed nothing in its own term");
 
@@ -518,14 +520,62 @@ fn members_change_in_steps() {
 /// A server that joins has no members until the log or a snapshot tells them.
 #[test]
 fn a_server_that_joins_does_not_stand_for_election() {
-    let mut running = Running::with(&Config { members: Membership::default(), ..config(3) });
+    let mut running = Running::with(&changed(|config| config.members = Membership::default()));
     running.take(Input::Fired(Timer::Election));
     assert_eq!(running.server.term(), 0);
     let members = Membership::new([NodeId(0), NodeId(1)], []);
-    let entries = vec![Entry { term: 1, payload: Payload::Membership(Box::new(members.clone())) }];
-    let message = Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 0, round: 0 };
+    let entries = vec![Entry { term: 1, payload: Payload::Membership(Box::new(members.clone())) }].into();
+    let message =
+        Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 0, stamp: in_round(0) };
     running.receive(1, message);
     assert_eq!(running.server.members(), &members);
     running.take(Input::Fired(Timer::Election));
     assert!(matches!(running.server.role(), Role::PreCandidate(_)));
+}
+
+fn set_members(voters: &[u16], learners: &[u16]) -> Input<Server> {
+    let [voters, learners] = [voters, learners].map(|ids| ids.iter().copied().map(NodeId).collect());
+    Input::Request(Request::SetMembers { voters, learners })
+}
+
+#[test]
+fn a_learner_that_is_down_is_not_promoted() {
+    let mut running = Running::new(1);
+    running.take(Input::Fired(Timer::Election));
+    running.take(set_members(&[0], &[1]));
+    let answer = || Message::Match { term: 1, index: 2, stamp: in_round(0) };
+    running.receive(1, answer());
+    running.take(set_members(&[0, 1], &[]));
+    assert!(!running.server.members().is_voter(NodeId(1)));
+    running.receive(1, answer());
+    assert!(running.server.members().is_voter(NodeId(1)));
+}
+
+#[test]
+fn a_read_is_answered_after_all_other_voters_have_left() {
+    let mut running = Running::elected();
+    running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) });
+    running.take(set_members(&[0], &[]));
+    running.take(Input::Request(Request::Read(vec![7])));
+    running.receive(1, Message::Match { term: 1, index: 2, stamp: in_round(0) });
+    assert!(running.take(Input::Fired(Timer::Heartbeat)).contains(&Output::Reply(Reply::Readable(vec![7]))));
+}
+
+#[test]
+fn a_learner_without_a_leader_refuses_its_reads() {
+    let mut running = Running::with(&changed(|config| config.members = Membership::new([NodeId(2)], [NodeId(0)])));
+    running.receive(2, append(0, 1, 1, in_round(0)));
+    running.take(Input::Request(Request::Read(vec![7])));
+    running.take(Input::Fired(Timer::Silence));
+    let refused = Output::Reply(Reply::ReadRefused { reads: vec![7], leader: None });
+    assert!(running.take(Input::Fired(Timer::Election)).contains(&refused));
+}
+
+#[test]
+fn a_follower_that_has_lost_its_disk_is_probed_once_per_heartbeat() {
+    let mut running = Running::elected();
+    running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) });
+    running.take(Input::Request(Request::Propose([7].into())));
+    let refusal = |index| Message::Mismatch { term: 1, index, hint: 0, hint_term: 0, stamp: in_round(0) };
+    assert_eq!([2, 1].map(|index| running.receive(1, refusal(index)).len()), [1, 0]);
 }

@@ -1,30 +1,37 @@
 //! Results that are computed once for all threads.
 
+use super::shared::Digest;
+use crossbeam_utils::sync::ShardedLock;
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
 use std::hash::Hash;
-use std::sync::{PoisonError, RwLock};
+use std::sync::PoisonError;
 
-/// The results of a function by its argument.
-pub(super) struct Cache<K, V>(RwLock<HashMap<K, V, FixedState>>);
+/// The results of a function of a node and another argument. As in the search, a node is known by its digest.
+pub(super) struct Cache<K, V>(ShardedLock<Map<Digest, Map<K, V>>>);
 
-impl<K: Eq + Hash, V: Clone> Cache<K, V> {
+type Map<K, V> = HashMap<K, V, FixedState>;
+
+impl<K: Clone + Eq + Hash, V> Cache<K, V> {
     pub(super) fn new() -> Self {
-        Self(RwLock::default())
+        Self(ShardedLock::default())
     }
 
-    /// Returns the result for `key`, which `compute` returns the first time.
-    pub(super) fn get(&self, key: K, compute: impl FnOnce(&K) -> V) -> V {
-        if let Some(known) = self.0.read().unwrap_or_else(PoisonError::into_inner).get(&key) {
-            return known.clone();
+    /// Reads the result for a node and `key`, which `compute` returns the first time. `read` must not use this cache.
+    pub(super) fn get<R>(&self, node: Digest, key: &K, compute: impl FnOnce() -> V, read: impl FnOnce(&V) -> R) -> R {
+        let all = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = all.get(&node).and_then(|of_node| of_node.get(key)) {
+            return read(known);
         }
-        let value = compute(&key);
-        self.0.write().unwrap_or_else(PoisonError::into_inner).insert(key, value.clone());
-        value
+        drop(all);
+        let value = compute();
+        let result = read(&value);
+        self.0.write().unwrap_or_else(PoisonError::into_inner).entry(node).or_default().insert(key.clone(), value);
+        result
     }
 
     /// Shows all results.
     pub(super) fn each(&self, see: impl FnMut(&V)) {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).values().for_each(see);
+        self.0.read().unwrap_or_else(PoisonError::into_inner).values().flat_map(HashMap::values).for_each(see);
     }
 }

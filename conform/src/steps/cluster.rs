@@ -1,18 +1,16 @@
 //! A cluster of nodes as a model, whose steps are checked.
 
-use super::cache::Cache;
 use super::code::Stepped;
 use super::event::EVENTS;
 use super::judge::{Judge, Refines};
 use super::missing::Missing;
-use super::node::{Shared, arrow, sent};
-use super::scenario::Rename;
+use super::node::{SharedNode, arrow};
+use super::shared::{Renamed, Shared};
 use super::{Event, MessageOf, Node, Protocol, REFINES, Scenario, TAKES_ALL};
 use crate::cluster::{Envelope, is_never};
 use proofmark_check::state_text::structured;
 use proofmark_core::{Core, NodeId};
 use proofmark_vocabulary::{Clause, Describe, Formula, Model, Scene, Temporal, Value};
-use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::sync::Arc;
 
@@ -22,12 +20,7 @@ pub struct Cluster<P: Protocol> {
     judge: Arc<Judge<P>>,
     /// All ways to rename the nodes.
     renamings: Vec<Renaming>,
-    /// The nodes under their other names.
-    renamed: Cache<Shared<P::Core>, Renamed<P::Core>>,
 }
-
-/// A node after every renaming.
-type Renamed<C> = Arc<[Shared<C>]>;
 
 /// New names for the nodes.
 struct Renaming {
@@ -40,8 +33,9 @@ struct Renaming {
 /// A state of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct State<C: Core> {
-    nodes: Vec<Shared<C>>,
-    network: Arc<BTreeSet<Envelope<C::Message>>>,
+    nodes: Vec<SharedNode<C>>,
+    /// In order, each once.
+    network: Vec<Shared<Envelope<C::Message>>>,
     crashes: u32,
 }
 
@@ -57,11 +51,11 @@ impl<C: Core> State<C> {
     }
 
     /// Returns the messages in flight.
-    pub fn network(&self) -> &BTreeSet<Envelope<C::Message>> {
-        &self.network
+    pub fn network(&self) -> impl Iterator<Item = &Envelope<C::Message>> {
+        self.network.iter().map(|message| &**message)
     }
 
-    pub(super) fn shared(&self, node: NodeId) -> &Shared<C> {
+    pub(super) fn shared(&self, node: NodeId) -> &SharedNode<C> {
         &self.nodes[node.index()]
     }
 }
@@ -78,7 +72,7 @@ impl<P: Protocol> Cluster<P> {
         let judge = Arc::new(Judge::new(protocol, model));
         let scenario = &judge.code.scenario;
         let renamings = if scenario.rename.is_some() { renamings(scenario.configs.len()) } else { Vec::new() };
-        Self { judge, renamings, renamed: Cache::new() }
+        Self { judge, renamings }
     }
 
     /// Returns the protocol.
@@ -95,27 +89,18 @@ impl<P: Protocol> Cluster<P> {
     }
 
     /// Returns what a node does with an event, `None` if the event cannot happen.
-    pub(super) fn step(&self, node: &Shared<P::Core>, event: Event<P::Core>) -> Stepped<P::Core> {
+    pub(super) fn step(&self, node: &SharedNode<P::Core>, event: &Event<P::Core>) -> Stepped<P::Core> {
         self.judge.code.step(node, event)
     }
 
     /// Returns the first step that the model allows a node and the code does not take.
     pub(super) fn missing(&self, state: &State<P::Core>) -> Option<Missing> {
-        (0..).map(NodeId).zip(&state.nodes).find_map(|(id, node)| self.judge.options(id, node).missing.clone())
+        (0..).map(NodeId).zip(&state.nodes).find_map(|(id, node)| self.judge.missing(id, node))
     }
 
     /// Returns for each node whether it can take every step that the model allows it.
     fn takes_all(&self, state: &State<P::Core>) -> impl Iterator<Item = bool> {
-        (0..).map(NodeId).zip(&state.nodes).map(|(id, node)| self.judge.options(id, node).missing.is_none())
-    }
-
-    /// Returns a node after every renaming.
-    fn renamed(&self, node: &Shared<P::Core>, rename: &Rename<P::Core>) -> Renamed<P::Core> {
-        let renamed = |node: &Shared<_>| {
-            let renamed = self.renamings.iter().map(|renaming| (rename.node)(node, &renaming.names));
-            renamed.map(|node| self.judge.code.shared(node)).collect()
-        };
-        self.renamed.get(node.clone(), renamed)
+        (0..).map(NodeId).zip(&state.nodes).map(|(id, node)| self.judge.missing(id, node).is_none())
     }
 }
 
@@ -124,17 +109,17 @@ impl<P: Protocol> Model for Cluster<P> {
     type Action = Event<P::Core>;
 
     fn init_states(&self) -> Vec<Self::State> {
-        let nodes = self.scenario().configs.iter().map(|_| self.judge.code.shared(Node::down(Vec::new()))).collect();
-        let down = State { nodes, network: Arc::default(), crashes: 0 };
+        let nodes = self.scenario().configs.iter().map(|_| Shared::new(Node::down(Vec::new()))).collect();
+        let down = State { nodes, network: Vec::new(), crashes: 0 };
         let ids = (0..).map(NodeId).take(self.scenario().configs.len());
         vec![ids.fold(down, |state, node| self.next_state(&state, Event::Restart(node)).unwrap_or(state))]
     }
 
     fn actions(&self, state: &Self::State, events: &mut Vec<Self::Action>) {
         let is_up = |node: NodeId| state.nodes.get(node.index()).is_some_and(|node| node.core().is_some());
-        events.extend(state.network.iter().filter(|message| is_up(message.to)).cloned().map(Event::Receive));
+        events.extend(state.network().filter(|message| is_up(message.to)).cloned().map(Event::Receive));
         if self.scenario().messages.is_some() {
-            events.extend(state.network.iter().cloned().map(Event::Lose));
+            events.extend(state.network().cloned().map(Event::Lose));
         }
         for (to, request) in &self.scenario().requests {
             if state.node(*to).core().is_some_and(|core| (self.scenario().accepts)(core, request)) {
@@ -147,29 +132,35 @@ impl<P: Protocol> Model for Cluster<P> {
     }
 
     fn next_state(&self, state: &Self::State, event: Self::Action) -> Option<Self::State> {
-        let node = event.node();
-        let mut after = state.clone();
-        match &event {
-            Event::Lose(message) => return Arc::make_mut(&mut after.network).remove(message).then_some(after),
-            Event::Receive(message) if self.scenario().messages.is_some() => {
-                Arc::make_mut(&mut after.network).remove(message);
+        let gone = match &event {
+            Event::Lose(message) => Some(state.network().position(|sent| sent == message)?),
+            Event::Receive(message) => {
+                self.scenario().messages.and_then(|_| state.network().position(|sent| sent == message))
             }
-            Event::Crash(_) => after.crashes += 1,
-            _ => {}
+            _ => None,
+        };
+        let staying = state.network.iter().enumerate().filter(|(place, _)| Some(*place) != gone);
+        let mut network = Vec::with_capacity(state.network.len() + 2);
+        network.extend(staying.map(|(_, message)| message.clone()));
+        let crashes = state.crashes + u32::from(matches!(event, Event::Crash(_)));
+        if matches!(event, Event::Lose(_)) {
+            return Some(State { nodes: state.nodes.clone(), network, crashes });
         }
-        let step = self.step(state.nodes.get(node.index())?, event)?;
-        after.nodes[node.index()] = step.after.clone();
-        for message in sent(node, &step.outputs) {
-            if !after.network.contains(&message) {
-                Arc::make_mut(&mut after.network).insert(message);
+        let acting = event.node().index();
+        self.judge.code.read_step(state.nodes.get(acting)?, &event, |known| {
+            for message in &known.sent {
+                if let Err(place) = network.binary_search(message) {
+                    network.insert(place, message.clone());
+                }
             }
-        }
-        Some(after)
+            let node = |(id, node)| if id == acting { &known.step.after } else { node };
+            State { nodes: state.nodes.iter().enumerate().map(node).cloned().collect(), network, crashes }
+        })
     }
 
     fn within_boundary(&self, state: &Self::State) -> bool {
-        let waiting = || (0..).map(NodeId).zip(state.nodes()).map(|(id, node)| node.unsent(id).len());
-        self.scenario().messages.is_none_or(|most| state.network.len() + waiting().sum::<usize>() <= most)
+        let held_back: usize = state.nodes().map(|node| node.held_back).sum();
+        self.scenario().messages.is_none_or(|most| state.network.len() + held_back <= most)
             && state.nodes().filter_map(Node::core).all(|core| (self.scenario().within)(core))
     }
 }
@@ -209,7 +200,7 @@ impl<P: Protocol> Describe for Cluster<P> {
         let envelope = |sent: &Envelope<_>| Value::Text(format!("{} to {}: {:?}", sent.from, sent.to, sent.message));
         Value::record([
             ("nodes", Value::list(nodes)),
-            ("network", Value::set(state.network.iter().map(envelope))),
+            ("network", Value::set(state.network().map(envelope))),
             ("crashes", i64::from(state.crashes).into()),
         ])
     }
@@ -223,7 +214,7 @@ impl<P: Protocol> Describe for Cluster<P> {
             return Scene { lost: vec![arrow(lost)], fault: event.fault(), ..Scene::at(lost.to.index()) };
         }
         let impossible = || Scene { fault: event.fault(), ..Scene::at(event.node().index()) };
-        let step = self.step(before.shared(event.node()), event.clone());
+        let step = self.step(before.shared(event.node()), event);
         step.map_or_else(impossible, |step| step.scene(event, self.scenario().configs.len()))
     }
 
@@ -257,25 +248,33 @@ impl<P: Protocol> Describe for Cluster<P> {
         self.takes_all(state).enumerate().map(clause).collect()
     }
 
-    /// The state under the names that give its nodes the least hashes; of several, those with the least messages.
+    /// The state under the names that give its nodes the least hashes; of several, those that give its messages the
+    /// least sum of hashes.
     fn canonical(&self, state: &State<P::Core>) -> Option<State<P::Core>> {
         let rename = self.scenario().rename.as_ref()?;
-        let nodes: &Vec<_> = &state.nodes.iter().map(|node| self.renamed(node, rename)).collect();
-        let after = |place: usize| self.renamings[place].nodes.iter().map(move |node| &nodes[node.index()][place]);
-        let hashes = |place: usize| after(place).map(Shared::digest);
-        let least = (0..self.renamings.len()).min_by(|one, other| hashes(*one).cmp(hashes(*other)))?;
-        let alike = (least..self.renamings.len()).filter(|place| hashes(*place).eq(hashes(least)));
-        let network = |place: usize| {
-            let names = &self.renamings[place].names;
-            let renamed = |Envelope { from, to, message }: &Envelope<_>| Envelope {
-                from: names[from.index()],
-                to: names[to.index()],
-                message: (rename.message)(message, names),
-            };
-            state.network.iter().map(renamed).collect::<BTreeSet<_>>()
+        let (code, names) = (&self.judge.code, || self.renamings.iter().map(|renaming| &renaming.names));
+        let nodes = |place: usize| {
+            let nodes = self.renamings[place].nodes.iter().map(|&id| state.shared(id));
+            nodes.map(move |node| &code.nodes.renamed(node, names().map(|names| (rename.node)(node, names)))[place])
         };
-        let (place, network) = alike.map(|place| (place, network(place))).min_by(|one, other| one.1.cmp(&other.1))?;
-        Some(State { nodes: after(place).cloned().collect(), network: Arc::new(network), crashes: state.crashes })
+        let messages = |place: usize| {
+            state.network.iter().map(move |sent| {
+                let renamed = names().map(|names| Envelope {
+                    from: names[sent.from.index()],
+                    to: names[sent.to.index()],
+                    message: (rename.message)(&sent.message, names),
+                });
+                &code.messages.renamed(sent, renamed)[place]
+            })
+        };
+        let hashes = |place| nodes(place).map(|node| node.digest);
+        let sum = |place| messages(place).map(|message| u128::from(message.digest[0])).sum::<u128>();
+        let compare =
+            |&one: &usize, &other: &usize| hashes(one).cmp(hashes(other)).then_with(|| sum(one).cmp(&sum(other)));
+        let least = (0..self.renamings.len()).min_by(compare)?;
+        let mut network: Vec<_> = messages(least).map(Renamed::get).collect();
+        network.sort_unstable();
+        Some(State { nodes: nodes(least).map(Renamed::get).collect(), network, crashes: state.crashes })
     }
 }
 

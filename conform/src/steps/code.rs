@@ -1,9 +1,10 @@
 //! The code of a protocol's nodes, whose steps are computed once.
 
 use super::cache::Cache;
-use super::node::{Shared, Step, Taken};
-use super::{Event, Node, Protocol, Scenario};
-use crate::cluster::is_never;
+use super::node::{SharedNode, Step, sent};
+use super::shared::{Pool, Shared};
+use super::{Event, MessageOf, Node, Protocol, Scenario};
+use crate::cluster::{Envelope, is_never};
 use proofmark_core::{Core, NodeId, Time};
 use std::sync::Arc;
 
@@ -12,9 +13,15 @@ pub(super) struct Code<P: Protocol> {
     pub(super) protocol: P,
     pub(super) scenario: Scenario<P::Core>,
     /// A step depends only on the node and the event, and many states of a cluster share a node.
-    steps: Cache<Taken<P::Core>, Stepped<P::Core>>,
-    /// One node for all that are equal, which makes comparing them fast.
-    nodes: Cache<Shared<P::Core>, Shared<P::Core>>,
+    steps: Cache<Event<P::Core>, Option<Known<P::Core>>>,
+    pub(super) nodes: Pool<Node<P::Core>>,
+    pub(super) messages: Pool<Envelope<MessageOf<P>>>,
+}
+
+/// A step of a node, with the messages that it sends.
+pub(super) struct Known<C: Core> {
+    pub(super) step: Arc<Step<C>>,
+    pub(super) sent: Vec<Shared<Envelope<C::Message>>>,
 }
 
 /// A step of a node, `None` if the event cannot happen.
@@ -23,23 +30,31 @@ pub(super) type Stepped<C> = Option<Arc<Step<C>>>;
 impl<P: Protocol> Code<P> {
     pub(super) fn new(protocol: P) -> Self {
         let scenario = protocol.scenario();
-        Self { protocol, scenario, steps: Cache::new(), nodes: Cache::new() }
-    }
-
-    /// Returns a node that all states share.
-    pub(super) fn shared(&self, node: Node<P::Core>) -> Shared<P::Core> {
-        self.nodes.get(Shared::new(node), Clone::clone)
+        Self { protocol, scenario, steps: Cache::new(), nodes: Pool::new(), messages: Pool::new() }
     }
 
     /// Returns what a node does with an event.
-    pub(super) fn step(&self, node: &Shared<P::Core>, event: Event<P::Core>) -> Stepped<P::Core> {
-        self.steps.get((node.clone(), event), |(node, event)| {
-            let config = self.scenario.configs.get(event.node().index())?;
-            // No core that is explored compares times.
-            let mut step = node.step(config, event, self.scenario.syncs_later, Time::default())?;
-            step.after = self.nodes.get(step.after, Clone::clone);
-            Some(Arc::new(step))
-        })
+    pub(super) fn step(&self, node: &SharedNode<P::Core>, event: &Event<P::Core>) -> Stepped<P::Core> {
+        self.read_step(node, event, |known| known.step.clone())
+    }
+
+    /// Reads what a node does with an event, without a copy of it.
+    pub(super) fn read_step<R>(
+        &self,
+        node: &SharedNode<P::Core>,
+        event: &Event<P::Core>,
+        read: impl FnOnce(&Known<P::Core>) -> R,
+    ) -> Option<R> {
+        self.steps.get(node.digest(), event, || self.compute(node, event), |known| known.as_ref().map(read))
+    }
+
+    fn compute(&self, node: &Node<P::Core>, event: &Event<P::Core>) -> Option<Known<P::Core>> {
+        let config = self.scenario.configs.get(event.node().index())?;
+        // The clock stands still, or no two states would be equal.
+        let mut step = node.step(config, event, self.scenario.syncs_later, Time::default())?;
+        step.after = self.nodes.share(step.after);
+        let sent = sent(event.node(), &step.outputs).map(|message| self.messages.share(Shared::new(message))).collect();
+        Some(Known { step: Arc::new(step), sent })
     }
 
     /// Returns the requests to a node, whether or not it accepts them now.

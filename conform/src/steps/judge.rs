@@ -3,12 +3,12 @@
 use super::cache::Cache;
 use super::cluster::Cluster;
 use super::code::Code;
-use super::missing::Options;
-use super::node::{Shared, Step, Taken, sent};
+use super::missing::{Missing, Options};
+use super::node::{SharedNode, Step, sent};
 use super::{Event, MessageOf, ModelAction, ModelState, Node, Protocol, State};
 use crate::cluster::Envelope;
 use crate::step::{Led, check};
-use proofmark_core::NodeId;
+use proofmark_core::{NodeId, Time};
 use proofmark_vocabulary::{AnyRefinement, Change, Describe, Divergence, Model, Value};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,9 +20,9 @@ pub(super) struct Judge<P: Protocol> {
     /// The model's initial state, in which every variable that no node holds stays.
     pub(super) initial: ModelState<P>,
     /// The kinds of the actions that explain a step.
-    explained: Cache<Taken<P::Core>, Explained>,
+    explained: Cache<Event<P::Core>, Explained>,
     /// The steps that the model allows each node, and whether the code takes them.
-    options: Cache<(NodeId, Shared<P::Core>), Arc<Options>>,
+    options: Cache<NodeId, Options>,
 }
 
 /// The property that every step of the code is one of the model's.
@@ -63,7 +63,8 @@ impl<P: Protocol> Judge<P> {
     /// Returns the protocol with the view that fits a step, and the messages that the node sent.
     fn fitted(&self, before: &Node<P::Core>, event: &Event<P::Core>, step: &Step<P::Core>) -> Option<Fitted<P>> {
         let sent: Vec<_> = sent(event.node(), &step.outputs).collect();
-        let protocol = self.code.protocol.fitted(before, event, &step.after, &sent)?;
+        let now = if self.code.scenario.relies_on_clocks { step.now } else { Time::default() };
+        let protocol = self.code.protocol.fitted(now, before, event, &step.after, &sent)?;
         Some((protocol, sent))
     }
 
@@ -142,8 +143,8 @@ impl<P: Protocol> Judge<P> {
         })
     }
 
-    fn judge(&self, before: &Shared<P::Core>, event: &Event<P::Core>) -> Explained {
-        let Some(step) = self.code.step(before, event.clone()) else { return Ok(Vec::new()) };
+    fn judge(&self, before: &SharedNode<P::Core>, event: &Event<P::Core>) -> Explained {
+        let Some(step) = self.code.step(before, event) else { return Ok(Vec::new()) };
         // A search has no verdict for a single step, and must not call it explained.
         let decided = self.decide(before, event, &step);
         let actions =
@@ -165,13 +166,13 @@ impl<P: Protocol> Judge<P> {
 }
 
 impl<P: Protocol> Judge<P> {
-    /// Returns what the model allows a node, and whether the code takes it.
-    pub(super) fn options(&self, id: NodeId, node: &Shared<P::Core>) -> Arc<Options> {
-        self.options.get((id, node.clone()), |(id, node)| Arc::new(self.options_of(*id, node)))
+    /// Returns the first step that the model allows a node and the code does not take.
+    pub(super) fn missing(&self, id: NodeId, node: &SharedNode<P::Core>) -> Option<Missing> {
+        self.options.get(node.digest(), &id, || self.options_of(id, node), |options| options.missing.clone())
     }
 
     /// Shows what the model allows each node that was asked about.
-    pub(super) fn each_options(&self, see: impl FnMut(&Arc<Options>)) {
+    pub(super) fn each_options(&self, see: impl FnMut(&Options)) {
         self.options.each(see);
     }
 }
@@ -193,8 +194,9 @@ impl<P: Protocol> AnyRefinement<Cluster<P>> for Refines<P> {
         if matches!(event, Event::Lose(_)) {
             return Ok(());
         }
-        let key = (before.shared(event.node()).clone(), event.clone());
-        self.0.explained.get(key, |(before, event)| self.0.judge(before, event)).map(drop)
+        let node = before.shared(event.node());
+        let verdict = |explained: &Explained| explained.as_ref().map(drop).map_err(Clone::clone);
+        self.0.explained.get(node.digest(), event, || self.0.judge(node, event), verdict)
     }
 
     /// Counts the different steps of a node that each kind of action explains.

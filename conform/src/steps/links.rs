@@ -4,7 +4,7 @@ use super::beside::Shown;
 use super::explored::{asked, drive, follow, refine};
 use super::node::sent;
 use super::runs::{Judged, judge, run, shortest};
-use super::{Cluster, Protocol, REFINES, Recorder, trace};
+use super::{Cluster, Event, Protocol, REFINES, Recorder, trace};
 use crate::beside::Beside;
 use crate::links::{Link, Linkage, Links, Plan, Wrong, judge_seeds, planted};
 use crate::outcome::{ConformVerdict, Conformance};
@@ -54,15 +54,19 @@ pub(super) fn build<P: Protocol>(
     Ok((Cluster::judged_by(protocol, model), constants))
 }
 
-/// Shortens the run of a seed, and keeps it as a counterexample of the cluster.
-fn keep<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<(String, Saved), InputError> {
+/// Shortens the run of a seed, and keeps it as a counterexample of the cluster. `None` if it needs a clock, which
+/// clusters do not have.
+fn keep<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Option<(String, Saved)>, InputError> {
     let (cluster, constants) = build::<P>(plan, P::simulated(seed))?;
     let mut state = cluster.init_states().swap_remove(0);
     let mut steps = vec![Step { action: None, kind: None, state: cluster.value(&state) }];
     let mut why = None;
     for event in shortest(&cluster, seed) {
+        if matches!(&event, Event::Receive(message) if state.network().all(|sent| sent != message)) {
+            return Ok(None);
+        }
         let node = state.shared(event.node());
-        let step = cluster.step(node, event.clone());
+        let step = cluster.step(node, &event);
         let judged = step.and_then(|step| cluster.judge().decide(node, &event, &step));
         why = judged.and_then(Result::err).map(|why| why.to_string());
         let (action, kind) = (Some(event.in_words()), Some(cluster.action_kinds()[event.kind()].to_owned()));
@@ -70,8 +74,8 @@ fn keep<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<(String, Saved), Inpu
         state = next;
         steps.push(Step { action, kind, state: cluster.value(&state) });
     }
-    let found = Counterexample { steps, back_to: None, explanation: why };
-    Ok(saved::keep(&asked::<P>(plan, constants), REFINES, "refinement", found))
+    let found = why.map(|why| Counterexample { steps, back_to: None, explanation: Some(why) });
+    Ok(found.map(|found| saved::keep(&asked::<P>(plan, constants), REFINES, "refinement", found)))
 }
 
 impl<P: Protocol> Links for StepLinks<P> {
@@ -116,8 +120,8 @@ impl<P: Protocol> Links for StepLinks<P> {
             let mut kept = None;
             if let Some(divergence) = found.divergence.as_mut().filter(|_| link == Link::L2 && plan.shrink)
                 && let Some(seed) = divergence.seed
+                && let Some((id, saved)) = keep::<P>(plan, seed)?
             {
-                let (id, saved) = keep::<P>(plan, seed)?;
                 (divergence.id, divergence.events) = (id.clone(), saved.steps.len() - 1);
                 divergence.event = saved.steps.last().and_then(|step| step.action.clone());
                 divergence.explanation.clone_from(&saved.explanation);
@@ -209,7 +213,7 @@ impl<P: Protocol> Links for StepLinks<P> {
         let (cluster, _) = build::<P>(&plan, Vec::new())?;
         let mut shown = Shown::new(cluster.judge());
         follow(&cluster, saved, |state, event| {
-            let step = cluster.step(state.shared(event.node()), event.clone());
+            let step = cluster.step(state.shared(event.node()), event);
             step.is_none_or(|step| shown.add(state.node(event.node()), event, &step))
         });
         Ok(shown.finish())

@@ -1,7 +1,7 @@
 //! The steps that the model allows a node and the code never takes (L3).
 
 use super::judge::Judge;
-use super::node::Shared;
+use super::node::SharedNode;
 use super::{Event, ModelAction, ModelState, Protocol};
 use proofmark_core::NodeId;
 use proofmark_vocabulary::{Describe, Model};
@@ -34,7 +34,7 @@ impl<P: Protocol> Judge<P> {
     ///
     /// Each message that a node receives is an event of its own. So only steps that need no message are compared. A node
     /// that is down can only restart.
-    pub(super) fn options_of(&self, id: NodeId, node: &Shared<P::Core>) -> Options {
+    pub(super) fn options_of(&self, id: NodeId, node: &SharedNode<P::Core>) -> Options {
         if node.core().is_none() {
             return Options::default();
         }
@@ -51,7 +51,7 @@ impl<P: Protocol> Judge<P> {
         let mut taken = Vec::new();
         for event in events {
             // Steps that the model does not allow are reported by other links.
-            if let Some(step) = self.code.step(node, event.clone())
+            if let Some(step) = self.code.step(node, &event)
                 && let Some(Ok(actions)) = self.decide(node, &event, &step)
             {
                 let mut from = state.clone();

@@ -1,15 +1,13 @@
 //! A node of a cluster, and what it does with an event.
 
 use super::Event;
+use super::shared::Shared;
 use crate::cluster::Envelope;
-use foldhash::quality::FixedState;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Symmetric, Time};
 use proofmark_vocabulary::{Message, Scene};
 use std::collections::{BTreeSet, VecDeque};
-use std::fmt::{self, Debug};
-use std::hash::{BuildHasher, Hash, Hasher};
-use std::ops::Deref;
-use std::sync::{Arc, OnceLock};
+use std::fmt::Debug;
+use std::sync::Arc;
 
 /// A node with its disk and its timers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -19,21 +17,19 @@ pub struct Node<C: Core> {
     disk: Arc<Vec<C::Record>>,
     timers: BTreeSet<C::Timer>,
     unsynced: Effects<C>,
+    /// The number of messages to other nodes in `unsynced`, as of the last [`Self::step`].
+    pub(super) held_back: usize,
 }
 
-/// A node that many states share. Its hash is computed once, when it is needed.
-pub(super) struct Shared<C: Core>(Arc<(OnceLock<Digest>, Node<C>)>);
-
-/// Two hashes, so that a search by 128 bits gets as many.
-type Digest = [u64; 2];
-
-/// A node, and an event that it takes.
-pub(super) type Taken<C> = (Shared<C>, Event<C>);
+/// A node that many states share.
+pub(super) type SharedNode<C> = Shared<Node<C>>;
 
 /// A step of a node: its new state and its outputs.
 pub(super) struct Step<C: Core> {
+    /// The time by the node's clock.
+    pub(super) now: Time,
     /// The node afterwards.
-    pub(super) after: Shared<C>,
+    pub(super) after: SharedNode<C>,
     /// The messages to other nodes, the answers to clients, and the changes of timers.
     pub(super) outputs: Vec<Output<C>>,
 }
@@ -41,7 +37,7 @@ pub(super) struct Step<C: Core> {
 impl<C: Core> Node<C> {
     /// A node that is down, with these records on its disk. They are none if it has never started.
     pub(super) fn down(disk: Vec<C::Record>) -> Self {
-        Self { core: None, disk: Arc::new(disk), timers: BTreeSet::new(), unsynced: Effects::none() }
+        Self { core: None, disk: Arc::new(disk), timers: BTreeSet::new(), unsynced: Effects::none(), held_back: 0 }
     }
 
     /// Returns the code of the node; `None` while it is down.
@@ -100,7 +96,8 @@ impl<C: Core> Node<C> {
     pub(super) fn step(&self, config: &C::Config, event: &Event<C>, syncs_later: bool, now: Time) -> Option<Step<C>> {
         let mut after = self.clone();
         let outputs = after.take(config, event, syncs_later, now)?;
-        Some(Step { after: Shared::new(after), outputs })
+        after.held_back = after.unsent(event.node()).len();
+        Some(Step { now, after: Shared::new(after), outputs })
     }
 
     fn take(&mut self, config: &C::Config, event: &Event<C>, syncs_later: bool, now: Time) -> Option<Vec<Output<C>>> {
@@ -259,50 +256,7 @@ impl<C: Symmetric> Node<C> {
             disk: Arc::new(self.disk.iter().map(|record| C::renamed_record(record, names)).collect()),
             timers: self.timers.clone(),
             unsynced: self.unsynced.renamed(names),
+            held_back: self.held_back,
         }
-    }
-}
-
-impl<C: Core> Shared<C> {
-    pub(super) fn new(node: Node<C>) -> Self {
-        Self(Arc::new((OnceLock::new(), node)))
-    }
-
-    pub(super) fn digest(&self) -> Digest {
-        *self.0.0.get_or_init(|| [0, 1].map(|seed| FixedState::with_seed(seed).hash_one(&**self)))
-    }
-}
-
-impl<C: Core> Clone for Shared<C> {
-    fn clone(&self) -> Self {
-        Self(self.0.clone())
-    }
-}
-
-impl<C: Core> Deref for Shared<C> {
-    type Target = Node<C>;
-
-    fn deref(&self) -> &Node<C> {
-        &self.0.1
-    }
-}
-
-impl<C: Core> PartialEq for Shared<C> {
-    fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0) || self.digest() == other.digest() && **self == **other
-    }
-}
-
-impl<C: Core> Eq for Shared<C> {}
-
-impl<C: Core> Hash for Shared<C> {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        self.digest().hash(state);
-    }
-}
-
-impl<C: Core> fmt::Debug for Shared<C> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        (**self).fmt(f)
     }
 }

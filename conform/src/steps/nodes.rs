@@ -1,13 +1,14 @@
 //! The nodes of a run, whose events are replayed on the code.
 
-use super::node::{Shared, Step};
+use super::node::{SharedNode, Step};
+use super::shared::Shared;
 use super::{Event, Node, Scenario};
 use proofmark_core::{Core, NodeId, Time};
 
 /// The nodes of a run.
 pub(super) struct Nodes<'a, C: Core> {
     scenario: &'a Scenario<C>,
-    all: Vec<Shared<C>>,
+    all: Vec<SharedNode<C>>,
 }
 
 impl<'a, C: Core> Nodes<'a, C> {
@@ -22,7 +23,7 @@ impl<'a, C: Core> Nodes<'a, C> {
     }
 
     /// Takes an event. Returns the node as it was before, and the step, or `None` if the event cannot happen.
-    pub(super) fn take(&mut self, clock: Time, event: &Event<C>) -> Option<(Shared<C>, Step<C>)> {
+    pub(super) fn take(&mut self, clock: Time, event: &Event<C>) -> Option<(SharedNode<C>, Step<C>)> {
         let node = event.node().index();
         let step = self.all.get(node)?.step(&self.scenario.configs[node], event, self.scenario.syncs_later, clock)?;
         let before = std::mem::replace(&mut self.all[node], step.after.clone());

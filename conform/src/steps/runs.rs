@@ -4,12 +4,13 @@ use super::framed::{Alarm, Framed, Simulated};
 use super::judge::Judge;
 use super::node::{Step, sent};
 use super::nodes::Nodes;
-use super::{Cluster, Event, Node, Protocol, REFINES};
+use super::{Cluster, Event, ModelAction, Node, Protocol, REFINES};
 use crate::cluster::{Cluster as SimulatedCluster, Envelope, Event as Happened};
 use crate::links::{Link, options};
 use crate::outcome::FoundDivergence;
 use crate::sim::{self, Fired, Summary};
 use proofmark_core::{Core, Output, Time};
+use proofmark_vocabulary::Divergence;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -67,22 +68,57 @@ pub(super) struct Judged {
     pub(super) faults: BTreeMap<Link, FoundDivergence>,
 }
 
-impl Judged {
-    /// Judges a step of a run. `at` is its place.
-    pub(super) fn step<P: Protocol>(
+/// The actions that explain a step, or why there are none.
+type Verdict<P> = Result<Vec<ModelAction<P>>, Divergence>;
+
+/// The steps that a node has taken since it last changed. Most steps of a run, such as heartbeats, repeat one of them.
+struct Idle<P: Protocol>(Vec<IdleStep<P>>);
+
+struct IdleStep<P: Protocol> {
+    event: Event<P::Core>,
+    outputs: Vec<Output<P::Core>>,
+    verdict: Option<Verdict<P>>,
+}
+
+impl<P: Protocol> Idle<P> {
+    /// Returns the verdict of [`Judge::decide`].
+    fn decide(
         &mut self,
         judge: &Judge<P>,
         before: &Node<P::Core>,
         event: &Event<P::Core>,
         step: &Step<P::Core>,
+    ) -> Option<Verdict<P>> {
+        if judge.code.scenario.relies_on_clocks || *before != *step.after {
+            self.0.clear();
+            return judge.decide(before, event, step);
+        }
+        if let Some(known) =
+            self.0.iter().rev().take(16).find(|known| known.event == *event && known.outputs == step.outputs)
+        {
+            return known.verdict.clone();
+        }
+        let verdict = judge.decide(before, event, step);
+        self.0.push(IdleStep { event: event.clone(), outputs: step.outputs.clone(), verdict: verdict.clone() });
+        verdict
+    }
+}
+
+impl Judged {
+    /// Counts the verdict on a step of a run. `at` is its place.
+    pub(super) fn step<P: Protocol>(
+        &mut self,
+        judge: &Judge<P>,
+        event: &Event<P::Core>,
+        verdict: Option<&Verdict<P>>,
         at: impl Fn() -> String,
     ) {
         self.steps += 1;
-        match judge.decide(before, event, step) {
+        match verdict {
             None => self.undecided += 1,
             Some(Ok(actions)) => {
                 for action in actions {
-                    *self.witnessed.entry(judge.kind(&action)).or_default() += 1;
+                    *self.witnessed.entry(judge.kind(action)).or_default() += 1;
                 }
             }
             Some(Err(why)) => {
@@ -157,7 +193,7 @@ pub(super) fn run<P: Protocol>(
     let simulated = SimulatedCluster::of(Simulated(cluster.protocol().clone()));
     let requests = cluster.scenario().asked;
     let mut options = sim::Options { most_events: MOST_EVENTS, most_time: FAULTY + CALM, ..options(seed, requests) };
-    if !cluster.scenario().clocks_jump {
+    if cluster.scenario().relies_on_clocks {
         options.faults = options.faults.without(sim::Fault::Jump);
     }
     // More requests do not take longer.
@@ -172,8 +208,10 @@ pub(super) fn run<P: Protocol>(
 pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64) -> Judged {
     let (mut found, mut steps) = (Judged { runs: 1, ..Judged::default() }, Vec::new());
     let at = || format!("seed {seed}");
+    let mut idle: Vec<_> = cluster.scenario().configs.iter().map(|_| Idle(Vec::new())).collect();
     let (nodes, summary) = run(cluster, seed, |(_, before, event, step)| {
-        found.step(cluster.judge(), before, &event, step, at);
+        let verdict = idle[event.node().index()].decide(cluster.judge(), before, &event, step);
+        found.step(cluster.judge(), &event, verdict.as_ref(), at);
         let reply =
             |output: &Output<P::Core>| if let Output::Reply(reply) = output { Some(reply.clone()) } else { None };
         steps.push(Seen { event, replies: step.outputs.iter().filter_map(reply).collect() });

@@ -16,7 +16,7 @@ pub struct Scenario<C: Core> {
     pub(super) messages: Option<usize>,
     pub(super) within: Arc<dyn Fn(&C) -> bool + Send + Sync>,
     pub(super) syncs_later: bool,
-    pub(super) clocks_jump: bool,
+    pub(super) relies_on_clocks: bool,
     pub(super) rename: Option<Rename<C>>,
 }
 
@@ -39,7 +39,7 @@ impl<C: Core> Scenario<C> {
             messages: None,
             within: Arc::new(|_| true),
             syncs_later: false,
-            clocks_jump: true,
+            relies_on_clocks: false,
             rename: None,
         }
     }
@@ -88,10 +88,11 @@ impl<C: Core> Scenario<C> {
         self
     }
 
-    /// In simulated runs, clocks drift but never jump. Leases rely on that.
+    /// The protocol relies on clocks, as leases do. In simulated runs, they drift but never jump, and the check of each
+    /// step is told the time.
     #[must_use]
-    pub fn clocks_do_not_jump(mut self) -> Self {
-        self.clocks_jump = false;
+    pub fn relies_on_clocks(mut self) -> Self {
+        self.relies_on_clocks = true;
         self
     }
 

@@ -156,7 +156,8 @@ impl<P: Protocol> Trace<P> {
         let started = Instant::now();
         let mut judged = Judged::default();
         let replayed = self.replay(|line, before, step| {
-            judged.step(self.cluster.judge(), before, &line.event, step, || line.place());
+            let verdict = self.cluster.judge().decide(before, &line.event, step);
+            judged.step(self.cluster.judge(), &line.event, verdict.as_ref(), || line.place());
             judged.faults.is_empty()
         });
         let repeats = |(line, why): (&Line<P::Core>, String)| {

@@ -1,7 +1,6 @@
 //! A key-value store on three Raft servers. `docs/guides/replicated-log.md` explains it.
 
-use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time, Wait};
-use proofmark_impl::Planted;
+use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::raft::{self, Membership, Raft};
 use proofmark_impl::replicated::{Config, Operation, Proposal, Response, Server, StateMachine};
 use serde::{Deserialize, Serialize};
@@ -34,7 +33,7 @@ impl StateMachine for Store {
 
     /// A command that changes nothing takes no entry in the log.
     fn query(&self, command: &Command) -> Option<Option<String>> {
-        matches!(command, Command::Get(_)).then(|| self.clone().apply(command))
+        if let Command::Get(key) = command { Some(self.0.get(key).cloned()) } else { None }
     }
 }
 
@@ -43,23 +42,7 @@ type Node = Server<Raft<Proposal<Command>>, Store>;
 const SERVERS: u16 = 3;
 
 fn config(id: NodeId) -> Config<raft::Config> {
-    let millis = Duration::from_millis;
-    let log = raft::Config {
-        id,
-        members: Membership::new((0..SERVERS).map(NodeId), []),
-        election: Wait { least: millis(300), most: millis(600) },
-        heartbeat: Wait::of(millis(100)),
-        batch: 64,
-        window: 1024,
-        uncommitted: 10_000,
-        keep: 10_000,
-        snapshot_part: 1 << 20,
-        pre_vote: true,
-        check_quorum: true,
-        lease: None,
-        follower_reads: true,
-        planted: Planted::none(),
-    };
+    let log = raft::Config::new(id, Membership::new((0..SERVERS).map(NodeId), []));
     Config { id, log, snapshot_every: 10_000 }
 }
 

@@ -9,6 +9,10 @@ pub enum Bug {
     AsksBeforeSync,
     /// A server votes without comparing logs.
     LogsNotCompared,
+    /// A server compares a candidate's log with its commit index instead of its log.
+    ComparesCommitIndex,
+    /// A server records a refused candidate as its vote, and grants that when it is asked again.
+    SeenVoteGranted,
     /// A candidate counts votes of an earlier term.
     StaleVoteCounted,
     /// A candidate counts answers instead of voters.
@@ -19,16 +23,30 @@ pub enum Bug {
     TermLowered,
     /// A pre-candidate ignores the later term of a refusal.
     RefusedTermIgnored,
+    /// A server does not answer a pre-candidate whose term is behind.
+    OldPreVoteDropped,
     /// A server that grants a pre-vote records it as a vote.
     PreVoteIsVote,
     /// A leader commits entries of earlier terms by counting replicas.
     CommitsOldTerm,
     /// A leader counts itself before its entry is durable.
     UnsyncedCounted,
+    /// The only voter commits an entry before it is durable.
+    AloneCommitsEarly,
     /// A leader takes the hint of a mismatch for a match.
     HintIsMatch,
     /// A follower truncates its log after the entries of an old message.
     ReplacesAll,
+    /// A follower truncates its log after the entry that a heartbeat names.
+    HeartbeatTruncates,
+    /// A server that follows a new leader discards the entries that it does not know to be committed.
+    RollsBack,
+    /// A follower takes its first new entry from the wrong position in a message.
+    WrongOffset,
+    /// A leader does not limit the bytes in flight.
+    WindowBytesIgnored,
+    /// A leader does not free the messages in flight when they are acknowledged.
+    WindowNotFreed,
     /// A follower appends entries without checking the entry before them.
     AppendsWithoutMatch,
     /// A server votes again in the same term.
@@ -51,8 +69,18 @@ pub enum Bug {
     RoundsAlike,
     /// A follower answers a confirmed read before it has committed what the leader had.
     FollowerReadsEarly,
+    /// A leader confirms a follower's read with an index below its commit index.
+    StaleReadIndex,
     /// A leader that has told another server to stand keeps its lease.
     TransferKeepsLease,
+    /// A leader that gives up handing over has its lease again.
+    AbortRestoresLease,
+    /// A leader counts its lease from the arrival of an answer.
+    LeaseFromAnswer,
+    /// A restarted server votes at once, although it may have promised not to.
+    RestartForgetsLease,
+    /// A server that has learned of a later term votes in it, although it has promised not to.
+    PromiseEndsWithTerm,
     /// A server replaces entries by a snapshot before they are committed.
     CompactsUncommitted,
     /// A leader sends entries that a snapshot has replaced.
@@ -63,6 +91,10 @@ pub enum Bug {
     SnapshotKeepsConflict,
     /// A follower puts parts of different snapshots together.
     SnapshotsMixed,
+    /// A leader ends the transfer of a snapshot if, and only if, the follower reports its exact index.
+    AwaitsPendingSnapshot,
+    /// A follower acknowledges a snapshot that was not written.
+    SnapshotNotWritten,
     /// A leader hands over to a server that lacks entries.
     TransfersEarly,
     /// A leader that hands over appends commands.
@@ -77,6 +109,8 @@ pub enum Bug {
     ChangesEarly,
     /// Only the leader that appended a joint membership leaves it.
     JointNotLeft,
+    /// A leader leaves a joint membership again before that is committed.
+    JointLeftTwice,
     /// In a joint membership, a majority of all voters is taken for a quorum.
     JointQuorumOfUnion,
     /// A server acts by the latest members that it knows to be committed.

@@ -1,6 +1,7 @@
 //! A server's log in memory.
 
 use super::Membership;
+use postcard::ser_flavors::Size;
 use serde::{Deserialize, Serialize};
 
 /// An entry of the replicated log.
@@ -30,6 +31,9 @@ impl<C> Entry<C> {
     }
 }
 
+/// The size of an entry without its command, in bytes. The size of a command is that of its [`postcard`] encoding.
+pub const ENTRY_BYTES: u64 = 16;
+
 /// The members of a cluster, with the index of the entry that says so, 0 for the first members.
 pub type IndexedMembership = (u64, Membership);
 
@@ -41,14 +45,16 @@ pub struct Log<C> {
     /// The term of that entry.
     start_term: u64,
     entries: Vec<Entry<C>>,
+    /// For each of the entries, the size of all commands up to it.
+    ends: Vec<u64>,
     /// The memberships of the log in order, of which the first one holds at its start.
     memberships: Vec<IndexedMembership>,
 }
 
-impl<C: Clone + PartialEq> Log<C> {
+impl<C: Clone + Serialize> Log<C> {
     /// Returns an empty log of a cluster with these members.
     pub(super) fn new(members: Membership) -> Self {
-        Self { start: 0, start_term: 0, entries: Vec::new(), memberships: vec![(0, members)] }
+        Self { start: 0, start_term: 0, entries: Vec::new(), ends: Vec::new(), memberships: vec![(0, members)] }
     }
 
     /// Returns the index of the last entry that a snapshot has replaced, 0 if there is none.
@@ -82,6 +88,14 @@ impl<C: Clone + PartialEq> Log<C> {
         self.entries.get(previous.saturating_sub(self.start) as usize..).unwrap_or_default()
     }
 
+    /// Returns the size in bytes of the entries after `previous` up to `last`. Commands that a snapshot has replaced do
+    /// not count.
+    pub fn bytes(&self, previous: u64, last: u64) -> u64 {
+        let end = |index: u64| index.checked_sub(self.start + 1).map_or(0, |position| self.ends[position as usize]);
+        let last = last.min(self.last());
+        if previous < last { (last - previous) * ENTRY_BYTES + end(last) - end(previous) } else { 0 }
+    }
+
     /// Returns the index of the last entry up to `most` whose term may not be greater than `term`, 0 if there is none.
     pub(super) fn last_up_to_term(&self, most: u64, term: u64) -> u64 {
         let most = most.min(self.last());
@@ -101,23 +115,30 @@ impl<C: Clone + PartialEq> Log<C> {
 
     /// Returns the latest members.
     pub fn membership(&self) -> &IndexedMembership {
-        self.membership_at(u64::MAX)
+        &self.memberships[self.memberships.len() - 1]
     }
 
     pub(super) fn extend(&mut self, entries: &[Entry<C>]) {
+        let mut end = self.ends.last().copied().unwrap_or_default();
         for (index, entry) in (self.last() + 1..).zip(entries) {
-            if let Payload::Membership(members) = &entry.payload {
-                self.memberships.push((index, Membership::clone(members)));
+            match &entry.payload {
+                Payload::Blank => {}
+                Payload::Command(command) => end += size(command),
+                Payload::Membership(members) => self.memberships.push((index, Membership::clone(members))),
             }
+            self.ends.push(end);
+            self.entries.push(entry.clone());
         }
-        self.entries.extend_from_slice(entries);
     }
 
     /// Replaces all entries after index `previous`.
     pub(super) fn replace(&mut self, previous: u64, entries: &[Entry<C>]) {
-        self.entries.truncate(previous.saturating_sub(self.start) as usize);
-        let last = self.last();
-        self.memberships.retain(|(index, _)| *index <= last);
+        if previous < self.last() {
+            self.entries.truncate(previous.saturating_sub(self.start) as usize);
+            self.ends.truncate(self.entries.len());
+            let last = self.last();
+            self.memberships.retain(|(index, _)| *index <= last);
+        }
         self.extend(entries);
     }
 
@@ -127,14 +148,19 @@ impl<C: Clone + PartialEq> Log<C> {
         if index < self.start {
             return;
         }
-        if self.term(index) == term {
-            self.entries.drain(..(index - self.start) as usize);
-        } else {
-            self.entries.clear();
-        }
+        let has_entry = index <= self.last() && self.term(index) == term;
+        let replaced = if has_entry { (index - self.start) as usize } else { self.entries.len() };
+        self.entries.drain(..replaced);
+        let freed = self.ends.drain(..replaced).next_back().unwrap_or_default();
+        self.ends.iter_mut().for_each(|end| *end -= freed);
         (self.start, self.start_term) = (index, term);
         let last = self.last();
         self.memberships.retain(|(at, _)| (index + 1..=last).contains(at));
         self.memberships.insert(0, members);
     }
+}
+
+/// Returns the size of a command. One that postcard cannot encode counts with its size in memory.
+fn size<C: Serialize>(command: &C) -> u64 {
+    postcard::serialize_with_flavor(command, Size::default()).unwrap_or(size_of::<C>()) as u64
 }

@@ -3,9 +3,9 @@
 //! The leader appends a joint membership, in which the old and the new voters must both agree, and when that is
 //! committed, the new one. A server goes by the latest membership in its log, whether or not that is committed.
 
-use super::node::Effects;
+use super::outbox::Outbox;
 use super::replication::SendIf;
-use super::{Bug, Entry, IndexedMembership, Payload, Progress, ProgressState, Raft, Role};
+use super::{Bug, Entry, IndexedMembership, Payload, Progress, Raft, Role};
 use proofmark_core::{NodeId, Part};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -13,32 +13,42 @@ use std::collections::BTreeSet;
 /// The members of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Membership {
-    voters: BTreeSet<NodeId>,
+    voters: Servers,
     /// In a joint membership, the voters of the old one.
-    outgoing: BTreeSet<NodeId>,
-    learners: BTreeSet<NodeId>,
+    outgoing: Servers,
+    learners: Servers,
+}
+
+/// Servers in ascending order, each once.
+type Servers = Vec<NodeId>;
+
+fn sorted(servers: impl IntoIterator<Item = NodeId>) -> Servers {
+    let mut servers = Servers::from_iter(servers);
+    servers.sort_unstable();
+    servers.dedup();
+    servers
 }
 
 impl Membership {
     /// Returns members that vote, and others that only get the log.
     pub fn new(voters: impl IntoIterator<Item = NodeId>, learners: impl IntoIterator<Item = NodeId>) -> Self {
-        let voters = BTreeSet::from_iter(voters);
-        let learners = learners.into_iter().filter(|learner| !voters.contains(learner)).collect();
-        Self { voters, outgoing: BTreeSet::new(), learners }
+        let voters = sorted(voters);
+        let learners = sorted(learners.into_iter().filter(|learner| !voters.contains(learner)));
+        Self { voters, outgoing: Servers::new(), learners }
     }
 
     /// Returns the voters.
-    pub fn voters(&self) -> &BTreeSet<NodeId> {
+    pub fn voters(&self) -> &[NodeId] {
         &self.voters
     }
 
     /// Returns the old voters, of which a majority is needed too while a change is under way. Otherwise there are none.
-    pub fn outgoing(&self) -> &BTreeSet<NodeId> {
+    pub fn outgoing(&self) -> &[NodeId] {
         &self.outgoing
     }
 
     /// Returns the members that do not vote.
-    pub fn learners(&self) -> &BTreeSet<NodeId> {
+    pub fn learners(&self) -> &[NodeId] {
         &self.learners
     }
 
@@ -58,28 +68,25 @@ impl Membership {
     }
 
     /// Returns the voters, old and new.
-    pub(super) fn all_voters(&self) -> BTreeSet<NodeId> {
-        self.voters.union(&self.outgoing).copied().collect()
+    pub(super) fn all_voters(&self) -> Servers {
+        sorted(self.voters.iter().chain(&self.outgoing).copied())
     }
 
     /// Returns all that get the log.
     pub fn members(&self) -> BTreeSet<NodeId> {
-        let mut members = self.all_voters();
-        members.extend(&self.learners);
-        members
+        self.voters.iter().chain(&self.outgoing).chain(&self.learners).copied().collect()
     }
 
     /// Returns whether the servers that `agrees` names are a majority of the voters and, in a joint membership, of the old
     /// ones.
     pub fn is_quorum(&self, agrees: impl Fn(NodeId) -> bool) -> bool {
-        let is_majority =
-            |voters: &BTreeSet<_>| 2 * voters.iter().filter(|&&voter| agrees(voter)).count() > voters.len();
+        let is_majority = |voters: &[NodeId]| 2 * voters.iter().filter(|&&voter| agrees(voter)).count() > voters.len();
         is_majority(&self.voters) && (self.outgoing.is_empty() || is_majority(&self.outgoing))
     }
 
     /// The next membership on the way to another one. Without other voters, that is the other one.
     fn towards(&self, target: Self) -> Self {
-        let outgoing = if target.voters == self.voters { BTreeSet::new() } else { self.voters.clone() };
+        let outgoing = if target.voters == self.voters { Servers::new() } else { self.voters.clone() };
         Self { outgoing, ..target }
     }
 }
@@ -87,8 +94,11 @@ impl Membership {
 impl<C: Part> Raft<C> {
     /// The members of which a quorum is needed.
     pub(super) fn membership(&self) -> &Membership {
-        let last = if self.config.planted.is(Bug::UncommittedIgnored) { self.commit } else { u64::MAX };
-        &self.log.membership_at(last).1
+        if self.config.planted.is(Bug::UncommittedIgnored) {
+            &self.log.membership_at(self.commit).1
+        } else {
+            self.members()
+        }
     }
 
     pub(super) fn is_quorum(&self, agrees: impl Fn(NodeId) -> bool) -> bool {
@@ -112,51 +122,64 @@ impl<C: Part> Raft<C> {
     }
 
     /// A leader changes the members in steps. Each begins when the one before is committed.
-    pub(super) fn set_members(&mut self, voters: BTreeSet<NodeId>, learners: BTreeSet<NodeId>) -> Effects<C> {
-        if matches!(self.role, Role::Leader(_)) && self.transferee.is_none() && !voters.is_empty() {
-            self.target = Some(Membership::new(voters, learners));
+    pub(super) fn set_members(&mut self, voters: BTreeSet<NodeId>, learners: BTreeSet<NodeId>, out: &mut Outbox<C>) {
+        let target = (!voters.is_empty()).then(|| Membership::new(voters, learners));
+        if let Role::Leader(progress) = &mut self.role
+            && self.transferee.is_none()
+            && target.is_some()
+            && target != self.target
+        {
+            self.target = target;
+            for known in progress {
+                known.is_alive = false;
+            }
         }
-        self.continue_change(Effects::none())
+        self.continue_change(out);
+    }
+
+    /// Whether a leader has a change of members to begin or to complete.
+    #[inline]
+    pub(super) fn is_changing(&self) -> bool {
+        let (index, members) = self.log.membership();
+        self.target.is_some() || *index > self.commit || members.is_joint() || !members.is_voter(self.config.id)
     }
 
     /// Takes the next step of a change, if there is one: the leader leaves a joint membership, also that of an earlier
     /// leader, steps down if it is removed, or appends the next members.
-    pub(super) fn continue_change(&mut self, effects: Effects<C>) -> Effects<C> {
+    pub(super) fn continue_change(&mut self, out: &mut Outbox<C>) {
         let (index, members) = self.log.membership();
-        let is_settled = *index <= self.commit;
+        let leaves_again = self.config.planted.is(Bug::JointLeftTwice)
+            && *index > self.commit
+            && self.log.membership_at(index - 1).1.is_joint();
+        let is_settled = *index <= self.commit || leaves_again;
         // Until then, the leader may not know whether another change is committed (Ongaro, raft-dev, July 2015).
         let is_in_own_term = self.is_in_own_term() || self.config.planted.is(Bug::ChangesEarly);
         if !matches!(self.role, Role::Leader(_)) || !is_settled || !is_in_own_term {
-            return effects;
+            return;
         }
-        if members.is_joint() {
-            let is_own = self.log.term(*index) == self.term || !self.config.planted.is(Bug::JointNotLeft);
-            let next = Membership { outgoing: BTreeSet::new(), ..members.clone() };
-            return if is_own { self.append_members(next, effects) } else { effects };
-        }
-        if !members.is_voter(self.config.id) {
-            return effects.then(self.step_down());
-        }
-        match self.next_members() {
-            Some(next) => self.append_members(next, effects),
-            None => effects,
+        if members.is_joint() || leaves_again {
+            if self.log.term(*index) == self.term || !self.config.planted.is(Bug::JointNotLeft) {
+                self.append_members(Membership { outgoing: Servers::new(), ..members.clone() }, out);
+            }
+        } else if !members.is_voter(self.config.id) {
+            self.step_down(out);
+        } else if let Some(next) = self.next_members() {
+            self.append_members(next, out);
         }
     }
 
     /// The next members on the way to those that the leader was asked for. New voters first get the log as learners, so
     /// that the cluster need not wait for them.
     fn next_members(&mut self) -> Option<Membership> {
-        let (Role::Leader(progress), Some(target)) = (&self.role, &self.target) else { return None };
+        let target = self.target.as_ref()?;
         let members = self.members();
         if target == members {
             self.target = None;
             return None;
         }
-        let has_log = |known: &Progress| {
-            known.state == ProgressState::Replicate && known.matched + self.config.window >= self.log.last()
-        };
-        let is_behind = |voter: &&NodeId| !progress.get(voter).is_some_and(has_log);
-        let behind: Vec<_> = target.voters.difference(&members.voters).filter(is_behind).copied().collect();
+        let has_log = |known: &Progress| known.is_caught_up(&self.log, self.commit, &self.config.limits);
+        let is_behind = |voter: &NodeId| !members.is_voter(*voter) && !self.progress(*voter).is_some_and(has_log);
+        let behind: Servers = target.voters.iter().copied().filter(is_behind).collect();
         let next = if behind.is_empty() {
             members.towards(target.clone())
         } else {
@@ -166,18 +189,21 @@ impl<C: Part> Raft<C> {
     }
 
     /// Appends new members, by which the leader acts at once. It knows nothing yet of those that join.
-    fn append_members(&mut self, members: Membership, effects: Effects<C>) -> Effects<C> {
-        let all = members.members();
-        let payload = Payload::Membership(Box::new(members));
-        let appended = self.append(vec![Entry { term: self.term, payload }]);
-        let (id, new) = (self.config.id, Progress::new(self.log.last()));
-        if let Role::Leader(progress) = &mut self.role {
-            progress.retain(|member, _| *member == id || all.contains(member));
-            for member in all {
-                progress.entry(member).or_insert(new);
-            }
-        }
-        self.replicate(SendIf::LacksEntries, effects.then(appended))
+    fn append_members(&mut self, members: Membership, out: &mut Outbox<C>) {
+        self.append([Entry { term: self.term, payload: Payload::Membership(Box::new(members)) }].into(), out);
+        self.lead_members(self.log.last());
+        self.replicate(SendIf::LacksEntries, out);
+    }
+
+    /// Leads with a progress for itself and each member. Those without one are sent the entry at `next` first.
+    pub(super) fn lead_members(&mut self, next: u64) {
+        let servers = sorted(self.members().members().into_iter().chain([self.config.id]));
+        let progress = |id| {
+            let mut known = self.progress(id).cloned().unwrap_or_else(|| Progress::new(id, next));
+            known.is_alive = false;
+            known
+        };
+        self.role = Role::Leader(servers.into_iter().map(progress).collect());
     }
 
     /// The members that a server takes from a snapshot.
@@ -186,7 +212,7 @@ impl<C: Part> Raft<C> {
         if self.config.planted.is(Bug::SnapshotWithoutMembers) {
             (own.0.min(index), own.1.clone())
         } else if self.config.planted.is(Bug::SnapshotDropsJoint) {
-            (index, Membership { outgoing: BTreeSet::new(), ..members })
+            (index, Membership { outgoing: Servers::new(), ..members })
         } else {
             (index, members)
         }

@@ -1,12 +1,14 @@
 //! A Raft server: its state, recovery and inputs.
 
-use super::follower_reads::FollowerReads;
-use super::leases::Lease;
+use super::outbox::Outbox;
 use super::snapshots::{Incoming, SnapshotPart};
-use super::{Bug, Config, IndexedMembership, Log, Membership, Message, Reads, Record, Reply, Request, Timer};
+use super::{
+    Bug, Bytes, Config, FollowerReads, IndexedMembership, Log, Membership, Message, Progress, Reads, Record, Reply,
+    Request, Timer,
+};
 use crate::replicated::ReplicatedLog;
-use proofmark_core::{Core, Input, NodeId, Part, Symmetric, Time, Wait};
-use std::collections::{BTreeMap, BTreeSet};
+use proofmark_core::{Core, Effects, Input, NodeId, Part, Symmetric, Time};
+use std::collections::BTreeSet;
 
 /// A Raft server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -17,7 +19,9 @@ pub struct Raft<C> {
     pub(super) log: Log<C>,
     pub(super) commit: u64,
     /// The state of the application after the entries that are no longer in the log.
-    pub(super) snapshot: Vec<u8>,
+    pub(super) snapshot: Bytes,
+    /// A later snapshot, with its index, whose entries a follower still needs.
+    pub(super) deferred: Option<(u64, Bytes)>,
     pub(super) incoming: Option<Incoming>,
     pub(super) role: Role,
     /// The leader of the term, once the server has heard from it.
@@ -32,9 +36,8 @@ pub struct Raft<C> {
     pub(super) target: Option<Membership>,
     pub(super) reads: Reads,
     pub(super) follower_reads: FollowerReads,
-    pub(super) lease: Lease,
-    /// Whether the server has started so recently that it must not vote yet.
-    pub(super) rests: bool,
+    /// Whether this leader has given up its lease for the rest of the term, by telling another server to stand.
+    pub(super) yielded: bool,
 }
 
 /// The role of a server, with the state that belongs to it.
@@ -46,40 +49,9 @@ pub enum Role {
     PreCandidate(BTreeSet<NodeId>),
     /// It asks for votes, and has got these.
     Candidate(BTreeSet<NodeId>),
-    /// It replicates its log. There is a progress for itself and every other member.
-    Leader(BTreeMap<NodeId, Progress>),
+    /// It replicates its log. There is a progress for itself and every other member, in ascending order.
+    Leader(Vec<Progress>),
 }
-
-/// A leader's record of a server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Progress {
-    /// `nextIndex`: the index of the next entry to send.
-    pub next: u64,
-    /// `matchIndex`: the index up to which the server's log is durable and matches the leader's.
-    pub matched: u64,
-    /// The way in which the leader brings it up to date.
-    pub state: ProgressState,
-    /// Whether the leader sends nothing until the next heartbeat or acknowledgement.
-    pub paused: bool,
-    /// With check-quorum: whether the server has answered since the last check. The leader itself counts if its disk had
-    /// nothing to sync then, or has synced since.
-    pub active: bool,
-    /// The number of bytes of the leader's snapshot that the server has.
-    pub offset: u64,
-}
-
-/// The way in which a leader brings a server up to date.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum ProgressState {
-    /// One message with entries at a time, to find where the logs match.
-    Probe,
-    /// Entries before earlier ones are acknowledged.
-    Replicate,
-    /// Parts of a snapshot, and no entries.
-    Snapshot,
-}
-
-pub(super) type Effects<C> = proofmark_core::Effects<Raft<C>>;
 
 impl<C: Part> Core for Raft<C> {
     type Config = Config;
@@ -89,8 +61,14 @@ impl<C: Part> Core for Raft<C> {
     type Reply = Reply<C>;
     type Timer = Timer;
 
-    fn recover(config: &Config, records: &[Record<C>]) -> (Self, Effects<C>) {
-        let (mut term, mut voted_for, mut log, mut snapshot) = (0, None, Log::new(config.members.clone()), Vec::new());
+    /// # Panics
+    /// If [`Config::validate`] fails.
+    fn recover(config: &Config, records: &[Record<C>]) -> (Self, Effects<Self>) {
+        if let Err(error) = config.validate() {
+            panic!("{error}");
+        }
+        let (mut term, mut voted_for, mut log, mut snapshot) =
+            (0, None, Log::new(config.members.clone()), Bytes::new());
         for record in records {
             match record {
                 Record::Vote { term: written, voted_for: vote } => (term, voted_for) = (*written, *vote),
@@ -109,6 +87,7 @@ impl<C: Part> Core for Raft<C> {
             commit: log.start(),
             log,
             snapshot,
+            deferred: None,
             incoming: None,
             role: Role::Follower,
             leader: None,
@@ -118,45 +97,48 @@ impl<C: Part> Core for Raft<C> {
             target: None,
             reads: Reads::default(),
             follower_reads: FollowerReads::default(),
-            lease: Lease::default(),
-            rests: false,
+            yielded: false,
         };
-        server.rests = server.must_rest();
-        let effects = if server.rests {
-            Effects::none().arm(Timer::Silence, Wait::of(server.config.election.least))
+        let mut effects = Effects::none();
+        let out = &mut Outbox::new(Time::default(), &mut effects);
+        if server.may_have_promised() {
+            server.keep_to_leader(out);
         } else {
-            Effects::none().arm(Timer::Election, server.election_wait())
-        };
-        if server.commit == 0 {
-            return (server, effects);
+            out.arm(Timer::Election, server.election_wait());
         }
-        let restored = Reply::Restored { index: server.commit, snapshot: server.snapshot.clone() };
-        (server, effects.reply(restored))
+        if server.commit > 0 {
+            out.reply(Reply::Restored { index: server.commit, snapshot: server.snapshot.clone() });
+        }
+        (server, effects)
     }
 
-    /// A changed term or vote is durable before any answer leaves.
-    fn step(&mut self, now: Time, input: Input<Self>) -> Effects<C> {
-        if self.rests {
-            return self.rest(input);
+    fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self> {
+        let mut effects = Effects::none();
+        self.step_into(now, input, &mut effects);
+        effects
+    }
+
+    /// A changed term or vote is durable before any answer leaves, and before the entries of that term.
+    fn step_into(&mut self, now: Time, input: Input<Self>, effects: &mut Effects<Self>) {
+        let (before, written) = ((self.term, self.voted_for), effects.writes());
+        let out = &mut Outbox::new(now, effects);
+        match input {
+            Input::Receive { from, message } => self.receive(from, message, out),
+            Input::Request(Request::Propose(commands)) => self.propose(commands, out),
+            Input::Request(Request::Read(reads)) => self.read(reads, out),
+            Input::Request(Request::Transfer(to)) => self.transfer(to, out),
+            Input::Request(Request::SetMembers { voters, learners }) => self.set_members(voters, learners, out),
+            Input::Request(Request::Compact { index, snapshot }) => self.take_snapshot(index, snapshot, out),
+            Input::Fired(Timer::Election) => self.election_timeout(out),
+            Input::Fired(Timer::Silence) => self.expire(out),
+            Input::Fired(Timer::Heartbeat) => self.heartbeat(out),
+            Input::Fired(Timer::Transfer) => self.abort_transfer(out),
+            Input::Fired(Timer::Read) => self.ask_leader(out),
         }
-        let before = (self.term, self.voted_for);
-        let effects = match input {
-            Input::Receive { from, message } => self.receive(from, message, now),
-            Input::Request(Request::Propose(commands)) => self.propose(commands),
-            Input::Request(Request::Read(reads)) => self.read(reads, now),
-            Input::Request(Request::Transfer(to)) => self.transfer(to),
-            Input::Request(Request::SetMembers { voters, learners }) => self.set_members(voters, learners),
-            Input::Request(Request::Compact { index, snapshot }) => self.compact_log(index, snapshot),
-            Input::Fired(Timer::Election) => self.election_timeout(),
-            Input::Fired(Timer::Silence) => self.expire(),
-            Input::Fired(Timer::Heartbeat) => self.heartbeat(now),
-            Input::Fired(Timer::Transfer) => self.abort_transfer(),
-        };
-        let is_changed = before != (self.term, self.voted_for);
-        if !is_changed || self.config.planted.is(Bug::VoteNotPersisted) && before.0 == self.term {
-            return effects;
+        let is_skipped = self.config.planted.is(Bug::VoteNotPersisted) && before.0 == self.term;
+        if before != (self.term, self.voted_for) && !is_skipped {
+            effects.insert_record(written, Record::Vote { term: self.term, voted_for: self.voted_for });
         }
-        Effects::none().write(Record::Vote { term: self.term, voted_for: self.voted_for }).then(effects)
     }
 
     /// The last vote, the last snapshot and the log after it are enough.
@@ -175,67 +157,85 @@ impl<C: Part> Core for Raft<C> {
         records.extend(vote.into_iter().chain(snapshot));
         let previous = log.start();
         if log.last() > previous {
-            records.push(Record::Entries { previous, entries: log.after(previous).to_vec() });
+            records.push(Record::Entries { previous, entries: log.after(previous).into() });
         }
     }
 }
 
 impl<C: Part> Raft<C> {
-    fn receive(&mut self, from: NodeId, message: Message<C>, now: Time) -> Effects<C> {
+    fn receive(&mut self, from: NodeId, message: Message<C>, out: &mut Outbox<C>) {
         match message {
-            Message::Durable { term, last } if from == self.config.id => self.handle_durable(term, last),
-            Message::Durable { .. } => Effects::none(),
-            Message::PreVote { term, last, last_term } => self.handle_pre_vote(from, term, (last_term, last)),
-            Message::PreVoteResponse { term, granted } => self.handle_pre_vote_response(from, term, granted),
+            Message::Durable { term, last } if from == self.config.id => self.handle_durable(term, last, out),
+            Message::Durable { .. } => {}
+            Message::PreVote { term, last, last_term } => self.handle_pre_vote(from, term, (last_term, last), out),
+            Message::PreVoteResponse { term, granted } => self.handle_pre_vote_response(from, term, granted, out),
             Message::RequestVote { term, last, last_term, transfer } => {
-                self.handle_request_vote(from, term, (last_term, last), transfer)
+                self.handle_request_vote(from, term, (last_term, last), transfer, out);
             }
-            Message::RequestVoteResponse { term, granted } => self.handle_vote_response(from, term, granted),
-            Message::AppendEntries { term, previous, previous_term, entries, commit, round } => {
-                self.handle_append(from, term, (previous, previous_term), entries, commit, round)
+            Message::RequestVoteResponse { term, granted } => self.handle_vote_response(from, term, granted, out),
+            Message::AppendEntries { term, previous, .. }
+                if term < self.term && !self.config.planted.is(Bug::TermLowered) =>
+            {
+                self.refuse_old_leader(from, previous, out);
             }
-            Message::Match { term, index, round } => self.handle_match(from, term, index, round),
-            Message::Mismatch { term, index, hint, hint_term, round } => {
-                self.handle_mismatch(from, term, index, (hint, hint_term), round)
+            Message::AppendEntries { term, previous, previous_term, entries, commit, stamp } => {
+                self.hear(from, term, out);
+                self.handle_append(from, (previous, previous_term), entries, commit, stamp, out);
             }
-            Message::InstallSnapshot { term, index, last_term, members, offset, part, is_last } => self
-                .handle_snapshot(
-                    from,
-                    term,
-                    SnapshotPart { last: (index, last_term), members, offset, bytes: part, is_last },
-                ),
-            Message::NextPart { index, offset } => self.handle_next_part(from, index, offset),
-            Message::ReadIndex { reads } => self.read_at_leader(from, reads, now),
-            Message::ReadIndexResponse { reads, index } => self.handle_read_index_response(&reads, index),
-            Message::Lease { term, asked } => self.handle_lease(from, term, asked),
-            Message::LeaseResponse { term, asked } => self.handle_lease_response(from, term, asked),
-            Message::TimeoutNow { term } => self.handle_timeout_now(term),
+            Message::Match { term, index, stamp } => self.handle_match(from, term, index, stamp, out),
+            Message::Mismatch { term, index, hint, hint_term, stamp } => {
+                self.handle_mismatch(from, term, index, (hint, hint_term), stamp, out);
+            }
+            Message::InstallSnapshot { term, index, .. } if term < self.term => {
+                self.refuse_old_leader(from, index, out);
+            }
+            Message::InstallSnapshot { term, index, last_term, members, offset, part, is_last } => {
+                let part = SnapshotPart { term, index, last_term, offset, bytes: part, is_last };
+                self.handle_snapshot(from, &part, *members, out);
+            }
+            Message::NextPart { index, offset, gap } => self.handle_next_part(from, index, offset, gap, out),
+            Message::ReadIndex { term, reads } => self.handle_read_index(from, term, reads, out),
+            Message::ReadIndexResponse { term, reads, index } => {
+                self.handle_read_index_response(term, &reads, index, out);
+            }
+            Message::TimeoutNow { term } => self.handle_timeout_now(term, out),
         }
     }
 
     /// Asks the disk: the answer comes when the term, the vote and the log of this step are durable.
-    pub(super) fn when_durable(&self) -> Effects<C> {
-        Effects::none().send(self.config.id, Message::Durable { term: self.term, last: self.log.last() })
+    pub(super) fn when_durable(&self, out: &mut Outbox<C>) {
+        out.send(self.config.id, Message::Durable { term: self.term, last: self.log.last() });
     }
 
-    fn handle_durable(&mut self, term: u64, last: u64) -> Effects<C> {
-        match &mut self.role {
-            _ if term != self.term => Effects::none(),
-            Role::Follower | Role::PreCandidate(_) => Effects::none(),
-            Role::Candidate(_) => self.request_votes().then(self.lead_if_elected()),
-            Role::Leader(progress) => {
-                if let Some(own) = progress.get_mut(&self.config.id) {
-                    own.matched = own.matched.max(last);
-                    own.active = self.config.check_quorum;
-                }
-                let effects = self.advance_commit(Effects::none());
-                // A sync can have several answers. What waits for it begins with the last one.
-                if last < self.log.last() {
-                    return effects;
-                }
-                self.begin_waiting(effects)
-            }
+    fn handle_durable(&mut self, term: u64, last: u64, out: &mut Outbox<C>) {
+        if term != self.term {
+            return;
         }
+        if let Some(own) = self.role.progress_mut(self.config.id) {
+            own.matched = own.matched.max(last);
+            own.active = self.config.check_quorum;
+            self.advance_commit(out);
+            // A sync can have several answers. What waits for it begins with the last one.
+            if last >= self.log.last() {
+                self.begin_waiting(out);
+            }
+        } else if matches!(self.role, Role::Candidate(_)) {
+            self.voters().for_each(|other| out.send(other, self.vote_request()));
+            self.lead_if_elected(out);
+        }
+    }
+}
+
+impl Role {
+    /// Returns a leader's progress of all members. Other roles have none.
+    #[inline]
+    pub fn progress(&self) -> &[Progress] {
+        if let Self::Leader(progress) = self { progress } else { &[] }
+    }
+
+    #[inline]
+    pub(super) fn progress_mut(&mut self, id: NodeId) -> Option<&mut Progress> {
+        if let Self::Leader(progress) = self { progress.iter_mut().find(|known| known.id == id) } else { None }
     }
 }
 
@@ -297,14 +297,19 @@ impl<C: Part> Raft<C> {
         &self.reads
     }
 
-    /// Returns whether it has just started and takes no part yet, which is only so with [`Config::lease`].
-    pub fn rests(&self) -> bool {
-        self.rests
+    /// Returns the reads that it has taken as a follower.
+    pub fn follower_reads(&self) -> &FollowerReads {
+        &self.follower_reads
     }
 
-    /// Returns whether it has taken reads that have no answer yet.
-    pub fn has_reads(&self) -> bool {
-        !(self.reads.is_empty() && self.follower_reads.is_empty())
+    /// Returns the progress of a member, if this server leads.
+    pub fn progress(&self, member: NodeId) -> Option<&Progress> {
+        self.role.progress().iter().find(|known| known.id == member)
+    }
+
+    /// Returns whether this leader has given up its lease by telling another server to stand.
+    pub fn has_yielded(&self) -> bool {
+        self.yielded
     }
 
     /// Returns the server to which this leader hands over.
@@ -329,12 +334,18 @@ impl<C: Part> Symmetric for Raft<C> {
         server.leader = self.leader.map(name);
         server.transferee = self.transferee.map(name);
         server.reads = self.reads.renamed(names);
-        server.incoming.iter_mut().for_each(|incoming| incoming.from = name(incoming.from));
         server.role = match &self.role {
             Role::Follower => Role::Follower,
             Role::PreCandidate(votes) => Role::PreCandidate(all(votes)),
             Role::Candidate(votes) => Role::Candidate(all(votes)),
-            Role::Leader(progress) => Role::Leader(progress.iter().map(|(&id, known)| (name(id), *known)).collect()),
+            Role::Leader(progress) => {
+                let mut progress = progress.clone();
+                for known in &mut progress {
+                    known.id = name(known.id);
+                }
+                progress.sort_by_key(|known| known.id);
+                Role::Leader(progress)
+            }
         };
         server
     }
@@ -356,7 +367,11 @@ impl<C: Part> Symmetric for Raft<C> {
             Reply::ReadRefused { reads, leader } => {
                 Reply::ReadRefused { reads: reads.clone(), leader: leader.map(|id| names[id.index()]) }
             }
-            Reply::Committed { .. } | Reply::Busy(_) | Reply::Readable(_) | Reply::Restored { .. } => reply.clone(),
+            Reply::Committed { .. }
+            | Reply::Busy(_)
+            | Reply::ReadsBusy(_)
+            | Reply::Readable(_)
+            | Reply::Restored { .. } => reply.clone(),
         }
     }
 }

@@ -4,10 +4,10 @@
 //! it numbers its reads in rounds. Each message to a follower has the number of the current round, and the answer repeats
 //! it. When a quorum has answered, the leader still led after the round began.
 
-use super::node::Effects;
+use super::outbox::Outbox;
 use super::replication::SendIf;
-use super::{Bug, Message, Raft, Reply, Role};
-use proofmark_core::{NodeId, Part, Time};
+use super::{Bug, Message, Raft, Reply, Role, Timer};
+use proofmark_core::{NodeId, Part};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The reads that a leader confirms.
@@ -15,19 +15,19 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Reads {
     /// The number of the latest round.
     round: u64,
-    /// The reads that it confirms. Without any, no round is under way.
-    asked: BTreeSet<Read>,
-    /// The servers that have answered in this round.
+    index: u64,
+    /// Without any, no round is under way.
+    asked: ByServer,
     confirmed: BTreeSet<NodeId>,
-    /// The reads of the next round.
-    waiting: BTreeSet<Read>,
+    waiting: ByServer,
 }
 
-/// The server that has taken a read, and the number that its application has given it.
-type Read = (NodeId, u64);
+/// Reads by the server that has taken them.
+type ByServer = BTreeMap<NodeId, Vec<u64>>;
 
 impl Reads {
     /// Returns the number of the round that is under way, 0 if there is none.
+    #[inline]
     pub fn round(&self) -> u64 {
         if self.asked.is_empty() { 0 } else { self.round }
     }
@@ -37,96 +37,126 @@ impl Reads {
         self.round
     }
 
+    /// Returns the commit index at the start of the round that is under way, 0 if there is none.
+    pub fn index(&self) -> u64 {
+        self.index
+    }
+
+    /// Returns the reads of the round that is under way, by the server that has taken them.
+    pub fn asked(&self) -> &BTreeMap<NodeId, Vec<u64>> {
+        &self.asked
+    }
+
+    /// Returns the reads of the next round, by the server that has taken them.
+    pub fn waiting(&self) -> &BTreeMap<NodeId, Vec<u64>> {
+        &self.waiting
+    }
+
     /// Returns the servers that have answered in the round that is under way.
     pub fn confirmed(&self) -> &BTreeSet<NodeId> {
         &self.confirmed
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.asked.is_empty() && self.waiting.is_empty()
-    }
-
     pub(super) fn renamed(&self, names: &[NodeId]) -> Self {
-        let renamed = |reads: &BTreeSet<Read>| reads.iter().map(|(id, read)| (names[id.index()], *read)).collect();
+        let renamed = |all: &ByServer| all.iter().map(|(id, reads)| (names[id.index()], reads.clone())).collect();
         let confirmed = self.confirmed.iter().map(|id| names[id.index()]).collect();
-        Self { round: self.round, confirmed, asked: renamed(&self.asked), waiting: renamed(&self.waiting) }
-    }
-
-    /// Ends the round, and returns its reads.
-    fn end(&mut self) -> BTreeSet<Read> {
-        self.confirmed.clear();
-        std::mem::take(&mut self.asked)
+        Self { confirmed, asked: renamed(&self.asked), waiting: renamed(&self.waiting), ..*self }
     }
 }
 
 impl<C: Part> Raft<C> {
-    pub(super) fn read(&mut self, reads: Vec<u64>, now: Time) -> Effects<C> {
-        if matches!(self.role, Role::Leader(_)) {
-            self.read_at_leader(self.config.id, reads, now)
+    /// Returns the reads of its application that have no answer yet.
+    pub fn pending_reads(&self) -> impl Iterator<Item = u64> {
+        self.own_reads().flatten().copied()
+    }
+
+    fn own_reads(&self) -> impl Iterator<Item = &Vec<u64>> {
+        let as_leader = [&self.reads.asked, &self.reads.waiting].map(|reads| reads.get(&self.config.id));
+        as_leader.into_iter().flatten().chain([&self.follower_reads.asked, &self.follower_reads.waiting])
+    }
+
+    pub(super) fn read(&mut self, reads: Vec<u64>, out: &mut Outbox<C>) {
+        if reads.is_empty() {
+            return;
+        }
+        if self.own_reads().map(Vec::len).sum::<usize>() as u64 >= self.config.limits.reads {
+            out.reply(Reply::ReadsBusy(reads));
+        } else if !matches!(self.role, Role::Leader(_)) {
+            self.read_at_follower(reads, out);
+        } else if self.has_lease(out.now) {
+            out.reply(Reply::Readable(reads));
         } else {
-            self.read_at_follower(reads)
+            self.reads.waiting.entry(self.config.id).or_default().extend(reads);
+            self.begin_waiting(out);
         }
     }
 
-    /// Takes reads of a server, which may be this one.
-    pub(super) fn read_at_leader(&mut self, from: NodeId, reads: Vec<u64>, now: Time) -> Effects<C> {
-        if !matches!(self.role, Role::Leader(_)) {
-            return Effects::none();
+    /// A follower has one request at a time and repeats it, so only its latest one waits.
+    pub(super) fn handle_read_index(&mut self, from: NodeId, term: u64, reads: Vec<u64>, out: &mut Outbox<C>) {
+        if !matches!(self.role, Role::Leader(_)) || term != self.term || self.reads.asked.get(&from) == Some(&reads) {
+            return;
         }
-        if self.has_lease(now) {
-            return self.answer(from, reads, Effects::none());
+        if self.has_lease(out.now) {
+            self.answer(from, reads, self.commit, out);
+            // Otherwise the follower would wait for a heartbeat to learn the commit index.
+            return self.replicate_to(from, SendIf::NotPaused, out);
         }
-        self.reads.waiting.extend(reads.into_iter().map(|read| (from, read)));
-        self.begin_waiting(Effects::none())
+        self.reads.waiting.insert(from, reads);
+        self.begin_waiting(out);
     }
 
     /// Begins what may have waited for a commit: a round of reads, unless one is under way, and the next step of a change
     /// of members. Then it tells the followers.
-    pub(super) fn begin_waiting(&mut self, effects: Effects<C>) -> Effects<C> {
-        let before = self.reads.round();
-        let numbered = self.number_round(effects);
-        let effects = self.continue_change(numbered);
-        if self.reads.round() == before {
-            return effects;
+    #[inline]
+    pub(super) fn begin_waiting(&mut self, out: &mut Outbox<C>) {
+        if self.reads.waiting.is_empty() && !self.is_changing() {
+            return;
         }
-        // A follower that is sent nothing for now gets the number with the next heartbeat.
-        self.replicate(SendIf::NotPaused, effects)
+        let before = self.reads.round();
+        self.begin_round(out);
+        self.continue_change(out);
+        if self.reads.round() != before {
+            // A follower that is sent nothing for now gets the number with the next heartbeat.
+            self.replicate(SendIf::NotPaused, out);
+        }
     }
 
-    /// Begins a round without a message of its own.
-    pub(super) fn number_round(&mut self, effects: Effects<C>) -> Effects<C> {
-        let is_in_own_term = self.is_in_own_term() || self.config.planted.is(Bug::ReadsInEarlierTerm);
-        let is_idle = self.reads.asked.is_empty() && !self.reads.waiting.is_empty();
-        if !matches!(self.role, Role::Leader(_)) || !is_idle || !is_in_own_term {
-            return effects;
+    /// Begins a round if reads wait for one. It sends no message of its own.
+    #[inline]
+    pub(super) fn begin_round(&mut self, out: &mut Outbox<C>) {
+        let is_due = self.reads.asked.is_empty() && !self.reads.waiting.is_empty();
+        if is_due && (self.is_in_own_term() || self.config.planted.is(Bug::ReadsInEarlierTerm)) {
+            self.reads.round += u64::from(!self.config.planted.is(Bug::RoundsAlike) || self.reads.round == 0);
+            self.reads.index = self.commit;
+            self.reads.asked = std::mem::take(&mut self.reads.waiting);
+            self.confirm_round(self.config.id, self.reads.round, out);
         }
-        self.reads.round += u64::from(!self.config.planted.is(Bug::RoundsAlike) || self.reads.round == 0);
-        self.reads.asked = std::mem::take(&mut self.reads.waiting);
-        self.confirm_round(self.config.id, self.reads.round, effects)
     }
 
     /// A server has answered in a round.
-    pub(super) fn confirm_round(&mut self, from: NodeId, round: u64, effects: Effects<C>) -> Effects<C> {
+    #[inline]
+    pub(super) fn confirm_round(&mut self, from: NodeId, round: u64, out: &mut Outbox<C>) {
         if round == 0 || round != self.reads.round() {
-            return effects;
+            return;
         }
         self.reads.confirmed.insert(from);
         let is_confirmed = self.is_quorum(|server| self.reads.confirmed.contains(&server));
-        if !is_confirmed && !self.config.planted.is(Bug::ReadsUnconfirmed) {
-            return effects;
+        if is_confirmed || self.config.planted.is(Bug::ReadsUnconfirmed) {
+            self.reads.confirmed.clear();
+            let index = std::mem::take(&mut self.reads.index);
+            for (server, reads) in std::mem::take(&mut self.reads.asked) {
+                self.answer(server, reads, index, out);
+            }
         }
-        let mut of_servers: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        self.reads.end().into_iter().for_each(|(server, read)| of_servers.entry(server).or_default().push(read));
-        of_servers.into_iter().fold(effects, |all, (server, reads)| self.answer(server, reads, all))
     }
 
-    /// Tells a server that its reads are confirmed.
-    fn answer(&self, server: NodeId, reads: Vec<u64>, effects: Effects<C>) -> Effects<C> {
+    /// Tells a server that its reads are confirmed, and must show the entries up to `index`.
+    fn answer(&self, server: NodeId, reads: Vec<u64>, index: u64, out: &mut Outbox<C>) {
         if server == self.config.id {
-            effects.reply(Reply::Readable(reads))
-        } else {
-            effects.send_early(server, Message::ReadIndexResponse { reads, index: self.commit })
+            return out.reply(Reply::Readable(reads));
         }
+        let index = index - u64::from(self.config.planted.is(Bug::StaleReadIndex));
+        out.send_early(server, Message::ReadIndexResponse { term: self.term, reads, index });
     }
 
     /// Whether the leader has committed an entry of its own term. Until then, it may not know all that is committed.
@@ -135,10 +165,14 @@ impl<C: Part> Raft<C> {
     }
 
     /// A server that no longer leads, or follows another leader, answers no reads.
-    pub(super) fn refuse_reads(&mut self, effects: Effects<C>) -> Effects<C> {
-        let taken = self.reads.end().into_iter().chain(std::mem::take(&mut self.reads.waiting));
-        let own = taken.filter(|(server, _)| *server == self.config.id).map(|(_, read)| read);
-        let reads: Vec<_> = own.chain(self.follower_reads.end()).collect();
-        if reads.is_empty() { effects } else { effects.reply(Reply::ReadRefused { reads, leader: None }) }
+    pub(super) fn refuse_reads(&mut self, out: &mut Outbox<C>) {
+        let reads: Vec<_> = self.pending_reads().collect();
+        self.reads = Reads { round: self.reads.round, ..Reads::default() };
+        if !std::mem::take(&mut self.follower_reads).asked.is_empty() {
+            out.disarm(Timer::Read);
+        }
+        if !reads.is_empty() {
+            out.reply(Reply::ReadRefused { reads, leader: None });
+        }
     }
 }

@@ -13,7 +13,8 @@ use proofmark_core::{Core, Part};
 /// 2. Choose the server whose log has the latest term and, of several, the most entries ([`Log::last_term`],
 ///    [`Log::last`]): it has the most commands.
 /// 3. Append the records for `members`, usually this server alone, and start it.
-/// 4. Add servers with new identifiers and empty disks by [`Request::SetMembers`].
+/// 4. Erase the disks of the other servers that are left. Add them, and any new ones, under new identifiers by
+///    [`Request::SetMembers`].
 ///
 /// [`Log::last_term`]: super::Log::last_term
 /// [`Log::last`]: super::Log::last
@@ -25,6 +26,6 @@ pub fn replace_lost_quorum<C: Part>(config: &Config, records: &[Record<C>], memb
     let entry = Entry { term, payload: Payload::Membership(Box::new(members)) };
     vec![
         Record::Vote { term, voted_for: None },
-        Record::Entries { previous: server.log().last(), entries: vec![entry] },
+        Record::Entries { previous: server.log().last(), entries: [entry].into() },
     ]
 }

@@ -1,9 +1,8 @@
 //! How a leader replicates its log and commits entries.
 
-use super::node::Effects;
-use super::{Bug, Entry, Message, Payload, Progress, ProgressState, Raft, Record, Reply, Role, Timer};
-use proofmark_core::{NodeId, Part, Time};
-use std::ops::Bound;
+use super::outbox::Outbox;
+use super::{Batch, Bug, Entry, Message, Payload, ProgressState, Raft, Record, Reply, Role, Stamp, Timer};
+use proofmark_core::{NodeId, Part};
 
 /// When a leader sends a message to a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,173 +16,168 @@ pub(super) enum SendIf {
 }
 
 impl<C: Part> Raft<C> {
-    pub(super) fn propose(&mut self, commands: Vec<C>) -> Effects<C> {
+    pub(super) fn propose(&mut self, commands: Batch<C>, out: &mut Outbox<C>) {
         if !matches!(self.role, Role::Leader(_)) {
-            return Effects::none().reply(Reply::NotLeader { commands, leader: self.leader });
+            return out.reply(Reply::NotLeader { commands, leader: self.leader });
         }
         if self.transferee.is_some() && !self.config.planted.is(Bug::AppendsInTransfer) {
-            return Effects::none().reply(Reply::NotLeader { commands, leader: self.transferee });
+            return out.reply(Reply::NotLeader { commands, leader: self.transferee });
         }
         if commands.is_empty() {
-            return Effects::none();
+            return;
         }
-        if self.log.last().saturating_sub(self.commit) + commands.len() as u64 > self.config.uncommitted {
-            return Effects::none().reply(Reply::Busy(commands));
+        let (limits, last) = (&self.config.limits, self.log.last());
+        if last.saturating_sub(self.commit) >= limits.uncommitted_entries
+            || self.log.bytes(self.commit, last) >= limits.uncommitted_bytes
+        {
+            return out.reply(Reply::Busy(commands));
         }
         let entry = |command| Entry { term: self.term, payload: Payload::Command(command) };
-        let entries = commands.into_iter().map(entry).collect();
-        let appended = self.append(entries);
-        self.replicate(SendIf::LacksEntries, appended)
+        self.append(batch(commands.into_iter().map(entry)), out);
+        self.replicate(SendIf::LacksEntries, out);
+        if self.config.planted.is(Bug::AloneCommitsEarly) && self.is_quorum(|server| server == self.config.id) {
+            self.commit_up_to(self.log.last(), out);
+        }
     }
 
     /// Appends entries to the leader's own log.
-    pub(super) fn append(&mut self, entries: Vec<Entry<C>>) -> Effects<C> {
-        let previous = self.log.last();
-        self.log.extend(&entries);
-        self.when_durable().write(Record::Entries { previous, entries })
+    pub(super) fn append(&mut self, entries: Batch<Entry<C>>, out: &mut Outbox<C>) {
+        self.replace(self.log.last(), entries, out);
+        self.when_durable(out);
+    }
+
+    /// Replaces all entries after `previous`, in memory and on disk.
+    #[inline]
+    pub(super) fn replace(&mut self, previous: u64, entries: Batch<Entry<C>>, out: &mut Outbox<C>) {
+        self.log.replace(previous, &entries);
+        out.write(Record::Entries { previous, entries });
     }
 
     /// Sends each other member the entries that it lacks.
-    pub(super) fn replicate(&mut self, send_if: SendIf, mut effects: Effects<C>) -> Effects<C> {
-        let mut before = Bound::Unbounded;
-        while let Role::Leader(progress) = &self.role
-            && let Some((&member, _)) = progress.range((before, Bound::Unbounded)).next()
-        {
+    pub(super) fn replicate(&mut self, send_if: SendIf, out: &mut Outbox<C>) {
+        for position in 0..self.role.progress().len() {
+            let member = self.role.progress()[position].id;
             if member != self.config.id {
-                effects = self.replicate_to(member, send_if, effects);
+                self.replicate_to(member, send_if, out);
             }
-            before = Bound::Excluded(member);
         }
-        effects
     }
 
     /// A heartbeat sends every follower an `AppendEntries`, even without entries and if the follower is paused.
-    pub(super) fn heartbeat(&mut self, now: Time) -> Effects<C> {
+    pub(super) fn heartbeat(&mut self, out: &mut Outbox<C>) {
         if !matches!(self.role, Role::Leader(_)) {
-            return Effects::none();
+            return;
         }
-        let effects = if self.config.planted.is(Bug::HeartbeatsEnd) {
-            Effects::none()
-        } else {
-            Effects::none().arm(Timer::Heartbeat, self.config.heartbeat)
-        };
-        let effects = self.number_round(effects);
-        let replicated = self.replicate(SendIf::Always, effects);
-        let effects = self.ask_for_lease(now, replicated);
-        self.hand_over(effects)
+        if !self.config.planted.is(Bug::HeartbeatsEnd) {
+            out.arm(Timer::Heartbeat, self.config.heartbeat);
+        }
+        // After a change of members, those that have answered may be a quorum, and no others may be left to answer.
+        self.confirm_round(self.config.id, self.reads.round(), out);
+        self.begin_round(out);
+        self.replicate(SendIf::Always, out);
+        self.hand_over(out);
     }
 
-    /// The message may leave before the leader's own disk has the entries, since it does not say that the leader has
-    /// them.
-    pub(super) fn replicate_to(&mut self, other: NodeId, send_if: SendIf, effects: Effects<C>) -> Effects<C> {
+    /// Sends entries until the window is full. They may leave before the leader's own disk has them, since no message
+    /// says that it has.
+    pub(super) fn replicate_to(&mut self, other: NodeId, send_if: SendIf, out: &mut Outbox<C>) {
         let retires = self.config.planted.is(Bug::RetiresEarly) && !self.members().is_voter(self.config.id);
-        let Role::Leader(progress) = &mut self.role else { return effects };
-        let Some(known) = progress.get_mut(&other).filter(|_| !retires) else { return effects };
+        let Some(known) = self.role.progress_mut(other).filter(|_| !retires) else { return };
         if known.is_paused() && send_if != SendIf::Always {
-            return effects;
+            return;
         }
         if known.state == ProgressState::Snapshot {
             // A heartbeat asks whether the follower has the snapshot.
             known.state = ProgressState::Probe;
         }
         if known.next <= self.log.start() && !self.config.planted.is(Bug::SendsReplaced) {
-            return self.send_snapshot(other, effects);
+            return self.send_snapshot(other, out);
         }
-        let previous = known.next - 1;
-        let lacking = self.log.after(previous);
-        let replicates = known.state == ProgressState::Replicate;
-        let most = if replicates { known.room(self.config.window) } else { u64::MAX };
-        let count = lacking.len().min(self.config.batch).min(usize::try_from(most).unwrap_or(usize::MAX));
+        let mut count = known.sendable(&self.log, &self.config);
         if count == 0 && send_if == SendIf::LacksEntries {
-            return effects;
+            return;
         }
-        let entries = lacking[..count].to_vec();
-        if replicates {
-            known.next += count as u64;
-            known.paused = known.room(self.config.window) == 0;
-        } else {
-            known.paused = count > 0;
+        let (term, commit) = (self.term, self.commit);
+        let stamp = Stamp { round: self.reads.round(), sent: self.config.lease.map(|_| out.now) };
+        loop {
+            let (previous, previous_term) = (known.next - 1, self.log.term(known.next - 1));
+            let entries = batch(self.log.after(previous)[..count as usize].iter().cloned());
+            out.send_early(other, Message::AppendEntries { term, previous, previous_term, entries, commit, stamp });
+            known.sent(count, &self.log, &self.config);
+            if count == 0 || known.paused || known.next > self.log.last() {
+                return;
+            }
+            count = known.sendable(&self.log, &self.config);
         }
-        let (term, previous_term, commit) = (self.term, self.log.term(previous), self.commit);
-        let round = self.reads.round();
-        effects.send_early(other, Message::AppendEntries { term, previous, previous_term, entries, commit, round })
     }
 
-    /// Figure 2, *`AppendEntries` RPC*, receiver implementation.
+    /// Tells the leader of an earlier term the current one.
+    pub(super) fn refuse_old_leader(&self, leader: NodeId, index: u64, out: &mut Outbox<C>) {
+        out.send(leader, Message::Mismatch { term: self.term, index, hint: 0, hint_term: 0, stamp: Stamp::default() });
+    }
+
+    /// Figure 2, *`AppendEntries` RPC*, receiver implementation, from step 2 on.
     pub(super) fn handle_append(
         &mut self,
         from: NodeId,
-        term: u64,
         (previous, previous_term): (u64, u64),
-        entries: Vec<Entry<C>>,
+        entries: Batch<Entry<C>>,
         commit: u64,
-        round: u64,
-    ) -> Effects<C> {
-        if term < self.term && !self.config.planted.is(Bug::TermLowered) {
-            let refusal = Message::Mismatch { term: self.term, index: previous, hint: 0, hint_term: 0, round: 0 };
-            return Effects::none().send(from, refusal);
-        }
-        let effects = self.hear(from, term);
+        stamp: Stamp,
+        out: &mut Outbox<C>,
+    ) {
+        let (term, stamp) = (self.term, self.promise(stamp));
         if previous < self.log.start() && !self.config.planted.is(Bug::ReplacedIsConflict) {
             // What a snapshot has replaced is committed, so the leader has it too.
-            return effects.send(from, Message::Match { term, index: self.commit, round });
+            return out.send(from, Message::Match { term, index: self.commit, stamp });
         }
         let matches = previous <= self.log.last() && self.log.term(previous) == previous_term;
         if !matches && !self.config.planted.is(Bug::AppendsWithoutMatch) {
             let hint = self.log.last_up_to_term(previous, previous_term);
             let hint_term = self.log.term(hint);
-            return effects.send(from, Message::Mismatch { term, index: previous, hint, hint_term, round });
+            return out.send(from, Message::Mismatch { term, index: previous, hint, hint_term, stamp });
         }
-        let effects = if entries.is_empty() { self.ask_again(from, effects) } else { effects };
         let previous = previous.min(self.log.last());
         let index = previous + entries.len() as u64;
         let is_ignored = entries.is_empty() && self.config.planted.is(Bug::HeartbeatCommitIgnored);
-        let effects = self.replace_conflicts(previous, entries, effects);
-        let known = if is_ignored { 0 } else { commit.min(index) };
-        self.commit_up_to(known, effects).send(from, Message::Match { term, index, round })
+        self.replace_conflicts(previous, entries, out);
+        self.commit_up_to(if is_ignored { 0 } else { commit.min(index) }, out);
+        out.send(from, Message::Match { term, index, stamp });
     }
 
     /// Replaces entries from the first conflict on. Without a conflict, entries after the new ones stay: the message
     /// may be an old one.
-    fn replace_conflicts(&mut self, previous: u64, mut entries: Vec<Entry<C>>, effects: Effects<C>) -> Effects<C> {
-        let existing = self.log.after(previous);
+    fn replace_conflicts(&mut self, previous: u64, mut entries: Batch<Entry<C>>, out: &mut Outbox<C>) {
+        let (planted, existing) = (self.config.planted, self.log.after(previous));
         let same = existing.iter().zip(&entries).take_while(|(old, new)| old == new).count();
-        let previous = previous + same as u64;
-        let truncates = self.config.planted.is(Bug::ReplacesAll) && previous < self.log.last();
-        if same == entries.len() && !truncates {
-            return effects;
+        let truncates = planted.is(Bug::ReplacesAll) || planted.is(Bug::HeartbeatTruncates) && entries.is_empty();
+        if same == entries.len() && !(truncates && same < existing.len()) {
+            return;
         }
-        entries.drain(..same);
-        self.log.replace(previous, &entries);
-        effects.write(Record::Entries { previous, entries })
+        if planted.is(Bug::WrongOffset) {
+            entries.truncate(entries.len() - same);
+        } else if same > 0 {
+            entries.drain(..same);
+        }
+        self.replace(previous + same as u64, entries, out);
     }
 
-    pub(super) fn handle_match(&mut self, from: NodeId, term: u64, index: u64, round: u64) -> Effects<C> {
-        if term > self.term {
-            return self.follow(term);
+    pub(super) fn handle_match(&mut self, from: NodeId, term: u64, index: u64, stamp: Stamp, out: &mut Outbox<C>) {
+        self.note_answer(from, term, stamp, out);
+        let Some(known) = self.role.progress_mut(from).filter(|_| term == self.term) else { return };
+        let is_new = known.acknowledge(index, &self.log, &self.config);
+        let next = known.next;
+        if is_new && index > self.commit {
+            self.advance_commit(out);
         }
-        let start = self.log.start();
-        let Some(known) = self.progress_of(from, term) else { return Effects::none() };
-        let is_new = index > known.matched;
-        known.matched = known.matched.max(index);
-        known.next = known.next.max(known.matched + 1);
-        let replicates = match known.state {
-            ProgressState::Probe => index >= known.matched,
-            ProgressState::Snapshot => is_new && known.matched >= start,
-            ProgressState::Replicate => false,
-        };
-        if replicates {
-            let (next, state) = (known.matched + 1, ProgressState::Replicate);
-            *known = Progress { next, state, paused: false, offset: 0, ..*known };
-        } else if is_new && known.state == ProgressState::Replicate {
-            known.paused = false;
+        self.confirm_round(from, stamp.round, out);
+        self.begin_waiting(out);
+        if next <= self.log.last() {
+            self.replicate_to(from, SendIf::LacksEntries, out);
         }
-        let committed =
-            if is_new && index > self.commit { self.advance_commit(Effects::none()) } else { Effects::none() };
-        let confirmed = self.confirm_round(from, round, committed);
-        let begun = self.begin_waiting(confirmed);
-        let effects = self.replicate_to(from, SendIf::LacksEntries, begun);
-        if is_new && self.transferee == Some(from) { self.hand_over(effects) } else { effects }
+        if is_new && self.transferee == Some(from) {
+            self.hand_over(out);
+        }
     }
 
     /// The next probe is where both logs may match. A follower that has lost entries in flight is probed again.
@@ -193,90 +187,81 @@ impl<C: Part> Raft<C> {
         term: u64,
         index: u64,
         (hint, hint_term): (u64, u64),
-        round: u64,
-    ) -> Effects<C> {
+        stamp: Stamp,
+        out: &mut Outbox<C>,
+    ) {
         if term > self.term && self.config.planted.is(Bug::RefusalIsContact) {
-            self.progress_of(from, self.term);
-            return Effects::none();
+            return self.note_answer(from, self.term, stamp, out);
         }
-        if term > self.term {
-            return self.follow(term);
-        }
-        let probe = self.log.last_up_to_term(hint, hint_term) + 1;
-        let hint_is_match = self.config.planted.is(Bug::HintIsMatch);
-        let Some(known) = self.progress_of(from, term) else { return Effects::none() };
-        let mut is_late = false;
+        self.note_answer(from, term, stamp, out);
+        let Some(known) = self.role.progress_mut(from).filter(|_| term == self.term) else { return };
+        let refused = known.next;
         if known.state == ProgressState::Replicate && index > known.matched {
-            *known = Progress { next: known.matched + 1, state: ProgressState::Probe, paused: false, ..*known };
-        } else if known.state == ProgressState::Probe && index + 1 == known.next {
-            known.next = probe.max(known.matched + 1);
-            known.paused = false;
-            if hint_is_match {
+            known.enter(ProgressState::Probe, known.matched + 1);
+        } else if known.state == ProgressState::Probe && index == known.next - 1 {
+            known.enter(ProgressState::Probe, self.log.last_up_to_term(hint, hint_term).max(known.matched) + 1);
+            if self.config.planted.is(Bug::HintIsMatch) {
                 known.matched = hint;
             }
-        } else {
-            is_late = true;
         }
-        let confirmed = self.confirm_round(from, round, Effects::none());
-        let begun = self.begin_waiting(confirmed);
-        if is_late { begun } else { self.replicate_to(from, SendIf::LacksEntries, begun) }
+        // A follower that has lost its disk refuses the same probe again and again.
+        let goes_back = known.next < refused;
+        self.confirm_round(from, stamp.round, out);
+        self.begin_waiting(out);
+        if goes_back {
+            self.replicate_to(from, SendIf::LacksEntries, out);
+        }
     }
 
-    /// What the leader of this term knows about a server that has answered it.
-    fn progress_of(&mut self, from: NodeId, term: u64) -> Option<&mut Progress> {
-        let is_own_term = term == self.term;
-        let check_quorum = self.config.check_quorum;
-        match &mut self.role {
-            Role::Leader(progress) if is_own_term => {
-                let known = progress.get_mut(&from)?;
-                known.active |= check_quorum;
-                Some(known)
-            }
-            _ => None,
+    /// Follows the later term of an answer. An answer in the leader's own term counts for check-quorum and the lease.
+    fn note_answer(&mut self, from: NodeId, term: u64, stamp: Stamp, out: &mut Outbox<C>) {
+        if term > self.term {
+            self.follow(term, out);
+        } else if let Some(known) = self.role.progress_mut(from).filter(|_| term == self.term) {
+            let from_answer = self.config.planted.is(Bug::LeaseFromAnswer);
+            known.is_alive = self.target.is_some() && !self.log.membership().1.is_voter(from);
+            known.active |= self.config.check_quorum;
+            known.promised = known.promised.max(stamp.sent.map(|sent| if from_answer { out.now } else { sent }));
         }
     }
 
     /// Commits the latest entry that a majority has, if it is of the leader's own term (section 3.6.2).
-    pub(super) fn advance_commit(&mut self, effects: Effects<C>) -> Effects<C> {
-        let Role::Leader(progress) = &self.role else { return effects };
+    pub(super) fn advance_commit(&mut self, out: &mut Outbox<C>) {
         let unsynced = self.config.planted.is(Bug::UnsyncedCounted);
         let has = |server: NodeId, index: u64| {
-            progress.get(&server).is_some_and(|known| known.matched >= index) || unsynced && server == self.config.id
+            self.progress(server).is_some_and(|known| known.matched >= index) || unsynced && server == self.config.id
         };
-        let is_stored = |index: &u64| self.is_quorum(|server| has(server, *index));
-        let matched = progress.values().map(|known| known.matched).filter(|&index| index > self.commit);
-        let Some(index) = matched.filter(is_stored).max() else { return effects };
-        if self.log.term(index) != self.term && !self.config.planted.is(Bug::CommitsOldTerm) {
-            return effects;
+        let mut index = self.commit;
+        for known in self.role.progress() {
+            if known.matched > index && self.is_quorum(|server| has(server, known.matched)) {
+                index = known.matched;
+            }
         }
-        self.commit_up_to(index, effects)
+        if index > self.commit && (self.log.term(index) == self.term || self.config.planted.is(Bug::CommitsOldTerm)) {
+            self.commit_up_to(index, out);
+        }
     }
 
     /// Learns that entries are committed, and reports them to the application.
-    pub(super) fn commit_up_to(&mut self, index: u64, effects: Effects<C>) -> Effects<C> {
+    pub(super) fn commit_up_to(&mut self, index: u64, out: &mut Outbox<C>) {
         if index <= self.commit {
-            return effects;
+            return;
         }
         let previous = std::mem::replace(&mut self.commit, index);
         let entries = &self.log.after(previous)[..(index - previous) as usize];
-        let commands = entries.iter().map(|entry| entry.command().cloned()).collect();
-        self.answer_reads(effects.reply(Reply::Committed { first: previous + 1, commands }))
+        let commands = batch(entries.iter().map(|entry| entry.command().cloned()));
+        out.reply(Reply::Committed { first: previous + 1, commands });
+        self.answer_reads(out);
     }
 }
 
-impl Progress {
-    /// Of a server of which nothing is known.
-    pub(super) fn new(next: u64) -> Self {
-        Self { next, matched: 0, state: ProgressState::Probe, paused: false, active: false, offset: 0 }
+/// Collects items. This is faster than `collect`, both for one item and for many.
+#[inline]
+fn batch<T>(mut items: impl ExactSizeIterator<Item = T>) -> Batch<T> {
+    if items.len() == 1
+        && let Some(item) = items.next()
+    {
+        return Batch::from_buf([item]);
     }
-
-    /// Whether the leader sends nothing but heartbeats.
-    fn is_paused(&self) -> bool {
-        self.paused || self.state == ProgressState::Snapshot
-    }
-
-    /// The number of entries that can still be sent before the follower acknowledges any.
-    fn room(&self, window: u64) -> u64 {
-        window.saturating_sub(self.next - self.matched - 1)
-    }
+    Batch::from_vec(items.collect())
 }

@@ -1,54 +1,48 @@
 //! How a leader hands over to another server (thesis, section 3.10).
 
-use super::node::Effects;
+use super::outbox::Outbox;
 use super::{Bug, Message, Raft, Role, Timer};
 use proofmark_core::{NodeId, Part, Wait};
 
 impl<C: Part> Raft<C> {
     /// The leader takes no more commands, brings the server up to date, and tells it to stand for election.
-    pub(super) fn transfer(&mut self, to: NodeId) -> Effects<C> {
+    pub(super) fn transfer(&mut self, to: NodeId, out: &mut Outbox<C>) {
         let can_lead = to != self.config.id && self.members().is_voter(to);
         if !matches!(self.role, Role::Leader(_)) || !can_lead || self.transferee.is_some() {
-            return Effects::none();
+            return;
         }
         self.transferee = Some(to);
-        let effects = if self.config.planted.is(Bug::TransferNeverEnds) {
-            Effects::none()
-        } else {
-            Effects::none().arm(Timer::Transfer, Wait::of(self.config.election.least))
-        };
-        self.hand_over(effects)
+        if !self.config.planted.is(Bug::TransferNeverEnds) {
+            out.arm(Timer::Transfer, Wait::of(self.config.election.least));
+        }
+        self.hand_over(out);
     }
 
     /// Tells the next leader to stand once it has the whole log, and again with each heartbeat, since messages can be
-    /// lost.
-    pub(super) fn hand_over(&mut self, effects: Effects<C>) -> Effects<C> {
-        let (Role::Leader(progress), Some(to)) = (&self.role, self.transferee) else { return effects };
-        let is_caught_up = progress.get(&to).is_some_and(|known| known.matched == self.log.last());
+    /// lost. Servers vote for it despite their promises, and the message can be late, so the lease ends for this term.
+    pub(super) fn hand_over(&mut self, out: &mut Outbox<C>) {
+        let Some(to) = self.transferee else { return };
+        let is_caught_up = self.progress(to).is_some_and(|known| known.matched == self.log.last());
         if is_caught_up || self.config.planted.is(Bug::TransfersEarly) {
-            self.lease.yielded = self.config.lease.is_some();
-            effects.send_early(to, Message::TimeoutNow { term: self.term })
-        } else {
-            effects
+            self.yielded = self.config.lease.is_some() && !self.config.planted.is(Bug::TransferKeepsLease);
+            out.send_early(to, Message::TimeoutNow { term: self.term });
         }
     }
 
     /// The other server was not elected within an election timeout, so this one goes on to lead.
-    pub(super) fn abort_transfer(&mut self) -> Effects<C> {
+    pub(super) fn abort_transfer(&mut self, out: &mut Outbox<C>) {
         self.transferee = None;
-        self.continue_change(Effects::none())
+        self.yielded &= !self.config.planted.is(Bug::AbortRestoresLease);
+        self.continue_change(out);
     }
 
     /// Stands for election without asking for pre-votes, which servers that hear from the leader would refuse.
-    pub(super) fn handle_timeout_now(&mut self, term: u64) -> Effects<C> {
+    pub(super) fn handle_timeout_now(&mut self, term: u64, out: &mut Outbox<C>) {
         let is_of_term = term == self.term || term < self.term && self.config.planted.is(Bug::LateTimeoutNowObeyed);
-        if !is_of_term || !matches!(self.role, Role::Follower) || !self.may_stand() {
-            return Effects::none();
+        if is_of_term && matches!(self.role, Role::Follower) && self.may_stand() {
+            self.leave_leader(out);
+            self.campaign(out);
+            self.is_successor = !self.config.planted.is(Bug::SuccessorIgnored);
         }
-        self.hears_leader = false;
-        let refused = self.refuse_reads(Effects::none());
-        let effects = refused.then(self.campaign()).disarm(Timer::Silence);
-        self.is_successor = !self.config.planted.is(Bug::SuccessorIgnored);
-        effects
     }
 }

@@ -58,7 +58,7 @@ pub enum Response<O> {
         /// The result.
         output: O,
     },
-    /// The node has too many operations that are not committed. This one does not take effect.
+    /// The node has too many operations without an answer. This one does not take effect.
     Busy {
         /// Its identifier.
         id: u64,
@@ -77,6 +77,12 @@ pub enum Response<O> {
 pub struct Proposal<C> {
     node: NodeId,
     operation: Operation<C>,
+}
+
+impl<C> Proposal<C> {
+    fn id(&self) -> u64 {
+        self.operation.id
+    }
 }
 
 /// An operation of a state machine in the log.
@@ -116,7 +122,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Core for Server
             }
             Input::Request(operation) => {
                 self.waiting.insert(operation.id);
-                Input::Request(Request::Propose(vec![Proposal { node: self.id, operation }]))
+                Input::Request(Request::Propose([Proposal { node: self.id, operation }].into()))
             }
         };
         self.step_log(now, input)
@@ -152,9 +158,11 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
     fn step_log(&mut self, now: Time, input: Input<L>) -> Effects<Self> {
         let effects = self.log.step(now, input);
         let mut effects = self.carry_out(effects);
-        if self.applied >= self.saved + self.snapshot_every {
+        if self.applied - self.saved >= self.snapshot_every.max(1) {
             self.saved = self.applied;
             let snapshot = postcard::to_allocvec(&self.machine).expect("a state machine can be serialised");
+            postcard::from_bytes::<S>(&snapshot).expect("postcard can read the state machine: see `StateMachine`");
+            let snapshot = snapshot.into();
             let compacted = self.log.step(now, Input::Request(Request::Compact { index: self.applied, snapshot }));
             effects = effects.then(self.carry_out(compacted));
         }
@@ -195,33 +203,41 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
                 (first..).zip(commands).fold(effects, |all, (index, proposal)| self.apply(all, index, proposal))
             }
             Output::Reply(Reply::NotLeader { commands, leader }) => {
-                let refused =
-                    |Proposal { operation, .. }: ProposalOf<S>| Response::NotLeader { id: operation.id, leader };
-                commands.into_iter().map(refused).fold(effects, Effects::reply)
+                self.refuse(effects, commands.iter().map(Proposal::id), |id| Response::NotLeader { id, leader })
             }
             Output::Reply(Reply::Busy(commands)) => {
-                commands.into_iter().fold(effects, |all, Proposal { operation, .. }| {
-                    self.waiting.remove(&operation.id);
-                    all.reply(Response::Busy { id: operation.id })
-                })
+                self.refuse(effects, commands.iter().map(Proposal::id), |id| Response::Busy { id })
             }
+            Output::Reply(Reply::ReadsBusy(reads)) => self.refuse(effects, reads, |id| Response::Busy { id }),
             Output::Reply(Reply::Readable(reads)) => {
                 reads.into_iter().fold(effects, |all, id| self.answer_query(all, id))
             }
             Output::Reply(Reply::ReadRefused { reads, leader }) => {
-                self.queries.retain(|id, _| !reads.contains(id));
-                reads.into_iter().map(|id| Response::NotLeader { id, leader }).fold(effects, Effects::reply)
+                self.refuse(effects, reads, |id| Response::NotLeader { id, leader })
             }
         }
     }
 
+    /// Forgets operations that the log has refused, and answers their clients.
+    fn refuse(
+        &mut self,
+        effects: Effects<Self>,
+        ids: impl IntoIterator<Item = u64>,
+        response: impl Fn(u64) -> Response<S::Output>,
+    ) -> Effects<Self> {
+        ids.into_iter().fold(effects, |all, id| {
+            self.waiting.remove(&id);
+            self.queries.remove(&id);
+            all.reply(response(id))
+        })
+    }
+
     /// Answers an operation that changes nothing.
     fn answer_query(&mut self, effects: Effects<Self>, id: u64) -> Effects<Self> {
-        let output = self.queries.remove(&id).and_then(|command| self.machine.query(&command));
-        match output {
-            Some(output) => effects.reply(Response::Done { id, output }),
-            None => effects,
-        }
+        let Some(command) = self.queries.remove(&id) else { return effects };
+        // By now, the command may change something. Then the client must ask again.
+        effects
+            .reply(self.machine.query(&command).map_or(Response::Busy { id }, |output| Response::Done { id, output }))
     }
 
     fn apply(&mut self, effects: Effects<Self>, index: u64, proposal: Option<ProposalOf<S>>) -> Effects<Self> {

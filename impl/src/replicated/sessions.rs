@@ -15,6 +15,8 @@ pub struct Sessions<S: StateMachine> {
     machine: S,
     /// The open sessions.
     open: BTreeMap<u64, Session<S::Output>>,
+    /// The same by their last use.
+    by_use: BTreeMap<u64, u64>,
     /// The number of commands that were applied. It gives sessions their identifiers, and tells how long one is unused.
     applied: u64,
 }
@@ -33,7 +35,8 @@ struct Session<O> {
 pub enum SessionCommand<C> {
     /// Open a session. An answer that is lost leaves a session that nobody uses.
     Open {
-        /// The greatest number of sessions. If there are more, those that are unused for the longest time end.
+        /// The greatest number of sessions. If there are more, those that are unused for the longest time end. The
+        /// service should choose it, not its clients.
         most: u32,
     },
     /// Apply a command, unless that was done before.
@@ -81,9 +84,11 @@ impl<S: StateMachine> Sessions<S> {
     fn open_session(&mut self, most: u32) -> u64 {
         let session = self.applied;
         self.open.insert(session, Session { last: None, used: self.applied });
-        while self.open.len() > most.max(1) as usize {
-            let unused = self.open.iter().min_by_key(|(_, session)| session.used).map(|(&id, _)| id);
-            unused.and_then(|id| self.open.remove(&id));
+        self.by_use.insert(self.applied, session);
+        while self.open.len() > most.max(1) as usize
+            && let Some((_, unused)) = self.by_use.pop_first()
+        {
+            self.open.remove(&unused);
         }
         session
     }
@@ -98,11 +103,15 @@ impl<S: StateMachine> StateMachine for Sessions<S> {
         match command {
             SessionCommand::Open { most } => SessionOutput::Opened { session: self.open_session(*most) },
             SessionCommand::Close { session } => {
-                self.open.remove(session);
+                if let Some(closed) = self.open.remove(session) {
+                    self.by_use.remove(&closed.used);
+                }
                 SessionOutput::Closed
             }
-            SessionCommand::Apply { session, number, command } => {
-                let Some(session) = self.open.get_mut(session) else { return SessionOutput::NoSession };
+            SessionCommand::Apply { session: id, number, command } => {
+                let Some(session) = self.open.get_mut(id) else { return SessionOutput::NoSession };
+                self.by_use.remove(&session.used);
+                self.by_use.insert(self.applied, *id);
                 session.used = self.applied;
                 match &session.last {
                     Some((last, output)) if last == number => SessionOutput::Done(output.clone()),

@@ -1,5 +1,6 @@
 //! Which actions of the model can explain an event.
 
+use super::reads::ReadKind;
 use super::{Raft, Server, is_in_own_term};
 use proofmark_conform::cluster::Envelope;
 use proofmark_conform::steps::Event;
@@ -13,25 +14,44 @@ pub(super) struct Explained<'a> {
     from: &'a State,
     /// The server.
     i: usize,
-    /// The actions that send what the server has sent. They come last.
+    /// The actions that send what the server has sent, except answers. They come last.
     sends: Vec<Action>,
 }
 
 impl<'a> Explained<'a> {
     pub(super) fn new(raft: &'a Raft, from: &'a State, event: &Event<Server>, sent: &[Envelope<Message<u8>>]) -> Self {
-        let sends = sent.iter().flat_map(|sent| sending(from, event, sent)).collect();
+        let mut sends = Vec::new();
+        for (position, envelope) in sent.iter().enumerate() {
+            let (i, j) = (envelope.from.index(), envelope.to.index());
+            // All parts of a snapshot are one message of the model.
+            if sends.last() == Some(&Action::InstallSnapshot(i, j)) {
+                continue;
+            }
+            let is_append = |earlier: &Envelope<_>| {
+                matches!(earlier.message, Message::AppendEntries { .. }) && earlier.to == envelope.to
+            };
+            if matches!(envelope.message, Message::AppendEntries { .. } | Message::InstallSnapshot { .. })
+                && !sent[..position].iter().any(is_append)
+            {
+                sends.extend(resuming(from, event, i, j));
+            }
+            sends.extend(match envelope.message {
+                Message::PreVote { .. } | Message::RequestVote { .. } => Some(Action::RequestVote(i, j)),
+                Message::AppendEntries { .. } => Some(Action::Replicate(i, j)),
+                Message::InstallSnapshot { .. } => Some(Action::InstallSnapshot(i, j)),
+                Message::TimeoutNow { .. } => Some(Action::TimeoutNow(i, j)),
+                Message::ReadIndex { .. } if !raft.lease => Some(Action::ForwardReadIndex(i, j)),
+                _ => None,
+            });
+        }
         Self { raft, from, i: event.node().index(), sends }
     }
 
     /// The sequences of actions that can explain the event.
     pub(super) fn by(&self, event: &Event<Server>, sent: &[Envelope<Message<u8>>]) -> Vec<Vec<Action>> {
-        let (i, role, lease) = (self.i, self.from.role.get(self.i), self.raft.lease);
+        let i = self.i;
         match event {
-            Event::Restart(_) if lease => vec![Vec::new(), vec![Action::Restart(i)]],
             Event::Restart(_) => vec![vec![Action::Restart(i)]],
-            // A server that takes no part after its start is down to the model.
-            Event::Fire(_, Timer::Silence) if role == Role::Down => vec![vec![Action::Restart(i)]],
-            _ if role == Role::Down => vec![Vec::new()],
             Event::Crash(_) => vec![vec![Action::Crash(i)]],
             Event::Sync(_) => self.sync(),
             Event::Receive(received) => self.receive(received, sent),
@@ -47,9 +67,19 @@ impl<'a> Explained<'a> {
 
     /// A leader may also end a round of reads and begin the next one, before it changes the members.
     fn then_reads(&self, actions: &[Action], change: &[Action]) -> Vec<Vec<Action>> {
-        let (serve, begin) = (Action::ServeRead(self.i), Action::ReadIndex(self.i));
-        let reads: &[&[Action]] =
-            if self.raft.reads == 0 { &[&[]] } else { &[&[], &[serve], &[begin], &[serve, begin], &[begin, serve]] };
+        let (i, view) = (self.i, &self.raft.view.reads);
+        let (serve, begin, answer) = (Action::ServeRead(i), Action::ReadIndex(i), Action::AnswerReadIndex(i));
+        let request = view.request(self.from).map(|request| Action::Receive(request, false));
+        let reads: &[&[Action]] = match (view.kind, request) {
+            (ReadKind::Leader, _) if self.raft.reads > 0 => {
+                &[&[], &[serve], &[begin], &[serve, begin], &[begin, serve], &[serve, begin, serve]]
+            }
+            (ReadKind::Follower, Some(begin)) => {
+                &[&[begin], &[answer, begin], &[begin, answer], &[answer, begin, answer]]
+            }
+            (ReadKind::Follower, None) => &[&[], &[answer]],
+            _ => &[&[]],
+        };
         reads.iter().map(|reads| self.then(&[actions, *reads, change].concat())).collect()
     }
 
@@ -78,28 +108,26 @@ impl<'a> Explained<'a> {
 
     fn receive(&self, received: &Envelope<Message<u8>>, sent: &[Envelope<Message<u8>>]) -> Vec<Vec<Action>> {
         let i = self.i;
-        let message = || self.raft.view.message(received);
-        let receive = || Action::Receive(message(), false);
+        if matches!(received.message, Message::ReadIndex { .. }) {
+            return self.read();
+        }
+        let Some(message) = self.raft.view.message(received) else { return vec![self.sends.clone()] };
+        let receive = Action::Receive(message, false);
         match received.message {
-            // A follower's reads are reads of the leader. The follower answers them when it has committed enough.
-            Message::ReadIndex { .. } => self.read(),
-            Message::ReadIndexResponse { .. } | Message::Lease { .. } | Message::LeaseResponse { .. } => {
-                vec![Vec::new()]
-            }
-            Message::NextPart { .. } => vec![self.sends.clone()],
             Message::PreVoteResponse { .. } => {
-                vec![vec![receive()], self.then(&[receive(), Action::BecomeCandidate(i)])]
+                vec![vec![receive], self.then(&[receive, Action::BecomeCandidate(i)])]
             }
             Message::RequestVoteResponse { .. } => {
-                vec![vec![receive()], self.then(&[receive(), Action::BecomeLeader(i)])]
+                vec![vec![receive], self.then(&[receive, Action::BecomeLeader(i)])]
             }
             Message::Match { .. } | Message::Mismatch { .. } => {
-                [self.then_change(&[receive()]), self.then_change(&[receive(), Action::AdvanceCommit(i)])].concat()
+                [self.then_change(&[receive]), self.then_change(&[receive, Action::AdvanceCommit(i)])].concat()
             }
-            Message::TimeoutNow { .. } => vec![self.then(&[receive()])],
+            Message::TimeoutNow { .. } => vec![self.then(&[receive])],
             // To the model, a snapshot of which parts are missing is lost.
-            Message::InstallSnapshot { .. } if asks_for_part(sent) => vec![vec![Action::Lose(message())]],
-            _ => vec![vec![receive()]],
+            Message::InstallSnapshot { .. } if asks_for_part(sent) => vec![vec![Action::Lose(message)]],
+            _ if self.from.reading.get(i) > 0 => vec![vec![receive], self.then(&[receive, Action::ServeRead(i)])],
+            _ => vec![vec![receive]],
         }
     }
 
@@ -109,7 +137,9 @@ impl<'a> Explained<'a> {
         let is_refused = self.from.role.get(i) != Role::Leader || self.from.transferee.get(i).is_some();
         match request {
             Request::Read(_) => self.read(),
-            Request::Compact { index, .. } => vec![vec![Action::Compact(i, self.raft.view.index(*index))], Vec::new()],
+            Request::Compact { .. } => {
+                vec![Vec::new(), vec![Action::Compact(i, self.raft.view.index(self.raft.view.start))]]
+            }
             _ if is_refused => vec![Vec::new()],
             Request::SetMembers { .. } => self.then_change(&[]),
             Request::Transfer(to) => {
@@ -128,18 +158,20 @@ impl<'a> Explained<'a> {
     fn read(&self) -> Vec<Vec<Action>> {
         let (i, from) = (self.i, self.from);
         let begins = from.role.get(i) == Role::Leader && is_in_own_term(from, i) && from.reading.get(i) == 0;
-        if !begins {
-            return vec![Vec::new()];
+        let (view, begin) = (&self.raft.view.reads, Action::ReadIndex(i));
+        match view.kind {
+            _ if view.is_at_once && self.raft.lease => vec![self.then(&[Action::LeaseRead(i)])],
+            ReadKind::Leader if begins => vec![self.then(&[begin]), self.then(&[begin, Action::ServeRead(i)])],
+            ReadKind::Leader => vec![Vec::new()],
+            ReadKind::Follower | ReadKind::Lease => self.then_reads(&[], &[]),
         }
-        let begin = Action::ReadIndex(i);
-        let confirmed = vec![self.then(&[begin]), self.then(&[begin, Action::ServeRead(i)])];
-        if self.raft.lease { [confirmed, vec![Vec::new()]].concat() } else { confirmed }
     }
 
     fn fire(&self, timer: Timer) -> Vec<Vec<Action>> {
         let i = self.i;
         match timer {
             Timer::Heartbeat => self.then_reads(&[], &[]),
+            Timer::Read => vec![Vec::new()],
             Timer::Silence => vec![vec![Action::Expire(i)]],
             Timer::Transfer => self.then_change(&[Action::AbortTransfer(i)]),
             Timer::Election if self.from.role.get(i) == Role::Leader => vec![vec![Action::CheckQuorum(i)]],
@@ -155,18 +187,6 @@ impl<'a> Explained<'a> {
                 all
             }
         }
-    }
-}
-
-/// The actions by which a server sends a message that is no answer. A paused follower gets one after a heartbeat.
-fn sending(from: &State, event: &Event<Server>, sent: &Envelope<Message<u8>>) -> Vec<Action> {
-    let (i, j) = (sent.from.index(), sent.to.index());
-    match sent.message {
-        Message::PreVote { .. } | Message::RequestVote { .. } => vec![Action::RequestVote(i, j)],
-        Message::AppendEntries { .. } => resuming(from, event, i, j).chain([Action::Replicate(i, j)]).collect(),
-        Message::InstallSnapshot { .. } => resuming(from, event, i, j).chain([Action::InstallSnapshot(i, j)]).collect(),
-        Message::TimeoutNow { .. } => vec![Action::TimeoutNow(i, j)],
-        _ => Vec::new(),
     }
 }
 

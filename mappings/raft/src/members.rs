@@ -43,12 +43,15 @@ impl Members {
     pub(crate) fn requests(&self) -> impl Iterator<Item = Request<u8>> {
         let can_change = self.0.len() > 1;
         let asked = self.0.iter().filter(move |members| can_change && members.learners().is_empty());
-        asked.map(|members| Request::SetMembers { voters: members.voters().clone(), learners: BTreeSet::new() })
+        asked.map(|members| Request::SetMembers {
+            voters: members.voters().iter().copied().collect(),
+            learners: BTreeSet::new(),
+        })
     }
 
     /// Returns the members as configurations of the model, in the order of their numbers.
     pub(crate) fn configurations(&self) -> Vec<Configuration> {
-        let set = |servers: &BTreeSet<NodeId>| servers.iter().map(|id| id.index()).collect::<Servers>();
+        let set = |servers: &[NodeId]| servers.iter().map(|id| id.index()).collect::<Servers>();
         self.0.iter().map(|members| Configuration::new(set(members.voters()), set(members.learners()))).collect()
     }
 
@@ -86,7 +89,7 @@ impl Members {
     pub(crate) fn is_next(&self, current: usize, next: usize) -> bool {
         let (current, next) = (&self.0[current], &self.0[next]);
         if next.learners().is_empty() {
-            next.voters().is_subset(&current.members())
+            next.voters().iter().all(|&voter| current.is_member(voter))
         } else {
             next.voters() == current.voters()
         }

@@ -1,251 +1,9 @@
-//! The bounds, and the bugs of the code with the evidence that must catch each.
+//! The bugs of the code, with the evidence that must catch each.
 
 use crate::runs::{AGREE, IN_ORDER, READS_ALL, RECOVERS, RESTORES};
 use proofmark_conform::links::{CodeMutant, Link};
-use proofmark_conform::steps::{ENDLESS, REFINES, TAKES_ALL};
+use proofmark_conform::steps::{REFINES, TAKES_ALL};
 use proofmark_impl::raft::Bug;
-use proofmark_vocabulary::{Bound, Counts, Profile, PropertySet, Value};
-
-/// The constants of the first bound.
-fn ci() -> Vec<(&'static str, Value)> {
-    vec![
-        number("servers", 3),
-        number("terms", 2),
-        number("requests", 1),
-        number("crashes", 1),
-        number("messages", 2),
-        number("batch", 1),
-        number("window", 1),
-        ("pre-vote", false.into()),
-        ("check-quorum", false.into()),
-        ("async-disk", false.into()),
-        ("transfers", false.into()),
-        number("reads", 0),
-        ("follower-reads", false.into()),
-        ("lease", false.into()),
-        number("snapshots", 0),
-        number("keep", 0),
-        number("changes", 0),
-        ("all-vote", false.into()),
-        number("slow", 0),
-    ]
-}
-
-/// A bound with changes to the constants of the first one, and its counts: generated and distinct states, and depth.
-fn bound(
-    name: &'static str,
-    about: &'static str,
-    changes: &[(&'static str, Value)],
-    [generated, distinct, depth]: [u64; 3],
-) -> Bound {
-    let mut constants = ci();
-    for (name, value) in changes {
-        constants.iter_mut().filter(|(constant, _)| constant == name).for_each(|(_, old)| *old = value.clone());
-    }
-    Bound {
-        name,
-        about,
-        profile: if name.starts_with("deep") { Profile::Deep } else { Profile::Ci },
-        constants,
-        properties: PropertySet::All,
-        expected: &[],
-        counts: Some(Counts { generated, distinct, depth }),
-    }
-}
-
-fn number(name: &'static str, value: i64) -> (&'static str, Value) {
-    (name, value.into())
-}
-
-fn is(name: &'static str) -> (&'static str, Value) {
-    (name, true.into())
-}
-
-pub(super) fn bounds() -> Vec<Bound> {
-    [elections_and_logs(), reads_and_transfers(), snapshots(), members(), deep()].concat()
-}
-
-fn elections_and_logs() -> Vec<Bound> {
-    vec![
-        bound("ci", "elections, a request and a crash", &[], [8_177_551, 2_167_861, 44]),
-        bound(
-            "repeated",
-            "two servers, and every message can arrive again",
-            &[number("servers", 2), number("messages", 0)],
-            [3_808_525, 246_946, 35],
-        ),
-        bound(
-            "four",
-            "an election of four servers, and every message can arrive again",
-            &[
-                number("servers", 4),
-                number("terms", 1),
-                number("requests", 0),
-                number("crashes", 0),
-                number("messages", 0),
-            ],
-            [5_946_789, 290_393, 24],
-        ),
-        bound(
-            "conflicts",
-            "three terms, whose leaders' logs conflict",
-            &[number("terms", 3), number("requests", 0), number("crashes", 0)],
-            [1_434_883, 488_769, 45],
-        ),
-        bound(
-            "window",
-            "two entries in a message and in flight",
-            &[number("servers", 2), number("requests", 2), number("batch", 2), number("window", 2)],
-            [1_069_821, 250_087, 34],
-        ),
-        bound(
-            "pre-vote",
-            "pre-votes",
-            &[number("requests", 0), number("crashes", 0), is("pre-vote")],
-            [1_142_635, 381_383, 55],
-        ),
-        bound(
-            "check-quorum",
-            "leaders that step down",
-            &[number("requests", 0), number("crashes", 0), is("check-quorum")],
-            [2_623_105, 573_323, 38],
-        ),
-        bound(
-            "async-disk",
-            "elections while disks sync",
-            &[number("requests", 0), is("async-disk")],
-            [4_634_689, 1_166_959, 47],
-        ),
-        bound(
-            "async-log",
-            "two servers whose logs sync late",
-            &[number("servers", 2), is("async-disk")],
-            [610_791, 138_546, 43],
-        ),
-        bound(
-            "async-quorum",
-            "leaders that step down when their disks stall",
-            &[number("servers", 2), number("requests", 0), is("check-quorum"), is("async-disk")],
-            [302_337, 59_914, 40],
-        ),
-    ]
-}
-
-fn reads_and_transfers() -> Vec<Bound> {
-    vec![
-        bound(
-            "transfer",
-            "leaders that hand over while others keep to them",
-            &[number("requests", 0), number("crashes", 0), is("check-quorum"), is("transfers")],
-            [15_280_477, 2_501_069, 41],
-        ),
-        bound(
-            "transfer-log",
-            "two servers, one of which lacks entries when it is to lead",
-            &[number("servers", 2), number("terms", 3), is("transfers")],
-            [2_257_677, 469_437, 42],
-        ),
-        bound(
-            "reads",
-            "leaders that confirm reads",
-            &[number("requests", 0), number("crashes", 0), number("reads", 1)],
-            [742_594, 223_338, 37],
-        ),
-        bound(
-            "reads-again",
-            "two servers that confirm two rounds of reads, and every message can arrive again",
-            &[
-                number("servers", 2),
-                number("requests", 0),
-                number("crashes", 0),
-                number("messages", 0),
-                number("reads", 2),
-            ],
-            [398_649, 25_347, 29],
-        ),
-        bound(
-            "follower-reads",
-            "a leader that confirms reads for a follower",
-            &[number("servers", 2), number("requests", 0), number("reads", 2), is("follower-reads")],
-            [719_411, 163_941, 32],
-        ),
-    ]
-}
-
-fn snapshots() -> Vec<Bound> {
-    vec![
-        bound(
-            "snapshots",
-            "leaders that have replaced entries by a snapshot in two parts",
-            &[number("terms", 1), number("snapshots", 2)],
-            [1_648_129, 360_520, 32],
-        ),
-        bound(
-            "deep-snapshots",
-            "snapshots that replace conflicting entries",
-            &[number("crashes", 0), number("snapshots", 1)],
-            [9_141_283, 1_699_776, 48],
-        ),
-    ]
-}
-
-fn members() -> Vec<Bound> {
-    vec![
-        bound(
-            "members-two",
-            "a second server joins, and one leaves",
-            &[number("servers", 2), number("requests", 0), number("changes", 1)],
-            [509_823, 86_300, 43],
-        ),
-        bound(
-            "members",
-            "a third server joins, and one leaves",
-            &[number("requests", 0), number("crashes", 0), number("changes", 1)],
-            [4_024_668, 647_657, 54],
-        ),
-        bound(
-            "members-leave",
-            "a server that is removed while it leads",
-            &[number("requests", 0), number("crashes", 0), number("changes", 1), is("all-vote")],
-            [5_019_318, 875_500, 43],
-        ),
-        bound(
-            "members-snapshots",
-            "a new server that gets a snapshot",
-            &[
-                number("terms", 1),
-                number("requests", 0),
-                number("crashes", 0),
-                number("changes", 1),
-                number("snapshots", 1),
-            ],
-            [2_754_381, 297_398, 48],
-        ),
-    ]
-}
-
-fn deep() -> Vec<Bound> {
-    vec![
-        bound(
-            "deep-conflicts",
-            "three terms, and a request",
-            &[number("terms", 3), number("crashes", 0)],
-            [11_935_708, 3_671_654, 50],
-        ),
-        bound(
-            "deep-window",
-            "three terms, and two entries in a message and in flight",
-            &[number("servers", 2), number("terms", 3), number("requests", 2), number("batch", 2), number("window", 2)],
-            [8_709_643, 2_043_315, 42],
-        ),
-        bound(
-            "deep-all",
-            "two servers with everything that can be on",
-            &[number("servers", 2), is("pre-vote"), is("check-quorum"), is("async-disk")],
-            [14_669_691, 2_636_548, 55],
-        ),
-    ]
-}
 
 /// The exhaustive search (L1) must catch it.
 const EXPLORED: (Link, &str) = (Link::L1, REFINES);
@@ -277,6 +35,20 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         lesson: "a leader's log has all committed entries",
     },
     CodeMutant {
+        name: "ccf-election-uses-lastcommit",
+        bug: Bug::ComparesCommitIndex,
+        bound: "ci",
+        expected: &[EXPLORED, SIMULATED, DISAGREE],
+        lesson: "an entry may be committed although the voter does not know it",
+    },
+    CodeMutant {
+        name: "openraft-seen-vote-as-granted",
+        bug: Bug::SeenVoteGranted,
+        bound: "ci",
+        expected: &[EXPLORED, SIMULATED, DISAGREE],
+        lesson: "a refused candidate has no vote",
+    },
+    CodeMutant {
         name: "stale-vote-counted",
         bug: Bug::StaleVoteCounted,
         bound: "repeated",
@@ -301,7 +73,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "nebula-term-regress-double-vote",
         bug: Bug::TermLowered,
         bound: "ci",
-        expected: &[EXPLORED, SIMULATED, DISAGREE],
+        expected: &[EXPLORED, SIMULATED, (Link::L5, RECOVERS)],
         lesson: "terms never decrease",
     },
     CodeMutant {
@@ -310,6 +82,13 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         bound: "pre-vote",
         expected: &[EXPLORED, SIMULATED],
         lesson: "a refused pre-candidate follows the later term, or its longer log blocks every election",
+    },
+    CodeMutant {
+        name: "raft-prevote-migration-deadlock",
+        bug: Bug::OldPreVoteDropped,
+        bound: "pre-vote",
+        expected: &[EXPLORED, SIMULATED],
+        lesson: "a pre-candidate whose term is behind learns the later one from a refusal",
     },
     CodeMutant {
         name: "pre-vote-is-vote",
@@ -333,7 +112,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         lesson: "a leader counts itself once its entry is durable",
     },
     CodeMutant {
-        name: "hint-is-match",
+        name: "ccf-commit-on-nack-matchidx",
         bug: Bug::HintIsMatch,
         bound: "conflicts",
         expected: &[EXPLORED, SIMULATED],
@@ -347,6 +126,48 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         lesson: "an old message does not shorten a log",
     },
     CodeMutant {
+        name: "ccf-early-ae-truncation",
+        bug: Bug::HeartbeatTruncates,
+        bound: "window",
+        expected: &[EXPLORED, SIMULATED, (Link::L5, RECOVERS)],
+        lesson: "only a conflict truncates a log",
+    },
+    CodeMutant {
+        name: "ccf-stepdown-rollback-quorumlog",
+        bug: Bug::RollsBack,
+        bound: "ci",
+        expected: &[EXPLORED, SIMULATED],
+        lesson: "entries after the commit index may be committed too",
+    },
+    CodeMutant {
+        name: "etcd-maybeappend-oob",
+        bug: Bug::WrongOffset,
+        bound: "window",
+        expected: &[EXPLORED, SIMULATED, DISAGREE],
+        lesson: "the first new entry of a message need not be its first entry",
+    },
+    CodeMutant {
+        name: "etcd-single-node-ack-before-wal",
+        bug: Bug::AloneCommitsEarly,
+        bound: "members-disk",
+        expected: &[EXPLORED],
+        lesson: "the only voter waits for its disk too",
+    },
+    CodeMutant {
+        name: "window-bytes-ignored",
+        bug: Bug::WindowBytesIgnored,
+        bound: "window-bytes",
+        expected: &[EXPLORED, SIMULATED],
+        lesson: "a window is full when any of its limits is reached",
+    },
+    CodeMutant {
+        name: "window-not-freed",
+        bug: Bug::WindowNotFreed,
+        bound: "window-messages",
+        expected: &[EXPLORED, SIMULATED, (Link::L5, RECOVERS)],
+        lesson: "an acknowledgement makes room in the window",
+    },
+    CodeMutant {
         name: "appends-without-match",
         bug: Bug::AppendsWithoutMatch,
         bound: "conflicts",
@@ -354,7 +175,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         lesson: "new entries follow an entry that matches",
     },
     CodeMutant {
-        name: "leads-unheard",
+        name: "raft-partial-partition-livelock",
         bug: Bug::LeadsUnheard,
         bound: "check-quorum",
         expected: &[EXPLORED, SIMULATED, (Link::L3, "CheckQuorum")],
@@ -406,7 +227,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "reads-in-earlier-term",
         bug: Bug::ReadsInEarlierTerm,
         bound: "reads",
-        expected: &[EXPLORED, SIMULATED],
+        expected: &[EXPLORED, SIMULATED, (Link::L5, READS_ALL)],
         lesson: "a new leader does not know all that is committed before it commits an entry of its own",
     },
     CodeMutant {
@@ -420,8 +241,50 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "follower-reads-early",
         bug: Bug::FollowerReadsEarly,
         bound: "follower-reads",
-        expected: &[(Link::L5, READS_ALL)],
+        expected: &[EXPLORED, SIMULATED, (Link::L5, READS_ALL)],
         lesson: "a follower answers a read when it has committed as much as the leader had",
+    },
+    CodeMutant {
+        name: "tikv-readindex-fastpath-stale",
+        bug: Bug::StaleReadIndex,
+        bound: "follower-reads",
+        expected: &[EXPLORED, SIMULATED, (Link::L5, READS_ALL)],
+        lesson: "a follower's read shows all that the leader had committed",
+    },
+    CodeMutant {
+        name: "lease-read-transfer-ignored",
+        bug: Bug::TransferKeepsLease,
+        bound: "leases",
+        expected: &[EXPLORED, SIMULATED],
+        lesson: "a leader that tells another server to stand gives up its lease",
+    },
+    CodeMutant {
+        name: "lease-read-late-timeoutnow",
+        bug: Bug::AbortRestoresLease,
+        bound: "leases",
+        expected: &[EXPLORED],
+        lesson: "`TimeoutNow` can arrive after the transfer is aborted (tikv/raft-rs#234)",
+    },
+    CodeMutant {
+        name: "late-answer-extends-lease",
+        bug: Bug::LeaseFromAnswer,
+        bound: "leases",
+        expected: &[SIMULATED],
+        lesson: "a lease counts from the sending of the message, not from the answer",
+    },
+    CodeMutant {
+        name: "restart-forgets-lease",
+        bug: Bug::RestartForgetsLease,
+        bound: "leases",
+        expected: &[EXPLORED, SIMULATED],
+        lesson: "a promise not to vote survives a crash",
+    },
+    CodeMutant {
+        name: "promise-ends-with-term",
+        bug: Bug::PromiseEndsWithTerm,
+        bound: "leases-late",
+        expected: &[EXPLORED],
+        lesson: "a promise not to vote also holds in a later term",
     },
     CodeMutant {
         name: "compacts-uncommitted",
@@ -434,7 +297,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "etcd-ae-after-compaction-panic",
         bug: Bug::SendsReplaced,
         bound: "snapshots",
-        expected: &[(Link::L1, TAKES_ALL), SIMULATED, (Link::L5, ENDLESS)],
+        expected: &[(Link::L1, TAKES_ALL), SIMULATED, DISAGREE],
         lesson: "a follower that lacks replaced entries gets a snapshot",
     },
     CodeMutant {
@@ -452,10 +315,24 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         lesson: "entries that conflict with a snapshot go, or the follower never matches the leader",
     },
     CodeMutant {
+        name: "etcd-snapshot-progress-stuck",
+        bug: Bug::AwaitsPendingSnapshot,
+        bound: "snapshots-again",
+        expected: &[EXPLORED],
+        lesson: "a follower needs no snapshot once the leader's log continues its own",
+    },
+    CodeMutant {
+        name: "dragonboat-swallowed-persist-error",
+        bug: Bug::SnapshotNotWritten,
+        bound: "snapshots",
+        expected: &[EXPLORED, SIMULATED, (Link::L5, RECOVERS)],
+        lesson: "a snapshot is durable before it is acknowledged",
+    },
+    CodeMutant {
         name: "snapshots-mixed",
         bug: Bug::SnapshotsMixed,
-        bound: "snapshots",
-        expected: &[(Link::L5, RESTORES)],
+        bound: "snapshots-again",
+        expected: &[(Link::L1, RESTORES)],
         lesson: "the parts of a snapshot are all of the same one",
     },
     CodeMutant {
@@ -508,6 +385,13 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         lesson: "whoever leads leaves a joint membership",
     },
     CodeMutant {
+        name: "etcd-autoleave-multiple",
+        bug: Bug::JointLeftTwice,
+        bound: "members",
+        expected: &[EXPLORED, SIMULATED],
+        lesson: "only one change of members is pending at a time",
+    },
+    CodeMutant {
         name: "async-raft-joint-single-counter",
         bug: Bug::JointQuorumOfUnion,
         bound: "members",
@@ -553,7 +437,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "etcd-restore-drops-joint",
         bug: Bug::SnapshotDropsJoint,
         bound: "members-snapshots",
-        expected: &[EXPLORED, SIMULATED],
+        expected: &[EXPLORED],
         lesson: "a snapshot can be of a joint membership",
     },
     CodeMutant {

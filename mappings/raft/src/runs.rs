@@ -6,13 +6,14 @@ use proofmark_core::NodeId;
 use proofmark_impl::raft::{Reply, Request, Role};
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(super) const PROPERTIES: &[&str] = &[AGREE, REQUESTED, IN_ORDER, RESTORES, READS_ALL, RECOVERS];
+pub(super) const PROPERTIES: &[&str] = &[AGREE, REQUESTED, IN_ORDER, RESTORES, READS_ALL, RECOVERS, READS_END];
 pub(super) const AGREE: &str = "all servers commit the same entries";
 const REQUESTED: &str = "a committed command was requested";
 pub(super) const IN_ORDER: &str = "a server reports each entry once, in order";
 pub(super) const RESTORES: &str = "a snapshot is that of the entries that it replaces";
 pub(super) const READS_ALL: &str = "a read shows all that was committed before it";
 pub(super) const RECOVERS: &str = "a leader is elected and commits its log after faults cease";
+const READS_END: &str = "every read is answered or refused after faults cease";
 
 pub(super) fn judge(run: &Run<Server>) -> Result<(), (&'static str, String)> {
     let mut seen = Seen { servers: vec![Application::default(); run.nodes().len()], ..Seen::default() };
@@ -36,7 +37,7 @@ pub(super) fn judge(run: &Run<Server>) -> Result<(), (&'static str, String)> {
                 Reply::Restored { index, snapshot } => seen.restore(node, *index, snapshot)?,
                 Reply::Committed { first, commands } => seen.commit(node, *first, commands)?,
                 Reply::Readable(reads) => seen.read(node, reads)?,
-                Reply::ReadRefused { reads, .. } => {
+                Reply::ReadRefused { reads, .. } | Reply::ReadsBusy(reads) => {
                     seen.servers[node.index()].end(reads);
                 }
                 Reply::NotLeader { .. } | Reply::Busy(_) => {}
@@ -44,6 +45,11 @@ pub(super) fn judge(run: &Run<Server>) -> Result<(), (&'static str, String)> {
         }
     }
     has_recovered(run)?;
+    if let Some((node, (read, _))) =
+        (0..).zip(&seen.servers).find_map(|(node, server)| Some((node, server.reads.first()?)))
+    {
+        return Err((READS_END, format!("server {node} has no answer to read {read}")));
+    }
     let last = seen.last();
     if seen.restored > last {
         return Err((RESTORES, format!("a snapshot replaces entry {}, and only {last} are committed", seen.restored)));

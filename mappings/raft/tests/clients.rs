@@ -5,7 +5,6 @@ use proofmark_conform::history::{History, Linearizability, Sequential, linearize
 use proofmark_conform::links::CodeMutant;
 use proofmark_conform::sim::{self, Faults, Options};
 use proofmark_core::{NodeId, Wait};
-use proofmark_impl::Planted;
 use proofmark_impl::raft::{self, Membership, Message, Raft};
 use proofmark_impl::replicated::{
     Config, Operation, Proposal, Response, Server, SessionCommand, SessionOutput, Sessions, StateMachine,
@@ -71,21 +70,12 @@ impl<M: StateMachine + Default> System for Service<M> {
     }
 
     fn configs(&self) -> Vec<Config<raft::Config>> {
-        let config = |id| raft::Config {
-            id,
-            members: Membership::new((0..SERVERS).map(NodeId), []),
-            election: between(300, 600),
-            heartbeat: between(100, 100),
-            batch: 4,
-            window: 8,
-            uncommitted: 100,
-            keep: 0,
-            snapshot_part: 1,
-            pre_vote: true,
-            check_quorum: true,
-            lease: None,
-            follower_reads: true,
-            planted: Planted::none(),
+        let config = |id| {
+            let mut config = raft::Config::new(id, Membership::new((0..SERVERS).map(NodeId), []));
+            let limits = &mut config.limits;
+            (limits.message_bytes, limits.window_bytes, limits.window_messages) = (90, 170, 4);
+            (limits.keep_entries, limits.snapshot_part_bytes) = (0, 1);
+            config
         };
         (0..SERVERS).map(NodeId).map(|id| Config { id, log: config(id), snapshot_every: 5 }).collect()
     }

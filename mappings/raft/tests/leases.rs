@@ -1,9 +1,7 @@
-//! A leader that has told another server to stand for election must not read under its lease (tikv/raft-rs#234).
-//!
-//! The message can be late, and the other server is then elected although all have promised not to vote. Simulated runs
-//! rarely come to this, so the test plays it.
+//! Stale reads that planted bugs of leases cause. The links catch these bugs at their first wrong step. The stale read
+//! needs a late message, to which simulated runs rarely come, so the tests play it.
 
-use proofmark_core::{Core, Input, MemoryLog, NodeId, Output, Time, Wait};
+use proofmark_core::{Core, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::Planted;
 use proofmark_impl::raft::{Bug, Config, Membership, Message, Raft, Reply, Request, Role, Timer};
 use std::time::Duration;
@@ -19,22 +17,10 @@ struct Cluster {
 
 impl Cluster {
     fn new(planted: Planted<Bug>) -> Self {
-        let millis = Duration::from_millis;
-        let config = |id| Config {
-            id,
-            members: Membership::new((0..3).map(NodeId), []),
-            election: Wait { least: millis(300), most: millis(600) },
-            heartbeat: Wait::of(millis(100)),
-            batch: 4,
-            window: 8,
-            uncommitted: 100,
-            keep: 0,
-            snapshot_part: 1,
-            pre_vote: true,
-            check_quorum: true,
-            lease: Some(millis(290)),
-            follower_reads: false,
-            planted,
+        let config = |id| {
+            let mut config = Config::new(id, Membership::new((0..3).map(NodeId), []));
+            (config.lease, config.pre_vote, config.planted) = (Some(Duration::from_millis(290)), false, planted);
+            config
         };
         let servers = (0..3).map(NodeId).map(|id| Server::recover(&config(id), &[]).0).collect();
         Self { servers, in_flight: Vec::new(), now: Time::default() }
@@ -92,14 +78,39 @@ fn reads_too_little(planted: Planted<Bug>) -> bool {
     cluster.take(1, Input::Receive { from, message });
     cluster.deliver(Some(0));
     assert!(matches!(cluster.servers[1].role(), Role::Leader(_)));
-    cluster.take(1, Input::Request(Request::Propose(vec![7])));
+    cluster.take(1, Input::Request(Request::Propose([7].into())));
     cluster.deliver(Some(0));
     assert!(cluster.servers[1].commit() > cluster.servers[0].commit());
     !cluster.take(0, read(2)).is_empty()
 }
 
+/// tikv/raft-rs#234.
 #[test]
-fn a_late_message_to_stand_makes_no_read_wrong() {
+fn a_late_timeout_now_causes_no_stale_read() {
     assert!(!reads_too_little(Planted::none()));
-    assert!(reads_too_little(Planted::some(Bug::TransferKeepsLease)), "the test finds the planted bug");
+    assert!(reads_too_little(Planted::some(Bug::TransferKeepsLease)));
+    assert!(reads_too_little(Planted::some(Bug::AbortRestoresLease)));
+}
+
+/// Server 2 renews the lease of server 0, and then learns a later term from the answer to its own old vote request.
+#[test]
+fn a_late_refusal_ends_no_promise() {
+    for (planted, is_stale) in [(Planted::none(), false), (Planted::some(Bug::PromiseEndsWithTerm), true)] {
+        let mut cluster = Cluster::new(planted);
+        cluster.fire(2, Timer::Election);
+        cluster.fire(0, Timer::Election);
+        cluster.deliver(Some(2));
+        cluster.now = cluster.now + Duration::from_millis(300);
+        cluster.fire(0, Timer::Heartbeat);
+        cluster.deliver(Some(1));
+
+        cluster.fire(1, Timer::Silence);
+        cluster.fire(1, Timer::Election);
+        let message = Message::RequestVote { term: 1, last: 0, last_term: 0, transfer: false };
+        cluster.take(1, Input::Receive { from: NodeId(2), message });
+        cluster.deliver(Some(0));
+        assert_eq!(cluster.servers[2].term(), 2);
+        assert_eq!(cluster.take(0, Input::Request(Request::Read(vec![1]))), [Reply::Readable(vec![1])]);
+        assert_eq!(cluster.servers[1].commit() > cluster.servers[0].commit(), is_stale);
+    }
 }
