@@ -120,14 +120,20 @@ const RULE: &[Row] = &[
     },
     Row { name: "proofmark-raft-rs", ours: &["proofmark-conform", "proofmark-raft-runs"], stateright: false },
     Row { name: "proofmark-openraft", ours: &["proofmark-conform", "proofmark-raft-runs"], stateright: false },
+    Row { name: "shared-features", ours: &["proofmark-raft-rs"], stateright: false },
+    Row { name: "counter", ours: &["proofmark-raft-rs"], stateright: false },
+    Row { name: "tally", ours: &["proofmark-openraft"], stateright: false },
 ];
 
 /// Packages that are workspaces of their own, with their directories.
-const ALONE: [(&str, &str); 4] = [
+const ALONE: [(&str, &str); 7] = [
     ("proofmark-benches", "benches"),
     ("proofmark-raft-runs", "recorders"),
     ("proofmark-raft-rs", "recorders"),
     ("proofmark-openraft", "recorders"),
+    ("shared-features", "recorders"),
+    ("counter", "recorders"),
+    ("tally", "recorders"),
 ];
 
 /// A package and its allowed imports. A name that ends in `*` stands for all that begin like it and have no row before

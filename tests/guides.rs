@@ -1,6 +1,6 @@
 //! The projects that the guides describe, each built outside the workspace with its tests.
 //!
-//! `.ci/run` tests those with a lock file of their own, since they need crates that the workspace does not.
+//! `.ci/run` tests those that belong to the workspace `recorders`, since they need crates that this one does not.
 
 mod project;
 
@@ -10,7 +10,8 @@ use std::path::Path;
 fn the_projects_of_the_guides_pass_their_tests() {
     let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples");
     let projects = std::fs::read_dir(examples).unwrap().map(|entry| entry.unwrap().path());
-    let mut projects: Vec<_> = projects.filter(|project| !project.join("Cargo.lock").exists()).collect();
+    let manifest = |project: &Path| std::fs::read_to_string(project.join("Cargo.toml")).unwrap();
+    let mut projects: Vec<_> = projects.filter(|project| manifest(project).contains("[workspace]")).collect();
     projects.sort();
     assert!(!projects.is_empty());
     for project in projects {
