@@ -57,8 +57,8 @@ fn every_mutant_is_noticed_as_it_says() {
     }
 }
 
-/// Long runs show the model only the entries that a step compares. On small logs, that raises no false alarm and hides no
-/// planted bug.
+/// Long runs show the model only the entries that a step compares. On small logs, that raises no false alarm and hides
+/// no planted bug.
 #[test]
 fn cutting_the_logs_of_raft_changes_no_verdict() {
     let registry = registry();
@@ -194,8 +194,8 @@ fn damaged_traces_are_refused() {
     assert!(judged(system, &shorter).unwrap_err().contains("field `events`"));
 }
 
-/// A trace of code that is checked step by step: the lines of its nodes may stand in any order, and the code must repeat
-/// all that it did.
+/// A trace of code that is checked step by step: the lines of its nodes may stand in any order, and the code must
+/// repeat all that it did.
 #[test]
 fn a_trace_is_replayed_on_the_code() {
     let registry = registry();

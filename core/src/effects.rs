@@ -8,8 +8,8 @@ use std::time::Duration;
 
 /// Effects of one step: records to write, and outputs that may leave once these are durable.
 ///
-/// Only [`Self::release`] and [`Self::drain`] return these outputs, so no driver can forget to sync. Those that need not
-/// wait for the records are returned by [`Self::take_early`], or else with the others.
+/// Only [`Self::release`] and [`Self::drain`] return these outputs, so no driver can forget to sync. Those that need
+/// not wait for the records are returned by [`Self::take_early`], or else with the others.
 #[must_use = "effects that are not released are records and messages lost"]
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Effects<C: Core> {

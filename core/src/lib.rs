@@ -56,8 +56,8 @@ pub trait Core: Clone + Debug + Eq + Hash + Send + Sync + 'static {
     }
 }
 
-/// A protocol whose nodes are alike: a cluster whose nodes are renamed behaves as before, up to the names. A search needs
-/// only one of the states that differ in names alone.
+/// A protocol whose nodes are alike: a cluster whose nodes are renamed behaves as before, up to the names. A search
+/// needs only one of the states that differ in names alone.
 ///
 /// Each method returns a value as it would be if node `i` were named `names[i]`. The defaults are for values that name
 /// no node.

@@ -1,8 +1,8 @@
 //! Raft: Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm* (extended version, 2014), Figure
 //! 2, and Ongaro, *Consensus: Bridging Theory and Practice* (2014, the thesis).
 //!
-//! Implemented: elections with pre-vote and check-quorum, log replication with flow control, commitment, snapshots, reads
-//! without a log entry (also at followers, or under a lease), leadership transfer, membership changes by joint
+//! Implemented: elections with pre-vote and check-quorum, log replication with flow control, commitment, snapshots,
+//! reads without a log entry (also at followers, or under a lease), leadership transfer, membership changes by joint
 //! consensus, and recovery from the write-ahead log.
 //!
 //! The application gives the server snapshots of its state, which replace entries. The server holds the latest one in

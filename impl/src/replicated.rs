@@ -33,8 +33,8 @@ pub enum Request<C> {
     /// Confirm reads, so that the application can answer them from its state machine without an entry in the log. The
     /// application gives each read a number of its own, which it never uses again, even after a restart.
     Read(Vec<u64>),
-    /// Replace the entries up to an index by a snapshot of the application, which has applied them. The node may keep them
-    /// for others that lack them, until a later request of this kind.
+    /// Replace the entries up to an index by a snapshot of the application, which has applied them. The node may keep
+    /// them for others that lack them, until a later request of this kind.
     Compact {
         /// The index of the last entry that the snapshot replaces.
         index: u64,
@@ -56,8 +56,8 @@ pub enum Request<C> {
 /// A reply to the application that runs on the node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Reply<C> {
-    /// The application must continue from this snapshot, of its own or another node. The next entry that the node reports
-    /// follows it.
+    /// The application must continue from this snapshot, of its own or another node. The next entry that the node
+    /// reports follows it.
     Restored {
         /// The index of the last entry that the snapshot replaces.
         index: u64,

@@ -178,8 +178,8 @@ impl<C: Part> Raft<C> {
         self.replicate(SendIf::LacksEntries, out);
     }
 
-    /// Section 6.2: a leader that has not heard from a quorum since the last check steps down. So does one whose disk has
-    /// not synced since: its clients get no answers.
+    /// Section 6.2: a leader that has not heard from a quorum since the last check steps down. So does one whose disk
+    /// has not synced since: its clients get no answers.
     fn check_quorum(&mut self, out: &mut Outbox<C>) {
         let id = self.config.id;
         let is_active = |server| self.progress(server).is_some_and(|known| known.active);
@@ -266,8 +266,8 @@ impl<C: Part> Raft<C> {
         out.arm(Timer::Election, Wait { least: Duration::ZERO, most: rest });
     }
 
-    /// Section 4.2.3: a server that has heard from a leader recently, or leads, takes no part in an election, unless the
-    /// leader hands over.
+    /// Section 4.2.3: a server that has heard from a leader recently, or leads, takes no part in an election, unless
+    /// the leader hands over.
     fn keeps_to_leader(&self) -> bool {
         self.config.check_quorum && (self.hears_leader || matches!(self.role, Role::Leader(_)))
     }

@@ -1,7 +1,7 @@
 //! Reads under a lease (thesis, section 6.4.1): the leader answers them without asking anybody.
 //!
-//! A server that answers an `AppendEntries` promises not to vote within the shortest election timeout. The leader counts
-//! the time from when it sent the message. While a quorum has promised, no other server can be elected.
+//! A server that answers an `AppendEntries` promises not to vote within the shortest election timeout. The leader
+//! counts the time from when it sent the message. While a quorum has promised, no other server can be elected.
 //! [`Config::lease`](super::Config::lease) states what this assumes of clocks.
 
 use super::{Bug, Raft, Stamp};

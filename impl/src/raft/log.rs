@@ -72,8 +72,8 @@ impl<C: Clone + Serialize> Log<C> {
         self.entries.last().map_or(self.start_term, |entry| entry.term)
     }
 
-    /// Returns the term of the entry at `index`, 0 if there is none. Of those that a snapshot has replaced, only the term
-    /// of the last one is known.
+    /// Returns the term of the entry at `index`, 0 if there is none. Of those that a snapshot has replaced, only the
+    /// term of the last one is known.
     pub fn term(&self, index: u64) -> u64 {
         if index == self.start { self.start_term } else { self.get(index).map_or(0, |entry| entry.term) }
     }
@@ -107,7 +107,8 @@ impl<C: Clone + Serialize> Log<C> {
         self.start + before.partition_point(|entry| entry.term <= term) as u64
     }
 
-    /// Returns the members up to the entry at `index`. Of entries that a snapshot has replaced, only the last one counts.
+    /// Returns the members up to the entry at `index`. Of entries that a snapshot has replaced, only the last one
+    /// counts.
     pub fn membership_at(&self, index: u64) -> &IndexedMembership {
         let later = self.memberships.iter().rev().find(|(at, _)| *at <= index);
         later.unwrap_or(&self.memberships[0])
@@ -142,8 +143,8 @@ impl<C: Clone + Serialize> Log<C> {
         self.extend(entries);
     }
 
-    /// Takes a snapshot up to the entry at `index` of that term, with the members there. Entries after it stay if the log
-    /// has that entry.
+    /// Takes a snapshot up to the entry at `index` of that term, with the members there. Entries after it stay if the
+    /// log has that entry.
     pub(super) fn begin_after(&mut self, index: u64, term: u64, members: IndexedMembership) {
         if index < self.start {
             return;

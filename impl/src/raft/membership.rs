@@ -77,8 +77,8 @@ impl Membership {
         self.voters.iter().chain(&self.outgoing).chain(&self.learners).copied().collect()
     }
 
-    /// Returns whether the servers that `agrees` names are a majority of the voters and, in a joint membership, of the old
-    /// ones.
+    /// Returns whether the servers that `agrees` names are a majority of the voters and, in a joint membership, of the
+    /// old ones.
     pub fn is_quorum(&self, agrees: impl Fn(NodeId) -> bool) -> bool {
         let is_majority = |voters: &[NodeId]| 2 * voters.iter().filter(|&&voter| agrees(voter)).count() > voters.len();
         is_majority(&self.voters) && (self.outgoing.is_empty() || is_majority(&self.outgoing))

@@ -36,7 +36,8 @@ impl Parts {
         if self.grown == 0 { self.received..self.sent } else { self.sent..self.sent }
     }
 
-    /// Records that the follower has `offset` bytes. All parts after a lost one report the gap, and only the first counts.
+    /// Records that the follower has `offset` bytes. All parts after a lost one report the gap, and only the first
+    /// counts.
     pub(super) fn acknowledge(&mut self, offset: u64, gap: bool) {
         if gap && (self.grown > 0 || offset != self.received) {
             *self = Self { received: offset, sent: offset, grown: 0 };

@@ -18,8 +18,8 @@ pub struct Progress {
     pub state: ProgressState,
     /// Whether the leader sends nothing until the next heartbeat or acknowledgement.
     pub paused: bool,
-    /// With check-quorum: whether the server has answered since the last check. The leader itself counts if its disk had
-    /// nothing to sync then, or has synced since.
+    /// With check-quorum: whether the server has answered since the last check. The leader itself counts if its disk
+    /// had nothing to sync then, or has synced since.
     pub active: bool,
     /// With leases: the time at which the leader sent the latest message that the server has answered.
     pub promised: Option<Time>,

@@ -1,8 +1,8 @@
 //! Reads that need no entry in the log (`ReadIndex`; thesis, section 6.4).
 //!
 //! A leader must not answer a read before it knows that it still leads, since another one may have committed more. So
-//! it numbers its reads in rounds. Each message to a follower has the number of the current round, and the answer repeats
-//! it. When a quorum has answered, the leader still led after the round began.
+//! it numbers its reads in rounds. Each message to a follower has the number of the current round, and the answer
+//! repeats it. When a quorum has answered, the leader still led after the round began.
 
 use super::outbox::Outbox;
 use super::replication::SendIf;
@@ -105,8 +105,8 @@ impl<C: Part> Raft<C> {
         self.begin_waiting(out);
     }
 
-    /// Begins what may have waited for a commit: a round of reads, unless one is under way, and the next step of a change
-    /// of members. Then it tells the followers.
+    /// Begins what may have waited for a commit: a round of reads, unless one is under way, and the next step of a
+    /// change of members. Then it tells the followers.
     #[inline]
     pub(super) fn begin_waiting(&mut self, out: &mut Outbox<C>) {
         if self.reads.waiting.is_empty() && !self.is_changing() {

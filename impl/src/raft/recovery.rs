@@ -3,11 +3,11 @@
 use super::{Config, Entry, Membership, Payload, Raft, Record};
 use proofmark_core::{Core, Part};
 
-/// Returns records that make a server go on with other members, although a quorum of its cluster is lost for ever. Append
-/// them to its disk while it is stopped.
+/// Returns records that make a server go on with other members, although a quorum of its cluster is lost for ever.
+/// Append them to its disk while it is stopped.
 ///
-/// **Commands that the cluster has committed can be lost**, and so can answers that clients have seen: the lost servers may
-/// have been the only ones with them. So:
+/// **Commands that the cluster has committed can be lost**, and so can answers that clients have seen: the lost servers
+/// may have been the only ones with them. So:
 ///
 /// 1. Stop all servers that are left. None of the lost ones may ever start again, or the cluster has two histories.
 /// 2. Choose the server whose log has the latest term and, of several, the most entries ([`Log::last_term`],

@@ -52,8 +52,8 @@ impl<C: Part> Raft<C> {
         self.deferred.get_or_insert((index, snapshot));
     }
 
-    /// Whether a follower that is not too far behind needs the entry at `index`. One that gets the current snapshot needs
-    /// all entries after it. A server that does not lead may soon, and must assume that there is such a follower.
+    /// Whether a follower that is not too far behind needs the entry at `index`. One that gets the current snapshot
+    /// needs all entries after it. A server that does not lead may soon, and must assume that there is such a follower.
     fn is_needed(&self, index: u64) -> bool {
         let (limits, last) = (&self.config.limits, self.log.last());
         let needs = |has: u64| {

@@ -149,8 +149,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         self.step_log(now, Input::Request(Request::Transfer(to)))
     }
 
-    /// Changes the members of the cluster to these, if this node leads: see [`Request::SetMembers`]. The effects are carried
-    /// out like those of a step.
+    /// Changes the members of the cluster to these, if this node leads: see [`Request::SetMembers`]. The effects are
+    /// carried out like those of a step.
     pub fn set_members(&mut self, now: Time, voters: BTreeSet<NodeId>, learners: BTreeSet<NodeId>) -> Effects<Self> {
         self.step_log(now, Input::Request(Request::SetMembers { voters, learners }))
     }

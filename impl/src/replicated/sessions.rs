@@ -1,8 +1,8 @@
 //! Sessions of clients, so that a command that is asked for several times takes effect once (Ongaro's thesis, section
 //! 6.3).
 //!
-//! A client that gets no answer does not know whether its command has taken effect. It asks again, with the same number.
-//! The state machine then returns the answer that it gave before.
+//! A client that gets no answer does not know whether its command has taken effect. It asks again, with the same
+//! number. The state machine then returns the answer that it gave before.
 
 use super::StateMachine;
 use serde::{Deserialize, Serialize};

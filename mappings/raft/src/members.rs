@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 /// The members that a cluster can have, without the joint ones. The model knows them by their numbers.
 ///
-/// Clients ask for the first half of the servers to vote, and for all. On the way from one to the other, those that join
-/// learn.
+/// Clients ask for the first half of the servers to vote, and for all. On the way from one to the other, those that
+/// join learn.
 #[derive(Clone, Debug)]
 pub(crate) struct Members(Arc<[Membership]>);
 

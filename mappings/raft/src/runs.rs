@@ -66,8 +66,8 @@ struct Seen {
     /// The greatest index of a snapshot from which a server has continued. A server that crashes may have committed
     /// entries, and replaced them, before any has reported them.
     restored: u64,
-    /// The reads so far, each with the server that was asked. If a number is used again, the answer may be to the earlier
-    /// read.
+    /// The reads so far, each with the server that was asked. If a number is used again, the answer may be to the
+    /// earlier read.
     asked: BTreeSet<(NodeId, u64)>,
     servers: Vec<Application>,
 }

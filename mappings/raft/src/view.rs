@@ -1,8 +1,8 @@
 //! How numbers, logs and messages of the code are those of the model.
 //!
 //! The model has room for five terms and eight entries. In a long run, a step is seen with only some of its entries
-//! ([`indexes`](super::indexes)), and with its terms numbered in order. Raft compares terms and indexes, and adds one to
-//! them. So the order stays, and so does what is next to each other.
+//! ([`indexes`](super::indexes)), and with its terms numbered in order. Raft compares terms and indexes, and adds one
+//! to them. So the order stays, and so does what is next to each other.
 
 use super::Server;
 use super::indexes::Step;
