@@ -552,6 +552,17 @@ fn a_learner_that_is_down_is_not_promoted() {
 }
 
 #[test]
+fn a_learner_that_lacks_compacted_entries_is_not_promoted() {
+    let mut running = Running::new(1);
+    running.take(Input::Fired(Timer::Election));
+    running.take(set_members(&[0, 1], &[]));
+    running.take(Input::Request(Request::Propose([7].into())));
+    running.take(compact(3));
+    running.receive(1, Message::Match { term: 1, index: 2, stamp: in_round(0) });
+    assert_eq!(running.server.members().learners(), [NodeId(1)]);
+}
+
+#[test]
 fn a_read_is_answered_after_all_other_voters_have_left() {
     let mut running = Running::elected();
     running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) });

@@ -119,11 +119,12 @@ impl Progress {
         is_new
     }
 
-    /// Whether a learner is alive, and lacks no more than one window of committed entries.
+    /// Whether a learner is alive, needs no snapshot, and lacks no more than one window of committed entries.
     pub(super) fn is_caught_up<C: Part>(&self, log: &Log<C>, commit: u64, limits: &Limits) -> bool {
         let entries = limits.window_entries.min(limits.window_messages.saturating_mul(limits.message_entries));
         self.state == ProgressState::Replicate
             && self.is_alive
+            && self.matched >= log.start()
             && commit.saturating_sub(self.matched) <= entries
             && log.bytes(self.matched, commit) <= limits.window_bytes
     }

@@ -385,7 +385,7 @@ fn members() -> Vec<Bound> {
                 number("changes", 1),
                 number("snapshots", 1),
             ],
-            [7_791_199, 830_284, 51],
+            [7_792_487, 830_220, 51],
         ),
     ]
 }
