@@ -15,7 +15,7 @@ use std::time::Duration;
 pub struct Effects<C: Core> {
     writes: Vec<C::Record>,
     outputs: Vec<Output<C>>,
-    /// Messages that need not wait for the records.
+    /// Messages and answers that need not wait for the records.
     early: Vec<Output<C>>,
 }
 
@@ -116,6 +116,12 @@ impl<C: Core> Effects<C> {
         self.early.push(Output::Send { to, message });
     }
 
+    /// Adds an answer to a client that may leave before the records are durable, because it does not depend on them.
+    #[inline]
+    pub fn push_early_reply(&mut self, reply: C::Reply) {
+        self.early.push(Output::Reply(reply));
+    }
+
     /// Adds a record in place, like [`Self::write`].
     #[inline]
     pub fn push_record(&mut self, record: C::Record) {
@@ -139,7 +145,7 @@ impl<C: Core> Effects<C> {
         self
     }
 
-    /// Removes and returns the outputs that need not wait for the records: early messages, and timers, which a node
+    /// Removes and returns the outputs that need not wait for the records: early ones, and timers, which a node
     /// needs while its disk is slow. A driver carries them out while the log syncs.
     pub fn take_early(&mut self) -> Vec<Output<C>> {
         let is_timer = |output: &mut Output<C>| matches!(output, Output::Arm { .. } | Output::Disarm(_));
