@@ -9,5 +9,7 @@ pub mod raft;
 pub mod replicated;
 mod sync;
 pub mod two_phase;
+#[cfg(feature = "wal")]
+pub mod wal;
 
 pub use planted::Planted;

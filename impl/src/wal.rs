@@ -1,0 +1,168 @@
+//! A write-ahead log with preallocated segments, checksummed frames, group commit and snapshots.
+//!
+//! `docs/WAL.md` has the guarantees, the assumptions about the disk, and the file format.
+//!
+//! ```
+//! use proofmark_impl::wal::{Options, Wal};
+//!
+//! let directory = tempfile::tempdir()?;
+//! let (mut wal, _) = Wal::open(directory.path(), Options::default())?;
+//! wal.append(b"x = 1")?;
+//! wal.begin_snapshot()?.write(b"{x: 1}")?;
+//! wal.append(b"y = 2")?;
+//! wal.sync()?;
+//! drop(wal);
+//!
+//! let (_, recovered) = Wal::open(directory.path(), Options::default())?;
+//! assert_eq!(recovered.snapshot.unwrap(), b"{x: 1}");
+//! assert_eq!(recovered.frames, [b"y = 2"]);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! Recovery relies on four invariants:
+//!
+//! 1. A file gets its final name only when it is complete and durable. Its length never changes afterwards.
+//! 2. A group of frames is written only when all earlier groups are durable, so only the last group can be torn.
+//! 3. A group overwrites only durable zeros, so a sector that a crash lost reads as zeros.
+//! 4. A segment is sealed only when its successor is durable, so a missing successor is never the result of a crash.
+
+mod bug;
+mod directory;
+mod error;
+mod file_system;
+mod format;
+mod recovery;
+mod segment;
+mod snapshot;
+mod spare;
+
+use std::path::Path;
+use std::sync::Arc;
+
+pub use bug::Bug;
+pub use error::{Damage, Error};
+pub use file_system::{Disk, File, FileSystem, Lock};
+pub use snapshot::SnapshotWriter;
+
+use crate::Planted;
+use directory::Directory;
+use segment::Segment;
+use spare::Spare;
+
+/// An open write-ahead log. Dropping it discards the frames that have not been synced.
+#[derive(Debug)]
+pub struct Wal {
+    directory: Arc<Directory>,
+    tail: Segment,
+    spare: Spare,
+}
+
+impl Wal {
+    /// Locks `directory` and recovers the log in it, creating both if necessary. Everything returned is durable.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the log is in use, damaged or of an unknown version, and changes no file in these cases. Also fails on
+    /// an I/O error, and if there is no space for a new log. An existing log opens on a full disk.
+    pub fn open(directory: &Path, options: Options) -> Result<(Self, Recovered), Error> {
+        let directory = Arc::new(Directory::open(directory, options)?);
+        let (tail, spare, recovered) = recovery::recover(&directory)?;
+        let spare = Spare::new(Arc::clone(&directory), tail.end().segment + 1, spare)?;
+        Ok((Self { directory, tail, spare }, recovered))
+    }
+
+    /// Appends one frame, which is durable after the next [`sync`](Self::sync) at the latest.
+    ///
+    /// Only copies to memory, unless the frame does not fit in the current segment.
+    ///
+    /// # Errors
+    ///
+    /// After [`Error::Full`] and [`Error::TooLarge`] the log is unchanged and usable. Other errors poison it.
+    pub fn append(&mut self, payload: &[u8]) -> Result<(), Error> {
+        self.directory.check_poison()?;
+        if payload.len() > MAX_FRAME_BYTES {
+            return Err(Error::TooLarge { bytes: payload.len() });
+        }
+        let bytes = format::FRAME_HEADER_BYTES + payload.len();
+        if bytes > self.tail.room() {
+            self.change_segment(bytes)?;
+        }
+        self.tail.append(payload);
+        Ok(())
+    }
+
+    /// Makes all appended frames durable with one write and one `fdatasync`. Does no I/O if they already are.
+    ///
+    /// # Errors
+    ///
+    /// An error poisons the log: all later calls fail. Recovery may find any prefix of the unsynced frames.
+    pub fn sync(&mut self) -> Result<(), Error> {
+        self.directory.check_poison()?;
+        // If the next group is unlikely to fit, seal now: the seal then needs no sync of its own.
+        if self.tail.is_nearly_full() && self.spare.is_ready() {
+            self.change_segment(0)
+        } else {
+            self.tail.sync(&self.directory)
+        }
+    }
+
+    /// Returns false if there was no space for the next segment, or if the log is poisoned. Never waits for the disk.
+    ///
+    /// The next segment is allocated as soon as the current one is started, so most of the current one is normally
+    /// still free when this turns false. Further calls retry in the background, at most twice per second.
+    pub fn has_reserve(&mut self) -> bool {
+        self.directory.check_poison().is_ok() && self.spare.has_space()
+    }
+
+    /// Syncs the log and returns the writer of a snapshot that replaces all frames appended so far.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`sync`](Self::sync), and with [`Error::SnapshotInProgress`] while another writer exists.
+    pub fn begin_snapshot(&mut self) -> Result<SnapshotWriter, Error> {
+        self.sync()?;
+        SnapshotWriter::new(Arc::clone(&self.directory), self.tail.end())
+    }
+
+    /// Seals and syncs the current segment, and continues in one with at least `room` free bytes.
+    fn change_segment(&mut self, room: usize) -> Result<(), Error> {
+        let next = self.spare.take(room)?;
+        self.tail.seal(&next);
+        self.tail.sync(&self.directory)?;
+        self.tail = next;
+        self.spare.prepare();
+        Ok(())
+    }
+}
+
+/// Settings of a log. They may differ each time it is opened.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Options {
+    /// File system that holds the log. The default is [`Disk`].
+    pub file_system: Arc<dyn FileSystem>,
+    /// Size of new segments, clamped to between 256 bytes and 1 GiB. The default is 8 MiB.
+    pub segment_bytes: u64,
+    /// Planted bug, if any.
+    pub planted: Planted<Bug>,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self { file_system: Arc::new(Disk), segment_bytes: 8 << 20, planted: Planted::none() }
+    }
+}
+
+/// Contents of a log at the time it was opened.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Recovered {
+    /// Latest snapshot.
+    pub snapshot: Option<Vec<u8>>,
+    /// Payloads of the frames after the snapshot, oldest first.
+    pub frames: Vec<Vec<u8>>,
+    /// Length of the torn tail that was erased, up to its last nonzero byte.
+    pub torn_bytes: u64,
+}
+
+/// Largest payload of a frame: 1 GiB.
+pub const MAX_FRAME_BYTES: usize = 1 << 30;

@@ -1,0 +1,162 @@
+//! The locked directory of a log: atomic creation, reading and deletion of files, and poisoning.
+
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
+
+use parking_lot::Mutex;
+
+use super::format::{FILE_HEADER_BYTES, FileHeader, HeaderError, Name};
+use super::{Bug, Damage, Error, File, FileSystem, Lock, Options};
+use crate::Planted;
+
+/// State that the log shares with preallocation and the snapshot writer. The lock is held until all three are done.
+#[derive(Debug)]
+pub(super) struct Directory {
+    pub file_system: Arc<dyn FileSystem>,
+    pub segment_bytes: usize,
+    pub planted: Planted<Bug>,
+    pub has_snapshot_writer: AtomicBool,
+    path: PathBuf,
+    poison: OnceLock<Error>,
+    /// Serializes directory syncs, so that one thread cannot unknowingly retry the failed sync of another.
+    syncing: Mutex<()>,
+    _lock: Lock,
+}
+
+impl Directory {
+    pub(super) fn open(path: &Path, options: Options) -> Result<Self, Error> {
+        let Options { file_system, segment_bytes, planted } = options;
+        let failed =
+            |operation, cause| Error::Io { operation, path: path.into(), offset: None, cause: Arc::new(cause) };
+        file_system.create_directory(path).map_err(|cause| failed("create", cause))?;
+        let lock = file_system.lock(path).map_err(|cause| match cause.kind() {
+            ErrorKind::WouldBlock => Error::Locked { path: path.into() },
+            _ => failed("lock", cause),
+        })?;
+        Ok(Self {
+            file_system,
+            segment_bytes: segment_bytes.clamp(MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES) as usize,
+            planted,
+            has_snapshot_writer: AtomicBool::new(false),
+            path: path.into(),
+            poison: OnceLock::new(),
+            syncing: Mutex::new(()),
+            _lock: lock,
+        })
+    }
+
+    pub(super) fn path(&self, name: Name) -> PathBuf {
+        self.path.join(name.to_string())
+    }
+
+    /// Lists the log's own files.
+    pub(super) fn list(&self) -> Result<Vec<Name>, Error> {
+        let names = self.file_system.list(&self.path).map_err(|cause| self.poison("list", &self.path, None, cause))?;
+        Ok(names.iter().filter_map(|name| Name::parse(name.to_str()?)).collect())
+    }
+
+    /// Reads a whole file, and verifies its header and length.
+    pub(super) fn read(&self, name: Name) -> Result<(FileHeader, Vec<u8>), Error> {
+        let path = self.path(name);
+        let bytes = match self.file_system.read(&path) {
+            Err(cause) if cause.kind() == ErrorKind::NotFound => return Err(Error::Missing { path }),
+            result => result.map_err(|cause| self.poison("read", &path, None, cause))?,
+        };
+        match FileHeader::decode(name, &bytes) {
+            Ok(header) if header.file_bytes == bytes.len() => Ok((header, bytes)),
+            Ok(FileHeader { file_bytes, .. }) => {
+                Err(self.corrupt(name, file_bytes.min(bytes.len()), Damage::Length(file_bytes as u64)))
+            }
+            Err(HeaderError::Invalid) => Err(self.corrupt(name, 0, Damage::Header)),
+            Err(HeaderError::Version(version)) => Err(Error::UnknownVersion { path, version }),
+        }
+    }
+
+    /// Creates or replaces a file atomically and durably. Lack of space changes nothing; other errors poison the log.
+    pub(super) fn create<'a>(
+        &self,
+        name: Name,
+        header: &FileHeader,
+        body: impl Iterator<Item = &'a [u8]>,
+    ) -> Result<Box<dyn File>, Error> {
+        self.check_poison()?;
+        let file = self.write_and_rename(name, header, body).map_err(|cause| {
+            // If this fails too, the next attempt truncates the file, or recovery deletes it.
+            let _ = self.file_system.remove(&self.path(name.temporary()));
+            match cause.kind() {
+                ErrorKind::StorageFull | ErrorKind::QuotaExceeded => Error::Full { path: self.path(name) },
+                _ => self.poison("create", &self.path(name), None, cause),
+            }
+        })?;
+        if !self.planted.is(Bug::NoDirectorySync) {
+            self.sync()?;
+        }
+        Ok(file)
+    }
+
+    fn write_and_rename<'a>(
+        &self,
+        name: Name,
+        header: &FileHeader,
+        body: impl Iterator<Item = &'a [u8]>,
+    ) -> io::Result<Box<dyn File>> {
+        let temporary = self.path(name.temporary());
+        let mut file = self.file_system.create(&temporary)?;
+        file.write(0, &header.encode(name))?;
+        let (mut written, mut synced) = (FILE_HEADER_BYTES, 0);
+        for chunk in body {
+            if written - synced >= BULK_SYNC_BYTES {
+                file.sync()?;
+                synced = written;
+            }
+            file.write(written as u64, chunk)?;
+            written += chunk.len();
+        }
+        assert_eq!(written, header.file_bytes);
+        if name == Name::Snapshot && self.planted.is(Bug::SnapshotRenamedBeforeSync) {
+            self.file_system.rename(&temporary, &self.path(name))?;
+            return file.sync().map(|()| file);
+        }
+        file.sync()?;
+        self.file_system.rename(&temporary, &self.path(name))?;
+        Ok(file)
+    }
+
+    /// Deletes the log's files that are `obsolete`. No sync follows: if a crash brings one back, recovery deletes it.
+    pub(super) fn remove(&self, obsolete: impl Fn(Name) -> bool) -> Result<(), Error> {
+        self.list()?.into_iter().filter(|name| obsolete(*name)).try_for_each(|name| {
+            let path = self.path(name);
+            self.file_system.remove(&path).map_err(|cause| self.poison("delete", &path, None, cause))
+        })
+    }
+
+    pub(super) fn remove_segments_before(&self, first: u64) -> Result<(), Error> {
+        self.remove(|name| name.segment().is_some_and(|number| number < first))
+    }
+
+    pub(super) fn sync(&self) -> Result<(), Error> {
+        let _turn = self.syncing.lock();
+        self.check_poison()?;
+        self.file_system.sync_directory(&self.path).map_err(|cause| self.poison("sync", &self.path, None, cause))
+    }
+
+    /// Records an I/O error, and returns the first one that was recorded.
+    pub(super) fn poison(&self, operation: &'static str, path: &Path, offset: Option<u64>, cause: io::Error) -> Error {
+        self.poison.get_or_init(|| Error::Io { operation, path: path.into(), offset, cause: Arc::new(cause) }).clone()
+    }
+
+    pub(super) fn check_poison(&self) -> Result<(), Error> {
+        self.poison.get().map_or(Ok(()), |error| Err(error.clone()))
+    }
+
+    pub(super) fn corrupt(&self, name: Name, offset: usize, damage: Damage) -> Error {
+        Error::Corrupt { path: self.path(name), offset: offset as u64, damage }
+    }
+}
+
+/// Bytes of a new file between two syncs. This bounds the I/O that a group commit can queue behind.
+pub(super) const BULK_SYNC_BYTES: usize = 1 << 20;
+const MIN_SEGMENT_BYTES: u64 = 256;
+const MAX_SEGMENT_BYTES: u64 = 1 << 30;

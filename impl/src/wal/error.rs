@@ -1,0 +1,102 @@
+//! Errors of the write-ahead log.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use super::MAX_FRAME_BYTES;
+use super::format::VERSION;
+
+/// A failure of the write-ahead log. The message includes the cause.
+#[derive(Clone, Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// There is no space or quota for a new file. The log is unchanged, and the call can be repeated.
+    #[error("no space for {path}; free some disk space")]
+    Full {
+        /// File that could not be created.
+        path: PathBuf,
+    },
+    /// An operation of the file system failed. The log is poisoned: every later call returns the first such error.
+    #[error("cannot {operation} {path}{}: {cause}", .offset.map(|at| format!(" at offset {at}")).unwrap_or_default())]
+    Io {
+        /// Name of the operation.
+        operation: &'static str,
+        /// File or directory.
+        path: PathBuf,
+        /// Start of the bytes that were being written or synced.
+        offset: Option<u64>,
+        /// Error of the operating system.
+        cause: Arc<io::Error>,
+    },
+    /// A file is damaged in a way that no crash explains.
+    #[error("{path} is corrupt at offset {offset}: {damage}; restore the data from a replica or a backup")]
+    Corrupt {
+        /// Damaged file.
+        path: PathBuf,
+        /// Start of the damaged header, frame or data.
+        offset: u64,
+        /// Kind of damage.
+        damage: Damage,
+    },
+    /// A segment is missing, and no snapshot covers it.
+    #[error("{path} is missing and no snapshot covers it; restore the data from a replica or a backup")]
+    Missing {
+        /// Missing segment.
+        path: PathBuf,
+    },
+    /// A file has an intact header of another format version.
+    #[error("{path} has format version {version}, but this program reads {VERSION}; use the release that wrote it")]
+    UnknownVersion {
+        /// File with that header.
+        path: PathBuf,
+        /// Version in the header.
+        version: u32,
+    },
+    /// The log is already open, in this process or another.
+    #[error("{path} is in use; stop the process that has it open, or choose another directory")]
+    Locked {
+        /// Directory of the log.
+        path: PathBuf,
+    },
+    /// A payload exceeds [`MAX_FRAME_BYTES`].
+    #[error("a frame of {bytes} bytes exceeds the limit of {MAX_FRAME_BYTES}")]
+    TooLarge {
+        /// Length of the payload.
+        bytes: usize,
+    },
+    /// The previous snapshot writer has neither finished nor been dropped.
+    #[error("another snapshot is being written; wait until it is done")]
+    SnapshotInProgress,
+}
+
+impl Error {
+    /// Returns whether the call failed only for lack of space, which leaves the log usable.
+    pub fn is_full(&self) -> bool {
+        matches!(self, Self::Full { .. })
+    }
+}
+
+/// The kind of damage in [`Error::Corrupt`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Damage {
+    /// The file header is incomplete or invalid.
+    #[error("invalid file header")]
+    Header,
+    /// The file does not have the length in its header, which is given here.
+    #[error("the file should have {0} bytes")]
+    Length(u64),
+    /// The file is not the segment that its name, its predecessor or the snapshot refers to.
+    #[error("the segment belongs to another log or position")]
+    WrongSegment,
+    /// A frame or snapshot fails its checksum, and does not look like a torn write.
+    #[error("checksum mismatch")]
+    Checksum,
+    /// A frame is invalid, although later writes prove that it was synced.
+    #[error("invalid frame before the end of the log")]
+    Gap,
+    /// The spare segment contains something other than zeros.
+    #[error("data in an unused segment")]
+    NotEmpty,
+}

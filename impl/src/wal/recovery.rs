@@ -1,0 +1,163 @@
+//! Recovery: reads and verifies the whole log, and only then repairs it.
+
+use bytes::Buf;
+
+use super::directory::Directory;
+use super::format::{
+    FILE_HEADER_BYTES, FIRST_SEGMENT, FRAME_HEADER_BYTES, Frame, Name, Position, SEAL_BYTES, SECTOR_BYTES,
+};
+use super::segment::Segment;
+use super::{Bug, Damage, Error, Recovered, snapshot};
+
+/// Returns the segment to append to, the spare if there is one, and the contents of the log.
+pub(super) fn recover(directory: &Directory) -> Result<(Segment, Option<Segment>, Recovered), Error> {
+    let names = directory.list()?;
+    let last = names.iter().filter_map(|name| name.segment()).max();
+    let (start, snapshot) = names.contains(&Name::Snapshot).then(|| snapshot::read(directory)).transpose()?.unzip();
+    let mut tail = match (start, last) {
+        (Some(start), _) => Reader::open_at(directory, start)?,
+        (None, Some(_)) => Reader::open(directory, FIRST_SEGMENT)?,
+        (None, None) => return Ok((Segment::create(directory, FIRST_SEGMENT, 0)?, None, Recovered::default())),
+    };
+    let first = tail.at.segment;
+
+    let (mut frames, mut sealed) = (Vec::new(), None);
+    while let Some(next) = tail.read_frames(&mut frames) {
+        sealed = Some(tail);
+        tail = Reader::open_at(directory, next)?;
+    }
+    let torn_bytes = tail.verify_torn_tail()? as u64;
+    let spare = tail.verify_spare(last.unwrap_or(first))?;
+
+    // The previous process may have died between a rename and the directory sync.
+    directory.sync()?;
+    // A seal is known to be durable only if a frame follows it.
+    if let Some(sealed) = sealed.filter(|_| tail.at.offset == FILE_HEADER_BYTES) {
+        sealed.repair()?;
+    }
+    let tail = tail.repair()?;
+    let spare = spare.map(|spare| Segment::open(directory, spare.at, spare.bytes.len())).transpose()?;
+    directory.remove(|name| name == name.temporary())?;
+    directory.remove_segments_before(first)?;
+    Ok((tail, spare, Recovered { snapshot, frames, torn_bytes }))
+}
+
+/// A cursor over the contents of a segment.
+struct Reader<'a> {
+    directory: &'a Directory,
+    bytes: Vec<u8>,
+    /// End of the valid frames read so far.
+    at: Position,
+    /// Offset up to which the file is known to be durable: the start of the last group read.
+    durable: usize,
+}
+
+impl<'a> Reader<'a> {
+    fn open(directory: &'a Directory, number: u64) -> Result<Self, Error> {
+        let name = Name::Segment(number);
+        let (header, bytes) = directory.read(name)?;
+        if header.start.offset != FILE_HEADER_BYTES || bytes.len() < FILE_HEADER_BYTES + SEAL_BYTES {
+            return Err(directory.corrupt(name, 0, Damage::Header));
+        }
+        if header.start.segment != number {
+            return Err(directory.corrupt(name, 0, Damage::WrongSegment));
+        }
+        Ok(Self { directory, bytes, at: header.start, durable: FILE_HEADER_BYTES })
+    }
+
+    /// Follows a reference from a snapshot or a seal.
+    fn open_at(directory: &'a Directory, at: Position) -> Result<Self, Error> {
+        let reader = Self::open(directory, at.segment)?;
+        if reader.at.salt != at.salt || !(FILE_HEADER_BYTES..=reader.bytes.len() - SEAL_BYTES).contains(&at.offset) {
+            return Err(directory.corrupt(Name::Segment(at.segment), 0, Damage::WrongSegment));
+        }
+        Ok(Self { at, durable: at.offset, ..reader })
+    }
+
+    /// Collects payloads up to the first invalid frame. Returns the start of the next segment if this one is sealed.
+    fn read_frames(&mut self, payloads: &mut Vec<Vec<u8>>) -> Option<Position> {
+        loop {
+            let mut frame = Frame::decode(&self.bytes, self.at)?;
+            let unchecked = self.directory.planted.is(Bug::ChecksumIgnored) && !frame.is_seal;
+            if !unchecked && !frame.is_intact() {
+                return None;
+            }
+            self.at.offset += frame.encoded_bytes();
+            self.durable = frame.group;
+            if frame.is_seal {
+                let salt = frame.payload.get_u64_le();
+                return Some(Position { segment: self.at.segment + 1, salt, offset: FILE_HEADER_BYTES });
+            }
+            payloads.push(frame.payload.to_vec());
+        }
+    }
+
+    /// Verifies that a crash explains the bytes after the valid frames. Returns their number without trailing zeros.
+    fn verify_torn_tail(&self) -> Result<usize, Error> {
+        let torn = self.remaining();
+        if torn == 0 || self.directory.planted.is(Bug::CorruptionTruncated) {
+            Ok(torn)
+        } else if self.remaining_frames().any(|frame| frame.group > self.at.offset) {
+            // Frames of the same group prove nothing, as sectors reach the disk in any order. A later group does.
+            Err(self.corrupt(Damage::Gap))
+        } else if self.frame_has_unwritten_sector() {
+            Ok(torn)
+        } else {
+            Err(self.corrupt(Damage::Checksum))
+        }
+    }
+
+    /// Verifies that this unsealed segment is followed by at most one, which is empty, and returns that one.
+    fn verify_spare(&self, last: u64) -> Result<Option<Self>, Error> {
+        if last <= self.at.segment {
+            return Ok(None);
+        }
+        let spare = Self::open(self.directory, self.at.segment + 1)?;
+        if last > spare.at.segment || spare.remaining_frames().next().is_some() {
+            Err(self.corrupt(Damage::Gap))
+        } else if spare.remaining() > 0 {
+            Err(spare.corrupt(Damage::NotEmpty))
+        } else {
+            Ok(Some(spare))
+        }
+    }
+
+    /// Makes the last group durable, and erases everything after it.
+    ///
+    /// A sync alone is not enough. After a failed sync, Linux marks the pages clean and keeps serving them from the
+    /// cache, so they must be written again. That includes zeros: the failed sync may have been an earlier repair.
+    fn repair(mut self) -> Result<Segment, Error> {
+        let planted = self.directory.planted;
+        if !planted.is(Bug::TornTailKept) {
+            self.bytes[self.at.offset..].fill(0);
+        }
+        let from = if planted.is(Bug::RecoveryTrustsCache) { self.at.offset } else { self.durable };
+        let mut segment = Segment::open(self.directory, self.at, self.bytes.len())?;
+        segment.rewrite(self.directory, from, &self.bytes[from..])?;
+        Ok(segment)
+    }
+
+    /// Returns the number of bytes from the cursor to the last nonzero byte.
+    fn remaining(&self) -> usize {
+        self.bytes[self.at.offset..].iter().rposition(|byte| *byte != 0).map_or(0, |index| index + 1)
+    }
+
+    /// Searches every remaining offset for a valid frame header. A payload cannot imitate one without the salt.
+    fn remaining_frames(&self) -> impl Iterator<Item = Frame<'_>> {
+        let offsets = self.at.offset..self.at.offset + self.remaining();
+        offsets.filter_map(|offset| Frame::decode(&self.bytes, Position { offset, ..self.at }))
+    }
+
+    /// Returns whether one of the sectors of the invalid frame at the cursor holds only zeros after the cursor.
+    fn frame_has_unwritten_sector(&self) -> bool {
+        let start = self.at.offset;
+        let end = start + Frame::decode(&self.bytes, self.at).map_or(FRAME_HEADER_BYTES, |frame| frame.encoded_bytes());
+        (start - start % SECTOR_BYTES..end).step_by(SECTOR_BYTES).any(|sector| {
+            self.bytes[sector.max(start)..self.bytes.len().min(sector + SECTOR_BYTES)].iter().all(|byte| *byte == 0)
+        })
+    }
+
+    fn corrupt(&self, damage: Damage) -> Error {
+        self.directory.corrupt(Name::Segment(self.at.segment), self.at.offset, damage)
+    }
+}
