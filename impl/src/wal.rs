@@ -35,6 +35,8 @@ mod recovery;
 mod segment;
 mod snapshot;
 mod spare;
+#[cfg(feature = "mutants")]
+pub mod testing;
 
 use std::path::Path;
 use std::sync::Arc;

@@ -1,0 +1,40 @@
+//! Tests of the write-ahead log.
+
+mod crashes;
+mod damage;
+mod format;
+mod kill;
+mod usage;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use proofmark_impl::wal::testing::SimulatedDisk;
+use proofmark_impl::wal::{Error, FileSystem, Options, Recovered, Wal};
+use proptest::test_runner::{Config, RngSeed};
+
+fn options(file_system: impl FileSystem + 'static, segment_bytes: u64) -> Options {
+    let mut options = Options::default();
+    options.file_system = Arc::new(file_system);
+    options.segment_bytes = segment_bytes;
+    options
+}
+
+fn open(disk: &SimulatedDisk) -> Result<(Wal, Recovered), Error> {
+    Wal::open(Path::new("log"), options(disk.clone(), 4096))
+}
+
+fn segment(number: u64) -> PathBuf {
+    format!("log/{number:020}.wal").into()
+}
+
+fn write_group(wal: &mut Wal, payloads: &[&[u8]]) {
+    for payload in payloads {
+        wal.append(payload).unwrap();
+    }
+    wal.sync().unwrap();
+}
+
+fn seeded(cases: u32) -> Config {
+    Config { cases, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() }
+}
