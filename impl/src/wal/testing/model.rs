@@ -103,8 +103,9 @@ pub(super) fn workload(rng: &mut Rng, segment_bytes: usize) -> Vec<Call> {
             _ => calls.push(Call::Sync),
         }
     }
-    // In the last group, damage next to a sector of zeros would be indistinguishable from a torn write.
-    calls.extend([Call::Append(vec![0xFF; 600]), Call::Sync]);
+    // The last group has no zeros, next to which damage would look like a torn write. It is also too small to seal a
+    // segment that the group before it left open, so the last segment always has a frame to damage.
+    calls.extend([Call::Append(vec![0xFF; 600]), Call::Sync, Call::Append(vec![0xFF; 8]), Call::Sync]);
     calls
 }
 
