@@ -121,7 +121,7 @@ impl<'a> Checker<'a> {
         Ok((Run::new(wal, model.recover(&recovered)?), recovered))
     }
 
-    /// Recovers, verifies that the result is durable, and then that one more frame can be made durable.
+    /// Recovers, verifies that the result is durable, and then that more frames can be made durable.
     fn recover_and_continue(&mut self, disk: &SimulatedDisk, model: &Model<'a>) -> Result<(), Violation> {
         let (mut run, first) = self.recover(disk, model)?;
         let unstable = |text: String| Property::StableRecovery.violated(text).after("recovery; power loss");
@@ -132,8 +132,8 @@ impl<'a> Checker<'a> {
         if second.torn_bytes > 0 {
             return Err(unstable(format!("the next recovery finds {} torn bytes", second.torn_bytes)));
         }
-        let last_group = &self.calls[self.calls.len() - 2..];
-        self.finish(disk, &mut run, last_group).map_err(|violation| violation.after("recovery; append and sync"))
+        let last_groups = &self.calls[self.calls.len() - 4..];
+        self.finish(disk, &mut run, last_groups).map_err(|violation| violation.after("recovery; append and sync"))
     }
 
     /// Applies calls that must succeed and survive a power loss.
