@@ -4,16 +4,19 @@
 //! Services depend on this module alone, so they run on any log. With [`Sessions`], a command that a client repeats
 //! takes effect once.
 
+pub(crate) mod nested;
 mod server;
+mod service;
 mod sessions;
 
 pub use bytes::Bytes;
 pub use server::{Config, Operation, Proposal, Response, Server};
+pub use service::Service;
 pub use sessions::{SessionCommand, SessionOutput, Sessions};
 
 use proofmark_core::{Core, NodeId, Part};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A list that holds a single item without an allocation. Make one with `[item].into()`, `vec.into()` or `collect()`.
 pub type Batch<T> = smallvec::SmallVec<[T; 1]>;
@@ -22,6 +25,34 @@ pub type Batch<T> = smallvec::SmallVec<[T; 1]>;
 pub trait ReplicatedLog<C: Part>: Core<Request = Request<C>, Reply = Reply<C>> {
     /// Returns whether the node leads, as far as it knows.
     fn leads(&self) -> bool;
+
+    /// Returns the node's view of the cluster.
+    fn status(&self) -> Status;
+
+    /// Returns records that can replace all that the node has written so far. `snapshot` is the state of the
+    /// application after the entry at `index`, the last one that the node has reported.
+    fn checkpoint(&self, index: u64, snapshot: Bytes) -> Vec<Self::Record>;
+}
+
+/// A node's view of its cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Status {
+    /// The leader, if the node knows one.
+    pub leader: Option<NodeId>,
+    /// The term, which grows with each new leader.
+    pub term: u64,
+    /// The index of the last entry.
+    pub last_index: u64,
+    /// The index of the last entry that the node knows to be committed.
+    pub commit_index: u64,
+    /// The members that vote. During a change, these are the old and the new ones.
+    pub voters: BTreeSet<NodeId>,
+    /// The members that only get the log.
+    pub learners: BTreeSet<NodeId>,
+    /// Whether these members are committed, and no change of the voters is half done.
+    pub is_settled: bool,
+    /// On the leader: the index up to which each member is known to have the log.
+    pub match_index: BTreeMap<NodeId, u64>,
 }
 
 /// A request to a node of a replicated log.
@@ -98,7 +129,7 @@ pub enum Reply<C> {
 /// A deterministic state machine. Its value, in the format of [`postcard`], is its snapshot.
 ///
 /// That format has no field names. It cannot read serde's `flatten`, `skip_serializing_if`, `tag` and `untagged`, nor a
-/// snapshot of a type with other fields. A server panics rather than replace entries by a snapshot that it cannot read.
+/// snapshot of a type with other fields. A server reads its first snapshot back, and panics if that fails.
 pub trait StateMachine: Part {
     /// A command, which may change the state or only read it.
     type Command: Part;
@@ -114,4 +145,14 @@ pub trait StateMachine: Part {
         let _ = command;
         None
     }
+
+    /// Returns whether [`Self::query`] answers a command. Implement it if the answer is expensive.
+    fn is_query(&self, command: &Self::Command) -> bool {
+        self.query(command).is_some()
+    }
+}
+
+/// Returns the size of a value in postcard's format. One that postcard cannot encode counts with its size in memory.
+pub(crate) fn size<T: Serialize>(value: &T) -> u64 {
+    postcard::serialize_with_flavor(value, postcard::ser_flavors::Size::default()).unwrap_or(size_of::<T>()) as u64
 }

@@ -1,7 +1,7 @@
 //! A server's log in memory.
 
 use super::Membership;
-use postcard::ser_flavors::Size;
+use crate::replicated::size;
 use serde::{Deserialize, Serialize};
 
 /// An entry of the replicated log.
@@ -159,9 +159,4 @@ impl<C: Clone + Serialize> Log<C> {
         self.memberships.retain(|(at, _)| (index + 1..=last).contains(at));
         self.memberships.insert(0, members);
     }
-}
-
-/// Returns the size of a command. One that postcard cannot encode counts with its size in memory.
-fn size<C: Serialize>(command: &C) -> u64 {
-    postcard::serialize_with_flavor(command, Size::default()).unwrap_or(size_of::<C>()) as u64
 }

@@ -6,7 +6,7 @@ use super::{
     Bug, Bytes, Config, FollowerReads, IndexedMembership, Log, Membership, Message, Progress, Reads, Record, Reply,
     Request, Timer,
 };
-use crate::replicated::ReplicatedLog;
+use crate::replicated::{ReplicatedLog, Status};
 use proofmark_core::{Core, Effects, Input, NodeId, Part, Symmetric, Time};
 use std::collections::BTreeSet;
 
@@ -242,6 +242,31 @@ impl Role {
 impl<C: Part> ReplicatedLog<C> for Raft<C> {
     fn leads(&self) -> bool {
         matches!(self.role, Role::Leader(_))
+    }
+
+    fn status(&self) -> Status {
+        let (index, members) = self.log.membership();
+        let (voters, learners) = members.members().into_iter().partition(|&member| members.is_voter(member));
+        Status {
+            leader: self.leader,
+            term: self.term,
+            last_index: self.log.last(),
+            commit_index: self.commit,
+            voters,
+            learners,
+            is_settled: *index <= self.commit && !members.is_joint(),
+            match_index: self.role.progress().iter().map(|known| (known.id, known.matched)).collect(),
+        }
+    }
+
+    fn checkpoint(&self, index: u64, snapshot: Bytes) -> Vec<Record<C>> {
+        let mut records = vec![Record::Vote { term: self.term, voted_for: self.voted_for }];
+        if index > 0 {
+            let members = Box::new(self.log.membership_at(index).clone());
+            records.push(Record::Snapshot { index, term: self.log.term(index), members, snapshot });
+        }
+        records.push(Record::Entries { previous: index, entries: self.log.after(index).into() });
+        records
     }
 }
 

@@ -1,7 +1,8 @@
 //! A node of a replicated log with its state machine.
 
-use super::{ReplicatedLog, Reply, Request, StateMachine};
-use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
+use super::nested;
+use super::{Batch, Bytes, ReplicatedLog, Reply, Request, Service, StateMachine, Status};
+use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Time};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -9,7 +10,7 @@ use std::fmt::Debug;
 /// A node of a replicated log with its state machine.
 ///
 /// The answer to every operation is that of one state machine, which no fault splits or turns back: clients see a
-/// linearizable object. An operation whose leader fails may stay without an answer, although it takes effect.
+/// linearizable object. Answers depend only on committed entries, so they do not wait for this node's disk.
 ///
 /// Commands that change nothing take no entry in the log, if [`StateMachine::query`] answers them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -22,6 +23,8 @@ pub struct Server<L, S: StateMachine> {
     applied: u64,
     /// The index of the last snapshot that the log was given.
     saved: u64,
+    /// Whether a snapshot was read since the start.
+    is_checked: bool,
     /// The operations of clients that wait for an answer from this node.
     waiting: BTreeSet<u64>,
     /// Operations that change nothing and wait until the log confirms that this node leads.
@@ -35,7 +38,8 @@ pub struct Config<L> {
     pub id: NodeId,
     /// The configuration of its log.
     pub log: L,
-    /// The number of entries after which the log is given a new snapshot of the state machine.
+    /// The number of entries after which the log is given a new snapshot of the state machine. With a driver that calls
+    /// [`Service::checkpoint`], set it to `u64::MAX`.
     pub snapshot_every: u64,
 }
 
@@ -69,6 +73,11 @@ pub enum Response<O> {
         id: u64,
         /// The leader, if the node knows one.
         leader: Option<NodeId>,
+    },
+    /// The node has lost the leadership. The operation may still take effect.
+    Unknown {
+        /// Its identifier.
+        id: u64,
     },
 }
 
@@ -105,31 +114,82 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Core for Server
             machine: S::default(),
             applied: 0,
             saved: 0,
+            is_checked: false,
             waiting: BTreeSet::new(),
             queries: BTreeMap::new(),
         };
-        let effects = server.carry_out(effects);
-        (server, effects)
+        let mut all = Effects::none();
+        server.carry_out(effects, &mut all);
+        (server, all)
     }
 
     fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self> {
-        let input = match input {
-            Input::Receive { from, message } => Input::Receive { from, message },
-            Input::Fired(timer) => Input::Fired(timer),
-            Input::Request(Operation { id, command }) if self.machine.query(&command).is_some() => {
-                self.queries.insert(id, command);
-                Input::Request(Request::Read(vec![id]))
-            }
-            Input::Request(operation) => {
-                self.waiting.insert(operation.id);
-                Input::Request(Request::Propose([Proposal { node: self.id, operation }].into()))
-            }
-        };
-        self.step_log(now, input)
+        let mut effects = Effects::none();
+        self.step_into(now, input, &mut effects);
+        effects
+    }
+
+    fn step_into(&mut self, now: Time, input: Input<Self>, effects: &mut Effects<Self>) {
+        match input {
+            Input::Receive { from, message } => self.step_log(now, Input::Receive { from, message }, effects),
+            Input::Fired(timer) => self.step_log(now, Input::Fired(timer), effects),
+            Input::Request(operation) => self.submit(now, [operation], effects),
+        }
     }
 
     fn compact(records: &mut Vec<Self::Record>) {
         L::compact(records);
+    }
+}
+
+impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Server<L, S> {
+    type Command = S::Command;
+    type Output = S::Output;
+
+    fn submit(&mut self, now: Time, operations: impl IntoIterator<Item = Self::Request>, effects: &mut Effects<Self>) {
+        let (mut reads, mut proposals) = (Vec::new(), Batch::new());
+        for operation in operations {
+            if self.writes(&operation.command) {
+                self.waiting.insert(operation.id);
+                proposals.push(Proposal { node: self.id, operation });
+            } else {
+                reads.push(operation.id);
+                self.queries.insert(operation.id, operation.command);
+            }
+        }
+        // Reads go first, so that followers confirm them before they wait for their disks.
+        if !reads.is_empty() {
+            self.step_log(now, Input::Request(Request::Read(reads)), effects);
+        }
+        if !proposals.is_empty() {
+            self.step_log(now, Input::Request(Request::Propose(proposals)), effects);
+        }
+    }
+
+    fn writes(&self, command: &S::Command) -> bool {
+        !self.machine.is_query(command)
+    }
+
+    fn status(&self) -> Status {
+        self.log.status()
+    }
+
+    fn checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Vec<Self::Record> {
+        let (index, snapshot) = (self.applied, self.snapshot());
+        let compacted = self.log.step(now, Input::Request(Request::Compact { index, snapshot: snapshot.clone() }));
+        // The records of this step are left out. Until the checkpoint is durable, the disk keeps the entries instead.
+        let mut outputs = Effects::none();
+        compacted.release(&mut MemoryLog::new()).into_iter().flatten().for_each(|output| outputs.push(output));
+        self.carry_out(outputs, effects);
+        self.log.checkpoint(index, snapshot)
+    }
+
+    fn hand_over(&mut self, now: Time, effects: &mut Effects<Self>) -> bool {
+        let Status { voters, match_index, .. } = self.status();
+        let others = match_index.into_iter().filter(|(id, _)| *id != self.id && voters.contains(id));
+        let Some((successor, _)) = others.max_by_key(|(_, index)| *index) else { return false };
+        self.step_log(now, Input::Request(Request::Transfer(successor)), effects);
+        true
     }
 }
 
@@ -146,74 +206,71 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
 
     /// Hands the leadership over to another node, if this one leads. The effects are carried out like those of a step.
     pub fn transfer(&mut self, now: Time, to: NodeId) -> Effects<Self> {
-        self.step_log(now, Input::Request(Request::Transfer(to)))
+        self.request(now, Request::Transfer(to))
     }
 
     /// Changes the members of the cluster to these, if this node leads: see [`Request::SetMembers`]. The effects are
     /// carried out like those of a step.
     pub fn set_members(&mut self, now: Time, voters: BTreeSet<NodeId>, learners: BTreeSet<NodeId>) -> Effects<Self> {
-        self.step_log(now, Input::Request(Request::SetMembers { voters, learners }))
+        self.request(now, Request::SetMembers { voters, learners })
     }
 
-    fn step_log(&mut self, now: Time, input: Input<L>) -> Effects<Self> {
-        let effects = self.log.step(now, input);
-        let mut effects = self.carry_out(effects);
-        if self.applied - self.saved >= self.snapshot_every.max(1) {
-            self.saved = self.applied;
-            let snapshot = postcard::to_allocvec(&self.machine).expect("a state machine can be serialised");
-            postcard::from_bytes::<S>(&snapshot).expect("postcard can read the state machine: see `StateMachine`");
-            let snapshot = snapshot.into();
-            let compacted = self.log.step(now, Input::Request(Request::Compact { index: self.applied, snapshot }));
-            effects = effects.then(self.carry_out(compacted));
-        }
-        if !self.log.leads() {
-            // Another node may lose these operations, so they may never be answered.
-            self.waiting.clear();
-        }
+    fn request(&mut self, now: Time, request: Request<ProposalOf<S>>) -> Effects<Self> {
+        let mut effects = Effects::none();
+        self.step_log(now, Input::Request(request), &mut effects);
         effects
     }
 
-    /// Passes the effects of the log on, and applies what is committed.
-    fn carry_out(&mut self, mut effects: Effects<L>) -> Effects<Self> {
-        let early = effects.take_early();
-        let mut written = MemoryLog::new();
-        let outputs = effects.release(&mut written).unwrap_or_default();
-        let records = written.durable().iter().cloned();
-        let mut all = records.fold(Effects::none(), Effects::write);
-        for output in early {
-            all = match output {
-                Output::Send { to, message } => all.send_early(to, message),
-                output => self.pass_on(all, output),
-            };
+    fn step_log(&mut self, now: Time, input: Input<L>, effects: &mut Effects<Self>) {
+        let led = self.log.leads();
+        let stepped = self.log.step(now, input);
+        self.carry_out(stepped, effects);
+        if self.applied - self.saved >= self.snapshot_every.max(1) {
+            let request = Request::Compact { index: self.applied, snapshot: self.snapshot() };
+            let compacted = self.log.step(now, Input::Request(request));
+            self.carry_out(compacted, effects);
         }
-        outputs.into_iter().fold(all, |all, output| self.pass_on(all, output))
+        if led && !self.log.leads() {
+            // The next leader may commit these operations or drop them.
+            for id in std::mem::take(&mut self.waiting) {
+                effects.push_early_reply(Response::Unknown { id });
+            }
+        }
     }
 
-    fn pass_on(&mut self, effects: Effects<Self>, output: Output<L>) -> Effects<Self> {
-        match output {
-            Output::Send { to, message } => effects.send(to, message),
-            Output::Arm { timer, wait } => effects.arm(timer, wait),
-            Output::Disarm(timer) => effects.disarm(timer),
-            Output::Reply(Reply::Restored { index, snapshot }) => {
+    fn snapshot(&mut self) -> Bytes {
+        self.saved = self.applied;
+        let snapshot = postcard::to_allocvec(&self.machine).expect("a state machine can be serialised");
+        if !std::mem::replace(&mut self.is_checked, true) {
+            postcard::from_bytes::<S>(&snapshot).expect("postcard can read the state machine: see `StateMachine`");
+        }
+        snapshot.into()
+    }
+
+    /// Passes the effects of the log on, and applies what is committed.
+    fn carry_out(&mut self, of_log: Effects<L>, effects: &mut Effects<Self>) {
+        nested::pass_on(of_log, effects, |timer| timer, |reply, effects| self.take_reply(reply, effects));
+    }
+
+    fn take_reply(&mut self, reply: Reply<ProposalOf<S>>, effects: &mut Effects<Self>) {
+        match reply {
+            Reply::Restored { index, snapshot } => {
                 self.machine = postcard::from_bytes(&snapshot).expect("the snapshot is of this state machine");
-                (self.applied, self.saved) = (index, index);
-                effects
+                (self.applied, self.saved, self.is_checked) = (index, index, true);
             }
-            Output::Reply(Reply::Committed { first, commands }) => {
-                (first..).zip(commands).fold(effects, |all, (index, proposal)| self.apply(all, index, proposal))
+            Reply::Committed { first, commands } => {
+                (first..).zip(commands).for_each(|(index, proposal)| self.apply(index, proposal, effects));
             }
-            Output::Reply(Reply::NotLeader { commands, leader }) => {
-                self.refuse(effects, commands.iter().map(Proposal::id), |id| Response::NotLeader { id, leader })
+            Reply::NotLeader { commands, leader } => {
+                self.refuse(commands.iter().map(Proposal::id), |id| Response::NotLeader { id, leader }, effects);
             }
-            Output::Reply(Reply::Busy(commands)) => {
-                self.refuse(effects, commands.iter().map(Proposal::id), |id| Response::Busy { id })
+            Reply::Busy(commands) => {
+                self.refuse(commands.iter().map(Proposal::id), |id| Response::Busy { id }, effects);
             }
-            Output::Reply(Reply::ReadsBusy(reads)) => self.refuse(effects, reads, |id| Response::Busy { id }),
-            Output::Reply(Reply::Readable(reads)) => {
-                reads.into_iter().fold(effects, |all, id| self.answer_query(all, id))
-            }
-            Output::Reply(Reply::ReadRefused { reads, leader }) => {
-                self.refuse(effects, reads, |id| Response::NotLeader { id, leader })
+            Reply::ReadsBusy(reads) => self.refuse(reads, |id| Response::Busy { id }, effects),
+            Reply::Readable(reads) => reads.into_iter().for_each(|id| self.answer_query(id, effects)),
+            Reply::ReadRefused { reads, leader } => {
+                self.refuse(reads, |id| Response::NotLeader { id, leader }, effects);
             }
         }
     }
@@ -221,29 +278,31 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
     /// Forgets operations that the log has refused, and answers their clients.
     fn refuse(
         &mut self,
-        effects: Effects<Self>,
         ids: impl IntoIterator<Item = u64>,
         response: impl Fn(u64) -> Response<S::Output>,
-    ) -> Effects<Self> {
-        ids.into_iter().fold(effects, |all, id| {
+        effects: &mut Effects<Self>,
+    ) {
+        for id in ids {
             self.waiting.remove(&id);
             self.queries.remove(&id);
-            all.reply(response(id))
-        })
+            effects.push_early_reply(response(id));
+        }
     }
 
     /// Answers an operation that changes nothing.
-    fn answer_query(&mut self, effects: Effects<Self>, id: u64) -> Effects<Self> {
-        let Some(command) = self.queries.remove(&id) else { return effects };
+    fn answer_query(&mut self, id: u64, effects: &mut Effects<Self>) {
+        let Some(command) = self.queries.remove(&id) else { return };
         // By now, the command may change something. Then the client must ask again.
-        effects
-            .reply(self.machine.query(&command).map_or(Response::Busy { id }, |output| Response::Done { id, output }))
+        let output = self.machine.query(&command);
+        effects.push_early_reply(output.map_or(Response::Busy { id }, |output| Response::Done { id, output }));
     }
 
-    fn apply(&mut self, effects: Effects<Self>, index: u64, proposal: Option<ProposalOf<S>>) -> Effects<Self> {
+    fn apply(&mut self, index: u64, proposal: Option<ProposalOf<S>>, effects: &mut Effects<Self>) {
         self.applied = index;
-        let Some(Proposal { node, operation: Operation { id, command } }) = proposal else { return effects };
+        let Some(Proposal { node, operation: Operation { id, command } }) = proposal else { return };
         let output = self.machine.apply(&command);
-        if node == self.id && self.waiting.remove(&id) { effects.reply(Response::Done { id, output }) } else { effects }
+        if node == self.id && self.waiting.remove(&id) {
+            effects.push_early_reply(Response::Done { id, output });
+        }
     }
 }

@@ -4,12 +4,14 @@
 //! A client that gets no answer does not know whether its command has taken effect. It asks again, with the same
 //! number. The state machine then returns the answer that it gave before.
 
-use super::StateMachine;
+use super::{StateMachine, size};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// A state machine with sessions. They are part of the state, so every node answers a repeated command alike.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+///
+/// Each session keeps its last answer. If these exceed 64 MiB together, the least recently used sessions end.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Sessions<S: StateMachine> {
     machine: S,
@@ -19,6 +21,8 @@ pub struct Sessions<S: StateMachine> {
     by_use: BTreeMap<u64, u64>,
     /// The number of commands that were applied. It gives sessions their identifiers, and tells how long one is unused.
     applied: u64,
+    /// The size of the answers that the sessions keep.
+    bytes: u64,
 }
 
 /// The session of a client.
@@ -28,6 +32,8 @@ struct Session<O> {
     last: Option<(u64, O)>,
     /// The number of commands that all clients had applied when it was last used.
     used: u64,
+    /// The size of the answer.
+    bytes: u64,
 }
 
 /// A command of a client.
@@ -54,6 +60,8 @@ pub enum SessionCommand<C> {
         /// The session.
         session: u64,
     },
+    /// Apply a command without a session, because a repetition does no harm.
+    Idempotent(C),
 }
 
 /// The answer to a command of a client.
@@ -76,6 +84,11 @@ pub enum SessionOutput<O> {
 }
 
 impl<S: StateMachine> Sessions<S> {
+    /// Returns a state machine with no open session.
+    pub fn new(machine: S) -> Self {
+        Self { machine, open: BTreeMap::new(), by_use: BTreeMap::new(), applied: 0, bytes: 0 }
+    }
+
     /// Returns the state machine without its sessions.
     pub fn machine(&self) -> &S {
         &self.machine
@@ -83,14 +96,32 @@ impl<S: StateMachine> Sessions<S> {
 
     fn open_session(&mut self, most: u32) -> u64 {
         let session = self.applied;
-        self.open.insert(session, Session { last: None, used: self.applied });
+        self.open.insert(session, Session { last: None, used: self.applied, bytes: 0 });
         self.by_use.insert(self.applied, session);
-        while self.open.len() > most.max(1) as usize
-            && let Some((_, unused)) = self.by_use.pop_first()
-        {
-            self.open.remove(&unused);
-        }
+        self.evict(most.max(1) as usize);
         session
+    }
+
+    /// Ends the least recently used sessions until at most `most` are left, and their answers fit.
+    fn evict(&mut self, most: usize) {
+        while (self.open.len() > most || self.bytes > MOST_BYTES)
+            && let Some((_, &unused)) = self.by_use.first_key_value()
+        {
+            self.close(unused);
+        }
+    }
+
+    fn close(&mut self, session: u64) {
+        if let Some(closed) = self.open.remove(&session) {
+            self.by_use.remove(&closed.used);
+            self.bytes -= closed.bytes;
+        }
+    }
+}
+
+impl<S: StateMachine + Default> Default for Sessions<S> {
+    fn default() -> Self {
+        Self::new(S::default())
     }
 }
 
@@ -103,11 +134,10 @@ impl<S: StateMachine> StateMachine for Sessions<S> {
         match command {
             SessionCommand::Open { most } => SessionOutput::Opened { session: self.open_session(*most) },
             SessionCommand::Close { session } => {
-                if let Some(closed) = self.open.remove(session) {
-                    self.by_use.remove(&closed.used);
-                }
+                self.close(*session);
                 SessionOutput::Closed
             }
+            SessionCommand::Idempotent(command) => SessionOutput::Done(self.machine.apply(command)),
             SessionCommand::Apply { session: id, number, command } => {
                 let Some(session) = self.open.get_mut(id) else { return SessionOutput::NoSession };
                 self.by_use.remove(&session.used);
@@ -119,6 +149,9 @@ impl<S: StateMachine> StateMachine for Sessions<S> {
                     _ => {
                         let output = self.machine.apply(command);
                         session.last = Some((*number, output.clone()));
+                        let bytes = size(&output);
+                        self.bytes = self.bytes - std::mem::replace(&mut session.bytes, bytes) + bytes;
+                        self.evict(usize::MAX);
                         SessionOutput::Done(output)
                     }
                 }
@@ -128,12 +161,25 @@ impl<S: StateMachine> StateMachine for Sessions<S> {
 
     /// A command that changes nothing can be repeated without harm, and needs no session.
     fn query(&self, command: &Self::Command) -> Option<Self::Output> {
-        match command {
-            SessionCommand::Apply { command, .. } => self.machine.query(command).map(SessionOutput::Done),
-            _ => None,
+        self.machine.query(command.inner()?).map(SessionOutput::Done)
+    }
+
+    fn is_query(&self, command: &Self::Command) -> bool {
+        command.inner().is_some_and(|command| self.machine.is_query(command))
+    }
+}
+
+impl<C> SessionCommand<C> {
+    fn inner(&self) -> Option<&C> {
+        match self {
+            Self::Apply { command, .. } | Self::Idempotent(command) => Some(command),
+            Self::Open { .. } | Self::Close { .. } => None,
         }
     }
 }
+
+/// The limit for the answers of all sessions.
+const MOST_BYTES: u64 = 64 << 20;
 
 #[cfg(test)]
 mod tests {

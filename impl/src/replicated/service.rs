@@ -1,0 +1,46 @@
+//! The interface between a replicated service and its driver.
+
+use super::{Operation, Response, Status};
+use proofmark_core::{Core, Effects, NodeId, Part, Time};
+use std::collections::BTreeMap;
+
+/// A node of a replicated service, such as a [`Server`](super::Server). It answers each operation exactly once, unless
+/// it crashes. Drivers never use 0 as the identifier of an operation.
+pub trait Service:
+    Core<Request = Operation<<Self as Service>::Command>, Reply = Response<<Self as Service>::Output>>
+{
+    /// A command of a client.
+    type Command: Part;
+    /// The result of a command.
+    type Output: Part;
+
+    /// Takes several operations in one step, so that they share records and messages.
+    fn submit(&mut self, now: Time, operations: impl IntoIterator<Item = Self::Request>, effects: &mut Effects<Self>);
+
+    /// Returns whether a command needs disk space.
+    fn writes(&self, command: &Self::Command) -> bool;
+
+    /// Returns the node's view of the cluster.
+    fn status(&self) -> Status;
+
+    /// Compacts the log in memory, and returns records that can replace those of all steps so far. No output waits for
+    /// them, so a driver can write them in the background, or not at all.
+    fn checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Vec<Self::Record>;
+
+    /// Begins to transfer the leadership. Returns false if the node does not lead, or no other can.
+    fn hand_over(&mut self, now: Time, effects: &mut Effects<Self>) -> bool;
+
+    /// Checks a command before it is queued. By default, all are valid.
+    ///
+    /// # Errors
+    /// The reason why no node would accept the command.
+    fn validate(command: &Self::Command) -> Result<(), String> {
+        let _ = command;
+        Ok(())
+    }
+
+    /// Returns the addresses of the members, if the service stores them. Otherwise the configured ones are used.
+    fn addresses(&self) -> BTreeMap<NodeId, String> {
+        BTreeMap::new()
+    }
+}
