@@ -10,6 +10,7 @@ use std::path::Path;
 const RULE: &[Row] = &[
     Row { name: "proofmark-core", ours: &[], stateright: false },
     Row { name: "proofmark-impl", ours: &["proofmark-core"], stateright: false },
+    Row { name: "proofmark-kv", ours: &["proofmark-core", "proofmark-impl", "proofmark-input"], stateright: false },
     // The sources of the lock table, compiled against other threads.
     Row { name: "proofmark-loom", ours: &[], stateright: false },
     Row { name: "proofmark-shuttle", ours: &[], stateright: false },

@@ -3,6 +3,10 @@
 //! This crate knows no model. What it must do is stated in the models, and that it does so is checked from
 //! outside, by links that neither side can bend.
 
+#[cfg(feature = "drive")]
+pub mod drive;
+#[cfg(feature = "kv")]
+pub mod kv;
 pub mod locks;
 mod planted;
 pub mod raft;

@@ -1,0 +1,82 @@
+//! A tokio driver for any [`Service`]: disk, timers, peers and clients. `docs/DRIVER.md` has the limits and the formats.
+//!
+//! The calls have a fixed order. Each takes the result of the one before, so no other order compiles:
+//!
+//! 1. [`Storage::open`] reads the data directory. If that is new, [`Blank::initialize`] gives it an identity.
+//! 2. [`Driver::recover`] rebuilds the node from the storage.
+//! 3. [`Tcp::start`] accepts peers and clients for the driver's [`Handle`].
+//! 4. [`Driver::run`] runs the node until it is told to stop or its disk fails. It consumes the driver, so a node can
+//!    only continue after another recovery.
+//!
+//! One task owns the node, and one thread its disk. The steps taken during one sync share the next one.
+
+mod accept;
+mod bug;
+mod connection;
+mod disk;
+mod driver;
+mod handle;
+mod handshake;
+mod network;
+mod storage;
+mod tcp;
+mod timers;
+mod tls;
+mod wire;
+
+pub use bug::Bug;
+pub(crate) use connection::Backoff;
+pub use connection::Connection;
+pub use driver::{Driver, Options};
+pub use handle::{Answer, COMMAND_BYTES, Handle, Refusal};
+pub use handshake::{Hello, Peer, VERSIONS, Welcome};
+pub use network::{InProcess, Network};
+pub use storage::{Blank, ClusterId, Identity, Opened, Storage};
+pub use tcp::{Tcp, TcpOptions};
+pub use tls::Tls;
+
+use crate::replicated::Service;
+use crate::wal;
+use proofmark_core::NodeId;
+use std::path::PathBuf;
+
+/// The reason why a node cannot start or continue.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The write-ahead log has failed.
+    #[error(transparent)]
+    Wal(#[from] wal::Error),
+    /// The write-ahead log is intact, but this program cannot read its contents.
+    #[error("{directory}: {problem}")]
+    Format {
+        /// The data directory.
+        directory: PathBuf,
+        /// The problem.
+        problem: String,
+    },
+    /// The node could not write its records.
+    #[error("the node has stopped, because it cannot write to its disk: {0}")]
+    Disk(#[from] std::io::Error),
+}
+
+/// Watches a node, for example to record a trace. Writes are numbered from 1 at each start.
+pub trait Observer<S: Service>: Send + Sync {
+    /// The node has recovered.
+    fn started(&self, node: &S);
+
+    /// The node is about to take a message, which may be its own.
+    fn receiving(&self, from: NodeId, message: &S::Message);
+
+    /// The node has taken a step.
+    fn stepped(&self, node: &S);
+
+    /// The records of all steps so far go to the disk.
+    fn writing(&self, write: u64);
+
+    /// All writes up to this one are durable. The disk's thread calls this.
+    fn synced(&self, write: u64);
+
+    /// A message is about to leave for another node.
+    fn sending(&self, to: NodeId, message: &S::Message);
+}

@@ -1,0 +1,209 @@
+//! The thread that writes a node's records.
+
+use super::storage::{Sizes, encode_checkpoint};
+use super::wire::encode;
+use super::{Bug, Identity, Options};
+use crate::replicated::Service;
+use crate::wal::{self, Wal};
+use metrics::{Counter, Histogram, counter, histogram};
+use proofmark_core::{Effects, Log, Output};
+use std::io;
+use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+use tokio::sync::mpsc;
+
+/// The driver's end of the disk's thread.
+pub(super) struct Disk<S: Service> {
+    jobs: SyncSender<Job<S>>,
+    reports: mpsc::Receiver<io::Result<Report<S>>>,
+    thread: JoinHandle<()>,
+}
+
+/// The effects of the steps that share a sync.
+pub(super) struct Job<S: Service> {
+    pub(super) number: u64,
+    pub(super) effects: Effects<S>,
+    /// Records that replace those of this job and all earlier ones.
+    pub(super) checkpoint: Option<Vec<S::Record>>,
+}
+
+/// A report of the disk's thread.
+pub(super) enum Report<S: Service> {
+    /// The job is durable, so its outputs may leave.
+    Released(Vec<Output<S>>),
+    /// The disk has become full, or has space again.
+    Full(bool),
+    /// The log has grown enough for a checkpoint.
+    CheckpointDue,
+    /// The checkpoint is written, or skipped for lack of space.
+    CheckpointEnded,
+}
+
+impl<S: Service> Disk<S> {
+    pub(super) fn start(wal: Wal, identity: Identity, sizes: Sizes, options: Options<S>) -> io::Result<Self> {
+        let ((jobs, queue), (sender, reports)) = (sync_channel(1), mpsc::channel(8));
+        let mut writer = Writer {
+            wal,
+            identity,
+            sizes,
+            options,
+            reports: sender,
+            frame: Vec::new(),
+            number: 0,
+            is_full: false,
+            checkpoint: None,
+            sync_seconds: histogram!("proofmark_wal_sync_seconds"),
+            written_bytes: counter!("proofmark_wal_bytes_total"),
+        };
+        let span = tracing::info_span!("disk");
+        let thread = thread::Builder::new().name("disk".to_owned()).spawn(move || {
+            let _entered = span.enter();
+            if let Err(error) = writer.run(&queue).and(writer.end_checkpoint()) {
+                let _ = writer.reports.blocking_send(Err(error));
+            }
+        })?;
+        Ok(Self { jobs, reports, thread })
+    }
+
+    /// Begins a job. The one before must have been released.
+    pub(super) fn write(&self, job: Job<S>) {
+        // If the thread has ended, the next report says why.
+        let _ = self.jobs.send(job);
+    }
+
+    /// Waits for a report. It is safe to cancel.
+    pub(super) async fn report(&mut self) -> io::Result<Report<S>> {
+        self.reports.recv().await.unwrap_or_else(|| Err(io::Error::other("the disk's thread has panicked")))
+    }
+
+    /// Waits until the files are closed, so that the directory can be opened again.
+    pub(super) async fn close(self) {
+        let Self { jobs, reports, thread } = self;
+        drop((jobs, reports));
+        let _ = tokio::task::spawn_blocking(|| thread.join()).await;
+    }
+}
+
+struct Writer<S: Service> {
+    wal: Wal,
+    identity: Identity,
+    sizes: Sizes,
+    options: Options<S>,
+    reports: mpsc::Sender<io::Result<Report<S>>>,
+    frame: Vec<u8>,
+    /// The number of the current job.
+    number: u64,
+    is_full: bool,
+    /// The thread that writes a checkpoint, and returns its size.
+    checkpoint: Option<JoinHandle<Result<u64, wal::Error>>>,
+    sync_seconds: Histogram,
+    written_bytes: Counter,
+}
+
+impl<S: Service> Writer<S> {
+    fn run(&mut self, jobs: &Receiver<Job<S>>) -> io::Result<()> {
+        loop {
+            let is_full = !self.wal.has_reserve();
+            self.set_full(is_full);
+            if self.checkpoint.as_ref().is_some_and(JoinHandle::is_finished) {
+                self.end_checkpoint()?;
+            }
+            // A large state is written less often, so that checkpoints at most double the writes.
+            if self.sizes.frames >= self.options.checkpoint_bytes.max(self.sizes.checkpoint) {
+                self.sizes.frames = 0;
+                self.report(Report::CheckpointDue);
+            }
+            match jobs.recv_timeout(POLL) {
+                Ok(job) => self.write(job)?,
+                Err(RecvTimeoutError::Timeout) => {}
+                Err(RecvTimeoutError::Disconnected) => return Ok(()),
+            }
+        }
+    }
+
+    fn write(&mut self, Job { number, effects, checkpoint }: Job<S>) -> io::Result<()> {
+        let _span = tracing::debug_span!("write", number, records = effects.writes()).entered();
+        self.number = number;
+        let outputs = effects.release(self)?;
+        self.report(Report::Released(outputs));
+        checkpoint.map_or(Ok(()), |records| self.begin_checkpoint(records))
+    }
+
+    fn begin_checkpoint(&mut self, mut records: Vec<S::Record>) -> io::Result<()> {
+        if self.options.planted.is(Bug::CheckpointWithoutVote) {
+            records.remove(0);
+        }
+        let (file, identity) = (self.wal.begin_snapshot(), self.identity.clone());
+        self.checkpoint = Some(thread::Builder::new().name("checkpoint".to_owned()).spawn(move || {
+            let bytes = encode_checkpoint(&identity, &records);
+            file?.write(&bytes).map(|()| bytes.len() as u64)
+        })?);
+        Ok(())
+    }
+
+    fn end_checkpoint(&mut self) -> io::Result<()> {
+        let Some(thread) = self.checkpoint.take() else { return Ok(()) };
+        match thread.join().map_err(|_| io::Error::other("the checkpoint's thread has panicked"))? {
+            Ok(bytes) => {
+                tracing::debug!(bytes, "wrote a checkpoint");
+                counter!("proofmark_checkpoints_total").increment(1);
+                self.sizes.checkpoint = bytes;
+            }
+            Err(error) if error.is_full() => tracing::warn!("skipped a checkpoint: {error}"),
+            Err(error) => return Err(io::Error::other(error)),
+        }
+        self.report(Report::CheckpointEnded);
+        Ok(())
+    }
+
+    fn set_full(&mut self, is_full: bool) {
+        if std::mem::replace(&mut self.is_full, is_full) != is_full {
+            self.report(Report::Full(is_full));
+        }
+    }
+
+    fn report(&self, report: Report<S>) {
+        // A driver that has stopped needs no reports.
+        let _ = self.reports.blocking_send(Ok(report));
+    }
+
+    fn sync_up_to(&mut self, number: u64) -> io::Result<()> {
+        let start = Instant::now();
+        self.wal.sync().map_err(io::Error::other)?;
+        self.sync_seconds.record(start.elapsed());
+        if let Some(observer) = &self.options.observer {
+            observer.synced(number);
+        }
+        Ok(())
+    }
+}
+
+impl<S: Service> Log<S::Record> for Writer<S> {
+    /// Appends one frame, so that a crash keeps all records of a step or none. It waits while the disk is full.
+    fn append(&mut self, records: &[S::Record]) -> io::Result<()> {
+        if self.options.planted.is(Bug::LateSync) {
+            self.sync_up_to(self.number - 1)?;
+        }
+        encode(&records, &mut self.frame);
+        while let Err(error) = self.wal.append(&self.frame) {
+            if !error.is_full() || self.reports.is_closed() {
+                return Err(io::Error::other(error));
+            }
+            self.set_full(true);
+            thread::sleep(POLL);
+        }
+        self.sizes.frames += self.frame.len() as u64;
+        self.written_bytes.increment(self.frame.len() as u64);
+        self.frame.clear();
+        self.frame.shrink_to(1 << 20);
+        Ok(())
+    }
+
+    fn sync(&mut self) -> io::Result<()> {
+        if self.options.planted.is(Bug::LateSync) { Ok(()) } else { self.sync_up_to(self.number) }
+    }
+}
+
+/// The time between two looks at the free space and the checkpoint.
+const POLL: Duration = Duration::from_millis(100);

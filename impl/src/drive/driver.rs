@@ -1,0 +1,353 @@
+//! The task that runs a node.
+
+use super::disk::{Disk, Job, Report};
+use super::handle::{Call, Caller, Inbox};
+use super::timers::Timers;
+use super::{Bug, Error, Handle, Network, Observer, Refusal, Storage};
+use crate::Planted;
+use crate::replicated::{Operation, Response, Service, Status};
+use metrics::{Counter, counter, gauge};
+use proofmark_core::{Effects, Input, Log, NodeId, Output, Time, Wait};
+use std::collections::{BTreeMap, HashMap};
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A node that has recovered and can run.
+pub struct Driver<S: Service> {
+    id: NodeId,
+    node: S,
+    /// The effects of the steps since the last write began.
+    effects: Effects<S>,
+    handle: Handle<S>,
+    inbox: Inbox<S>,
+    disk: Option<Disk<S>>,
+    /// The number of writes that have begun.
+    writes: u64,
+    is_writing: bool,
+    checkpoints: Checkpoints,
+    space: Space,
+    timers: Timers<Timer<S::Timer>>,
+    start: Instant,
+    now: Instant,
+    callers: HashMap<u64, Caller<S::Output>>,
+    /// The identifier of the last operation.
+    last_id: u64,
+    /// The leader and the addresses at the last tick.
+    leader: Option<NodeId>,
+    addresses: BTreeMap<NodeId, String>,
+    observer: Option<Arc<dyn Observer<S>>>,
+    requests: Counter,
+}
+
+/// The settings of a driver.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Options<S: Service> {
+    /// The bytes of unanswered commands at which the node answers *busy*. Each counts its size plus 8 KiB.
+    pub queue_bytes: usize,
+    /// The growth of the log after which a checkpoint replaces it, or the size of the last checkpoint if that is more.
+    pub checkpoint_bytes: u64,
+    /// An observer of the node.
+    pub observer: Option<Arc<dyn Observer<S>>>,
+    /// The planted bug.
+    pub planted: Planted<Bug>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Timer<T> {
+    Node(T),
+    /// The driver looks at the node's status.
+    Tick,
+}
+
+#[derive(Default)]
+struct Checkpoints {
+    is_due: bool,
+    is_running: bool,
+}
+
+#[derive(Default)]
+struct Space {
+    is_full: bool,
+    /// Whether the voters whose disks have space are no quorum.
+    lacks_quorum: bool,
+}
+
+impl<S: Service> Default for Options<S> {
+    fn default() -> Self {
+        Self { queue_bytes: 64 << 20, checkpoint_bytes: 64 << 20, observer: None, planted: Planted::none() }
+    }
+}
+
+impl<S: Service> Driver<S> {
+    /// Rebuilds a node from its storage. It must be called within a tokio runtime.
+    ///
+    /// # Errors
+    /// If no thread can be started for the disk.
+    pub fn recover(storage: Storage<S::Record>, config: &S::Config, options: Options<S>) -> Result<Self, Error> {
+        let Storage { identity, mut records, wal, sizes } = storage;
+        if options.planted.is(Bug::LastFrameIgnored) && records.len() > 1 {
+            records.pop();
+        }
+        let (node, effects) = S::recover(config, &records.into_iter().flatten().collect::<Vec<_>>());
+        let (handle, inbox) = Handle::new(options.queue_bytes);
+        let start = Instant::now();
+        Ok(Self {
+            id: identity.node,
+            addresses: node.addresses(),
+            node,
+            effects,
+            handle,
+            inbox,
+            observer: options.observer.clone(),
+            disk: wal.map(|wal| Disk::start(wal, identity, sizes, options)).transpose()?,
+            writes: 0,
+            is_writing: false,
+            checkpoints: Checkpoints::default(),
+            space: Space::default(),
+            timers: Timers::new(),
+            start,
+            now: start,
+            callers: HashMap::new(),
+            // The log and the network may still have operations of an earlier start.
+            last_id: fastrand::u64(..1 << 62),
+            leader: None,
+            requests: counter!("proofmark_requests_total"),
+        })
+    }
+
+    /// Returns a handle for clients and the network.
+    pub fn handle(&self) -> Handle<S> {
+        self.handle.clone()
+    }
+
+    /// Runs the node until `stop` completes. A leader then takes up to two seconds to hand over. Dropping the future is
+    /// as safe as a crash.
+    ///
+    /// # Errors
+    /// If a write or a sync fails. Neither is tried again: the system may have dropped the data and report success.
+    pub async fn run(mut self, mut network: impl Network<S>, stop: impl Future<Output = ()>) -> Result<(), Error> {
+        self.observe(|observer| observer.started(&self.node));
+        self.tick(&mut network);
+        let mut result = tokio::select! {
+            biased;
+            result = self.run_until(&mut network, |_| false) => result,
+            () = stop => Ok(()),
+        };
+        if result.is_ok() {
+            result = self.hand_over(&mut network).await;
+        }
+        drop(network);
+        if let Some(disk) = self.disk.take() {
+            disk.close().await;
+        }
+        Ok(result?)
+    }
+
+    async fn hand_over(&mut self, network: &mut dyn Network<S>) -> io::Result<()> {
+        tracing::info!("stopping");
+        self.now = Instant::now();
+        let has_successor = self.step(S::hand_over);
+        let is_done = |driver: &Self| {
+            if has_successor { driver.leader.is_some_and(|leader| leader != driver.id) } else { !driver.is_writing }
+        };
+        tokio::time::timeout(HAND_OVER, self.run_until(network, is_done)).await.unwrap_or(Ok(()))?;
+        // The connections send the last answers.
+        tokio::task::yield_now().await;
+        Ok(())
+    }
+
+    /// Takes inputs. It is safe to cancel.
+    async fn run_until(&mut self, network: &mut dyn Network<S>, is_done: impl Fn(&Self) -> bool) -> io::Result<()> {
+        let (mut calls, mut messages) = (Vec::new(), Vec::new());
+        loop {
+            self.flush(network)?;
+            if is_done(self) {
+                return Ok(());
+            }
+            // Peers wait while the disk is far behind. Clients can still read.
+            let has_room = self.effects.outputs() < HELD_OUTPUTS;
+            let (mut report, mut timer) = (None, None);
+            tokio::select! {
+                next = next_report(self.disk.as_mut()) => report = Some(next?),
+                _ = self.inbox.messages.recv_many(&mut messages, BATCH), if has_room => {}
+                _ = self.inbox.calls.recv_many(&mut calls, BATCH) => {}
+                fired = self.timers.fired() => timer = Some(fired),
+            }
+            self.now = Instant::now();
+            if let Some(report) = report {
+                self.take_report(report, network);
+            }
+            messages.drain(..).for_each(|(from, message)| self.receive(from, message));
+            if !calls.is_empty() {
+                self.submit(&mut calls);
+            }
+            match timer {
+                Some(Timer::Node(timer)) => self.input(Input::Fired(timer)),
+                Some(Timer::Tick) => self.tick(network),
+                None => {}
+            }
+        }
+    }
+
+    fn take_report(&mut self, report: Report<S>, network: &mut dyn Network<S>) {
+        match report {
+            Report::Released(outputs) => {
+                self.is_writing = false;
+                self.carry_out(outputs, network);
+            }
+            Report::Full(is_full) => {
+                tracing::warn!("{}", if is_full { "the disk is full" } else { "the disk has space again" });
+                self.space.is_full = is_full;
+            }
+            Report::CheckpointDue => self.checkpoints.is_due = true,
+            Report::CheckpointEnded => self.checkpoints.is_running = false,
+        }
+    }
+
+    fn submit(&mut self, calls: &mut Vec<Call<S>>) {
+        self.requests.increment(calls.len() as u64);
+        // A follower names the leader instead, which may have space.
+        let refuses_writes = (self.space.is_full || self.space.lacks_quorum) && self.leader == Some(self.id);
+        let mut operations = Vec::with_capacity(calls.len());
+        for (command, caller) in calls.drain(..) {
+            if refuses_writes && self.node.writes(&command) {
+                caller.answer(Err(Refusal::NoSpace));
+            } else {
+                self.last_id += 1;
+                self.callers.insert(self.last_id, caller);
+                operations.push(Operation { id: self.last_id, command });
+            }
+        }
+        self.step(|node, now, effects| node.submit(now, operations, effects));
+    }
+
+    fn receive(&mut self, from: NodeId, message: S::Message) {
+        self.observe(|observer| observer.receiving(from, &message));
+        self.input(Input::Receive { from, message });
+    }
+
+    fn input(&mut self, input: Input<S>) {
+        self.step(|node, now, effects| node.step_into(now, input, effects));
+    }
+
+    fn step<T>(&mut self, step: impl FnOnce(&mut S, Time, &mut Effects<S>) -> T) -> T {
+        let result = step(&mut self.node, Time::default() + (self.now - self.start), &mut self.effects);
+        self.observe(|observer| observer.stepped(&self.node));
+        result
+    }
+
+    /// Carries out all effects that need not wait. Outputs wait for the records of earlier steps too, so there is only
+    /// one write at a time.
+    fn flush(&mut self, network: &mut dyn Network<S>) -> io::Result<()> {
+        loop {
+            let checkpoint = self.due_checkpoint();
+            let early = self.effects.take_early();
+            self.carry_out(early, network);
+            let needs_disk = self.effects.writes() > 0 || checkpoint.is_some();
+            if self.is_writing || !needs_disk && self.effects.outputs() == 0 {
+                return Ok(());
+            }
+            let effects = std::mem::take(&mut self.effects);
+            if let Some(disk) = self.disk.as_ref().filter(|_| needs_disk) {
+                (self.writes, self.is_writing) = (self.writes + 1, true);
+                self.observe(|observer| observer.writing(self.writes));
+                disk.write(Job { number: self.writes, effects, checkpoint });
+                return Ok(());
+            }
+            self.carry_out(effects.release(&mut NoDisk)?, network);
+        }
+    }
+
+    fn due_checkpoint(&mut self) -> Option<Vec<S::Record>> {
+        if !self.checkpoints.is_due || self.checkpoints.is_running || self.is_writing || self.disk.is_none() {
+            return None;
+        }
+        self.checkpoints = Checkpoints { is_due: false, is_running: true };
+        Some(tracing::debug_span!("checkpoint").in_scope(|| self.step(S::checkpoint)))
+    }
+
+    fn carry_out(&mut self, outputs: Vec<Output<S>>, network: &mut dyn Network<S>) {
+        for output in outputs {
+            match output {
+                Output::Send { to, message } if to == self.id => self.receive(to, message),
+                Output::Send { to, message } => {
+                    self.observe(|observer| observer.sending(to, &message));
+                    network.send(to, message);
+                }
+                Output::Reply(response) => self.answer(response, network),
+                Output::Arm { timer, wait } => self.timers.arm(Timer::Node(timer), self.now, wait),
+                Output::Disarm(timer) => self.timers.disarm(&Timer::Node(timer)),
+            }
+        }
+    }
+
+    fn answer(&mut self, response: Response<S::Output>, network: &dyn Network<S>) {
+        let (id, answer) = match response {
+            Response::Done { id, output } => (id, Ok(output)),
+            Response::Busy { id } => (id, Err(Refusal::Busy)),
+            Response::Unknown { id } => (id, Err(Refusal::Unknown)),
+            Response::NotLeader { id, leader } => {
+                (id, Err(Refusal::NotLeader(leader.and_then(|leader| network.address(leader)))))
+            }
+        };
+        if let Some(caller) = self.callers.remove(&id) {
+            caller.answer(answer);
+        }
+    }
+
+    fn tick(&mut self, network: &mut dyn Network<S>) {
+        self.timers.arm(Timer::Tick, self.now, Wait::of(TICK));
+        let addresses = self.node.addresses();
+        network.update(&addresses, self.space.is_full);
+        // After a restart, the node needs the addresses before it can learn which entries are committed.
+        self.checkpoints.is_due |= addresses != self.addresses;
+        self.addresses = addresses;
+        let Status { leader, term, commit_index, voters, .. } = self.node.status();
+        self.space.lacks_quorum = 2 * voters.iter().filter(|&&voter| network.is_full(voter)).count() >= voters.len();
+        if std::mem::replace(&mut self.leader, leader) != leader {
+            tracing::info!(term, "{} leads", leader.map_or("no node".to_owned(), |leader| format!("node {leader}")));
+        }
+        gauge!("proofmark_has_leader").set(u8::from(leader.is_some()));
+        gauge!("proofmark_is_leader").set(u8::from(leader == Some(self.id)));
+        gauge!("proofmark_disk_full").set(u8::from(self.space.is_full));
+        gauge!("proofmark_term").set(term as f64);
+        gauge!("proofmark_commit_index").set(commit_index as f64);
+        gauge!("proofmark_pending_requests").set(self.callers.len() as f64);
+    }
+
+    fn observe(&self, tell: impl FnOnce(&dyn Observer<S>)) {
+        if let Some(observer) = &self.observer {
+            tell(observer.as_ref());
+        }
+    }
+}
+
+async fn next_report<S: Service>(disk: Option<&mut Disk<S>>) -> io::Result<Report<S>> {
+    match disk {
+        Some(disk) => disk.report().await,
+        None => std::future::pending().await,
+    }
+}
+
+/// The log for effects without records, and for a volatile storage.
+struct NoDisk;
+
+impl<R> Log<R> for NoDisk {
+    fn append(&mut self, _: &[R]) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn sync(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+const TICK: Duration = Duration::from_millis(100);
+const HAND_OVER: Duration = Duration::from_secs(2);
+/// The number of calls or messages that are taken at once.
+const BATCH: usize = 1_024;
+/// The number of outputs that wait for the disk at which the node takes no more messages.
+const HELD_OUTPUTS: usize = 16_384;

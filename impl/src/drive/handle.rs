@@ -1,0 +1,135 @@
+//! The queues of a node, and their limits.
+
+use crate::replicated::{Service, size};
+use proofmark_core::NodeId;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+
+/// Passes commands and messages to a running node.
+#[derive(Clone)]
+pub struct Handle<S: Service> {
+    calls: mpsc::UnboundedSender<Call<S>>,
+    /// The bytes that more calls may take. This is the bound of `calls`.
+    budget: Arc<Semaphore>,
+    pub(super) messages: mpsc::Sender<(NodeId, S::Message)>,
+}
+
+/// The answer of a node to a command.
+pub type Answer<O> = Result<O, Refusal>;
+
+/// The reason why a node has no result for a command. Except with `Unknown`, the command does not take effect.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[non_exhaustive]
+pub enum Refusal {
+    /// The node is overloaded. Ask again later.
+    #[error("the node is busy")]
+    Busy,
+    /// The node does not lead. It gives the leader's address, if it knows it.
+    #[error("the node is not the leader{}", if .0.is_none() { ", and knows none" } else { "" })]
+    NotLeader(Option<String>),
+    /// The disk of the leader, or of too many others, is full.
+    #[error("a disk is full, so the cluster refuses writes; free some space")]
+    NoSpace,
+    /// No node accepts this command.
+    #[error("{0}")]
+    Invalid(String),
+    /// The node has stopped or lost the leadership. The command may still take effect.
+    #[error("the node has stopped or lost the leadership")]
+    Unknown,
+}
+
+/// The node's ends of the queues.
+pub(super) struct Inbox<S: Service> {
+    pub(super) calls: mpsc::UnboundedReceiver<Call<S>>,
+    pub(super) messages: mpsc::Receiver<(NodeId, S::Message)>,
+}
+
+/// A command with its caller.
+pub(super) type Call<S> = (<S as Service>::Command, Caller<<S as Service>::Output>);
+
+/// A client that waits for an answer, and its share of the budget.
+pub(super) struct Caller<O> {
+    route: Route<O>,
+    share: Option<OwnedSemaphorePermit>,
+}
+
+/// The way back to a client.
+pub(super) enum Route<O> {
+    Local(oneshot::Sender<Answer<O>>),
+    /// The client's number for the call, and a place in the queue of its connection.
+    Remote(u64, mpsc::OwnedPermit<Outgoing<O>>),
+}
+
+/// An answer that is not sent yet. It still counts against the budget.
+#[derive(Serialize)]
+pub(super) struct Outgoing<O> {
+    number: u64,
+    answer: Answer<O>,
+    #[serde(skip)]
+    _share: Option<OwnedSemaphorePermit>,
+}
+
+impl<S: Service> Handle<S> {
+    pub(super) fn new(budget: usize) -> (Self, Inbox<S>) {
+        let (calls, messages) = (mpsc::unbounded_channel(), mpsc::channel(MESSAGES));
+        let handle = Self { calls: calls.0, budget: Arc::new(Semaphore::new(budget)), messages: messages.0 };
+        (handle, Inbox { calls: calls.1, messages: messages.1 })
+    }
+
+    /// Executes a command at this node.
+    ///
+    /// # Errors
+    /// If the node refuses it or stops.
+    pub async fn call(&self, command: S::Command) -> Answer<S::Output> {
+        let (sender, answer) = oneshot::channel();
+        self.submit(command, Route::Local(sender));
+        answer.await.unwrap_or(Err(Refusal::Unknown))
+    }
+
+    /// Passes a message of another node on. It is lost if too many wait.
+    pub fn deliver(&self, from: NodeId, message: S::Message) {
+        let _ = self.messages.try_send((from, message));
+    }
+
+    pub(super) fn submit(&self, command: S::Command, route: Route<S::Output>) {
+        match self.admit(&command) {
+            // If the node has stopped, the caller learns that from its closed channel or connection.
+            Ok(share) => drop(self.calls.send((command, Caller { route, share: Some(share) }))),
+            Err(refusal) => Caller { route, share: None }.answer(Err(refusal)),
+        }
+    }
+
+    fn admit(&self, command: &S::Command) -> Result<OwnedSemaphorePermit, Refusal> {
+        S::validate(command).map_err(Refusal::Invalid)?;
+        let bytes = command_bytes(command)? + CALL_BYTES;
+        self.budget.clone().try_acquire_many_owned(bytes as u32).map_err(|_| {
+            metrics::counter!("proofmark_busy_total").increment(1);
+            Refusal::Busy
+        })
+    }
+}
+
+impl<O> Caller<O> {
+    pub(super) fn answer(self, answer: Answer<O>) {
+        match self.route {
+            Route::Local(sender) => drop(sender.send(answer)),
+            Route::Remote(number, place) => drop(place.send(Outgoing { number, answer, _share: self.share })),
+        }
+    }
+}
+
+/// Returns the size of a command, unless it is too large.
+pub(super) fn command_bytes(command: &impl Serialize) -> Result<usize, Refusal> {
+    match size(command) as usize {
+        bytes @ ..=COMMAND_BYTES => Ok(bytes),
+        bytes => Err(Refusal::Invalid(format!("the request has {bytes} bytes; the limit is {COMMAND_BYTES}"))),
+    }
+}
+
+/// The size of the largest command: 1.5 MiB.
+pub const COMMAND_BYTES: usize = 3 << 19;
+/// The bytes that a call counts besides its command, mostly for the answer.
+const CALL_BYTES: usize = 8 << 10;
+/// The number of messages that can wait for a node.
+const MESSAGES: usize = 1_024;

@@ -1,0 +1,167 @@
+//! Connections to peers. Each node sends on those that it has made, and receives on those that it has accepted.
+
+use super::wire::Wire;
+use super::{Backoff, Bug, ClusterId, Handle, Hello, Identity, Network, Peer, Tls, accept};
+use crate::Planted;
+use crate::replicated::Service;
+use parking_lot::Mutex;
+use proofmark_core::{Never, NodeId, Part};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::net::TcpListener;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+use tracing::Instrument;
+
+/// The network of a node. Dropping it closes the listener and all connections.
+pub struct Tcp<S: Service> {
+    shared: Arc<Shared>,
+    links: BTreeMap<NodeId, Link<S::Message>>,
+    tasks: JoinSet<()>,
+}
+
+/// The settings of a node's network.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct TcpOptions {
+    /// The addresses (`host:port`) of this node and its peers. Those that the service stores replace them.
+    pub addresses: BTreeMap<NodeId, String>,
+    /// The certificates. Without them, anyone who can connect can act as a client or as a peer.
+    pub tls: Option<Tls>,
+    /// The number of client connections at which more are rejected.
+    pub max_clients: usize,
+    /// The planted bug.
+    pub planted: Planted<Bug>,
+}
+
+/// The state that the driver shares with the connections.
+pub(super) struct Shared {
+    pub(super) cluster: ClusterId,
+    pub(super) node: NodeId,
+    pub(super) options: TcpOptions,
+    pub(super) members: Mutex<BTreeMap<NodeId, String>>,
+    pub(super) pings: Mutex<BTreeMap<NodeId, Ping>>,
+}
+
+/// The last ping of a peer.
+pub(super) struct Ping {
+    pub(super) at: Instant,
+    pub(super) address: String,
+    pub(super) is_full: bool,
+}
+
+/// A frame between peers.
+#[derive(Serialize, Deserialize)]
+pub(super) enum Frame<M> {
+    Message(M),
+    Ping { is_full: bool },
+}
+
+/// The queue of a connection to a peer.
+struct Link<M> {
+    address: String,
+    queue: mpsc::Sender<Frame<M>>,
+}
+
+impl TcpOptions {
+    /// Returns settings without TLS, for up to 1,024 client connections.
+    pub fn new(addresses: BTreeMap<NodeId, String>) -> Self {
+        Self { addresses, tls: None, max_clients: 1_024, planted: Planted::none() }
+    }
+}
+
+impl<S: Service> Tcp<S> {
+    /// Accepts peers and clients for a node. It must be called within a tokio runtime.
+    pub fn start(listener: TcpListener, handle: Handle<S>, identity: &Identity, options: TcpOptions) -> Self {
+        let (cluster, node, members) = (identity.cluster, identity.node, Mutex::new(options.addresses.clone()));
+        let shared = Arc::new(Shared { cluster, node, options, members, pings: Mutex::default() });
+        let mut tasks = JoinSet::new();
+        tasks.spawn(accept::run(listener, shared.clone(), handle).in_current_span());
+        Self { shared, links: BTreeMap::new(), tasks }
+    }
+}
+
+impl<S: Service> Network<S> for Tcp<S> {
+    fn send(&mut self, to: NodeId, message: S::Message) {
+        if self.links.get(&to).is_none_or(|link| link.queue.try_send(Frame::Message(message)).is_err()) {
+            metrics::counter!("proofmark_dropped_messages_total").increment(1);
+        }
+    }
+
+    fn update(&mut self, addresses: &BTreeMap<NodeId, String>, is_full: bool) {
+        let mut peers = if addresses.is_empty() { &self.shared.options.addresses } else { addresses }.clone();
+        self.shared.members.lock().clone_from(&peers);
+        peers.remove(&self.shared.node);
+        let mut pings = self.shared.pings.lock();
+        pings.retain(|_, ping| ping.at.elapsed() < SILENCE);
+        peers.extend(pings.iter().map(|(peer, ping)| (*peer, ping.address.clone())));
+        drop(pings);
+        self.links.retain(|peer, link| peers.get(peer) == Some(&link.address));
+        while self.tasks.try_join_next().is_some() {}
+        for (peer, address) in peers {
+            let link = self.links.entry(peer).or_insert_with(|| {
+                let (queue, frames) = mpsc::channel(QUEUE);
+                let span = tracing::info_span!("peer", id = peer.0, address);
+                self.tasks.spawn(keep_connected(self.shared.clone(), peer, address.clone(), frames).instrument(span));
+                Link { address, queue }
+            });
+            let _ = link.queue.try_send(Frame::Ping { is_full });
+        }
+    }
+
+    fn address(&self, node: NodeId) -> Option<String> {
+        self.links.get(&node).map(|link| link.address.clone())
+    }
+
+    fn is_full(&self, node: NodeId) -> bool {
+        self.shared.pings.lock().get(&node).is_some_and(|ping| ping.is_full)
+    }
+}
+
+/// Sends frames to a peer until the queue is closed.
+async fn keep_connected<M: Part>(
+    shared: Arc<Shared>,
+    to: NodeId,
+    address: String,
+    mut frames: mpsc::Receiver<Frame<M>>,
+) {
+    let own = shared.options.addresses.get(&shared.node).cloned().unwrap_or_default();
+    let hello = Hello::new(Some(shared.cluster), Some(Peer { from: shared.node, to, address: own }));
+    let (mut backoff, mut logged) = (Backoff::default(), String::new());
+    while !frames.is_closed() {
+        let error = match hello.connect(&address, shared.options.tls.as_ref()).await {
+            Err(error) => error,
+            Ok((wire, _)) => {
+                tracing::info!("connected");
+                (backoff, logged) = Default::default();
+                match send_frames(wire, &mut frames).await {
+                    Err(error) if !shared.options.planted.is(Bug::NoReconnect) => error,
+                    _ => return,
+                }
+            }
+        };
+        if logged != error.to_string() {
+            logged = error.to_string();
+            tracing::warn!("no connection, trying again: {error}");
+        }
+        backoff.wait().await;
+        // The protocol repeats what still matters.
+        while frames.try_recv().is_ok() {}
+    }
+}
+
+async fn send_frames<M: Part>(mut wire: Wire, frames: &mut mpsc::Receiver<Frame<M>>) -> io::Result<()> {
+    tokio::select! {
+        biased;
+        result = wire.writer.forward(frames) => result,
+        result = wire.reader.read::<Never>(0) => result.and(Err(io::Error::other("closed by the peer"))),
+    }
+}
+
+/// The number of frames that can wait for a peer.
+const QUEUE: usize = 1_024;
+/// The time after which a ping no longer counts.
+const SILENCE: Duration = Duration::from_secs(5);

@@ -1,0 +1,163 @@
+//! Frames on a connection: a length of 4 bytes, big-endian, and a value in postcard's format.
+
+use super::Tls;
+use bytes::BytesMut;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use socket2::{SockRef, TcpKeepalive};
+use std::io::{self, ErrorKind};
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
+use tokio::net::TcpStream;
+use tokio::sync::mpsc;
+use tokio_util::codec::{Decoder, LengthDelimitedCodec};
+
+/// A connection with or without TLS.
+pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+
+/// Both halves of a connection.
+pub(super) struct Wire {
+    pub(super) reader: Reader,
+    pub(super) writer: Writer,
+}
+
+pub(super) struct Reader {
+    stream: ReadHalf<Box<dyn Stream>>,
+    buffer: BytesMut,
+    codec: LengthDelimitedCodec,
+}
+
+pub(super) struct Writer {
+    stream: WriteHalf<Box<dyn Stream>>,
+    buffer: Vec<u8>,
+}
+
+impl Wire {
+    pub(super) fn new(stream: Box<dyn Stream>) -> Self {
+        let (read, write) = tokio::io::split(stream);
+        // The length stays in the buffer until its frame is complete, so that a truncated frame is always noticed.
+        let codec = LengthDelimitedCodec::builder().num_skip(0).length_adjustment(4).new_codec();
+        Self {
+            reader: Reader { stream: read, buffer: BytesMut::new(), codec },
+            writer: Writer { stream: write, buffer: Vec::new() },
+        }
+    }
+
+    pub(super) async fn connect(address: &str, tls: Option<&Tls>) -> io::Result<Self> {
+        let stream = TcpStream::connect(address).await?;
+        configure(&stream)?;
+        Ok(Self::new(match tls {
+            Some(tls) => tls.connect(address, stream).await?,
+            None => Box::new(stream),
+        }))
+    }
+}
+
+impl Reader {
+    /// Returns the next value, or `None` if the other side has closed the connection between two frames. A frame of
+    /// more than `limit` bytes is refused before memory is reserved for it.
+    pub(super) async fn read<T: DeserializeOwned>(&mut self, limit: usize) -> io::Result<Option<T>> {
+        self.read_frame(limit).await?.map(|frame| decode(&frame)).transpose()
+    }
+
+    pub(super) async fn read_frame(&mut self, limit: usize) -> io::Result<Option<BytesMut>> {
+        self.codec.set_max_frame_length(limit);
+        loop {
+            match self.codec.decode(&mut self.buffer) {
+                Ok(Some(mut frame)) => return Ok(Some(frame.split_off(4))),
+                Ok(None) => self.buffer.reserve(READ_BYTES),
+                // TLS records begin with their type (alert or handshake) and their version.
+                Err(_) if matches!(self.buffer[..], [21 | 22, 3, ..]) => {
+                    return Err(invalid("the other side uses TLS, and this side does not"));
+                }
+                Err(_) => return Err(invalid(format!("oversized frame: the limit is {limit} bytes"))),
+            }
+            match self.stream.read_buf(&mut self.buffer).await {
+                Ok(1..) => {}
+                // TLS reports an end without its closing message like this.
+                Err(error) if error.kind() != ErrorKind::UnexpectedEof => return Err(error),
+                _ if self.buffer.is_empty() => return Ok(None),
+                _ => return Err(invalid("truncated frame")),
+            }
+        }
+    }
+}
+
+impl Writer {
+    pub(super) async fn write(&mut self, value: &(impl Serialize + Sync)) -> io::Result<()> {
+        self.push(value);
+        self.flush().await
+    }
+
+    /// Sends the values of a queue until it is closed. Those that wait together share a system call.
+    pub(super) async fn forward<T: Serialize>(&mut self, queue: &mut mpsc::Receiver<T>) -> io::Result<()> {
+        while let Some(first) = queue.recv().await {
+            self.push(&first);
+            while self.buffer.len() < WRITE_BYTES
+                && let Ok(next) = queue.try_recv()
+            {
+                self.push(&next);
+            }
+            self.flush().await?;
+        }
+        Ok(())
+    }
+
+    fn push(&mut self, value: &impl Serialize) {
+        let start = self.buffer.len();
+        self.buffer.extend_from_slice(&[0; 4]);
+        encode(value, &mut self.buffer);
+        // No reader accepts the greatest length.
+        let length = u32::try_from(self.buffer.len() - start - 4).unwrap_or(u32::MAX);
+        self.buffer[start..start + 4].copy_from_slice(&length.to_be_bytes());
+    }
+
+    async fn flush(&mut self) -> io::Result<()> {
+        let write = async {
+            self.stream.write_all(&self.buffer).await?;
+            self.stream.flush().await
+        };
+        in_time("the other side does not read", write).await?;
+        self.buffer.clear();
+        self.buffer.shrink_to(2 * WRITE_BYTES);
+        Ok(())
+    }
+}
+
+/// Makes a connection send at once, and fail when the other machine is silent.
+pub(super) fn configure(stream: &TcpStream) -> io::Result<()> {
+    stream.set_nodelay(true)?;
+    let socket = SockRef::from(stream);
+    #[cfg(target_os = "linux")]
+    socket.set_tcp_user_timeout(Some(TIMEOUT))?;
+    socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(TIMEOUT).with_interval(TIMEOUT))
+}
+
+/// Fails with `problem` if `work` takes too long.
+pub(super) async fn in_time<T>(problem: &str, work: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    tokio::time::timeout(TIMEOUT, work).await.map_err(|_| io::Error::new(ErrorKind::TimedOut, problem))?
+}
+
+/// Appends a value to a buffer.
+pub(super) fn encode(value: &impl Serialize, buffer: &mut Vec<u8>) {
+    postcard::to_io(value, buffer).expect("postcard can write records, messages and answers");
+}
+
+pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
+    match postcard::take_from_bytes(bytes) {
+        Ok((value, [])) => Ok(value),
+        Ok(_) => Err(invalid("malformed frame: bytes follow its value")),
+        Err(error) => Err(invalid(format!("malformed frame: {error}"))),
+    }
+}
+
+/// Returns an error for a violation of the protocol.
+pub(super) fn invalid(problem: impl Into<String>) -> io::Error {
+    io::Error::new(ErrorKind::InvalidData, problem.into())
+}
+
+const READ_BYTES: usize = 16 << 10;
+const WRITE_BYTES: usize = 64 << 10;
+const TIMEOUT: Duration = Duration::from_secs(5);

@@ -1,0 +1,29 @@
+//! A replicated key-value store with transactions, watches and leases. Its API has etcd's names. `docs/KV.md` is the
+//! manual.
+//!
+//! [`Store`] is the state machine, and [`Node`] a core without I/O that runs it on any replicated log. [`serve`] runs
+//! such a node with Raft, a disk and a network. [`Client`] talks to a cluster of them.
+
+mod api;
+mod backup;
+mod bug;
+mod client;
+mod expiry;
+mod history;
+mod keyspace;
+mod leases;
+mod members;
+mod node;
+mod serve;
+mod store;
+mod validate;
+mod watches;
+
+pub use api::*;
+pub use backup::Backup;
+pub use bug::Bug;
+pub use client::{Client, ClientError, ClientOptions, Watcher};
+pub use node::{Config, Entry, Node, Timer};
+pub use serve::{RaftNode, ServeError, ServeOptions, Start, serve};
+pub use store::{Command, Limits, Store};
+pub use validate::check_address;

@@ -1,0 +1,134 @@
+//! Calls for operators.
+
+use super::router::NO_ANSWER;
+use super::{Client, ClientError, ClientOptions, Result, after, call};
+use crate::drive::{Backoff, ClusterId, Connection};
+use crate::kv::{Call, Outcome, Rejection, Request, Response, Role, StatusResponse};
+use crate::replicated::Status;
+use proofmark_core::NodeId;
+use std::collections::BTreeMap;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout};
+
+/// The status of each node, or the reason why it has given none.
+type Statuses = BTreeMap<NodeId, std::result::Result<StatusResponse, String>>;
+
+#[expect(clippy::missing_errors_doc, reason = "all calls fail in the ways that `ClientError` describes")]
+impl Client {
+    /// Returns the cluster, once a node has answered.
+    pub fn cluster_id(&self) -> Option<ClusterId> {
+        self.router.cluster()
+    }
+
+    /// Returns the view of any one node. It needs no quorum, and may be stale.
+    pub async fn status(&self) -> Result<StatusResponse> {
+        call!(self, Request::Status, Response::Status(status) => *status)
+    }
+
+    /// Returns the view of a node that has applied all changes that were committed before this call.
+    pub async fn member_list(&self) -> Result<StatusResponse> {
+        call!(self, Request::MemberList, Response::Status(status) => *status)
+    }
+
+    /// Asks each current member of a view for its own status, once.
+    pub async fn member_statuses(&self, view: &StatusResponse) -> Statuses {
+        let current = view.members.iter().filter(|(_, member)| member.role != Role::Removed);
+        let addresses = current.map(|(id, member)| (*id, member.address.clone())).collect();
+        statuses(addresses, &self.router.options, self.cluster_id()).await
+    }
+
+    /// Adds a member, which can then start. It does not count for quorums before it has caught up.
+    pub async fn member_add(&self, id: NodeId, address: impl Into<String>, is_learner: bool) -> Result<()> {
+        self.call(Request::MemberAdd { id, address: address.into(), is_learner }).await.map(drop)
+    }
+
+    /// Makes a learner a voter, and waits until it is one.
+    pub async fn member_promote(&self, id: NodeId) -> Result<()> {
+        self.call(Request::MemberPromote(id)).await?;
+        let late = format!("node {id} becomes a voter when it has caught up");
+        self.wait_until(|log| log.is_settled && log.voters.contains(&id), late).await
+    }
+
+    /// Removes a member, and waits until it can be stopped. A majority of the other voters must answer this client, since
+    /// the cluster would otherwise lose its quorum.
+    pub async fn member_remove(&self, id: NodeId) -> Result<()> {
+        let mut view = self.member_list().await?;
+        if view.log.voters.remove(&id) && !view.log.voters.is_empty() {
+            view.members.retain(|other, _| view.log.voters.contains(other));
+            let statuses = self.member_statuses(&view).await;
+            let up = statuses.values().flatten().filter(|status| status.log.leader.is_some()).count();
+            if 2 * up <= statuses.len() {
+                let all = statuses.len();
+                let problem = format!("without node {id}, only {up} of {all} voters would be up, which is no quorum");
+                return Err(Rejection::Members(problem).into());
+            }
+        }
+        self.call(Request::MemberRemove(id)).await?;
+        let is_gone = |log: &Status| log.is_settled && !log.voters.contains(&id) && !log.learners.contains(&id);
+        self.wait_until(is_gone, format!("the removal of node {id} has begun, but is not complete")).await
+    }
+
+    /// Transfers the leadership, and waits until the node leads.
+    pub async fn move_leader(&self, id: NodeId) -> Result<()> {
+        self.call(Request::MoveLeader(id)).await?;
+        self.wait_until(|log| log.leader == Some(id), format!("node {id} has not become the leader")).await
+    }
+
+    /// Returns the contents of a snapshot file with all writes that were acknowledged before this call.
+    pub async fn snapshot(&self) -> Result<Vec<u8>> {
+        let (mut file, mut request, mut attempts) = (Vec::new(), Request::Snapshot, 1);
+        loop {
+            let part = async { call!(self, request, Response::Snapshot(part) => part) }.await;
+            // Only one node has the snapshot, and the client may have moved to another.
+            if part == Err(Rejection::SnapshotNotFound.into()) && attempts < SNAPSHOT_ATTEMPTS {
+                (file, request, attempts) = (Vec::new(), Request::Snapshot, attempts + 1);
+                continue;
+            }
+            let part = part?;
+            file.extend_from_slice(&part.blob);
+            if part.remaining_bytes == 0 {
+                return Ok(file);
+            }
+            request = Request::SnapshotPart { id: part.id, offset: file.len() as u64 };
+        }
+    }
+
+    async fn wait_until(&self, holds: impl Fn(&Status) -> bool, otherwise: String) -> Result<()> {
+        let (deadline, mut backoff) = (after(self.router.options.timeout), Backoff::default());
+        while Instant::now() < deadline {
+            if self.member_list().await.is_ok_and(|view| holds(&view.log)) {
+                return Ok(());
+            }
+            backoff.wait().await;
+        }
+        Err(ClientError::Unknown(otherwise))
+    }
+}
+
+/// Asks nodes for their status, all at once.
+pub(in crate::kv) async fn statuses(
+    addresses: BTreeMap<NodeId, String>,
+    options: &ClientOptions,
+    cluster: Option<ClusterId>,
+) -> Statuses {
+    let mut tasks = JoinSet::new();
+    for (id, address) in addresses {
+        let ClientOptions { tls, attempt_timeout, .. } = options.clone();
+        let ask = async move {
+            Connection::<Call, Outcome>::open(&address, tls.as_ref(), cluster).await?.call(Request::Status.into()).await
+        };
+        tasks.spawn(async move {
+            let status = match timeout(attempt_timeout, ask).await {
+                Ok(Ok(Ok(Ok(Response::Status(status))))) if status.id == id => Ok(*status),
+                Ok(Ok(Ok(_))) => Err("another node has its address".to_owned()),
+                Ok(Ok(Err(refusal))) => Err(refusal.to_string()),
+                Ok(Err(error)) => Err(error.to_string()),
+                Err(_) => Err(NO_ANSWER.to_owned()),
+            };
+            (id, status)
+        });
+    }
+    tasks.join_all().await.into_iter().collect()
+}
+
+const SNAPSHOT_ATTEMPTS: u32 = 3;

@@ -1,0 +1,151 @@
+//! Finds a node that takes a call, and repeats the call until one does.
+
+use super::{ClientError, ClientOptions, Result, after};
+use crate::drive::{Backoff, ClusterId, Connection, Refusal};
+use crate::kv::{Call, Outcome, Rejection, Request, Response, watches};
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::OnceCell;
+use tokio::time::{Instant, timeout_at};
+
+pub(super) struct Router {
+    pub(super) options: ClientOptions,
+    state: Mutex<State>,
+}
+
+struct State {
+    /// The cluster of the first node that answered. Sessions and revisions mean nothing in another one.
+    cluster: Option<ClusterId>,
+    /// The addresses, in the order in which they are tried.
+    addresses: VecDeque<String>,
+    current: Option<Arc<Route>>,
+}
+
+/// One attempt to use a node. All concurrent calls share it.
+struct Route {
+    address: String,
+    connection: OnceCell<std::result::Result<Connection<Call, Outcome>, String>>,
+}
+
+/// The failed attempts of a call.
+#[derive(Default)]
+struct Attempts {
+    /// The last problem at each address.
+    problems: BTreeMap<String, String>,
+    /// The number of attempts that a node may have executed.
+    in_doubt: u32,
+}
+
+impl Router {
+    pub(super) fn new(addresses: VecDeque<String>, options: ClientOptions) -> Self {
+        let state = State { cluster: None, addresses, current: None };
+        Self { options, state: Mutex::new(state) }
+    }
+
+    pub(super) fn cluster(&self) -> Option<ClusterId> {
+        self.state.lock().cluster
+    }
+
+    /// Repeats a call until it has a result. It must have a session, or be harmless to repeat.
+    pub(super) async fn send(&self, call: Call, deadline: Instant) -> Result<Response> {
+        // A node holds a watch back on purpose.
+        let held = if matches!(*call.request, Request::Watch(_)) { 2 * watches::WAIT } else { Duration::ZERO };
+        let (deadline, mut attempts, mut backoff) = (deadline + held, Attempts::default(), Backoff::default());
+        let error = loop {
+            let route = self.route()?;
+            let limit = deadline.min(after(self.options.attempt_timeout) + held);
+            match self.attempt(&route, &call, limit, &mut attempts.in_doubt).await {
+                Ok(Err(error @ (ClientError::Rejected(Rejection::SessionExpired) | ClientError::Refused(_)))) => {
+                    break error;
+                }
+                Ok(result) => return result,
+                // An attempt that the deadline cuts short says less than an earlier one.
+                Err(_) if Instant::now() >= deadline && attempts.problems.contains_key(&route.address) => {}
+                Err(problem) => drop(attempts.problems.insert(route.address.clone(), problem)),
+            }
+            if timeout_at(deadline, backoff.wait()).await.is_err() {
+                let problems = attempts.problems.iter().map(|(address, problem)| format!("{address}: {problem}"));
+                break ClientError::Unavailable(problems.collect::<Vec<_>>().join("; "));
+            }
+        };
+        Err(if attempts.in_doubt > 0 && call.session.is_some() {
+            ClientError::Unknown(error.to_string())
+        } else {
+            error
+        })
+    }
+
+    /// Sends a call once. Returns its result, or the reason to try again.
+    async fn attempt(
+        &self,
+        route: &Arc<Route>,
+        call: &Call,
+        limit: Instant,
+        in_doubt: &mut u32,
+    ) -> std::result::Result<Result<Response>, String> {
+        let exchange = async {
+            let connection = route.connection.get_or_init(|| Box::pin(self.connect(&route.address))).await.as_ref()?;
+            if connection.is_closed() {
+                return Err("the connection has ended".to_owned());
+            }
+            *in_doubt += 1;
+            let answer = connection.call(call.clone()).await.map_err(|error| error.to_string())?;
+            *in_doubt -= u32::from(!matches!(answer, Err(Refusal::Unknown)));
+            Ok(answer)
+        };
+        let answer = timeout_at(limit, exchange).await.unwrap_or_else(|_| Err(NO_ANSWER.to_owned()));
+        let refusal = match answer.inspect_err(|_| self.leave(route, None))? {
+            Ok(outcome) => return Ok(outcome.map_err(ClientError::Rejected)),
+            Err(refusal) => refusal,
+        };
+        match &refusal {
+            Refusal::Invalid(_) | Refusal::NoSpace => return Ok(Err(refusal.into())),
+            Refusal::NotLeader(leader) => self.leave(route, leader.clone()),
+            Refusal::Busy | Refusal::Unknown => {}
+        }
+        Err(refusal.to_string())
+    }
+
+    async fn connect(&self, address: &str) -> std::result::Result<Connection<Call, Outcome>, String> {
+        let open = Connection::open(address, self.options.tls.as_ref(), self.cluster());
+        let connection = open.await.map_err(|error| error.to_string())?;
+        let (welcome, mut state) = (connection.welcome(), self.state.lock());
+        if *state.cluster.get_or_insert(welcome.cluster) != welcome.cluster {
+            return Err("the node belongs to another cluster".to_owned());
+        }
+        // A node with an old list must not make the client forget the new members, so addresses are only added.
+        for address in &welcome.addresses {
+            if !state.addresses.contains(address) {
+                state.addresses.push_front(address.clone());
+            }
+        }
+        drop(state);
+        Ok(connection)
+    }
+
+    fn route(&self) -> Result<Arc<Route>> {
+        let State { addresses, current, .. } = &mut *self.state.lock();
+        let first = addresses.front().ok_or_else(|| Refusal::Invalid("the client has no endpoints".to_owned()))?;
+        Ok(current.get_or_insert_with(|| Route::to(first.clone())).clone())
+    }
+
+    /// Gives up a node, unless another call has done so. The next attempt goes to the leader or the next address.
+    fn leave(&self, route: &Arc<Route>, leader: Option<String>) {
+        let mut state = self.state.lock();
+        if state.current.as_ref().is_some_and(|current| Arc::ptr_eq(current, route)) {
+            state.addresses.retain(|address| *address != route.address);
+            state.addresses.push_back(route.address.clone());
+            state.current = leader.map(Route::to);
+        }
+    }
+}
+
+impl Route {
+    fn to(address: String) -> Arc<Self> {
+        Arc::new(Self { address, connection: OnceCell::new() })
+    }
+}
+
+pub(super) const NO_ANSWER: &str = "no answer in time";

@@ -1,0 +1,350 @@
+//! A node of the store, without I/O: a replicated [`Store`], and all that needs a clock or belongs to one node.
+
+use super::backup::Downloads;
+use super::expiry::Expiry;
+use super::validate::validate;
+use super::watches::Watches;
+use super::{
+    Bug, Call, Command, Limits, Outcome, Rejection, Request, Response, StatusResponse, Store, TxnRequest, WatchRequest,
+};
+use crate::Planted;
+use crate::replicated::{
+    self, Operation, Proposal, ReplicatedLog, Server, Service, SessionCommand, SessionOutput, Sessions, Status, nested,
+};
+use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A node of the store, on a replicated log of type `L`.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Node<L> {
+    id: NodeId,
+    server: Inner<L>,
+    /// The command with which it begins each term as the leader.
+    configure: Command,
+    /// Whether it led after the last step.
+    leads: bool,
+    /// The revision after the last step.
+    revision: u64,
+    /// The commit index at the last tick. A member that has this entry counts as caught up.
+    recent_commit: u64,
+    watches: Watches,
+    expiry: Expiry,
+    downloads: Downloads,
+    planted: Planted<Bug>,
+}
+
+/// The configuration of a node.
+#[derive(Clone, Debug)]
+pub struct Config<L> {
+    /// The configuration of its log.
+    pub server: replicated::Config<L>,
+    /// The addresses of the log's first voters. A node that joins later has none.
+    pub founders: BTreeMap<NodeId, String>,
+    /// The limits that it sets when it becomes the leader.
+    pub limits: Limits,
+    /// The planted bug.
+    pub planted: Planted<Bug>,
+}
+
+/// A timer of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Timer<T> {
+    /// A timer of the log.
+    Log(T),
+    /// The node looks after leases, watches and members, ten times a second.
+    Tick,
+}
+
+/// The type of the commands in a node's log.
+pub type Entry = Proposal<SessionCommand<Command>>;
+
+type Inner<L> = Server<L, Sessions<Store>>;
+type Reply<O = Outcome> = replicated::Response<O>;
+
+impl<L: ReplicatedLog<Entry>> Core for Node<L> {
+    type Config = Config<L::Config>;
+    type Message = L::Message;
+    type Record = L::Record;
+    type Request = Operation<Call>;
+    type Reply = Reply;
+    type Timer = Timer<L::Timer>;
+
+    fn recover(config: &Self::Config, records: &[L::Record]) -> (Self, Effects<Self>) {
+        let (server, recovered) = Server::recover(&config.server, records);
+        let mut node = Self {
+            id: config.server.id,
+            server,
+            configure: Command::Configure { founders: Arc::new(config.founders.clone()), limits: config.limits },
+            leads: false,
+            revision: 0,
+            recent_commit: 0,
+            watches: Watches::default(),
+            expiry: Expiry::default(),
+            downloads: Downloads::default(),
+            planted: config.planted,
+        };
+        let mut effects = Effects::none().arm(Timer::Tick, TICK);
+        node.with_server(Time::default(), &mut effects, |_, inner| *inner = recovered);
+        (node, effects)
+    }
+
+    fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self> {
+        let mut effects = Effects::none();
+        self.step_into(now, input, &mut effects);
+        effects
+    }
+
+    fn step_into(&mut self, now: Time, input: Input<Self>, effects: &mut Effects<Self>) {
+        let input = match input {
+            Input::Request(operation) => return self.submit(now, [operation], effects),
+            Input::Fired(Timer::Tick) => return self.tick(now, effects),
+            Input::Fired(Timer::Log(timer)) => Input::Fired(timer),
+            Input::Receive { from, message } => Input::Receive { from, message },
+        };
+        self.with_server(now, effects, |server, inner| server.step_into(now, input, inner));
+    }
+
+    fn compact(records: &mut Vec<L::Record>) {
+        L::compact(records);
+    }
+}
+
+impl<L: ReplicatedLog<Entry>> Service for Node<L> {
+    type Command = Call;
+    type Output = Outcome;
+
+    fn submit(&mut self, now: Time, operations: impl IntoIterator<Item = Self::Request>, effects: &mut Effects<Self>) {
+        let for_log: Vec<_> = operations.into_iter().filter_map(|call| self.route(now, call, effects)).collect();
+        self.with_server(now, effects, |server, inner| server.submit(now, for_log, inner));
+    }
+
+    fn writes(&self, call: &Call) -> bool {
+        call.request.writes()
+    }
+
+    fn status(&self) -> Status {
+        self.server.status()
+    }
+
+    fn checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Vec<L::Record> {
+        self.with_server(now, effects, |server, inner| server.checkpoint(now, inner))
+    }
+
+    fn hand_over(&mut self, now: Time, effects: &mut Effects<Self>) -> bool {
+        self.with_server(now, effects, |server, inner| server.hand_over(now, inner))
+    }
+
+    fn validate(call: &Call) -> Result<(), String> {
+        validate(&call.request)
+    }
+
+    fn addresses(&self) -> BTreeMap<NodeId, String> {
+        self.store().members.addresses(&self.status())
+    }
+}
+
+impl<L: ReplicatedLog<Entry>> Node<L> {
+    /// Returns the state machine.
+    pub fn store(&self) -> &Store {
+        self.server.machine().machine()
+    }
+
+    /// Returns the node of the log.
+    pub fn log(&self) -> &L {
+        self.server.log()
+    }
+
+    /// Handles an operation here, or returns it for the log.
+    fn route(
+        &mut self,
+        now: Time,
+        Operation { id, command: call }: Operation<Call>,
+        effects: &mut Effects<Self>,
+    ) -> Option<Operation<SessionCommand<Command>>> {
+        let done = |output| Reply::Done { id, output };
+        let reply = match &*call.request {
+            Request::Status => done(Ok(self.describe())),
+            _ if !self.leads && self.store().members.is_removed(self.id) => self.not_leader(id),
+            Request::Range(range) if range.serializable || self.planted.is(Bug::ReadsLocally) => {
+                done(self.store().read(&call.request))
+            }
+            Request::Watch(watch) => self.watch(now, id, watch.clone())?,
+            Request::SnapshotPart { id, offset } => done(self.downloads.part(*id, *offset, now)),
+            Request::MoveLeader(_) if !self.leads => self.not_leader(id),
+            Request::MoveLeader(to) => done(self.move_leader(now, *to, effects)),
+            Request::Put(_) if self.leads && self.planted.is(Bug::AckBeforeQuorum) => {
+                effects.push_early_reply(done(Ok(Response::Put { revision: self.revision + 1 })));
+                return Some(Operation { id: NO_CLIENT, command: self.command(call) });
+            }
+            _ => return Some(Operation { id, command: self.command(call) }),
+        };
+        effects.push_early_reply(reply);
+        None
+    }
+
+    fn command(&self, Call { session, request }: Call) -> SessionCommand<Command> {
+        let command = Command::Client(match &*request {
+            Request::SessionOpen => return SessionCommand::Open { most: SESSIONS },
+            Request::SessionClose(session) => return SessionCommand::Close { session: *session },
+            Request::Txn(txn) if self.planted.is(Bug::ComparesEarly) && self.store().choose(txn).0 => {
+                Arc::new(Request::Txn(TxnRequest { compare: Vec::new(), ..txn.clone() }))
+            }
+            _ => request,
+        });
+        match session.filter(|_| !self.planted.is(Bug::SessionIgnored)) {
+            Some((session, number)) => SessionCommand::Apply { session, number, command },
+            None => SessionCommand::Idempotent(command),
+        }
+    }
+
+    fn watch(&mut self, now: Time, id: u64, mut watch: WatchRequest) -> Option<Reply> {
+        // A node that is cut off would stay silent for ever.
+        if !self.leads && self.status().leader.is_none() {
+            return Some(self.not_leader(id));
+        }
+        if self.watches.is_full() {
+            return Some(Reply::Busy { id });
+        }
+        if self.planted.is(Bug::WatchIgnoresCompaction) {
+            watch.start_revision = watch.start_revision.max(self.store().history.oldest());
+        }
+        self.watches.start(id, watch, now, self.server.machine().machine()).map(|output| Reply::Done { id, output })
+    }
+
+    fn move_leader(&mut self, now: Time, to: NodeId, effects: &mut Effects<Self>) -> Outcome {
+        if !self.status().voters.contains(&to) {
+            return Err(Rejection::Members(format!("node {to} is not a voter")));
+        }
+        self.with_server(now, effects, |server, inner| *inner = server.transfer(now, to));
+        Ok(Response::Done)
+    }
+
+    fn not_leader(&self, id: u64) -> Reply {
+        Reply::NotLeader { id, leader: self.status().leader }
+    }
+
+    fn describe(&self) -> Response {
+        Response::Status(Box::new(StatusResponse {
+            id: self.id,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            revision: self.store().revision(),
+            db_size: self.store().size(),
+            members: self.store().members.0.clone(),
+            log: self.status(),
+        }))
+    }
+
+    fn tick(&mut self, now: Time, effects: &mut Effects<Self>) {
+        effects.push(Output::Arm { timer: Timer::Tick, wait: TICK });
+        self.poll_watches(now, effects);
+        self.downloads.expire(now);
+        let leases = &self.server.machine().machine().leases;
+        self.expiry.update(now, leases);
+        if self.leads {
+            let expire = |renewal| match leases.renewed_by(renewal) {
+                Some(id) if self.planted.is(Bug::RevokesRenewedLease) => {
+                    Command::Client(Request::LeaseRevoke(id).into())
+                }
+                _ => Command::Expire(renewal),
+            };
+            let commands = self.expiry.expired(now, leases).into_iter().map(expire).collect();
+            self.propose(now, commands, effects);
+            self.change_members(now, effects);
+        } else if self.planted.is(Bug::ExpiredLeaseServed) {
+            self.expiry.take(now, leases);
+        }
+    }
+
+    /// Moves the members of the log towards those of the store.
+    fn change_members(&mut self, now: Time, effects: &mut Effects<Self>) {
+        let status = self.status();
+        let caught_up = std::mem::replace(&mut self.recent_commit, status.commit_index);
+        let members = &self.store().members;
+        // The log's members follow from earlier commands. So once they are committed, the store is not behind them.
+        if !status.is_settled || members.0.is_empty() {
+            return;
+        }
+        let has_entries = |id| status.match_index.get(id).is_some_and(|&index| index > 0);
+        let started = members.0.iter().filter(|(id, member)| !member.has_started && has_entries(*id));
+        let started = started.map(|(id, _)| Command::Started(*id)).collect();
+        let (is_removed, (voters, learners)) = (members.is_removed(self.id), members.next(&status, caught_up));
+        self.propose(now, started, effects);
+        // A leader that removed itself would leave the cluster without one for an election timeout.
+        if !(is_removed && self.hand_over(now, effects)) {
+            self.with_server(now, effects, |server, inner| *inner = server.set_members(now, voters, learners));
+        }
+    }
+
+    fn propose(&mut self, now: Time, commands: Vec<Command>, effects: &mut Effects<Self>) {
+        let operation = |command| Operation { id: NO_CLIENT, command: SessionCommand::Idempotent(command) };
+        let operations: Vec<_> = commands.into_iter().map(operation).collect();
+        self.with_server(now, effects, |server, inner| server.submit(now, operations, inner));
+    }
+
+    /// Lets the server take a step, and reacts to it.
+    fn with_server<T>(
+        &mut self,
+        now: Time,
+        effects: &mut Effects<Self>,
+        step: impl FnOnce(&mut Inner<L>, &mut Effects<Inner<L>>) -> T,
+    ) -> T {
+        let mut inner = Effects::none();
+        let result = step(&mut self.server, &mut inner);
+        self.react(now, inner, effects);
+        result
+    }
+
+    fn react(&mut self, now: Time, inner: Effects<Inner<L>>, effects: &mut Effects<Self>) {
+        nested::pass_on(inner, effects, Timer::Log, |reply, effects| {
+            let (id, reply) = match reply {
+                Reply::Done { id, output } => (id, self.complete(now, id, output)),
+                Reply::Busy { id } => (id, Reply::Busy { id }),
+                Reply::Unknown { id } => (id, Reply::Unknown { id }),
+                Reply::NotLeader { id, leader } => (id, Reply::NotLeader { id, leader }),
+            };
+            if id != NO_CLIENT {
+                effects.push_early_reply(reply);
+            }
+        });
+        if self.revision != self.store().revision() {
+            self.revision = self.store().revision();
+            self.poll_watches(now, effects);
+        }
+        if !std::mem::replace(&mut self.leads, self.server.log().leads()) && self.leads {
+            self.propose(now, vec![self.configure.clone()], effects);
+        }
+    }
+
+    /// Turns a result of the state machine into the answer for the client.
+    fn complete(&mut self, now: Time, id: u64, output: SessionOutput<Outcome>) -> Reply {
+        let store = self.server.machine().machine();
+        let output = match output {
+            SessionOutput::Done(Ok(Response::Snapshot(_))) if self.downloads.is_full() => return Reply::Busy { id },
+            SessionOutput::Done(Ok(Response::Snapshot(_))) => self.downloads.start(id, now, store),
+            SessionOutput::Done(Ok(Response::LeaseTimeToLive(mut lease))) => {
+                lease.ttl_ms = self.expiry.left(now, lease, &store.leases);
+                Ok(Response::LeaseTimeToLive(lease))
+            }
+            SessionOutput::Done(Ok(Response::Status(_))) => Ok(self.describe()),
+            SessionOutput::Done(outcome) => outcome,
+            SessionOutput::Opened { session } => Ok(Response::Session(session)),
+            SessionOutput::Closed => Ok(Response::Done),
+            SessionOutput::NoSession | SessionOutput::Outdated => Err(Rejection::SessionExpired),
+        };
+        Reply::Done { id, output }
+    }
+
+    fn poll_watches(&mut self, now: Time, effects: &mut Effects<Self>) {
+        let answer = |id, output| effects.push_early_reply(Reply::Done { id, output });
+        self.watches.poll(now, self.server.machine().machine(), self.planted, answer);
+    }
+}
+
+const TICK: Wait = Wait::of(Duration::from_millis(100));
+/// The identifier of the node's own operations.
+const NO_CLIENT: u64 = 0;
+/// The number of sessions at which the least recently used ones end.
+const SESSIONS: u32 = 65_536;

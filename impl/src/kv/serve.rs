@@ -1,0 +1,233 @@
+//! A running node: the store on Raft, with a data directory and a listener.
+
+use super::client::statuses;
+use super::{Backup, Bug, ClientOptions, Config, Entry, Limits, Node, Role, check_address, members};
+use crate::drive::{self, Blank, ClusterId, Driver, Identity, Opened, Storage, Tcp, TcpOptions};
+use crate::raft::{self, Membership, Raft, Record};
+use crate::replicated::{self, Sessions};
+use crate::{Planted, wal};
+use proofmark_core::{NodeId, Wait};
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::PathBuf;
+use std::pin::Pin;
+use std::time::Duration;
+use tokio::net::TcpListener;
+use tracing::Instrument;
+
+/// A node of the store on Raft.
+pub type RaftNode = Node<Raft<Entry>>;
+
+/// The settings of a node. Begin with [`ServeOptions::new`], and change its fields.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct ServeOptions {
+    /// The node.
+    pub id: NodeId,
+    /// The data directory.
+    pub directory: PathBuf,
+    /// The address to listen on, if it differs from the one that others use.
+    pub listen: Option<String>,
+    /// The way to start with an empty data directory.
+    pub start: Start,
+    /// The shortest election timeout. The longest is twice that, and heartbeats come ten times as often.
+    pub election_timeout: Duration,
+    /// The limits of the store.
+    pub limits: Limits,
+    /// The addresses and the certificates.
+    pub network: TcpOptions,
+    /// The settings of the driver.
+    pub driver: drive::Options<RaftNode>,
+    /// The settings of the write-ahead log.
+    pub wal: wal::Options,
+    /// The planted bug.
+    pub planted: Planted<Bug>,
+}
+
+/// The way in which a node starts with an empty data directory.
+#[derive(Clone, Debug)]
+pub enum Start {
+    /// It forms a new cluster with its peers. All need the same addresses.
+    New,
+    /// It forms a new cluster with its peers, from a snapshot. All need the same addresses and the same snapshot.
+    Restore(Backup),
+    /// It joins a cluster to which it was added.
+    Join(ClusterId),
+}
+
+/// The reason why a node cannot start or continue.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum ServeError {
+    /// The settings are wrong, or do not fit the data directory or the cluster.
+    #[error("{0}")]
+    Settings(String),
+    /// The address cannot be used.
+    #[error("cannot listen on {0}: {1}")]
+    Listen(String, io::Error),
+    /// The storage has failed.
+    #[error(transparent)]
+    Storage(#[from] drive::Error),
+}
+
+type Boxed<T> = Pin<Box<dyn Future<Output = T> + Send>>;
+
+/// Runs a node until `stop` completes. It is fastest on a runtime of its own with one thread.
+///
+/// # Errors
+/// If the node cannot start, or its disk fails.
+pub async fn serve(options: ServeOptions, stop: impl Future<Output = ()> + Send + 'static) -> Result<(), ServeError> {
+    boxed(options, Box::pin(stop)).await
+}
+
+/// Hides the type of the future, so that the node is compiled once, and not in each crate that runs one.
+fn boxed(options: ServeOptions, stop: Boxed<()>) -> Boxed<Result<(), ServeError>> {
+    let span = tracing::info_span!("node", id = options.id.0);
+    Box::pin(run(options, stop).instrument(span))
+}
+
+async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeError> {
+    options.validate().map_err(ServeError::Settings)?;
+    let (directory, settings) = (options.directory.clone(), options.wal.clone());
+    let opened = tokio::task::spawn_blocking(move || Storage::open(&directory, settings)).await;
+    let opened = opened.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()))?;
+    match &opened {
+        Opened::Used(storage) => options.check_owner(storage.identity()),
+        Opened::Blank(_) => options.check_first_start().await,
+    }
+    .map_err(ServeError::Settings)?;
+    // The directory stays blank if this fails, so that the addresses can still be corrected.
+    let address = options.listen.as_ref().unwrap_or(&options.network.addresses[&options.id]).clone();
+    let listener = TcpListener::bind(&address).await.map_err(|error| ServeError::Listen(address.clone(), error))?;
+    let storage = match opened {
+        Opened::Used(storage) => storage,
+        Opened::Blank(blank) => options.initialize(blank)?,
+    };
+    // This frees the snapshot.
+    options.start = Start::New;
+    let identity = storage.identity().clone();
+    let driver = Driver::recover(storage, &options.config(&identity), options.driver)?;
+    let network = Tcp::start(listener, driver.handle(), &identity, options.network);
+    tracing::info!(cluster = %identity.cluster, "listening on {address}");
+    Ok(driver.run(network, stop).await?)
+}
+
+impl ServeOptions {
+    /// Returns the default settings. `addresses` has this node and its peers.
+    pub fn new(id: NodeId, addresses: BTreeMap<NodeId, String>, directory: impl Into<PathBuf>) -> Self {
+        Self {
+            id,
+            directory: directory.into(),
+            listen: None,
+            start: Start::New,
+            election_timeout: Duration::from_secs(1),
+            limits: Limits::default(),
+            network: TcpOptions::new(addresses),
+            driver: drive::Options::default(),
+            wal: wal::Options::default(),
+            planted: Planted::none(),
+        }
+    }
+
+    /// Checks the settings, without touching the disk or the network.
+    ///
+    /// # Errors
+    /// The first setting that is wrong.
+    pub fn validate(&self) -> Result<(), String> {
+        let addresses = &self.network.addresses;
+        addresses.values().try_for_each(|address| check_address(address))?;
+        let distinct: BTreeSet<_> = addresses.values().map(|address| address.to_lowercase()).collect();
+        let rules = [
+            (addresses.contains_key(&self.id), "the peers must include this node"),
+            (distinct.len() == addresses.len(), "two peers have the same address"),
+            (addresses.len() <= members::MOST, "a cluster can have 32 members"),
+            (
+                (50..=60_000).contains(&self.election_timeout.as_millis()),
+                "the election timeout must be between 50 ms and 60 s",
+            ),
+            // A snapshot from the leader must fit into one frame of the log.
+            (self.limits.quota_bytes <= 512 << 20, "the quota can be at most 512 MiB"),
+            (self.limits.history_bytes <= 128 << 20, "the history can be at most 128 MiB"),
+        ];
+        rules.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, rule)| Err(rule))?;
+        self.network.tls.as_ref().map_or(Ok(()), |tls| tls.check_node(self.id))
+    }
+
+    /// Returns the cluster of a first start. Founders with different addresses or snapshots get different ones, so they
+    /// reject each other.
+    fn cluster(&self) -> ClusterId {
+        let mut hasher = crc32fast::Hasher::new_with_initial(match &self.start {
+            Start::Join(cluster) => return *cluster,
+            Start::Restore(backup) => backup.checksum,
+            Start::New => 0,
+        });
+        for (id, address) in &self.network.addresses {
+            hasher.update(format!("{id}={},", address.to_lowercase()).as_bytes());
+        }
+        ClusterId(hasher.finalize())
+    }
+
+    fn check_owner(&self, Identity { cluster, node, .. }: &Identity) -> Result<(), String> {
+        if *node == self.id && (matches!(self.start, Start::New) || *cluster == self.cluster()) {
+            return Ok(());
+        }
+        Err(format!(
+            "{} has the data of node {node} of cluster {cluster}; use another directory",
+            self.directory.display()
+        ))
+    }
+
+    /// Asks the peers whether this node has lost its data. It would then have forgotten its votes and its entries.
+    async fn check_first_start(&self) -> Result<(), String> {
+        let (id, mut peers) = (self.id, self.network.addresses.clone());
+        peers.remove(&id);
+        let options = ClientOptions { tls: self.network.tls.clone(), ..ClientOptions::default() };
+        let answers = statuses(peers, &options, Some(self.cluster())).await;
+        let mut views = answers.values().flatten().filter_map(|status| status.members.get(&id));
+        if views.any(|member| member.has_started || member.role == Role::Removed) {
+            return Err(format!(
+                "the cluster already had a node {id}, but {} has no data; use that node's directory, or remove the \
+                 member and add one with a new ID",
+                self.directory.display()
+            ));
+        }
+        Ok(())
+    }
+
+    fn initialize(&self, blank: Blank) -> Result<Storage<Record<Entry>>, drive::Error> {
+        let mut identity =
+            Identity { cluster: self.cluster(), node: self.id, founders: self.network.addresses.clone() };
+        let mut records = Vec::new();
+        match &self.start {
+            Start::New => {}
+            Start::Join(_) => identity.founders.clear(),
+            Start::Restore(backup) => {
+                let machine = Sessions::new(*backup.store.clone());
+                let snapshot = postcard::to_allocvec(&machine).expect("postcard can write the store").into();
+                records.push(Record::Vote { term: 1, voted_for: None });
+                records.push(Record::Snapshot {
+                    index: 1,
+                    term: 1,
+                    members: Box::new((0, voters(&identity))),
+                    snapshot,
+                });
+            }
+        }
+        blank.initialize(identity, records)
+    }
+
+    fn config(&self, identity: &Identity) -> Config<raft::Config> {
+        let mut log = raft::Config::new(self.id, voters(identity));
+        log.election = Wait { least: self.election_timeout, most: 2 * self.election_timeout };
+        log.heartbeat = Wait::of(self.election_timeout / 10);
+        // A snapshot must arrive before the next ones replace the entries after it.
+        log.limits.keep_bytes = self.driver.checkpoint_bytes.max(self.limits.quota_bytes).saturating_mul(2);
+        log.limits.keep_entries = u64::MAX;
+        let server = replicated::Config { id: self.id, log, snapshot_every: u64::MAX };
+        Config { server, founders: identity.founders.clone(), limits: self.limits, planted: self.planted }
+    }
+}
+
+fn voters(identity: &Identity) -> Membership {
+    Membership::new(identity.founders.keys().copied(), [])
+}

@@ -1,0 +1,66 @@
+//! Checks of requests that do not depend on the state of the store.
+
+use super::{KeyRange, Request, RequestOp, TxnRequest};
+use std::net::{Ipv6Addr, SocketAddr};
+
+pub(super) fn validate(request: &Request) -> Result<(), String> {
+    match request {
+        Request::Range(read) => check_range(&read.range),
+        Request::Watch(watch) => check_range(&watch.range),
+        Request::DeleteRange(range) => check_range(range),
+        Request::Put(put) => check_key(&put.key),
+        Request::Txn(txn) => check_txn(txn),
+        Request::LeaseGrant { ttl_ms } if !(1..=TTL_MS).contains(ttl_ms) => {
+            Err("the time to live must be between 1 millisecond and 3,650 days".to_owned())
+        }
+        Request::MemberAdd { address, .. } => check_address(address),
+        _ => Ok(()),
+    }
+}
+
+/// Checks that others can connect to an address: a host name or an IP address, a colon and a port.
+///
+/// # Errors
+/// A text for the user.
+pub fn check_address(address: &str) -> Result<(), String> {
+    let is_name = |host: &str| host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte));
+    let is_ipv6 = |host: &str| host.strip_prefix('[')?.strip_suffix(']')?.parse::<Ipv6Addr>().ok();
+    let is_valid = address.rsplit_once(':').is_some_and(|(host, port)| {
+        let is_port = port.parse::<u16>().is_ok_and(|port| port > 0);
+        is_port && (1..=253).contains(&host.len()) && (is_name(host) || is_ipv6(host).is_some())
+    });
+    if !is_valid {
+        return Err(format!("`{:.80}` is not an address of the form HOST:PORT", address.escape_debug().to_string()));
+    }
+    if address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified()) {
+        return Err(format!("other machines cannot connect to {address}; give the machine's name or IP address"));
+    }
+    Ok(())
+}
+
+fn check_txn(TxnRequest { compare, success, failure }: &TxnRequest) -> Result<(), String> {
+    if compare.len().max(success.len()).max(failure.len()) > TXN_OPS {
+        return Err(format!("a transaction can have {TXN_OPS} comparisons, and {TXN_OPS} operations in each branch"));
+    }
+    compare.iter().try_for_each(|compare| check_key(&compare.key))?;
+    success.iter().chain(failure).try_for_each(|op| match op {
+        RequestOp::Range(range) | RequestOp::DeleteRange(range) => check_range(range),
+        RequestOp::Put(put) => check_key(&put.key),
+    })
+}
+
+fn check_range(range: &KeyRange) -> Result<(), String> {
+    if range.range_end.is_empty() { check_key(&range.key) } else { Ok(()) }
+}
+
+fn check_key(key: &[u8]) -> Result<(), String> {
+    match key.len() {
+        0 => Err("the key is empty".to_owned()),
+        1..=KEY_BYTES => Ok(()),
+        bytes => Err(format!("the key has {bytes} bytes; the limit is {KEY_BYTES}")),
+    }
+}
+
+const KEY_BYTES: usize = 16 << 10;
+const TXN_OPS: usize = 128;
+const TTL_MS: u64 = 3_650 * 24 * 60 * 60 * 1_000;

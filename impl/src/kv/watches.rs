@@ -1,0 +1,68 @@
+//! Watches that wait at a node for their next events.
+//!
+//! A client asks again after each answer. So a slow client takes no memory here, and needs nothing but its next revision
+//! to continue at another node.
+
+use super::{Bug, Outcome, Response, Store, WatchRequest};
+use crate::Planted;
+use proofmark_core::Time;
+use std::time::Duration;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Watches {
+    waiting: Vec<Watch>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Watch {
+    id: u64,
+    request: WatchRequest,
+    deadline: Time,
+}
+
+impl Watches {
+    pub(super) fn is_full(&self) -> bool {
+        self.waiting.len() >= MOST
+    }
+
+    /// Returns the answer to a watch, or lets it wait.
+    pub(super) fn start(&mut self, id: u64, request: WatchRequest, now: Time, store: &Store) -> Option<Outcome> {
+        let mut watch = Watch { id, request, deadline: now + WAIT };
+        let outcome = watch.poll(now, store);
+        self.waiting.extend(outcome.is_none().then_some(watch));
+        outcome
+    }
+
+    /// Answers the watches that have events, or have waited long enough.
+    pub(super) fn poll(
+        &mut self,
+        now: Time,
+        store: &Store,
+        planted: Planted<Bug>,
+        mut answer: impl FnMut(u64, Outcome),
+    ) {
+        self.waiting.retain_mut(|watch| {
+            if planted.is(Bug::WatchSkipsEvents) {
+                watch.request.start_revision = watch.request.start_revision.max(store.revision());
+            }
+            watch.poll(now, store).map(|outcome| answer(watch.id, outcome)).is_none()
+        });
+    }
+}
+
+impl Watch {
+    fn poll(&mut self, now: Time, store: &Store) -> Option<Outcome> {
+        match store.watch(&self.request) {
+            Ok(response) if response.events.is_empty() && now < self.deadline => {
+                self.request.start_revision = response.next_revision;
+                None
+            }
+            result => Some(result.map(Response::Watch)),
+        }
+    }
+}
+
+/// The number of waiting watches at which more are refused as busy.
+const MOST: usize = 2_048;
+/// The time after which a watch is answered without events, so that its client knows that the node is alive.
+pub(super) const WAIT: Duration = Duration::from_millis(500);

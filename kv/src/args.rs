@@ -1,0 +1,243 @@
+//! The arguments of `kv`.
+
+use crate::files::Certificates;
+use crate::output::Format;
+use crate::txn;
+use clap::builder::{OsStringValueParser, TypedValueParser};
+use clap::{Args, Subcommand};
+use humantime::parse_duration;
+use proofmark_core::NodeId;
+use proofmark_impl::kv::{Compare, KeyRange, RequestOp, check_address};
+use proofmark_impl::replicated::Bytes;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// Read and write the key-value store, and manage its cluster
+#[derive(Args)]
+#[command(after_long_help = EXIT_CODES)]
+pub(crate) struct Kv {
+    #[command(subcommand)]
+    pub(crate) command: Command,
+    /// Addresses of some nodes, separated by commas
+    #[arg(long, global = true, env = "PROOFMARK_ENDPOINTS", value_name = "HOST:PORT", default_value = ENDPOINTS)]
+    #[arg(value_delimiter = ',', value_parser = address, help_heading = "Client")]
+    pub(crate) endpoints: Vec<String>,
+    /// Time after which a request fails
+    #[arg(long, global = true, value_name = "DUR", default_value = "10s", value_parser = parse_duration)]
+    #[arg(help_heading = "Client")]
+    pub(crate) timeout: Duration,
+    /// Output format
+    #[arg(long, global = true, value_enum, default_value_t, help_heading = "Client")]
+    pub(crate) format: Format,
+    #[command(flatten)]
+    pub(crate) certificates: Certificates,
+}
+
+#[derive(Subcommand)]
+pub(crate) enum Command {
+    /// Set a key
+    Put(Put),
+    /// Print the value of a key, or the keys of a range with their values
+    Get(Get),
+    /// Delete a key or a range
+    #[command(alias = "del")]
+    Delete(Range),
+    /// Print the changes of a key or a range, until Ctrl-C
+    Watch {
+        #[command(flatten)]
+        range: Range,
+        /// First revision (default: the next one)
+        #[arg(long, value_name = "N")]
+        rev: Option<u64>,
+    },
+    /// Compare, read and write several keys atomically
+    #[command(after_help = "Example: kv txn --if 'value a = 1' --then 'put a 0' --then 'put b 1' --else 'get a'")]
+    Txn {
+        /// Condition: 'value|version|create|mod|lease KEY =|!=|<|> TARGET'; may be repeated
+        #[arg(long = "if", value_name = "CONDITION", value_parser = txn::compare)]
+        compare: Vec<Compare>,
+        /// Operation if all conditions hold: 'put KEY VALUE', 'get KEY' or 'delete KEY'; may be repeated
+        #[arg(long = "then", value_name = "OPERATION", value_parser = txn::operation)]
+        success: Vec<RequestOp>,
+        /// Operation otherwise; may be repeated
+        #[arg(long = "else", value_name = "OPERATION", value_parser = txn::operation)]
+        failure: Vec<RequestOp>,
+    },
+    /// Manage leases, which delete their keys when they expire
+    #[command(subcommand)]
+    Lease(Lease),
+    /// Show each member's role and progress
+    Status,
+    /// Change the members of the cluster
+    #[command(subcommand)]
+    Member(Member),
+    /// Make another voter the leader
+    MoveLeader {
+        /// ID of the node
+        #[arg(value_parser = node)]
+        id: NodeId,
+    },
+    /// Save and inspect snapshots; `serve --restore` starts a new cluster from one
+    #[command(subcommand)]
+    Snapshot(Snapshot),
+}
+
+#[derive(Args)]
+pub(crate) struct Put {
+    /// Key
+    #[arg(value_parser = bytes())]
+    pub(crate) key: Bytes,
+    /// Value
+    #[arg(value_parser = bytes(), required_unless_present = "stdin", allow_negative_numbers = true)]
+    pub(crate) value: Option<Bytes>,
+    /// Read the value from standard input
+    #[arg(long, conflicts_with = "value")]
+    stdin: bool,
+    /// Delete the key after this time, such as 30s
+    #[arg(long, value_name = "DUR", value_parser = parse_duration)]
+    pub(crate) ttl: Option<Duration>,
+    /// Delete the key when this lease ends
+    #[arg(long, value_name = "ID", conflicts_with = "ttl")]
+    pub(crate) lease: Option<u64>,
+    /// Set the key only if it has this value (compare-and-set)
+    #[arg(long, value_name = "VALUE", value_parser = bytes(), allow_negative_numbers = true)]
+    pub(crate) if_value: Option<Bytes>,
+    /// Set the key only if it does not exist
+    #[arg(long, conflicts_with = "if_value")]
+    pub(crate) if_missing: bool,
+}
+
+#[derive(Args)]
+pub(crate) struct Get {
+    #[command(flatten)]
+    pub(crate) range: Range,
+    /// Read from one node without a quorum; the answer may be out of date
+    #[arg(long)]
+    pub(crate) stale: bool,
+    /// Print at most this many keys
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) limit: Option<u64>,
+    /// Print only the number of keys
+    #[arg(long, conflicts_with = "limit")]
+    pub(crate) count: bool,
+    /// Print exactly the bytes of one value, without a newline
+    #[arg(long, conflicts_with_all = ["count", "prefix", "until"])]
+    pub(crate) raw: bool,
+}
+
+#[derive(Args)]
+pub(crate) struct Range {
+    /// Key
+    #[arg(value_parser = bytes())]
+    key: Bytes,
+    /// Take all keys that begin with KEY
+    #[arg(long)]
+    prefix: bool,
+    /// Take all keys from KEY up to, but without, this one
+    #[arg(long, value_name = "END", value_parser = bytes(), conflicts_with = "prefix")]
+    until: Option<Bytes>,
+}
+
+#[derive(Subcommand)]
+pub(crate) enum Lease {
+    /// Create a lease, and print its ID
+    Grant {
+        /// Time to live, such as 30s
+        #[arg(value_parser = parse_duration)]
+        ttl: Duration,
+    },
+    /// Renew a lease until Ctrl-C
+    KeepAlive {
+        /// ID of the lease
+        id: u64,
+        /// Renew it once
+        #[arg(long)]
+        once: bool,
+    },
+    /// Print the time that a lease has left
+    #[command(alias = "timetolive")]
+    TimeToLive {
+        /// ID of the lease
+        id: u64,
+    },
+    /// End a lease, and delete its keys
+    Revoke {
+        /// ID of the lease
+        id: u64,
+    },
+}
+
+#[derive(Subcommand)]
+pub(crate) enum Member {
+    /// Same as `status`
+    List,
+    /// Add a member, and print the command that starts it; it votes once it has caught up
+    Add {
+        /// ID that the cluster has never used
+        #[arg(value_parser = node)]
+        id: NodeId,
+        /// Address of the node
+        #[arg(value_name = "HOST:PORT", value_parser = address)]
+        address: String,
+        /// Do not let it vote until `member promote`
+        #[arg(long)]
+        learner: bool,
+    },
+    /// Make a learner a voter
+    Promote {
+        /// ID of the node
+        #[arg(value_parser = node)]
+        id: NodeId,
+    },
+    /// Remove a member for good
+    Remove {
+        /// ID of the node
+        #[arg(value_parser = node)]
+        id: NodeId,
+    },
+}
+
+#[derive(Subcommand)]
+pub(crate) enum Snapshot {
+    /// Save all keys and leases
+    Save {
+        /// File, which must not exist
+        file: PathBuf,
+    },
+    /// Check a snapshot, and print its revision and its number of keys
+    Status {
+        /// File
+        file: PathBuf,
+    },
+}
+
+impl From<Range> for KeyRange {
+    fn from(Range { key, prefix, until }: Range) -> Self {
+        if prefix { Self::prefix(key) } else { Self { key, range_end: until.unwrap_or_default() } }
+    }
+}
+
+pub(crate) fn address(text: &str) -> Result<String, String> {
+    check_address(text.trim()).map(|()| text.trim().to_lowercase())
+}
+
+pub(crate) fn node(text: &str) -> Result<NodeId, &'static str> {
+    text.trim().parse().map(NodeId).map_err(|_| "the ID of a node is a number from 0 to 65535")
+}
+
+fn bytes() -> impl TypedValueParser<Value = Bytes> {
+    OsStringValueParser::new().map(|text| Bytes::from(text.into_encoded_bytes()))
+}
+
+/// The addresses of `serve --cluster 3`.
+pub(crate) const ENDPOINTS: &str = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003";
+
+const EXIT_CODES: &str = "\
+Exit codes:
+   0  success
+   1  the key does not exist, a condition is false, or a member is unhealthy
+   2  wrong arguments
+   3  the store rejected the request
+   4  the cluster is unavailable; the request has no effect
+   5  the request may or may not take effect
+  74  a file could not be read or written";

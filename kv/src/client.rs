@@ -1,0 +1,171 @@
+//! `kv`: commands for keys and leases.
+
+use crate::args::{Command, Get, Kv, Lease, Put};
+use crate::output::{Format, escape, json_of, keys, pair};
+use crate::{Exit, Failure, Result, admin, note, usage};
+use proofmark_impl::drive::COMMAND_BYTES;
+use proofmark_impl::kv::{
+    Client, ClientError, ClientOptions, Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange,
+    LeaseResponse, PutRequest, RangeRequest, RequestOp, ResponseOp, TxnRequest, TxnResponse,
+};
+use proofmark_impl::replicated::Bytes;
+use serde_json::json;
+use std::io::{self, Read, Write};
+use std::time::Duration;
+
+pub(crate) async fn run(Kv { command, endpoints, timeout, format, certificates }: Kv) -> Result {
+    let mut options = ClientOptions::default();
+    (options.tls, options.timeout) = (certificates.read()?, timeout);
+    options.attempt_timeout = (timeout / 5).max(Duration::from_millis(500));
+    let client = Client::new(endpoints, options);
+    let result = match command {
+        Command::Put(arguments) => put(&client, arguments, format).await,
+        Command::Get(arguments) => get(&client, arguments, format).await,
+        Command::Delete(range) => delete(&client, range.into(), format).await,
+        Command::Watch { range, rev } => watch(&client, range.into(), rev, format).await,
+        Command::Txn { compare, success, failure } => {
+            txn(&client, TxnRequest { compare, success, failure }, format).await
+        }
+        Command::Lease(command) => lease(&client, command, format).await,
+        Command::Status => admin::status(&client, format).await,
+        Command::Member(command) => admin::member(&client, command, format).await,
+        Command::MoveLeader { id } => admin::move_leader(&client, id, format).await,
+        Command::Snapshot(command) => admin::snapshot(&client, command, format).await,
+    };
+    if !matches!(result, Err(Failure(Exit::Unavailable | Exit::Unknown, _))) {
+        client.close().await;
+    }
+    result
+}
+
+async fn put(client: &Client, Put { key, value, ttl, lease, if_value, if_missing, .. }: Put, format: Format) -> Result {
+    let value = value.map_or_else(read_value, Ok)?;
+    let lease = if let Some(ttl) = ttl { client.lease_grant(ttl).await?.id } else { lease.unwrap_or(0) };
+    let target = if_value.map(CompareTarget::Value).or(if_missing.then_some(CompareTarget::Version(0)));
+    let compare =
+        Vec::from_iter(target.map(|target| Compare { key: key.clone(), result: CompareResult::Equal, target }));
+    let success = vec![RequestOp::Put(PutRequest { key, value, lease })];
+    let TxnResponse { revision, succeeded, .. } =
+        client.txn(TxnRequest { compare, success, failure: Vec::new() }).await?;
+    if !succeeded {
+        if ttl.is_some() {
+            // Otherwise the unused lease expires later.
+            let _ = client.lease_revoke(lease).await;
+        }
+        let reason = if if_missing { "exists" } else { "does not have the expected value" };
+        return Err(Failure(Exit::No, format!("not set: the key {reason}")));
+    }
+    let with_lease = if lease == 0 { String::new() } else { format!(", lease {lease}") };
+    format.print(&format!("ok, revision {revision}{with_lease}"), &json!({ "revision": revision, "lease": lease }))
+}
+
+fn read_value() -> Result<Bytes> {
+    let mut value = Vec::new();
+    if io::stdin().take(COMMAND_BYTES as u64).read_to_end(&mut value)? == COMMAND_BYTES {
+        return Err(usage(format!("the value is too large: the limit of a request is {COMMAND_BYTES} bytes")));
+    }
+    Ok(value.into())
+}
+
+async fn get(client: &Client, Get { range, stale, limit, count, raw }: Get, format: Format) -> Result {
+    let limit = limit.unwrap_or(u64::MAX);
+    let mut request = RangeRequest { range: range.into(), limit, serializable: stale, count_only: count };
+    let mut page = client.range(request.clone()).await?;
+    if let Some(count) = page.count {
+        return format.print(&count.to_string(), &json!({ "count": count, "revision": page.revision }));
+    }
+    if request.range.range_end.is_empty() {
+        return match page.kvs.first() {
+            None => Err(Failure(Exit::No, "the key does not exist".to_owned())),
+            Some(kv) if raw => Ok(io::stdout().write_all(&kv.value).and_then(|()| io::stdout().flush())?),
+            Some(kv) => format.print(&escape(&kv.value), &json_of(kv)),
+        };
+    }
+    let first = page.revision;
+    loop {
+        page.kvs.iter().try_for_each(|kv| format.print_pair(kv))?;
+        request.limit = request.limit.saturating_sub(page.kvs.len() as u64);
+        let Some(last) = page.kvs.last().filter(|_| page.more && request.limit > 0) else { break };
+        request.range.key = [&last.key[..], &[0]].concat().into();
+        page = client.range(request.clone()).await?;
+    }
+    if page.revision != first {
+        note(&format!("warning: the keys were read in pages, at revisions {first} to {}", page.revision));
+    }
+    Ok(())
+}
+
+async fn delete(client: &Client, range: KeyRange, format: Format) -> Result {
+    let DeleteRangeResponse { revision, deleted } = client.delete_range(range).await?;
+    let json = json!({ "deleted": deleted, "revision": revision });
+    format.print(&format!("deleted {}, revision {revision}", keys(deleted)), &json)
+}
+
+async fn watch(client: &Client, range: KeyRange, first: Option<u64>, format: Format) -> Result {
+    // This also makes the command fail if the cluster is unavailable at the start. Later, it waits.
+    let next = client.revision().await? + 1;
+    let mut watcher = client.watch(range, first.unwrap_or(next));
+    loop {
+        for event in keep_trying(watcher.next().await)?.unwrap_or_default() {
+            let (kind, text) = match &event {
+                Event::Put(kv) => ("PUT", pair(kv)),
+                Event::Delete(kv) => ("DELETE", escape(&kv.key)),
+            };
+            let json = json!({ "type": kind, "kv": json_of(event.kv()) });
+            format.print(&format!("{}\t{kind}\t{text}", event.kv().mod_revision), &json)?;
+        }
+    }
+}
+
+/// Turns an outage into a warning, for commands that run until Ctrl-C.
+fn keep_trying<T>(result: std::result::Result<T, ClientError>) -> Result<Option<T>> {
+    if let Err(error @ (ClientError::Unavailable(_) | ClientError::Unknown(_))) = &result {
+        note(&format!("warning: {error}; trying again"));
+        return Ok(None);
+    }
+    Ok(Some(result?))
+}
+
+async fn txn(client: &Client, request: TxnRequest, format: Format) -> Result {
+    let TxnResponse { revision, succeeded, responses } = client.txn(request).await?;
+    let results = responses.iter().map(|response| match response {
+        ResponseOp::Put => ("ok".to_owned(), json!({})),
+        ResponseOp::DeleteRange(deleted) => (format!("deleted {}", keys(*deleted)), json!({ "deleted": deleted })),
+        ResponseOp::Range { kvs, more } => {
+            let none = if *more { "not read: the answer is full" } else { "the key does not exist" };
+            let json: Vec<_> = kvs.iter().map(|kv| json_of(kv)).collect();
+            (kvs.first().map_or(none.to_owned(), |kv| pair(kv)), json!({ "kvs": json, "more": more }))
+        }
+    });
+    let (mut lines, responses): (Vec<_>, Vec<_>) = results.unzip();
+    lines.insert(0, format!("{}, revision {revision}", if succeeded { "success" } else { "failure" }));
+    format
+        .print(&lines.join("\n"), &json!({ "succeeded": succeeded, "revision": revision, "responses": responses }))?;
+    if succeeded { Ok(()) } else { Err(Failure(Exit::No, "a condition is false".to_owned())) }
+}
+
+async fn lease(client: &Client, command: Lease, format: Format) -> Result {
+    let json = |LeaseResponse { id, ttl_ms }| json!({ "id": id, "ttl_ms": ttl_ms });
+    let print = |lease: LeaseResponse| {
+        let left = humantime::format_duration(Duration::from_millis(lease.ttl_ms));
+        format.print(&format!("lease {} has {left} left", lease.id), &json(lease))
+    };
+    match command {
+        Lease::Grant { ttl } => {
+            let lease = client.lease_grant(ttl).await?;
+            format.print(&lease.id.to_string(), &json(lease))
+        }
+        Lease::TimeToLive { id } => print(client.lease_time_to_live(id).await?),
+        Lease::KeepAlive { id, once: true } => print(client.lease_keep_alive(id).await?),
+        Lease::KeepAlive { id, once: false } => loop {
+            if let Some(lease) = keep_trying(client.lease_keep_alive(id).await)? {
+                print(lease)?;
+                tokio::time::sleep(Duration::from_millis(lease.ttl_ms) / 3).await;
+            }
+        },
+        Lease::Revoke { id } => {
+            client.lease_revoke(id).await?;
+            format.print(&format!("revoked lease {id}"), &json!({ "id": id }))
+        }
+    }
+}

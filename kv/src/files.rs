@@ -1,0 +1,69 @@
+//! Certificates and snapshots in files.
+
+use crate::{Exit, Failure, Result, usage};
+use bytesize::ByteSize;
+use proofmark_impl::drive::Tls;
+use proofmark_impl::kv::Backup;
+use std::fs::File;
+use std::io::{self, Read, Write};
+use std::path::{Path, PathBuf};
+
+#[derive(clap::Args)]
+#[command(next_help_heading = "Mutual TLS")]
+pub(crate) struct Certificates {
+    /// Certificate of the authority that signs all others (PEM)
+    #[arg(long, global = true, value_name = "FILE")]
+    cacert: Option<PathBuf>,
+    /// Own certificate (PEM)
+    #[arg(long, global = true, value_name = "FILE")]
+    cert: Option<PathBuf>,
+    /// Its private key (PEM)
+    #[arg(long = "key", global = true, value_name = "FILE")]
+    private_key: Option<PathBuf>,
+}
+
+impl Certificates {
+    pub(crate) fn read(&self) -> Result<Option<Tls>> {
+        let pem = |path| proofmark_input::read(path).map(String::into_bytes).map_err(|error| usage(error.to_string()));
+        match (&self.cacert, &self.cert, &self.private_key) {
+            (None, None, None) => Ok(None),
+            (Some(authority), Some(chain), Some(key)) => {
+                let tls = Tls::from_pem(&pem(authority)?, &pem(chain)?, &pem(key)?);
+                tls.map(Some).map_err(|error| usage(error.to_string()))
+            }
+            _ => Err(usage("TLS needs all of --cacert, --cert and --key")),
+        }
+    }
+}
+
+pub(crate) fn read_snapshot(path: &Path) -> Result<Backup> {
+    Backup::read(&read(path, Backup::MAX_BYTES)?).map_err(|problem| usage(format!("{}: {problem}", path.display())))
+}
+
+/// Creates a file atomically and durably. It replaces none.
+pub(crate) fn create(path: &Path, contents: &[u8]) -> Result {
+    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let write = || {
+        let mut file = tempfile::NamedTempFile::new_in(directory)?;
+        file.write_all(contents)?;
+        file.as_file().sync_all()?;
+        file.persist_noclobber(path)?;
+        if cfg!(unix) { File::open(directory)?.sync_all() } else { Ok(()) }
+    };
+    write().map_err(failed(path))
+}
+
+fn read(path: &Path, limit: u64) -> Result<Vec<u8>> {
+    let (file, mut bytes) = (File::open(path).map_err(failed(path))?, Vec::new());
+    // A pipe has no length.
+    if file.metadata()?.len() > limit
+        || file.take(limit + 1).read_to_end(&mut bytes).map_err(failed(path))? as u64 > limit
+    {
+        return Err(usage(format!("{} is larger than the limit of {}", path.display(), ByteSize(limit))));
+    }
+    Ok(bytes)
+}
+
+pub(crate) fn failed(path: &Path) -> impl Fn(io::Error) -> Failure {
+    move |error| Failure(Exit::Io, format!("{}: {error}", path.display()))
+}

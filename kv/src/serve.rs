@@ -1,0 +1,184 @@
+//! `serve`: runs a node.
+
+use crate::args::{address, node};
+use crate::files::{self, Certificates};
+use crate::{Exit, Failure, Result, local, usage};
+use bytesize::ByteSize;
+use clap::value_parser;
+use metrics_exporter_prometheus::PrometheusBuilder;
+use proofmark_core::NodeId;
+use proofmark_impl::drive::ClusterId;
+use proofmark_impl::kv::{self, Limits, ServeOptions, Start};
+use std::collections::BTreeMap;
+use std::io;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+use tracing_subscriber::filter::LevelFilter;
+
+/// Run a node of the key-value store, or a local cluster
+#[derive(clap::Args)]
+#[command(arg_required_else_help = true, group = clap::ArgGroup::new("nodes").required(true))]
+pub(crate) struct Serve {
+    /// Run this many nodes on this machine, each in its own process
+    #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=9), group = "nodes")]
+    #[arg(conflicts_with_all = ["peers", "listen", "join", "metrics", "cacert", "cert", "private_key"])]
+    cluster: Option<u16>,
+    /// With --cluster: port of the first node; the others follow it
+    #[arg(long, default_value_t = 7001, value_parser = value_parser!(u16).range(1..65_527), conflicts_with = "id")]
+    pub(crate) port: u16,
+    /// Run the node with this ID
+    #[arg(long, value_parser = node, group = "nodes", requires = "peers")]
+    id: Option<NodeId>,
+    /// Addresses of all nodes, including this one, such as 1=a:7001,2=b:7001,3=c:7001
+    #[arg(long, value_name = "ID=HOST:PORT,...", value_parser = peers)]
+    peers: Option<Peers>,
+    /// Directory for the data; each node uses its subdirectory node-ID
+    #[arg(long, value_name = "DIR", default_value = "proofmark-data")]
+    pub(crate) data_dir: PathBuf,
+    /// Address to listen on (default: this node's in --peers)
+    #[arg(long, value_name = "IP:PORT")]
+    listen: Option<SocketAddr>,
+    /// Join this cluster, after `kv member add`
+    #[arg(long, value_name = "CLUSTER")]
+    join: Option<ClusterId>,
+    /// Form a new cluster from a snapshot
+    #[arg(long, value_name = "FILE", conflicts_with = "join")]
+    pub(crate) restore: Option<PathBuf>,
+    /// Shortest time without a leader before an election
+    #[arg(long, value_name = "DUR", default_value = "1s", value_parser = humantime::parse_duration)]
+    pub(crate) election_timeout: Duration,
+    /// Greatest size of all keys; the leader's setting counts
+    #[arg(long, value_name = "SIZE", default_value_t = ByteSize(Limits::default().quota_bytes))]
+    pub(crate) quota: ByteSize,
+    /// Size of the latest changes that are kept for watches; the leader's setting counts
+    #[arg(long, value_name = "SIZE", default_value_t = ByteSize(Limits::default().history_bytes))]
+    pub(crate) history: ByteSize,
+    /// Serve metrics for Prometheus at this address, under /metrics
+    #[arg(long, value_name = "IP:PORT")]
+    metrics: Option<SocketAddr>,
+    /// Level of the log on standard error: off, error, warn, info or debug
+    #[arg(long, value_name = "LEVEL", default_value_t = LevelFilter::INFO)]
+    pub(crate) log_level: LevelFilter,
+    /// Stop when standard input closes, so that no node outlives its local cluster
+    #[arg(long, hide = true)]
+    supervised: bool,
+    #[command(flatten)]
+    certificates: Certificates,
+}
+
+pub(crate) type Peers = BTreeMap<NodeId, String>;
+
+impl Serve {
+    pub(crate) async fn run(self) -> Result {
+        match (self.id, &self.peers) {
+            (Some(id), Some(peers)) => self.run_node(self.options(id, peers)?).await,
+            _ => local::run(&self, self.cluster.unwrap_or(1)).await,
+        }
+    }
+
+    pub(crate) fn options(&self, id: NodeId, peers: &Peers) -> Result<ServeOptions> {
+        let mut options = ServeOptions::new(id, peers.clone(), self.data_dir.join(format!("node-{id}")));
+        options.listen = self.listen.map(|address| address.to_string());
+        options.election_timeout = self.election_timeout;
+        options.limits = Limits { quota_bytes: self.quota.0, history_bytes: self.history.0 };
+        options.network.tls = self.certificates.read()?;
+        options.validate().map_err(usage)?;
+        options.start = match &self.restore {
+            Some(file) => Start::Restore(files::read_snapshot(file)?),
+            None => self.join.map_or(Start::New, Start::Join),
+        };
+        Ok(options)
+    }
+
+    async fn run_node(&self, mut options: ServeOptions) -> Result {
+        // A log file on a full disk must not stop the node.
+        let log = tracing_subscriber::fmt().with_writer(io::stderr).log_internal_errors(false);
+        log.with_max_level(self.log_level).with_ansi(false).with_target(false).init();
+        let wanted = options.network.max_clients as u64 + OTHER_FILES;
+        let files = rlimit::increase_nofile_limit(wanted)?;
+        if files < wanted {
+            options.network.max_clients = files.saturating_sub(OTHER_FILES).max(16) as usize;
+            tracing::warn!("the limit of {files} open files allows only {} clients", options.network.max_clients);
+        }
+        let own = self.listen.or(options.network.addresses[&options.id].replace("localhost:", "[::1]:").parse().ok());
+        if options.network.tls.is_none() && !own.is_some_and(|address| address.ip().is_loopback()) {
+            tracing::warn!(
+                "without --cacert, --cert and --key, anyone who can connect has full control of the cluster"
+            );
+        }
+        if let Some(address) = self.metrics {
+            serve_metrics(address).await?;
+        }
+        let (signal, supervised) = (signal()?, self.supervised);
+        let stop = async move {
+            let closed = async { tokio::task::spawn_blocking(|| io::copy(&mut io::stdin(), &mut io::sink())).await };
+            tokio::select! {
+                () = signal => {}
+                _ = closed, if supervised => {}
+            }
+        };
+        // The runtime switches between its tasks faster than to its main future.
+        Ok(tokio::spawn(kv::serve(options, stop)).await.map_err(io::Error::other)??)
+    }
+}
+
+/// Listens for Ctrl-C and SIGTERM from now on.
+#[cfg(unix)]
+pub(crate) fn signal() -> io::Result<impl Future<Output = ()>> {
+    use tokio::signal::unix::{SignalKind, signal};
+    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    Ok(async move {
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+        }
+    })
+}
+
+/// Listens for Ctrl-C from now on.
+#[cfg(windows)]
+pub(crate) fn signal() -> io::Result<impl Future<Output = ()>> {
+    let mut interrupt = tokio::signal::windows::ctrl_c()?;
+    Ok(async move { interrupt.recv().await.unwrap_or_default() })
+}
+
+async fn serve_metrics(address: SocketAddr) -> Result {
+    let listener = tokio::net::TcpListener::bind(address).await;
+    let listener =
+        listener.map_err(|error| Failure(Exit::Io, format!("--metrics: cannot listen on {address}: {error}")))?;
+    let builder = PrometheusBuilder::new().set_buckets(&[0.000_1, 0.000_3, 0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1.0]);
+    let metrics = builder.and_then(PrometheusBuilder::install_recorder).map_err(io::Error::other)?;
+    let upkeep = metrics.clone();
+    // Histograms keep each sample until this is called.
+    tokio::spawn(async move {
+        loop {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            upkeep.run_upkeep();
+        }
+    });
+    let routes =
+        axum::Router::new().route("/metrics", axum::routing::get(move || std::future::ready(metrics.render())));
+    tokio::spawn(axum::serve(listener, routes).into_future());
+    Ok(())
+}
+
+fn peers(text: &str) -> std::result::Result<Peers, String> {
+    let mut peers = Peers::new();
+    for peer in text.split([',', ';', '\n']).filter(|peer| !peer.trim().is_empty()) {
+        let (id, at) = peer.split_once('=').ok_or("each peer has the form ID=HOST:PORT, such as 1=127.0.0.1:7001")?;
+        let id = node(id)?;
+        if peers.insert(id, address(at)?).is_some() {
+            return Err(format!("node {id} is named twice"));
+        }
+    }
+    Ok(peers)
+}
+
+/// Returns peers in the form of `--peers`.
+pub(crate) fn peer_list(peers: &Peers) -> String {
+    peers.iter().map(|(id, address)| format!("{id}={address}")).collect::<Vec<_>>().join(",")
+}
+
+/// The file descriptors for peers, handshakes and the log.
+const OTHER_FILES: u64 = 400;
