@@ -9,6 +9,51 @@
 //!    only continue after another recovery.
 //!
 //! One task owns the node, and one thread its disk. The steps taken during one sync share the next one.
+//!
+//! ```
+//! use proofmark_core::NodeId;
+//! use proofmark_impl::drive::{ClusterId, Driver, Identity, Opened, Options, Storage, Tcp, TcpOptions};
+//! use proofmark_impl::raft::{self, Membership, Raft};
+//! use proofmark_impl::replicated::{Config, Proposal, Server, StateMachine};
+//!
+//! #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
+//! struct Sum(u64);
+//!
+//! impl StateMachine for Sum {
+//!     type Command = u64;
+//!     type Output = u64;
+//!
+//!     fn apply(&mut self, number: &u64) -> u64 {
+//!         self.0 += number;
+//!         self.0
+//!     }
+//! }
+//!
+//! # #[tokio::main(flavor = "current_thread")]
+//! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! let (id, directory) = (NodeId(1), tempfile::tempdir()?);
+//! let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
+//! let founders = [(id, listener.local_addr()?.to_string())].into();
+//! let identity = Identity { cluster: ClusterId(1), node: id, founders };
+//! let storage = match Storage::open(directory.path(), Default::default())? {
+//!     Opened::Used(storage) if *storage.identity() == identity => storage,
+//!     Opened::Used(_) => panic!("the directory belongs to another node"),
+//!     Opened::Blank(blank) => blank.initialize(identity.clone(), Vec::new())?,
+//! };
+//! let config = Config { id, log: raft::Config::new(id, Membership::new([id], [])), snapshot_every: u64::MAX };
+//! let driver = Driver::<Server<Raft<Proposal<u64>>, Sum>>::recover(storage, &config, Options::default())?;
+//! let handle = driver.handle();
+//! let network = Tcp::start(listener, handle.clone(), &identity, TcpOptions::new(identity.founders.clone()));
+//! let client = async {
+//!     // Until it is elected, the node refuses commands.
+//!     while handle.call(0).await.is_err() {
+//!         tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+//!     }
+//!     assert_eq!(handle.call(7).await, Ok(7));
+//! };
+//! driver.run(network, client).await?;
+//! # Ok(()) }
+//! ```
 
 mod accept;
 mod bug;

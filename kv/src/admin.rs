@@ -6,7 +6,7 @@ use crate::serve::peer_list;
 use crate::{Exit, Failure, Result, files, program, quote, usage};
 use bytesize::ByteSize;
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Backup, Client, Role, StatusResponse};
+use proofmark_impl::kv::{Backup, Client, Role, StatusResponse, salvage};
 use serde_json::json;
 
 pub(crate) async fn status(client: &Client, format: Format) -> Result {
@@ -92,14 +92,14 @@ pub(crate) async fn move_leader(client: &Client, id: NodeId, format: Format) -> 
 }
 
 pub(crate) async fn snapshot(client: &Client, command: Snapshot, format: Format) -> Result {
-    let (Snapshot::Save { file } | Snapshot::Status { file }) = &command;
-    let backup = match command {
+    let (Snapshot::Save { file, .. } | Snapshot::Status { file }) = &command;
+    let backup = match &command {
         Snapshot::Status { .. } => files::read_snapshot(file)?,
         Snapshot::Save { .. } if file.exists() => {
             return Err(usage(format!("{} exists; name a new file", file.display())));
         }
-        Snapshot::Save { .. } => {
-            let contents = client.snapshot().await?;
+        Snapshot::Save { from, .. } => {
+            let contents = if let Some(directory) = from { salvage(directory)? } else { client.snapshot().await? };
             let backup = Backup::read(&contents).map_err(|problem| Failure(Exit::Io, problem))?;
             files::create(file, &contents)?;
             backup

@@ -203,6 +203,9 @@ pub(crate) enum Snapshot {
     Save {
         /// File, which must not exist
         file: PathBuf,
+        /// Read the directory of a stopped node instead, after the loss of a quorum; it may lack the last writes
+        #[arg(long, value_name = "DIR")]
+        from: Option<PathBuf>,
     },
     /// Check a snapshot, and print its revision and its number of keys
     Status {

@@ -71,7 +71,7 @@ async fn greet(stream: TcpStream, shared: &Shared, clients: Arc<Semaphore>) -> i
             let busy = |_| format!("the node is busy: it has {} clients", shared.options.max_clients);
             Guest::Client(clients.try_acquire_owned().map_err(busy)?)
         };
-        let addresses = shared.members.lock().values().cloned().collect();
+        let addresses = shared.peers.lock().clone();
         Ok((Welcome { version, cluster: shared.cluster, addresses }, guest))
     });
     wire.writer.write(&admitted.as_ref().map(|(welcome, _)| welcome)).await?;

@@ -105,6 +105,10 @@ impl<S: Service> Writer<S> {
     fn run(&mut self, jobs: &Receiver<Job<S>>) -> io::Result<()> {
         loop {
             let is_full = !self.wal.has_reserve();
+            if is_full {
+                // A log that has failed in the background has no reserve either. This returns its error.
+                self.wal.sync().map_err(io::Error::other)?;
+            }
             self.set_full(is_full);
             if self.checkpoint.as_ref().is_some_and(JoinHandle::is_finished) {
                 self.end_checkpoint()?;

@@ -41,7 +41,7 @@ pub struct Welcome {
     pub version: u16,
     /// The node's cluster.
     pub cluster: ClusterId,
-    /// The addresses of the members, as far as the node knows them.
+    /// The addresses of the other members, as far as the node knows them.
     pub addresses: Vec<String>,
 }
 
@@ -49,6 +49,14 @@ impl Hello {
     /// Returns the first frame of this version.
     pub fn new(cluster: Option<ClusterId>, peer: Option<Peer>) -> Self {
         Self { magic: MAGIC, versions: VERSIONS, cluster, peer }
+    }
+
+    /// Finds out whether a node accepts this handshake, and closes the connection again.
+    ///
+    /// # Errors
+    /// If the node cannot be reached, or rejects it.
+    pub async fn probe(&self, address: &str, tls: Option<&Tls>) -> io::Result<Welcome> {
+        Ok(self.connect(address, tls).await?.1)
     }
 
     pub(super) async fn connect(&self, address: &str, tls: Option<&Tls>) -> io::Result<(Wire, Welcome)> {

@@ -93,6 +93,11 @@ impl<R: Part> Storage<R> {
     pub fn identity(&self) -> &Identity {
         &self.identity
     }
+
+    /// Closes it, and returns its records, for tools that read a stopped node.
+    pub fn into_records(self) -> Vec<R> {
+        self.records.into_iter().flatten().collect()
+    }
 }
 
 impl Blank {

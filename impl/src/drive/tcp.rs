@@ -42,7 +42,8 @@ pub(super) struct Shared {
     pub(super) cluster: ClusterId,
     pub(super) node: NodeId,
     pub(super) options: TcpOptions,
-    pub(super) members: Mutex<BTreeMap<NodeId, String>>,
+    /// The addresses of the other members.
+    pub(super) peers: Mutex<Vec<String>>,
     pub(super) pings: Mutex<BTreeMap<NodeId, Ping>>,
 }
 
@@ -76,8 +77,8 @@ impl TcpOptions {
 impl<S: Service> Tcp<S> {
     /// Accepts peers and clients for a node. It must be called within a tokio runtime.
     pub fn start(listener: TcpListener, handle: Handle<S>, identity: &Identity, options: TcpOptions) -> Self {
-        let (cluster, node, members) = (identity.cluster, identity.node, Mutex::new(options.addresses.clone()));
-        let shared = Arc::new(Shared { cluster, node, options, members, pings: Mutex::default() });
+        let Identity { cluster, node, .. } = *identity;
+        let shared = Arc::new(Shared { cluster, node, options, peers: Mutex::default(), pings: Mutex::default() });
         let mut tasks = JoinSet::new();
         tasks.spawn(accept::run(listener, shared.clone(), handle).in_current_span());
         Self { shared, links: BTreeMap::new(), tasks }
@@ -93,8 +94,8 @@ impl<S: Service> Network<S> for Tcp<S> {
 
     fn update(&mut self, addresses: &BTreeMap<NodeId, String>, is_full: bool) {
         let mut peers = if addresses.is_empty() { &self.shared.options.addresses } else { addresses }.clone();
-        self.shared.members.lock().clone_from(&peers);
         peers.remove(&self.shared.node);
+        *self.shared.peers.lock() = peers.values().cloned().collect();
         let mut pings = self.shared.pings.lock();
         pings.retain(|_, ping| ping.at.elapsed() < SILENCE);
         peers.extend(pings.iter().map(|(peer, ping)| (*peer, ping.address.clone())));

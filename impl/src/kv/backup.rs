@@ -62,10 +62,7 @@ impl Downloads {
 
     /// Takes a snapshot, and returns its first part.
     pub(super) fn start(&mut self, id: u64, now: Time, store: &Store) -> Outcome {
-        let contents = (MAGIC, VERSION, store.changes, &store.keys, &store.leases);
-        let mut file = postcard::to_allocvec(&contents).expect("postcard can write the store");
-        file.extend(crc32fast::hash(&file).to_le_bytes());
-        self.0.insert(id, (file.into(), now));
+        self.0.insert(id, (encode(store).into(), now));
         self.part(id, 0, now)
     }
 
@@ -84,6 +81,14 @@ impl Downloads {
     pub(super) fn expire(&mut self, now: Time) {
         self.0.retain(|_, (_, used)| now - *used < IDLE);
     }
+}
+
+/// Returns the contents of a snapshot file.
+pub(super) fn encode(store: &Store) -> Vec<u8> {
+    let contents = (MAGIC, VERSION, store.changes, &store.keys, &store.leases);
+    let mut file = postcard::to_allocvec(&contents).expect("postcard can write the store");
+    file.extend(crc32fast::hash(&file).to_le_bytes());
+    file
 }
 
 const MAGIC: &[u8; 8] = b"PMKVSNAP";

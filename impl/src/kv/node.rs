@@ -87,7 +87,7 @@ impl<L: ReplicatedLog<Entry>> Core for Node<L> {
             planted: config.planted,
         };
         let mut effects = Effects::none().arm(Timer::Tick, TICK);
-        node.with_server(Time::default(), &mut effects, |_, inner| *inner = recovered);
+        node.react(Time::default(), recovered, &mut effects);
         (node, effects)
     }
 
@@ -218,7 +218,8 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         if !self.status().voters.contains(&to) {
             return Err(Rejection::Members(format!("node {to} is not a voter")));
         }
-        self.with_server(now, effects, |server, inner| *inner = server.transfer(now, to));
+        let inner = self.server.transfer(now, to);
+        self.react(now, inner, effects);
         Ok(Response::Done)
     }
 
@@ -273,9 +274,13 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         let (is_removed, (voters, learners)) = (members.is_removed(self.id), members.next(&status, caught_up));
         self.propose(now, started, effects);
         // A leader that removed itself would leave the cluster without one for an election timeout.
-        if !(is_removed && self.hand_over(now, effects)) {
-            self.with_server(now, effects, |server, inner| *inner = server.set_members(now, voters, learners));
-        }
+        let is_ready = |id: &NodeId| is_removed && status.match_index.get(id).is_some_and(|&index| index >= caught_up);
+        let successor = voters.intersection(&status.voters).copied().find(is_ready);
+        let inner = match successor {
+            Some(successor) => self.server.transfer(now, successor),
+            None => self.server.set_members(now, voters, learners),
+        };
+        self.react(now, inner, effects);
     }
 
     fn propose(&mut self, now: Time, commands: Vec<Command>, effects: &mut Effects<Self>) {

@@ -216,7 +216,7 @@ impl ServeOptions {
         blank.initialize(identity, records)
     }
 
-    fn config(&self, identity: &Identity) -> Config<raft::Config> {
+    pub(super) fn config(&self, identity: &Identity) -> Config<raft::Config> {
         let mut log = raft::Config::new(self.id, voters(identity));
         log.election = Wait { least: self.election_timeout, most: 2 * self.election_timeout };
         log.heartbeat = Wait::of(self.election_timeout / 10);

@@ -184,6 +184,7 @@ const MOST_BYTES: u64 = 64 << 20;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use bytes::Bytes;
 
     /// Counts, and answers how often it has.
     #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -232,5 +233,29 @@ mod tests {
         assert_eq!(counter.apply(&SessionCommand::Close { session: third }), SessionOutput::Closed);
         assert_eq!(count(&mut counter, third, 1), SessionOutput::NoSession);
         assert_eq!(count(&mut counter, one, 1), SessionOutput::Done(1));
+    }
+
+    #[test]
+    fn large_answers_end_the_least_recently_used_session() {
+        #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+        struct Large(Bytes);
+
+        impl StateMachine for Large {
+            type Command = ();
+            type Output = Bytes;
+
+            fn apply(&mut self, (): &()) -> Bytes {
+                self.0.clone()
+            }
+        }
+
+        let mut sessions = Sessions::new(Large(vec![0; 30 << 20].into()));
+        for _ in 0..3 {
+            sessions.apply(&SessionCommand::Open { most: 3 });
+        }
+        for (number, session) in (1..).zip([1, 2, 1, 3]) {
+            sessions.apply(&SessionCommand::Apply { session, number, command: () });
+        }
+        assert!(sessions.open.keys().eq(&[1, 3]));
     }
 }

@@ -70,8 +70,21 @@ impl Client {
 
     /// Transfers the leadership, and waits until the node leads.
     pub async fn move_leader(&self, id: NodeId) -> Result<()> {
-        self.call(Request::MoveLeader(id)).await?;
-        self.wait_until(|log| log.leader == Some(id), format!("node {id} has not become the leader")).await
+        // The leader refuses writes while it waits for the node.
+        let mut view = self.member_list().await?;
+        view.members.retain(|other, _| *other == id);
+        if let Some(Err(problem)) = self.member_statuses(&view).await.remove(&id) {
+            return Err(Rejection::Members(format!("node {id} does not answer: {problem}")).into());
+        }
+        let (deadline, mut backoff) = (after(self.router.options.timeout), Backoff::default());
+        while self.member_list().await?.log.leader != Some(id) {
+            if Instant::now() >= deadline {
+                return Err(ClientError::Unknown(format!("node {id} has not become the leader")));
+            }
+            self.call(Request::MoveLeader(id)).await?;
+            backoff.wait().await;
+        }
+        Ok(())
     }
 
     /// Returns the contents of a snapshot file with all writes that were acknowledged before this call.

@@ -1,0 +1,135 @@
+//! Nodes on threads of the test, with simulated disks.
+
+use proofmark_core::NodeId;
+use proofmark_impl::kv::{self, Client, ClientOptions, ServeError, ServeOptions};
+use proofmark_impl::wal::testing::SimulatedDisk;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU16, Ordering};
+use std::time::Duration;
+use tokio::net::TcpSocket;
+use tokio::sync::oneshot;
+
+pub(crate) struct Cluster {
+    pub(crate) nodes: BTreeMap<u16, Node>,
+    pub(crate) client: Client,
+}
+
+/// A node, which stops when it is dropped.
+pub(crate) struct Node {
+    pub(crate) options: ServeOptions,
+    pub(crate) disk: Arc<SimulatedDisk>,
+    stop: Option<oneshot::Sender<()>>,
+    ended: oneshot::Receiver<Result<(), ServeError>>,
+}
+
+impl Cluster {
+    pub(crate) fn start(size: u16, change: impl Fn(&mut ServeOptions)) -> Self {
+        let peers: BTreeMap<_, _> = (1..=size).map(|id| (NodeId(id), address())).collect();
+        let node = |id| {
+            let mut options = ServeOptions::new(NodeId(id), peers.clone(), "/data");
+            options.election_timeout = Duration::from_millis(if size == 1 { 100 } else { 400 });
+            options.wal.segment_bytes = 64 << 10;
+            change(&mut options);
+            (id, Node::start(options, SimulatedDisk::new(0)))
+        };
+        Self { nodes: (1..=size).map(node).collect(), client: Client::new(peers.values(), patient()) }
+    }
+
+    pub(crate) fn node(&mut self, id: u16) -> &mut Node {
+        self.nodes.get_mut(&id).unwrap()
+    }
+
+    /// Returns the leader, once it has heard from all members.
+    pub(crate) async fn leader(&self) -> u16 {
+        wait_for(async || {
+            let view = self.client.member_list().await.unwrap();
+            view.log
+                .leader
+                .filter(|_| view.members.values().filter(|member| member.has_started).count() >= self.nodes.len())
+        })
+        .await
+        .0
+    }
+}
+
+impl Node {
+    pub(crate) fn start(mut options: ServeOptions, disk: SimulatedDisk) -> Self {
+        let ((stop, stopped), (end, ended), disk) = (oneshot::channel(), oneshot::channel(), Arc::new(disk));
+        options.wal.file_system = disk.clone();
+        let run = kv::serve(options.clone(), async { drop(stopped.await) });
+        std::thread::spawn(move || {
+            let result = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(run);
+            end.send(result)
+        });
+        Self { options, disk, stop: Some(stop), ended }
+    }
+
+    pub(crate) fn address(&self) -> &str {
+        &self.options.network.addresses[&self.options.id]
+    }
+
+    pub(crate) async fn stop(&mut self) {
+        self.stop = None;
+        in_time(&mut self.ended).await.unwrap().unwrap();
+    }
+
+    /// Starts a node that has stopped, with what its disk had synced.
+    pub(crate) fn resume(&mut self) {
+        *self = Self::start(self.options.clone(), self.disk.after_power_loss());
+    }
+
+    /// Waits until the node stops by itself, and returns the reason.
+    pub(crate) async fn failure(&mut self) -> String {
+        in_time(&mut self.ended).await.unwrap().unwrap_err().to_string()
+    }
+}
+
+/// Returns the first of three free ports. They are below those of outgoing connections, so none of these takes them.
+pub(crate) fn ports() -> u16 {
+    static NEXT: AtomicU16 = AtomicU16::new(0);
+    let next = || 10_000 + (std::process::id() % 16) as u16 * 500 + NEXT.fetch_add(3, Ordering::Relaxed);
+    // A probe that listened could live on in a process that another test is starting.
+    let is_free = |port| {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.set_reuseaddr(true).and_then(|()| socket.bind(([127, 0, 0, 1], port).into())).is_ok()
+    };
+    std::iter::repeat_with(next).find(|&first| (first..first + 3).all(is_free)).unwrap()
+}
+
+pub(crate) fn address() -> String {
+    format!("127.0.0.1:{}", ports())
+}
+
+pub(crate) fn patient() -> ClientOptions {
+    let mut options = ClientOptions::default();
+    options.timeout = PATIENCE;
+    options
+}
+
+pub(crate) async fn wait_for<T>(mut attempt: impl AsyncFnMut() -> Option<T>) -> T {
+    in_time(async {
+        loop {
+            if let Some(found) = attempt().await {
+                return found;
+            }
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    })
+    .await
+}
+
+pub(crate) async fn wait_until(mut holds: impl AsyncFnMut() -> bool) {
+    wait_for(async || holds().await.then_some(())).await;
+}
+
+pub(crate) async fn in_time<T>(work: impl Future<Output = T>) -> T {
+    tokio::time::timeout(PATIENCE, work).await.expect("it takes too long")
+}
+
+#[track_caller]
+pub(crate) fn assert_has(text: &impl ToString, part: &str) {
+    assert!(text.to_string().contains(part), "`{part}` is not in: {}", text.to_string());
+}
+
+const PATIENCE: Duration = Duration::from_mins(1);

@@ -1,0 +1,99 @@
+//! The command line.
+
+use crate::cluster::{Cluster, address, assert_has, ports, wait_until};
+use crate::process::{Shell, send, suggested};
+use rustix::process::Signal;
+
+#[tokio::test]
+async fn a_local_cluster_survives_the_kill_of_each_node() {
+    let port = ports();
+    let shell = Shell::new(&[0, 1, 2].map(|node| format!("127.0.0.1:{}", port + node)));
+    let serve = format!("serve --cluster 3 --port {port} --election-timeout 400ms");
+    let mut cluster = shell.start(&serve);
+    let output = cluster.prints("Ctrl-C").await;
+    let mut restarted = Vec::new();
+    for (node, rest) in (1..).zip(output.split("process ").skip(1)) {
+        shell.kv(&format!("put greeting {node}")).await;
+        send(rest.split(',').next().unwrap().parse().unwrap(), Signal::KILL);
+        assert_eq!(shell.kv("get greeting").await, format!("{node}\n"));
+        assert_has(&shell.run("kv status", 1).await, "not all members are healthy");
+        restarted
+            .push(shell.start(suggested(&cluster.prints(&format!("serve --id {node}")).await).lines().next().unwrap()));
+        wait_until(async || shell.start("kv status").exit().await == Some(0)).await;
+    }
+    assert_eq!((restarted.len(), cluster.exit().await), (3, Some(4)));
+    assert_has(&shell.run(&serve, 74).await, "choose another --port");
+    for node in &mut restarted {
+        node.stop(Signal::KILL).await;
+    }
+    assert_has(&shell.run(&serve.replace("cluster 3", "cluster 2"), 2).await, "has the data of `serve --cluster 3");
+    cluster = shell.start(&serve);
+    assert_eq!(shell.kv("get greeting").await, "3\n");
+    // No node outlives the command that started it.
+    cluster.stop(Signal::KILL).await;
+    wait_until(async || shell.start("kv status --timeout 1s").exit().await == Some(4)).await;
+}
+
+#[tokio::test]
+async fn commands_print_results_and_exit_with_their_codes() {
+    let cluster = Cluster::start(1, |_| {});
+    let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
+    cluster.client.put("bytes", &b"\xff\x1b[2J\n"[..]).await.unwrap();
+    let watch = shell.start("kv watch a --rev 1");
+    let json =
+        r#"{"create_revision":2,"key":"bytes","lease":0,"mod_revision":2,"value_base64":"/xtbMkoK","version":1}"#;
+    let printed: serde_json::Value = shell.kv("get bytes --format json").await.parse().unwrap();
+    assert_eq!(printed, json.parse::<serde_json::Value>().unwrap());
+    for (line, code, output) in [
+        ("get bytes", 0, r"\xff\u{1b}[2J\n"),
+        ("get a", 1, "the key does not exist"),
+        ("put a -1 --if-missing", 0, "ok, revision 3"),
+        ("put a 2 --if-value 1", 1, "not set: the key does not have the expected value"),
+        ("txn --if 'value a = -1' --then 'put ab \"é ü\"' --then 'get a'", 0, "success, revision 4\nok\na\t-1"),
+        ("get a --prefix --stale", 0, "a\t-1\nab\té ü"),
+        ("get a --until c --count", 0, "3"),
+        ("delete ab", 0, "deleted 1 key, revision 5"),
+        ("put a 3 --ttl 1h", 0, "ok, revision 6, lease 1"),
+        ("lease keep-alive 1 --once", 0, "lease 1 has 1h left"),
+        ("lease revoke 1", 0, "revoked lease 1"),
+        ("lease time-to-live 1", 3, "error: lease 1 does not exist or has expired"),
+        ("member remove 1", 3, "error: node 1 is the last voter"),
+        ("delete ''", 2, "error: the key is empty"),
+        ("snapshot save file", 0, "file has 1 key at revision 7"),
+        ("snapshot save file", 2, "error: file exists; name a new file"),
+    ] {
+        assert_eq!(shell.run(&format!("kv {line}"), code).await, format!("{output}\n"), "{line}");
+    }
+    assert_eq!(watch.prints("DELETE").await, "3\tPUT\ta\t-1\n6\tPUT\ta\t3\n7\tDELETE\ta\n");
+}
+
+#[tokio::test]
+async fn large_ranges_and_snapshots_come_in_parts() {
+    let cluster = Cluster::start(1, |options| options.election_timeout *= 10);
+    let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
+    for key in 0..6 {
+        cluster.client.put(key.to_string(), vec![b'x'; 1 << 20]).await.unwrap();
+    }
+    let keys: String = shell.kv("get '' --prefix --limit 5").await.lines().map(|line| &line[..1]).collect();
+    assert_eq!(keys, "01234");
+    assert_has(&shell.kv("snapshot save file").await, "6 keys");
+}
+
+#[tokio::test]
+async fn wrong_settings_are_refused_before_any_file_is_written() {
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
+    for (arguments, cause) in [
+        ("--id 2 --peers 1=@", "must include this node"),
+        ("--id 1 --peers 1=@,2=@", "the same address"),
+        ("--id 1 --peers 1=@,1=@", "named twice"),
+        ("--id 1 --peers 1=http://@", "HOST:PORT"),
+        ("--id 1 --peers 1=@ --election-timeout 0s", "between 50 ms and 60 s"),
+        ("--id 1 --peers 1=@ --cert file", "needs all of"),
+        ("--cluster 3 --quota 1TB", "at most 512 MiB"),
+        ("--cluster 3 --restore /dev/null", "not a snapshot"),
+    ] {
+        assert_has(&shell.run(&format!("serve {}", arguments.replace('@', &at)), 2).await, cause);
+    }
+    assert!(!shell.directory.path().join("proofmark-data").exists());
+}

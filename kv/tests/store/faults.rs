@@ -1,0 +1,116 @@
+//! Full and failing disks, lost data, lost quorums and overload.
+
+use crate::cluster::{Cluster, Node, assert_has, patient, wait_for, wait_until};
+use proofmark_core::NodeId;
+use proofmark_impl::drive::{Connection, Refusal};
+use proofmark_impl::kv::*;
+use proofmark_impl::wal::testing::{Fault, SimulatedDisk};
+use std::io::ErrorKind;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::task::JoinSet;
+
+#[tokio::test]
+async fn full_disks_refuse_writes_and_serve_reads() {
+    for spares_leader in [false, true] {
+        let cluster = Cluster::start(3, |options| options.wal.segment_bytes = 256 << 10);
+        let (leader, client) = (cluster.leader().await, &cluster.client);
+        client.put("a", vec![0; 200_000]).await.unwrap();
+        let full = cluster.nodes.iter().filter(|(id, _)| !spares_leader || **id != leader);
+        full.clone().for_each(|(_, node)| node.disk.set_capacity(0));
+        wait_until(async || client.put("b", vec![0; 2_000]).await == Err(Refusal::NoSpace.into())).await;
+        assert_eq!(client.get("a").await.unwrap().unwrap().value.len(), 200_000);
+        full.for_each(|(_, node)| node.disk.set_capacity(u64::MAX));
+        wait_until(async || client.put("b", "").await.is_ok()).await;
+    }
+}
+
+#[tokio::test]
+async fn a_failed_sync_stops_the_node_and_is_not_acknowledged() {
+    let mut cluster = Cluster::start(1, |_| {});
+    cluster.leader().await;
+    cluster.client.put("a", "1").await.unwrap();
+    let (client, node) = (cluster.client.clone(), cluster.node(1));
+    // The write succeeds, and the sync after it fails.
+    node.disk.inject(node.disk.operations() + 1, Fault::Error(ErrorKind::Other));
+    let put =
+        tokio::spawn(async move { (client.put("a", "2").await, client.get("a").await.unwrap().unwrap().version) });
+    assert_has(&node.failure().await, "cannot write to its disk");
+    node.resume();
+    assert_eq!(put.await.unwrap(), (Ok(3), 2));
+    assert_eq!(cluster.client.revision().await, Ok(3));
+}
+
+#[tokio::test]
+async fn a_node_refuses_an_empty_or_foreign_directory() {
+    let mut cluster = Cluster::start(3, |_| {});
+    cluster.leader().await;
+    cluster.node(1).stop().await;
+    cluster.leader().await;
+    let options = cluster.node(1).options.clone();
+    assert_has(&Node::start(options.clone(), SimulatedDisk::new(0)).failure().await, "already had a node 1");
+    assert_has(&Node::start(options, cluster.node(2).disk.after_kill()).failure().await, "has the data of node 2");
+}
+
+#[tokio::test]
+async fn a_removal_never_costs_the_quorum_and_stale_reads_need_none() {
+    let mut cluster = Cluster::start(3, |_| {});
+    cluster.leader().await;
+    cluster.client.put("a", "1").await.unwrap();
+    cluster.node(1).stop().await;
+    assert_has(&cluster.client.member_remove(NodeId(2)).await.unwrap_err(), "which is no quorum");
+    let mut options = patient();
+    options.timeout = Duration::from_millis(500);
+    let last = Client::new([cluster.node(3).address()], options);
+    let stale = RangeRequest { serializable: true, ..KeyRange::key("a").into() };
+    let reads_stale = async || last.range(stale.clone()).await.is_ok_and(|found| found.kvs.len() == 1);
+    wait_until(reads_stale).await;
+    cluster.node(2).stop().await;
+    assert!(matches!(last.get("a").await, Err(ClientError::Unavailable(_))));
+    assert!(matches!(last.put("a", "2").await, Err(ClientError::Unavailable(_))));
+    wait_until(reads_stale).await;
+}
+
+#[tokio::test]
+async fn checkpoints_bound_the_log_and_a_late_node_gets_a_snapshot() {
+    let mut cluster = Cluster::start(3, |options| {
+        options.driver.checkpoint_bytes = 50_000;
+        options.limits = Limits { quota_bytes: 50_000, history_bytes: 0 };
+    });
+    cluster.leader().await;
+    cluster.node(1).stop().await;
+    for round in 0..200 {
+        cluster.client.put("a", vec![round; 10_000]).await.unwrap();
+    }
+    wait_until(async || cluster.nodes[&2].disk.files().values().map(Vec::len).sum::<usize>() < 500_000).await;
+    cluster.node(1).resume();
+    wait_until(async || {
+        let statuses = cluster.client.member_statuses(&cluster.client.member_list().await.unwrap()).await;
+        statuses[&NodeId(1)].as_ref().is_ok_and(|status| status.revision == 201)
+    })
+    .await;
+    for node in cluster.nodes.values_mut() {
+        node.stop().await;
+    }
+    cluster.nodes.values_mut().for_each(Node::resume);
+    assert_eq!(cluster.client.get("a").await.unwrap().unwrap().value, vec![199; 10_000]);
+}
+
+#[tokio::test]
+async fn an_overloaded_node_answers_busy_and_recovers() {
+    let cluster = Cluster::start(1, |options| (options.driver.queue_bytes, options.network.max_clients) = (100_000, 2));
+    cluster.leader().await;
+    let open = async || Connection::<Call, Outcome>::open(cluster.nodes[&1].address(), None, None).await;
+    let connection = Arc::new(wait_for(async || open().await.ok()).await);
+    assert_has(&open().await.err().unwrap(), "it has 2 clients");
+    let call = |_| {
+        let (connection, put) = (connection.clone(), PutRequest { key: "a".into(), ..PutRequest::default() });
+        async move { connection.call(Request::Put(put).into()).await.unwrap() }
+    };
+    let answers = (0..5_000).map(call).collect::<JoinSet<_>>().join_all().await;
+    let count = |refusal: Refusal| answers.iter().filter(|answer| answer.as_ref() == Err(&refusal)).count() as u64;
+    assert!(count(Refusal::Busy) > 0);
+    let done = answers.iter().flatten().count() as u64;
+    let applied = cluster.client.put("a", "").await.unwrap() - 2;
+    assert!((done..=done + count(Refusal::Unknown)).contains(&applied), "refused puts have taken effect");
+}

@@ -1,0 +1,112 @@
+//! Version 1 of the protocol and of the files. Never change the files in `tests/version-1` to make a test pass.
+
+use crate::cluster::{Node, address, patient};
+use proofmark_core::NodeId;
+use proofmark_impl::drive::{Answer, Refusal};
+use proofmark_impl::kv::*;
+use proofmark_impl::raft::{self, Message, Payload, Stamp};
+use proofmark_impl::replicated::StateMachine;
+use proofmark_impl::wal::testing::SimulatedDisk;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+fn frozen(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/version-1").join(name)
+}
+
+/// Returns a request of each kind.
+pub(crate) fn requests() -> Vec<Request> {
+    let (put, range) = (PutRequest { key: "key".into(), value: "value".into(), lease: 1 }, KeyRange::prefix("k"));
+    let compare = vec![Compare { key: "key".into(), result: CompareResult::Greater, target: CompareTarget::Mod(1) }];
+    let success =
+        vec![RequestOp::Put(put.clone()), RequestOp::Range(range.clone()), RequestOp::DeleteRange(range.clone())];
+    vec![
+        Request::LeaseGrant { ttl_ms: 3_600_000 },
+        Request::Put(put),
+        Request::Range(RangeRequest { limit: 5, serializable: true, ..range.clone().into() }),
+        Request::Txn(TxnRequest { compare, success, failure: Vec::new() }),
+        Request::DeleteRange(range.clone()),
+        Request::Watch(WatchRequest { range, start_revision: 3 }),
+        Request::LeaseKeepAlive(1),
+        Request::LeaseTimeToLive(1),
+        Request::LeaseRevoke(2),
+        Request::MemberAdd { id: NodeId(4), address: "127.0.0.1:7004".to_owned(), is_learner: true },
+        Request::MemberPromote(NodeId(4)),
+        Request::MemberRemove(NodeId(5)),
+        Request::MemberList,
+        Request::MoveLeader(NodeId(4)),
+        Request::Status,
+        Request::Snapshot,
+        Request::SnapshotPart { id: 6, offset: 7 },
+        Request::SessionOpen,
+        Request::SessionClose(8),
+    ]
+}
+
+fn messages() -> Vec<Message<u8>> {
+    let (term, index, last, last_term, offset, stamp) = (1, 2, 3, 4, 5, Stamp { round: 6, sent: None });
+    let entries = [raft::Entry { term, payload: Payload::Command(7) }].into();
+    vec![
+        Message::PreVote { term, last, last_term },
+        Message::PreVoteResponse { term, granted: false },
+        Message::RequestVote { term, last, last_term, transfer: false },
+        Message::RequestVoteResponse { term, granted: false },
+        Message::AppendEntries { term, previous: 2, previous_term: 3, entries, commit: 4, stamp },
+        Message::Match { term, index, stamp },
+        Message::Mismatch { term, index, hint: 3, hint_term: 4, stamp },
+        Message::InstallSnapshot {
+            term,
+            index,
+            last_term,
+            members: Box::default(),
+            offset,
+            part: "a".into(),
+            is_last: true,
+        },
+        Message::NextPart { index, offset, gap: true },
+        Message::ReadIndex { term, reads: vec![8] },
+        Message::ReadIndexResponse { term, reads: vec![8], index },
+        Message::TimeoutNow { term },
+    ]
+}
+
+#[test]
+fn requests_answers_and_messages_keep_their_bytes() {
+    let (mut store, mut values) = (Store::default(), Vec::new());
+    for request in requests() {
+        let call = Call { session: Some((2, 3)), ..request.into() };
+        let answer: Answer<Outcome> = Ok(store.apply(&Command::Client(call.request.clone())));
+        values.extend([postcard::to_allocvec(&call), postcard::to_allocvec(&answer)]);
+    }
+    let refusals = [Refusal::Busy, Refusal::NotLeader(None), Refusal::NoSpace, Refusal::Unknown];
+    values.extend(refusals.iter().map(postcard::to_allocvec).chain(messages().iter().map(postcard::to_allocvec)));
+    let lines: Vec<_> = values.into_iter().map(|bytes| format!("{:02x?}", bytes.unwrap())).collect();
+    assert_eq!(lines, fs::read_to_string(frozen("wire.txt")).unwrap().lines().collect::<Vec<_>>());
+}
+
+#[tokio::test]
+async fn a_data_directory_and_a_snapshot_still_open() {
+    let files = fs::read_dir(frozen("node-1")).unwrap().map(Result::unwrap);
+    let files = files.map(|file| (Path::new("/data").join(file.file_name()), fs::read(file.path()).unwrap())).collect();
+    let restore = Start::Restore(Backup::read(&fs::read(frozen("snapshot")).unwrap()).unwrap());
+    for (disk, start) in [(SimulatedDisk::from_files(0, files), Start::New), (SimulatedDisk::new(0), restore)] {
+        let mut options = ServeOptions::new(NodeId(1), [(NodeId(1), address())].into(), "/data");
+        (options.start, options.wal.segment_bytes) = (start, 4_096);
+        let node = Node::start(options, disk);
+        let client = Client::new([node.address()], patient());
+        let all = client.range(KeyRange::prefix("").into()).await.unwrap();
+        let keys: Vec<_> = all.kvs.iter().map(|kv| (&kv.key[..], kv.version, kv.lease)).collect();
+        assert_eq!((all.revision, keys), (42, vec![(&b"counter"[..], 40, 0), (b"leased", 1, 1)]));
+        assert_eq!(client.lease_keep_alive(1).await, Ok(LeaseResponse { id: 1, ttl_ms: 3_600_000 }));
+    }
+}
+
+#[test]
+fn each_damaged_or_shortened_snapshot_is_refused() {
+    let file = fs::read(frozen("snapshot")).unwrap();
+    for at in 0..file.len() {
+        let mut damaged = file.clone();
+        damaged[at] ^= 1 << (at % 8);
+        assert!(Backup::read(&damaged).is_err() && Backup::read(&file[..at]).is_err(), "byte {at}");
+    }
+}

@@ -1,0 +1,149 @@
+//! The operators' procedures, on processes under load.
+
+use crate::cluster::{address, assert_has, in_time, patient, wait_until};
+use crate::process::{Process, Shell, suggested};
+use proofmark_impl::kv::{Client, KeyRange};
+use rustix::process::Signal;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::task::{JoinHandle, JoinSet};
+
+/// Clients that count with compare-and-set, and one that watches them. None may see an error, a gap or a repetition.
+struct Load {
+    client: Client,
+    stop: Arc<AtomicBool>,
+    writers: JoinSet<u64>,
+    watcher: JoinHandle<u64>,
+}
+
+impl Load {
+    fn start(endpoints: &[String]) -> Self {
+        let (client, stop) = (Client::new(endpoints, patient()), Arc::new(AtomicBool::new(false)));
+        let writers = (0..4).map(|key| count(client.clone(), key.to_string(), stop.clone())).collect();
+        let mut watcher = Client::new(endpoints, patient()).watch(KeyRange::prefix(""), 2);
+        let watcher = tokio::spawn(async move {
+            let mut revision = 1;
+            loop {
+                for event in watcher.next().await.unwrap() {
+                    revision += 1;
+                    assert_eq!(event.kv().mod_revision, revision);
+                    if event.kv().key == "end" {
+                        return revision;
+                    }
+                }
+            }
+        });
+        Self { client, stop, writers, watcher }
+    }
+
+    /// Waits until the clients have made progress.
+    async fn goes_on(&self) {
+        let before = self.client.revision().await.unwrap();
+        wait_until(async || self.client.revision().await.unwrap() > before + 20).await;
+    }
+
+    async fn finish(self) {
+        self.goes_on().await;
+        self.stop.store(true, Ordering::Relaxed);
+        let writes: u64 = self.writers.join_all().await.iter().sum();
+        assert_eq!(self.client.put("end", "").await, Ok(writes + 2));
+        assert_eq!(in_time(self.watcher).await.unwrap(), writes + 2);
+    }
+}
+
+async fn count(client: Client, key: String, stop: Arc<AtomicBool>) -> u64 {
+    let mut count = 0;
+    while !stop.load(Ordering::Relaxed) {
+        let expected = (count > 0).then(|| format!("{count}").into());
+        count += 1;
+        assert_eq!(client.compare_and_set(key.clone(), expected, format!("{count}")).await, Ok(true));
+        tokio::time::sleep(Duration::from_millis(2)).await;
+    }
+    count
+}
+
+/// Returns the addresses of three nodes, and the commands that start them.
+fn plan() -> ([String; 3], [String; 3]) {
+    let [a, b, c] = [address(), address(), address()];
+    let commands = [1, 2, 3].map(|id| format!("serve --id {id} --peers 1={a},2={b},3={c}"));
+    ([a, b, c], commands)
+}
+
+async fn healthy(shell: &Shell) {
+    wait_until(async || shell.start("kv status").exit().await == Some(0)).await;
+}
+
+#[tokio::test]
+async fn nodes_restart_one_at_a_time() {
+    let (addresses, commands) = plan();
+    let (shell, load) = (Shell::new(&addresses), Load::start(&addresses));
+    let mut nodes = commands.each_ref().map(|command| shell.start(command));
+    for (index, node) in nodes.iter_mut().enumerate() {
+        healthy(&shell).await;
+        shell.kv(&format!("move-leader {}", index + 1)).await;
+        load.goes_on().await;
+        assert_eq!(node.stop(Signal::TERM).await, Some(0));
+        load.goes_on().await;
+        *node = shell.start(&commands[index]);
+    }
+    load.finish().await;
+}
+
+#[tokio::test]
+async fn all_members_are_replaced() {
+    let ((old, commands), (new, _)) = (plan(), plan());
+    let (shell, load) = (Shell::new(&[&old[..], &new].concat()), Load::start(&old));
+    let mut nodes: Vec<Process> = commands.iter().map(|command| shell.start(command)).collect();
+    // A member that never starts holds nothing up.
+    shell.kv(&format!("member add 9 {}", address())).await;
+    let mut joins = Vec::new();
+    for (index, address) in new.iter().enumerate() {
+        let (old, new) = (index + 1, index + 4);
+        joins.push(suggested(&shell.kv(&format!("member add {new} {address} --learner")).await).to_owned());
+        nodes.push(shell.start(&joins[index]));
+        shell.kv(&format!("member promote {new}")).await;
+        shell.kv(&format!("move-leader {}", old.max(2))).await;
+        load.goes_on().await;
+        shell.kv(&format!("member remove {old}")).await;
+        nodes[index].stop(Signal::KILL).await;
+    }
+    assert_has(&shell.run("kv status", 1).await, "joining");
+    shell.kv("member remove 9").await;
+    assert_has(&shell.run(&format!("kv member add 1 {}", old[0]), 3).await, "the ID 1 is taken");
+    for node in &mut nodes[3..] {
+        node.stop(Signal::KILL).await;
+    }
+    nodes.extend(joins.iter().map(|command| shell.start(command)));
+    healthy(&shell).await;
+    load.finish().await;
+}
+
+#[tokio::test]
+async fn a_snapshot_is_consistent_and_starts_a_new_cluster() {
+    let (addresses, commands) = plan();
+    let (shell, load) = (Shell::new(&addresses), Load::start(&addresses));
+    let mut nodes = commands.each_ref().map(|command| shell.start(command));
+    load.goes_on().await;
+    let before = load.client.revision().await.unwrap();
+    shell.kv("snapshot save backup").await;
+    let client = load.client.clone();
+    load.finish().await;
+    let last = client.member_list().await.unwrap();
+    let salvage = format!("kv snapshot save salvaged --from proofmark-data/node-{}", last.log.leader.unwrap());
+    shell.run(&salvage, 74).await;
+    for node in &mut nodes {
+        node.stop(Signal::KILL).await;
+    }
+    assert_has(&shell.run(&salvage, 0).await, &format!("5 keys at revision {}", last.revision));
+    assert_has(&shell.run(&format!("{} --restore backup", commands[0]), 2).await, "use another directory");
+    // A node of the old cluster is still running.
+    let old = shell.start(&commands[2]);
+    let _new = [0, 1].map(|node| shell.start(&format!("{} --restore backup --data-dir new", commands[node])));
+    old.prints("belongs to cluster").await;
+    let client = Client::new(&addresses[..2], patient());
+    let all = client.range(KeyRange::prefix("").into()).await.unwrap();
+    assert!(all.revision >= before);
+    assert_eq!(all.kvs.iter().map(|kv| kv.version).sum::<u64>(), all.revision - 1);
+    assert_eq!(client.compare_and_set("end", None, "").await, Ok(true));
+}

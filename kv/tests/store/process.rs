@@ -1,0 +1,79 @@
+//! The program, as users run it.
+
+use crate::cluster::{in_time, wait_for};
+use rustix::process::{Pid, Signal, kill_process};
+use std::fs::{self, File};
+use std::path::PathBuf;
+use std::process::Stdio;
+use tempfile::TempDir;
+use tokio::process::{Child, Command};
+
+/// A working directory, with endpoints in the environment.
+pub(crate) struct Shell {
+    pub(crate) directory: TempDir,
+    endpoints: String,
+}
+
+/// A command in the background, which is killed when it is dropped.
+pub(crate) struct Process {
+    child: Child,
+    log: PathBuf,
+}
+
+impl Shell {
+    pub(crate) fn new(endpoints: &[String]) -> Self {
+        Self { directory: TempDir::new().unwrap(), endpoints: endpoints.join(",") }
+    }
+
+    pub(crate) fn start(&self, line: &str) -> Process {
+        let log = self.directory.path().join(format!("{}.out", fastrand::u64(..)));
+        let file = File::create(&log).unwrap();
+        let mut command = Command::new(env!("CARGO_BIN_EXE_proofmark-kv"));
+        command
+            .args(shlex::split(line).unwrap())
+            .current_dir(&self.directory)
+            .env("PROOFMARK_ENDPOINTS", &self.endpoints);
+        command.stdin(Stdio::null()).stdout(file.try_clone().unwrap()).stderr(file).kill_on_drop(true);
+        Process { child: command.spawn().unwrap(), log }
+    }
+
+    /// Runs a command, checks its exit code, and returns its output.
+    pub(crate) async fn run(&self, line: &str, code: i32) -> String {
+        let mut process = self.start(line);
+        assert_eq!(process.exit().await, Some(code), "{line}: {}", process.output());
+        process.output()
+    }
+
+    pub(crate) async fn kv(&self, line: &str) -> String {
+        self.run(&format!("kv --timeout 40s {line}"), 0).await
+    }
+}
+
+impl Process {
+    pub(crate) fn output(&self) -> String {
+        fs::read_to_string(&self.log).unwrap()
+    }
+
+    /// Waits for a text in the output, and returns all of that.
+    pub(crate) async fn prints(&self, text: &str) -> String {
+        wait_for(async || Some(self.output()).filter(|output| output.contains(text))).await
+    }
+
+    pub(crate) async fn exit(&mut self) -> Option<i32> {
+        in_time(self.child.wait()).await.unwrap().code()
+    }
+
+    pub(crate) async fn stop(&mut self, signal: Signal) -> Option<i32> {
+        send(self.child.id().unwrap().cast_signed(), signal);
+        self.exit().await
+    }
+}
+
+pub(crate) fn send(process: i32, signal: Signal) {
+    kill_process(Pid::from_raw(process).unwrap(), signal).unwrap();
+}
+
+/// Returns the arguments of the last `serve` command that an output suggests.
+pub(crate) fn suggested(output: &str) -> &str {
+    output[output.rfind("serve --id").unwrap()..].trim_end()
+}

@@ -1,0 +1,85 @@
+//! Bad handshakes and frames close only their own connection, and are logged.
+
+use crate::cluster::{Cluster, address, assert_has, in_time, patient, wait_for};
+use crate::formats::requests;
+use crate::process::Shell;
+use proofmark_core::NodeId;
+use proofmark_impl::drive::{ClusterId, Connection, Hello, Peer};
+use proofmark_impl::kv::{Call, Client, Outcome, Request};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+
+fn frame(body: &[u8]) -> Vec<u8> {
+    [&(body.len() as u32).to_be_bytes(), body].concat()
+}
+
+fn hello(cluster: Option<ClusterId>, peer: Option<Peer>) -> Vec<u8> {
+    frame(&postcard::to_allocvec(&Hello::new(cluster, peer)).unwrap())
+}
+
+/// Sends bytes, and returns what the node sends until it closes the connection.
+async fn exchange(address: &str, bytes: &[u8]) -> Vec<u8> {
+    let (mut stream, mut answer) = (TcpStream::connect(address).await.unwrap(), Vec::new());
+    // The node may close the connection at any time.
+    let _ = stream.write_all(bytes).await.and(stream.shutdown().await);
+    let _ = in_time(stream.read_to_end(&mut answer)).await;
+    answer
+}
+
+#[tokio::test]
+async fn each_bad_connection_is_logged_and_counted() {
+    let (at, metrics, shell) = (address(), address(), Shell::new(&[]));
+    let node = shell.start(&format!("serve --id 1 --peers 1={at} --metrics {metrics}"));
+    let good = wait_for(async || Connection::<Call, Outcome>::open(&at, None, None).await.ok()).await;
+    let (cluster, client) = (Some(good.welcome().cluster), hello(None, None));
+    let peer = |to| Some(Peer { from: NodeId(2), to: NodeId(to), address: address() });
+    let cases = [
+        (b"GET / HTTP/1.1\r\n\r\n".to_vec(), "oversized frame: the limit is 65536 bytes"),
+        (frame(b"PM"), "malformed handshake"),
+        (frame(b"ETCD\x01\x01\0\0"), "not the protocol of proofmark"),
+        (frame(b"PMRK\x02\x03\0\0"), "speaks only versions 1 to 1"),
+        (hello(Some(ClusterId(7)), peer(1)), "not to cluster 00000007"),
+        (hello(None, peer(1)), "must name its cluster"),
+        (hello(cluster, peer(3)), "this is node 1, not node 3"),
+        ([hello(cluster, peer(1)), vec![0xff; 4]].concat(), "the limit is 4194304 bytes"),
+        ([&client[..], &[0, 0x20, 0, 0]].concat(), "the limit is 1572874 bytes"),
+        ([&client[..], &[0, 0, 0, 9]].concat(), "truncated frame"),
+        ([client, frame(&[1, 0, 99])].concat(), "malformed frame"),
+    ];
+    for (bytes, cause) in &cases {
+        exchange(&at, bytes).await;
+        node.prints(cause).await;
+        assert!(matches!(good.call(Request::Status.into()).await, Ok(Ok(Ok(_)))), "{cause}");
+    }
+    // A later program offers more versions and appends fields. It is accepted with version 1.
+    assert_eq!(exchange(&at, &frame(b"PMRK\x01\x05\0\0more")).await[4..6], [0, 1]);
+    Client::new([&at], patient()).put("a", "").await.unwrap();
+    let (mut stream, mut page) = (TcpStream::connect(&metrics).await.unwrap(), String::new());
+    stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await.unwrap();
+    in_time(stream.read_to_string(&mut page)).await.unwrap();
+    assert_has(&page, &format!("proofmark_bad_connections_total {}", cases.len()));
+    assert_has(&page, "proofmark_wal_sync_seconds_count");
+}
+
+#[tokio::test]
+async fn damaged_requests_do_not_stop_a_node() {
+    let mut cluster = Cluster::start(1, |_| {});
+    cluster.leader().await;
+    let mut random = fastrand::Rng::with_seed(1);
+    // A new member would make the node connect to a random address.
+    let adds = |body: &[u8]| {
+        postcard::from_bytes::<(u64, Call)>(body)
+            .is_ok_and(|(_, call)| matches!(*call.request, Request::MemberAdd { .. }))
+    };
+    for request in requests().into_iter().cycle().take(1_000) {
+        let mut body = postcard::to_allocvec(&(1, Call::from(request))).unwrap();
+        let at = random.usize(..body.len());
+        let greatest_number = [&[0xff; 9][..], &[1]].concat();
+        body.splice(at..=at, [vec![random.u8(..20)], Vec::new(), greatest_number][random.usize(..3)].clone());
+        if !adds(&body) {
+            exchange(cluster.nodes[&1].address(), &[hello(None, None), frame(&body)].concat()).await;
+        }
+    }
+    assert!(cluster.client.put("a", "").await.unwrap() > 2, "some requests should still be valid");
+    cluster.node(1).stop().await;
+}
