@@ -1,0 +1,184 @@
+//! Three durable nodes on loopback, compared with etcd.
+
+mod etcd;
+mod nodes;
+mod proofmark;
+mod workload;
+
+use crate::results::{self, Sample, median, name, number};
+use crate::{load, log};
+use anyhow::{Context, Result, ensure};
+use clap::{ValueEnum, value_parser};
+use nodes::{Addresses, Nodes};
+use proofmark_impl::replicated::Bytes;
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+use workload::{KEYS, Operation, Workload};
+
+#[derive(clap::Args)]
+pub struct Options {
+    /// Our server: proofmark-kv or proofmark
+    #[arg(long, value_name = "PROGRAM", default_value = "target/release/proofmark-kv")]
+    server: PathBuf,
+    /// The server of etcd
+    #[arg(long, value_name = "PROGRAM", default_value = "etcd")]
+    etcd: PathBuf,
+    /// Measure only these contenders
+    #[arg(long, value_delimiter = ',')]
+    only: Vec<Contender>,
+    /// Operations to measure
+    #[arg(long, value_delimiter = ',', default_value = "put,get")]
+    operations: Vec<Operation>,
+    /// Numbers of concurrent clients
+    #[arg(long, value_delimiter = ',', default_value = "1,16,64")]
+    #[arg(value_parser = value_parser!(u16).range(1..=i64::from(KEYS)))]
+    clients: Vec<u16>,
+    /// Number of connections that the clients share
+    #[arg(long, default_value = "1")]
+    connections: NonZeroUsize,
+    /// Length of a run of puts; gets run for a quarter of it
+    #[arg(long, default_value_t = 5_000)]
+    milliseconds: u32,
+    /// Number of runs of each case
+    #[arg(long, default_value = "3")]
+    runs: NonZeroUsize,
+    /// Directory on the disk to measure
+    #[arg(long, default_value = ".")]
+    directory: PathBuf,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+enum Contender {
+    Proofmark,
+    Etcd,
+}
+
+/// A connection to a store, and the way to run its servers. Clones share the connection.
+trait Store: Clone + Send + 'static {
+    /// Name of the metric that is 1 on the leader.
+    const IS_LEADER: &str;
+    /// Name of the metric that counts syncs of the write-ahead log.
+    const SYNCS: &str;
+    /// Name of the metric that counts checkpoints.
+    const CHECKPOINTS: &str;
+
+    /// Adds the arguments for the node at `index` to a server's command.
+    fn configure(command: &mut Command, index: usize, nodes: &[Addresses], directory: &Path);
+
+    async fn connect(address: SocketAddr) -> Result<Self>;
+
+    fn put(&mut self, key: Bytes, value: Bytes) -> impl Future<Output = Result<()>> + Send;
+
+    /// Reads a key linearizably. Returns its version, which is the number of its puts, and its value.
+    fn get(&mut self, key: Bytes) -> impl Future<Output = Result<Option<(u64, Bytes)>>> + Send;
+}
+
+/// All runs of one contender in one case.
+#[derive(Default)]
+struct Runs {
+    samples: Vec<Sample>,
+    /// Syncs per node and operation.
+    syncs: Vec<f64>,
+    /// Median time of a write and sync of a raw file just before the run, in microseconds.
+    raw_syncs: Vec<f64>,
+    /// Checkpoints per node in all runs together.
+    checkpoints: f64,
+}
+
+type Results = BTreeMap<(Operation, u16, Contender), Runs>;
+
+/// Runs the suite and prints its table.
+pub fn run(options: &Options) -> Result<()> {
+    for contender in results::turns(&options.only, NonZeroUsize::MIN) {
+        println!("{}", options.version(contender)?);
+    }
+    let mut results = Results::new();
+    for contender in results::turns(&options.only, options.runs) {
+        let runtime = load::runtime()?;
+        match contender {
+            Contender::Proofmark => runtime.block_on(turn::<proofmark::Connection>(options, contender, &mut results)),
+            Contender::Etcd => runtime.block_on(turn::<etcd::Connection>(options, contender, &mut results)),
+        }?;
+    }
+    println!("Connections to the leader: {}\n", options.connections);
+    print(&results);
+    Ok(())
+}
+
+impl Options {
+    fn program(&self, contender: Contender) -> &Path {
+        match contender {
+            Contender::Proofmark => &self.server,
+            Contender::Etcd => &self.etcd,
+        }
+    }
+
+    /// Returns the version of a server, or an error that says how to get the program.
+    fn version(&self, contender: Contender) -> Result<String> {
+        let advice = match contender {
+            Contender::Proofmark => "build it with `cargo build --release -p proofmark-kv`, or pass --server",
+            Contender::Etcd => "install it with `apt install etcd-server`, or pass --etcd or `--only proofmark`",
+        };
+        let program = self.program(contender);
+        let output = Command::new(program).arg("--version").output();
+        let output = output.with_context(|| format!("cannot run {} ({advice})", program.display()))?;
+        Ok(String::from_utf8_lossy(&output.stdout).lines().next().unwrap_or_default().to_owned())
+    }
+}
+
+/// Starts a new cluster, and runs each case once on it.
+async fn turn<S: Store>(options: &Options, contender: Contender, results: &mut Results) -> Result<()> {
+    let nodes = Nodes::start::<S>(options.program(contender), &options.directory)?;
+    let result = measure::<S>(options, contender, &nodes, results).await;
+    result
+        .with_context(|| format!("{} failed; the logs of its nodes end with:\n{}cause", name(&contender), nodes.logs()))
+}
+
+async fn measure<S: Store>(options: &Options, contender: Contender, nodes: &Nodes, all: &mut Results) -> Result<()> {
+    let leader = load::retry(async || nodes.leader(S::IS_LEADER)).await?;
+    let workload = Workload::<S>::prepare(leader, options.connections.get()).await?;
+    for &operation in &options.operations {
+        // Gets cause no periodic work such as checkpoints, so a shorter run is representative.
+        let divisor = if operation == Operation::Get { 4 } else { 1 };
+        let duration = Duration::from_millis(options.milliseconds.into()) / divisor;
+        for &clients in &options.clients {
+            let runs = all.entry((operation, clients, contender)).or_default();
+            if (operation, clients) == (Operation::Put, 1) {
+                runs.raw_syncs.push(log::raw_sync(&options.directory)?.p50);
+            }
+            workload.run(operation, clients, duration / 10).await?;
+            let before = nodes.means([S::SYNCS, S::CHECKPOINTS])?;
+            let sample = workload.run(operation, clients, duration).await?;
+            let after = nodes.means([S::SYNCS, S::CHECKPOINTS])?;
+            ensure!(operation == Operation::Get || after[0] > before[0], "the metric {} has not grown", S::SYNCS);
+            ensure!(nodes.leader(S::IS_LEADER)? == leader, "the leader has changed; run again on a quiet machine");
+            eprintln!("{}, {} × {clients}: {sample}", name(&contender), name(&operation));
+            runs.samples.push(sample);
+            runs.syncs.push((after[0] - before[0]) / sample.operations as f64);
+            runs.checkpoints += after[1] - before[1];
+        }
+    }
+    workload.visit_all_keys(Operation::Get).await
+}
+
+fn print(results: &Results) {
+    results::print_header(
+        "operation | clients | store | per second | ratio to etcd | p50, µs | p99, µs | syncs | checkpoints",
+    );
+    for (&(operation, clients, contender), runs) in results {
+        let etcd = results.get(&(operation, clients, Contender::Etcd)).filter(|_| contender != Contender::Etcd);
+        let cells = results::cells(&runs.samples, etcd.map(|runs| &runs.samples));
+        let (operation, store, syncs) = (name(&operation), name(&contender), median(runs.syncs.iter().copied()));
+        println!("| {operation} | {clients} | {store} | {cells} | {syncs:.2} | {:.0} |", runs.checkpoints);
+    }
+    println!("\nSyncs are per node and operation. Checkpoints are per node, in all runs together.");
+    for ((_, _, contender), runs) in results.iter().filter(|(_, runs)| !runs.raw_syncs.is_empty()) {
+        let ratio = median(runs.samples.iter().zip(&runs.raw_syncs).map(|(put, sync)| put.p50 / sync));
+        let sync = number(median(runs.raw_syncs.iter().copied()));
+        println!("With 1 client, a put of {} takes as long as {ratio:.1} raw syncs of {sync} µs.", name(contender));
+    }
+}

@@ -1,0 +1,47 @@
+//! Benchmarks of the key-value store, the driver and the write-ahead log. `docs/BENCHMARKS.md` describes the method.
+
+mod cluster;
+mod interrupt;
+mod kv;
+mod load;
+mod log;
+mod results;
+
+use anyhow::{Context, Result};
+use clap::Parser;
+use std::path::Path;
+use std::process::ExitCode;
+use tempfile::TempDir;
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// Measure proofmark and its peers in turn. Tables go to standard output, single runs to standard error
+#[derive(Parser)]
+enum Suite {
+    /// Three durable nodes on loopback, compared with etcd
+    Kv(kv::Options),
+    /// Three nodes in one process, compared with openraft
+    Cluster(cluster::Options),
+    /// The write-ahead log, compared with a raw file, okaywal, raft-engine and redb
+    Log(log::Options),
+}
+
+fn main() -> ExitCode {
+    let suite = Suite::parse();
+    let result = interrupt::listen().and_then(|()| match suite {
+        Suite::Kv(options) => kv::run(&options),
+        Suite::Cluster(options) => cluster::run(&options),
+        Suite::Log(options) => log::run(&options),
+    });
+    if let Err(error) = interrupt::check().and(result) {
+        eprintln!("error: {error:#}");
+        return ExitCode::FAILURE;
+    }
+    ExitCode::SUCCESS
+}
+
+/// Creates the data directory of a run. The system's temporary directory is no default, because it may be in memory.
+fn scratch_directory(parent: &Path) -> Result<TempDir> {
+    TempDir::with_prefix_in("proofmark-bench-", parent).context("--directory must be a writable directory")
+}
