@@ -13,7 +13,7 @@ mod shrink;
 pub use runs::links_of;
 pub(crate) use runs::options;
 pub use runs::{Linkage, Links, Plan};
-pub(crate) use seeds::judge_seeds;
+pub use seeds::judge_seeds;
 pub(crate) use shrink::fewer;
 
 use crate::cluster::{Cluster, Envelope, Event, Member, State, System};

@@ -21,6 +21,7 @@ mod schedule;
 
 pub use dice::Dice;
 pub use faults::{Fault, Faults, Fired, Spell};
+pub use network::Network;
 
 use crate::cluster::{Cluster, Envelope, Event, Member, System};
 use proofmark_check::saved::hex;

@@ -8,6 +8,7 @@ pub mod itf;
 pub mod mutants;
 pub mod replay;
 mod rows;
+pub mod service;
 pub mod store;
 mod subject;
 pub mod trace;

@@ -347,7 +347,7 @@ pub fn judge_guard_by(
     Ok(Some(found.into_iter().map(result).collect()))
 }
 
-fn of_link(mutant: &MutantRow, found: &Conformance, place: String) -> MutantResult {
+pub(crate) fn of_link(mutant: &MutantRow, found: &Conformance, place: String) -> MutantResult {
     let evidence = mutant.evidence(found.link);
     let by = found.divergence.as_ref().map(|divergence| divergence.evidence.clone());
     let verdict = match &by {

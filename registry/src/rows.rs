@@ -4,6 +4,7 @@
 //! a user may get wrong (names, constants, what a bound does not have) is refused when a [`Case`] is made, before
 //! anything runs.
 
+use crate::service::ServiceRow;
 use crate::{Claim, InputError, Subject};
 use proofmark_check::judgement::{Asked, Judgement};
 use proofmark_check::memory;
@@ -29,6 +30,7 @@ use std::sync::Arc;
 pub struct Registry {
     rows: Vec<Row>,
     systems: Vec<SystemRow>,
+    services: Vec<ServiceRow>,
     traces: Vec<(&'static str, Box<dyn Traces>)>,
 }
 
@@ -132,6 +134,13 @@ impl Registry {
         self
     }
 
+    /// Adds a service: a complete program that is tested from the outside.
+    #[must_use]
+    pub fn service_row(mut self, row: ServiceRow) -> Self {
+        self.services.push(row);
+        self
+    }
+
     /// Adds a check of traces whose format only this model has.
     #[must_use]
     pub fn traces(mut self, model: &'static str, traces: impl Traces + 'static) -> Self {
@@ -208,6 +217,11 @@ impl Registry {
         &self.systems
     }
 
+    /// The services, in the order in which they were added.
+    pub fn services(&self) -> &[ServiceRow] {
+        &self.services
+    }
+
     /// The models, then the clusters of the systems, which are models too.
     pub fn rows_and_clusters(&self) -> impl Iterator<Item = &Row> + Clone {
         self.rows.iter().chain(self.systems.iter().map(|system| &system.cluster))
@@ -227,7 +241,8 @@ impl Registry {
     /// # Errors
     /// When there is none; the text lists those that there are.
     pub fn find_system(&self, name: &str) -> Result<&SystemRow, InputError> {
-        let names = self.systems.iter().map(|system| system.name);
+        let names =
+            self.systems.iter().map(|system| system.name).chain(self.services.iter().map(|service| service.name));
         self.systems.iter().find(|row| row.name == name).ok_or_else(|| InputError::unknown("system", name, names))
     }
 
@@ -256,6 +271,11 @@ impl Registry {
             if row.bounds.is_empty() {
                 return Err(InputError::new(format!("registry: the model `{}` has no bounds; add one", row.name)));
             }
+        }
+        seen.extend(self.systems.iter().map(|system| system.name));
+        let mut services = self.services.iter().flat_map(ServiceRow::names);
+        if let Some(name) = services.find(|name| !is_proper(name) || !seen.insert(name)) {
+            return Err(InputError::new(format!("registry: duplicate or invalid name `{name}` of a service")));
         }
         self.systems.iter().try_for_each(SystemRow::has_proper_cases)
     }

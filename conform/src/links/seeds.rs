@@ -13,7 +13,7 @@ use std::time::Instant;
 ///
 /// # Errors
 /// The first one of `judge`.
-pub(crate) fn judge_seeds<R: Send>(
+pub fn judge_seeds<R: Send>(
     seeds: &Range<u64>,
     watch: &dyn Watch,
     judge: impl Fn(u64) -> Result<R, InputError> + Sync,

@@ -42,7 +42,7 @@ impl Dice {
     }
 
     /// A number of nanoseconds within the bounds, both included; the least when they are the wrong way round.
-    pub(super) fn wait(&mut self, wait: Wait) -> u64 {
+    pub fn wait(&mut self, wait: Wait) -> u64 {
         let (least, most) = (nanos(wait.least), nanos(wait.most));
         least.saturating_add(self.below(most.saturating_sub(least).saturating_add(1)))
     }

@@ -238,7 +238,8 @@ impl Fired {
         Fault::ALL.into_iter().filter(|&fault| self.of(fault) == 0).collect()
     }
 
-    pub(super) fn count(&mut self, fault: Fault) {
+    /// Counts one occurrence of a fault.
+    pub fn count(&mut self, fault: Fault) {
         *self.0.entry(fault).or_default() += 1;
     }
 }

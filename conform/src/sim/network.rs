@@ -5,9 +5,9 @@ use super::{Dice, Fault, Faults, Fired};
 use proofmark_core::{NodeId, Wait};
 use std::collections::BTreeMap;
 
-/// The cuts that there are, by the order in which they were made.
+/// A simulated network and its partitions.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Network {
+pub struct Network {
     cuts: BTreeMap<u64, Cut>,
     made: u64,
 }
@@ -23,7 +23,7 @@ struct Cut {
 
 impl Network {
     /// How long each copy of a message is on its way: no copy of one that is lost, two of one that is repeated.
-    pub(super) fn copies(latency: Wait, faults: &Faults, dice: &mut Dice, fired: &mut Fired) -> Vec<u64> {
+    pub fn copies(latency: Wait, faults: &Faults, dice: &mut Dice, fired: &mut Fired) -> Vec<u64> {
         if dice.per_mille(faults.loss) {
             fired.count(Fault::Loss);
             return Vec::new();
@@ -44,7 +44,7 @@ impl Network {
 
     /// Cuts the network between two sets of nodes, none of them empty, and names the cut; with fewer than two nodes
     /// there is none.
-    pub(super) fn cut(&mut self, nodes: usize, one_way: bool, dice: &mut Dice) -> Option<u64> {
+    pub fn cut(&mut self, nodes: usize, one_way: bool, dice: &mut Dice) -> Option<u64> {
         let alone = dice.place(nodes).filter(|_| nodes > 1)?;
         let mut sides: Vec<_> = (0..nodes).map(|_| dice.per_mille(500)).collect();
         if sides.iter().all(|side| *side == sides[0]) {
@@ -56,17 +56,17 @@ impl Network {
     }
 
     /// Heals a cut.
-    pub(super) fn heal(&mut self, cut: u64) {
+    pub fn heal(&mut self, cut: u64) {
         self.cuts.remove(&cut);
     }
 
     /// Heals every cut.
-    pub(super) fn heal_all(&mut self) {
+    pub fn heal_all(&mut self) {
         self.cuts.clear();
     }
 
     /// Whether a message that would arrive now does: what meets a cut is lost.
-    pub(super) fn lets_through(&self, from: NodeId, to: NodeId, fired: &mut Fired) -> bool {
+    pub fn lets_through(&self, from: NodeId, to: NodeId, fired: &mut Fired) -> bool {
         let side = |cut: &Cut, node: NodeId| cut.sides.get(node.index()).copied().unwrap_or_default();
         let parts = |cut: &&Cut| side(cut, from) != side(cut, to) && !(cut.one_way && side(cut, to));
         let Some(cut) = self.cuts.values().find(parts) else { return true };
