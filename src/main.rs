@@ -1,7 +1,7 @@
-//! The command line of proofmark for its own models.
+//! The command line of proofmark for its own models and its key-value store.
 
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    proofmark_harness::cli::main(proofmark::registry())
+    proofmark_harness::cli::main_with(proofmark::registry, &proofmark_kv::commands(), proofmark_kv::main)
 }

@@ -92,12 +92,13 @@ const RULE: &[Row] = &[
             "proofmark-conform",
             "proofmark-registry",
             "proofmark-model-*",
+            "proofmark-mapping-raft-traces",
         ],
         stateright: false,
     },
     Row {
         name: "proofmark",
-        ours: &["proofmark-vocabulary", "proofmark-models", "proofmark-mapping-*", "proofmark-harness"],
+        ours: &["proofmark-vocabulary", "proofmark-models", "proofmark-mapping-*", "proofmark-harness", "proofmark-kv"],
         stateright: false,
     },
     // A workspace of its own: nothing else builds it, and nothing may import it.

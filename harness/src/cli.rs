@@ -1,5 +1,6 @@
 //! The command line: [`main`] gives any crate all of it for the models of its registry.
 
+mod added;
 mod args;
 pub(crate) mod behaviour;
 mod bench;
@@ -17,13 +18,15 @@ mod pages;
 
 mod pin;
 mod replay;
+mod services;
 mod session;
 pub(crate) mod trace;
 mod verify;
 mod watch;
 
 use args::{Cli, Command};
-use clap::{CommandFactory, FromArgMatches};
+use clap::FromArgMatches;
+use clap::error::ErrorKind;
 use output::{Output, note};
 use proofmark_check::panics;
 use proofmark_input::excerpt::FileError;
@@ -46,11 +49,30 @@ type Ended = Result<u8, Failure>;
 
 /// Runs the command line of this process for the models of `registry`.
 pub fn main(registry: Registry) -> ExitCode {
+    run_process(registry, &[])
+}
+
+/// Runs the command line like [`main`], with commands of the program's own in the help, the completions and the man page.
+///
+/// If the first argument names one of `commands`, this only calls `run_command`, which parses the arguments itself. The
+/// options of the harness do not apply then, and it installs no handlers for signals and panics.
+pub fn main_with(
+    registry: impl FnOnce() -> Registry,
+    commands: &[clap::Command],
+    run_command: impl FnOnce() -> ExitCode,
+) -> ExitCode {
+    if std::env::args_os().nth(1).is_some_and(|first| added::is_named(commands, first)) {
+        return run_command();
+    }
+    run_process(registry(), commands)
+}
+
+fn run_process(registry: Registry, added: &[clap::Command]) -> ExitCode {
     interrupt::install();
     panics::install();
     let arguments: Vec<OsString> = std::env::args_os().collect();
     let registry = Arc::new(registry);
-    let code = match panics::catch(|| run(&registry, &arguments)) {
+    let code = match panics::catch(|| run(&registry, added, &arguments)) {
         Ok(code) => code,
         Err(said) => tell(&Failure::Internal(said)),
     };
@@ -59,15 +81,20 @@ pub fn main(registry: Registry) -> ExitCode {
     ExitCode::from(code)
 }
 
-fn run(registry: &Arc<Registry>, arguments: &[OsString]) -> u8 {
+fn run(registry: &Arc<Registry>, added: &[clap::Command], arguments: &[OsString]) -> u8 {
     if cases::is_child(arguments) {
         let ended = registry.validate().map_err(Failure::from).and_then(|()| cases::run_here(registry, arguments));
         return ended.unwrap_or_else(|failure| tell(&failure));
     }
     let program = arguments.first().and_then(|path| Path::new(path).file_stem());
     let program = program.map_or_else(|| "proofmark".to_owned(), |name| name.to_string_lossy().into_owned());
-    let parser = Cli::command().name(program.clone()).bin_name(program.clone());
-    let parsed = parser.try_get_matches_from(arguments).and_then(|matches| Cli::from_arg_matches(&matches));
+    let mut parser = added::command_line(&program, added);
+    let parsed = parser.try_get_matches_from_mut(arguments).and_then(|matches| match matches.subcommand_name() {
+        Some(name) if added::is_named(added, name) => {
+            Err(parser.error(ErrorKind::ArgumentConflict, format!("`{name}` must be the first argument")))
+        }
+        _ => Cli::from_arg_matches(&matches),
+    });
     let cli = match parsed {
         Ok(cli) => cli,
         Err(shown) => return show_clap(&shown),
@@ -78,7 +105,7 @@ fn run(registry: &Arc<Registry>, arguments: &[OsString]) -> u8 {
     let mut session = Session::new(registry, cli.everywhere, &program, command);
     let report = matches!(cli.command, None | Some(Command::Verify(_))).then_some(Path::new(verify::DEFAULT_REPORT));
     let ended =
-        panics::catch(|| execute(&mut session, cli.command)).unwrap_or_else(|said| Err(Failure::Internal(said)));
+        panics::catch(|| execute(&mut session, cli.command, added)).unwrap_or_else(|said| Err(Failure::Internal(said)));
     let code = ended.unwrap_or_else(|failure| {
         let code = tell(&failure);
         if let Failure::Internal(said) = failure {
@@ -89,7 +116,7 @@ fn run(registry: &Arc<Registry>, arguments: &[OsString]) -> u8 {
     session.ended(code)
 }
 
-fn execute(session: &mut Session<'_>, command: Option<Command>) -> Ended {
+fn execute(session: &mut Session<'_>, command: Option<Command>, added: &[clap::Command]) -> Ended {
     session.registry.validate()?;
     match command {
         None => verify::run(session, args::Verify::default()),
@@ -103,8 +130,8 @@ fn execute(session: &mut Session<'_>, command: Option<Command>) -> Ended {
         Some(Command::Pin { counterexample }) => pin::run(session, &counterexample),
         Some(Command::Explore(options)) => explore::run(session, &options),
         Some(Command::Bench { names }) => bench::run(session, &names),
-        Some(Command::Completions { shell }) => pages::completions(session, shell),
-        Some(Command::Man) => pages::man(session),
+        Some(Command::Completions { shell }) => pages::completions(session, shell, added),
+        Some(Command::Man) => pages::man(session, added),
     }
 }
 

@@ -15,7 +15,7 @@ pub use proofmark_conform::{
 };
 pub use proofmark_explore as explore;
 pub use proofmark_input::excerpt;
-pub use proofmark_registry::{corpus, itf, mutants, replay, store};
+pub use proofmark_registry::{corpus, itf, mutants, replay, service, store};
 pub use proofmark_report as report;
 
 /// Searches the states of a model and judges its properties.

@@ -37,7 +37,7 @@ pub(super) enum Command {
     Verify(Verify),
     /// List the models and systems, or show some in full: constants, actions, variables, bounds and mutants
     List {
-        /// Models and systems to show in full
+        /// Models, systems and services to show in full
         #[arg(value_name = "MODEL|SYSTEM")]
         names: Vec<String>,
         /// Show all of them in full
@@ -52,7 +52,7 @@ pub(super) enum Command {
     Trace(Trace),
     /// Plant bugs and show which property or link catches each
     Mutants {
-        /// Models and systems whose mutants are planted (default: all)
+        /// Models, systems and services whose mutants are planted (default: all models and systems)
         #[arg(value_name = "MODEL|SYSTEM")]
         targets: Vec<String>,
     },
@@ -109,10 +109,10 @@ pub(super) enum ProfileArg {
 /// What `conform` takes.
 #[derive(Debug, Args)]
 pub(super) struct Conform {
-    /// Systems to check
+    /// Systems and services to check
     #[arg(value_name = "SYSTEM")]
     pub(super) systems: Vec<String>,
-    /// Check all systems
+    /// Check all systems, but no services
     #[arg(long, conflicts_with = "systems")]
     pub(super) all: bool,
     /// Links to run (default: all)
@@ -124,6 +124,9 @@ pub(super) struct Conform {
     /// Run this seed only; it may lack actions and faults without being vacuous
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u64).range(..u64::MAX))]
     pub(super) seed: Option<u64>,
+    /// Time for which a service runs as real processes, such as 10m
+    #[arg(long, value_name = "DUR", value_parser = duration, conflicts_with = "trace")]
+    pub(super) duration: Option<Duration>,
     /// Change a constant; may be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = setting)]
     pub(super) set: Vec<(String, String)>,

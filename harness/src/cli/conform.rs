@@ -3,7 +3,7 @@
 use super::args::{Conform, defaults};
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG};
 use super::session::Session;
-use super::{Ended, Failure, cases, exit, human, interrupt, panics};
+use super::{Ended, Failure, cases, exit, human, interrupt, panics, services};
 use anstyle::Style;
 use proofmark_check::Options;
 use proofmark_check::judgement::{Judgement, Verdict};
@@ -24,7 +24,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Conform) -> Ended {
     }
     let registry = session.registry;
     let mut systems: Vec<&SystemRow> = Vec::new();
-    for name in &asked.systems {
+    for name in asked.systems.iter().filter(|name| services::names(registry).all(|known| known != *name)) {
         let system = named(registry, name)?;
         if systems.iter().all(|known| known.name != system.name) {
             systems.push(system);
@@ -33,8 +33,10 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Conform) -> Ended {
     if asked.all {
         systems.extend(registry.systems());
     }
-    if systems.is_empty() {
-        let names: Vec<_> = registry.systems().iter().map(|system| system.name).collect();
+    let suites = services::plan(registry, asked)?;
+    if systems.is_empty() && suites.is_empty() {
+        let names: Vec<_> =
+            registry.systems().iter().map(|system| system.name).chain(services::names(registry)).collect();
         let there =
             if names.is_empty() { "there are none".to_owned() } else { format!("available: {}", names.join(", ")) };
         return Err(Failure::Usage(format!("name a system, or use --all\n  {there}")));
@@ -55,7 +57,9 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Conform) -> Ended {
     if let (Some(file), Some(seed)) = (&asked.record, asked.seed) {
         record(session, &planned, seed, file)?;
     }
-    let (code, all) = conform(session, &planned, Shown::Each);
+    let (code, _) = conform(session, &planned, Shown::Each);
+    let code = exit::worse(code, services::conform(session, &suites)?);
+    let all = !interrupt::requested();
     if !all {
         session.stopped("not all links were run".to_owned());
     }

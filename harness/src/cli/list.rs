@@ -1,12 +1,12 @@
 //! `list`: what there is to check.
 
-use super::output::{FAINT, STRONG};
+use super::output::{FAINT, Output, STRONG};
 use super::session::Session;
-use super::{Ended, exit, panics};
+use super::{Ended, exit, panics, services};
 use proofmark_conform::interleave::{Case, Explorer};
 use proofmark_conform::links::Link;
 use proofmark_conform::outside::value;
-use proofmark_registry::{InputError, Registry, Row, SystemRow};
+use proofmark_registry::{InputError, MutantRow, Registry, Row, SystemRow};
 use proofmark_report::words::{self, count, plural};
 use proofmark_vocabulary::{Bound, Describe, Domain, Model, Profile, Value};
 use serde_json::{Value as Json, json};
@@ -36,7 +36,7 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> End
             details_of(session, row);
             session.out.line("");
         } else {
-            brief(session, row.name, row, width);
+            brief(session, row.name, row.about, width);
         }
     }
     for system in systems.iter().filter(|system| is_asked(system.name) || is_asked(system.cluster.name)) {
@@ -58,7 +58,21 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> End
             cases_of(session, system);
             session.out.line("");
         } else {
-            brief(session, &format!("{} (code)", system.name), &system.cluster, width);
+            brief(session, &format!("{} (code)", system.name), system.cluster.about, width);
+        }
+    }
+    for service in registry.services().iter().filter(|service| service.names().any(is_asked)) {
+        if session.json() {
+            // Scripts rely on each line of the plain list having the fields of a model.
+            if !names.is_empty() {
+                session.json_line(&services::object(service))?;
+            }
+        } else if session.everywhere.quiet {
+            session.out.line(service.name);
+        } else if in_full {
+            services::describe(session, service);
+        } else {
+            brief(session, &format!("{} (service)", service.name), service.about, width);
         }
     }
     if !in_full && !session.json() && !session.everywhere.quiet {
@@ -69,14 +83,18 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> End
     Ok(exit::OK)
 }
 
-/// Names of the models, the systems and their clusters.
+/// Names of the models, the systems, their clusters and the services.
 fn known(registry: &Registry) -> impl Iterator<Item = &str> + Clone {
-    registry.rows_and_clusters().map(|row| row.name).chain(registry.systems().iter().map(|system| system.name))
+    registry
+        .rows_and_clusters()
+        .map(|row| row.name)
+        .chain(registry.systems().iter().map(|system| system.name))
+        .chain(services::names(registry))
 }
 
 /// A line about a model or a system: the first sentence of what it says of itself.
-fn brief(session: &mut Session<'_>, name: &str, row: &Row, width: usize) {
-    let about = row.about.split_once(". ").map_or(row.about, |(first, _)| first);
+fn brief(session: &mut Session<'_>, name: &str, about: &str, width: usize) {
+    let about = about.split_once(". ").map_or(about, |(first, _)| first);
     let about = about.lines().map(str::trim).collect::<Vec<_>>().join(" ");
     session.out.line(format_args!("{STRONG}{name:width$}{STRONG:#}  {}", about.trim_end_matches('.')));
 }
@@ -111,10 +129,14 @@ fn details_of(session: &mut Session<'_>, row: &Row) {
             out.line(format_args!("    {:width$}  {FAINT}{line}{FAINT:#}", ""));
         }
     }
-    if !row.mutants.is_empty() {
+    mutants_of(out, &row.mutants);
+}
+
+pub(super) fn mutants_of(out: &mut Output, mutants: &[MutantRow]) {
+    if !mutants.is_empty() {
         out.line("  mutants");
-        let width = row.mutants.iter().map(|mutant| mutant.name.len()).max().unwrap_or(0);
-        for mutant in &row.mutants {
+        let width = mutants.iter().map(|mutant| mutant.name.len()).max().unwrap_or(0);
+        for mutant in mutants {
             let told = mutant.expected.iter().map(|(link, evidence)| match link {
                 Link::Model => format!("{evidence} at {}", mutant.bound),
                 Link::L1 => format!("L1: {evidence} at {}", mutant.bound),
@@ -235,17 +257,7 @@ fn object(row: &Row) -> Json {
             "counts": counts,
         })
     });
-    let mutants = row.mutants.iter().map(|mutant| {
-        let property = mutant.evidence(row.target.1).join(" or ");
-        let expected = mutant.expected.iter().map(|(link, evidence)| json!({ "link": link, "evidence": evidence }));
-        json!({
-            "name": mutant.name,
-            "bound": mutant.bound,
-            "property": property,
-            "expected": expected.collect::<Vec<_>>(),
-            "lesson": mutant.lesson,
-        })
-    });
+    let mutants = row.mutants.iter().map(|mutant| mutant_object(mutant, row.target.1));
     let Names { actions, variables } = names_of(row);
     json!({
         "model": row.name,
@@ -255,5 +267,17 @@ fn object(row: &Row) -> Json {
         "variables": variables,
         "bounds": bounds.collect::<Vec<_>>(),
         "mutants": mutants.collect::<Vec<_>>(),
+    })
+}
+
+pub(super) fn mutant_object(mutant: &MutantRow, link: Link) -> Json {
+    let property = mutant.evidence(link).join(" or ");
+    let expected = mutant.expected.iter().map(|(link, evidence)| json!({ "link": link, "evidence": evidence }));
+    json!({
+        "name": mutant.name,
+        "bound": mutant.bound,
+        "property": property,
+        "expected": expected.collect::<Vec<_>>(),
+        "lesson": mutant.lesson,
     })
 }

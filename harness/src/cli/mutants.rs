@@ -3,12 +3,13 @@
 use super::args::defaults;
 use super::output::{BAD, DOUBT, FAINT, GOOD, STRONG, note};
 use super::session::Session;
-use super::{Ended, Failure, cases, exit, interrupt, panics};
+use super::{Ended, Failure, cases, exit, interrupt, panics, services};
 use proofmark_check::Options;
 use proofmark_conform::interleave::{self, Explorer};
 use proofmark_conform::links::{Link, Wrong};
 use proofmark_conform::steps::REFINES;
 use proofmark_registry::mutants::{self, MutantResult, MutantVerdict, Stress};
+use proofmark_registry::service::Suite;
 use proofmark_registry::{Case, InputError, MutantRow, Registry, Row, SystemRow};
 use proofmark_report::words::{self, count, duration, mutant as word, plural};
 use proofmark_vocabulary::Profile;
@@ -87,6 +88,7 @@ pub(super) struct Plan<'a> {
     /// Models, and clusters for L1.
     cases: Vec<(&'a Row, &'a MutantRow, Case)>,
     systems: Vec<&'a SystemRow>,
+    suites: Vec<&'a dyn Suite>,
     registry: &'a Registry,
     effort: Effort,
 }
@@ -116,7 +118,7 @@ impl<'a> Plan<'a> {
     pub(super) fn new(registry: &'a Registry, targets: &[String], effort: Effort) -> Result<Self, InputError> {
         let all = || registry.rows_and_clusters();
         for name in targets {
-            let names = all().map(|row| row.target.0);
+            let names = all().map(|row| row.target.0).chain(services::names(registry));
             if names.clone().all(|known| known != name) {
                 return Err(InputError::unknown("model or system", name, names));
             }
@@ -129,12 +131,15 @@ impl<'a> Plan<'a> {
             }
         }
         let systems = registry.systems().iter().filter(|system| is_asked(system.name)).collect();
-        Ok(Self { cases, systems, registry, effort })
+        Ok(Self { cases, systems, suites: services::select(registry, targets), registry, effort })
     }
 
     /// How many mutants there are, the wrong guards of systems' models included.
     pub(super) fn planted(&self) -> usize {
-        self.cases.len() + self.systems.iter().map(|system| 2 * system.links.guards().len()).sum::<usize>()
+        let of_services: usize = self.suites.iter().map(|suite| suite.mutants().len()).sum();
+        self.cases.len()
+            + of_services
+            + self.systems.iter().map(|system| 2 * system.links.guards().len()).sum::<usize>()
     }
 }
 
@@ -149,6 +154,9 @@ pub(super) fn plant(
     for system in &plan.systems {
         let judged = plant_in_system(session, plan, system, options, shown);
         code = exit::worse(code, session.attempt(judged).unwrap_or(exit::OK));
+    }
+    for suite in plan.suites.iter().take_while(|_| !interrupt::requested()) {
+        code = exit::worse(code, services::plant(session, *suite)?);
     }
     Ok((session.with_failures(code), !interrupt::requested()))
 }
@@ -384,7 +392,7 @@ fn median(seeds: &[u64]) -> Option<u64> {
     seeds.get(seeds.len() / 2).copied()
 }
 
-fn show(session: &mut Session<'_>, result: &MutantResult, (name, by_whom): (usize, usize)) {
+pub(super) fn show(session: &mut Session<'_>, result: &MutantResult, (name, by_whom): (usize, usize)) {
     let style = match result.verdict {
         MutantVerdict::Killed => GOOD,
         MutantVerdict::Incomplete => DOUBT,
@@ -396,14 +404,15 @@ fn show(session: &mut Session<'_>, result: &MutantResult, (name, by_whom): (usiz
         (_, Some(by)) => format!("by {by}, not by {property}"),
         (_, None) => format!("{property} did not fail"),
     };
+    let link = if result.link == Link::Model { String::new() } else { format!("{} ", result.link) };
     session.out.line(format_args!(
-        "  {style}{:14}{style:#}  {mutant:name$}  {evidence:by_whom$}  {FAINT}at {bound}, {}{FAINT:#}",
+        "  {style}{:14}{style:#}  {mutant:name$}  {evidence:by_whom$}  {FAINT}{link}at {bound}, {}{FAINT:#}",
         word(result.verdict),
         duration(result.seconds)
     ));
 }
 
-fn code_of(result: &MutantResult) -> u8 {
+pub(super) fn code_of(result: &MutantResult) -> u8 {
     match result.verdict {
         MutantVerdict::Incomplete => exit::INCOMPLETE,
         _ if result.foreseen => exit::OK,

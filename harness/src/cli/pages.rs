@@ -1,36 +1,40 @@
 //! `completions` and `man`: written by the same definition that parses the command line.
 
-use super::args::Cli;
+use super::added::command_line;
 use super::session::Session;
 use super::{Ended, Failure, exit};
-use clap::CommandFactory;
+use clap::Command;
 
-pub(super) fn completions(session: &mut Session<'_>, shell: clap_complete::Shell) -> Ended {
+pub(super) fn completions(session: &mut Session<'_>, shell: clap_complete::Shell, added: &[Command]) -> Ended {
     session.refuse_outputs("completions")?;
     let mut text = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), session.program.clone(), &mut text);
+    clap_complete::generate(shell, &mut command_line(&session.program, added), session.program.clone(), &mut text);
     session.out.text(String::from_utf8_lossy(&text));
     Ok(exit::OK)
 }
 
 /// One page with every command: `proofmark man | man -l -`.
-pub(super) fn man(session: &mut Session<'_>) -> Ended {
+pub(super) fn man(session: &mut Session<'_>, added: &[Command]) -> Ended {
     session.refuse_outputs("man")?;
-    let mut command = Cli::command().name(session.program.clone());
+    let mut command = command_line(&session.program, added);
     command.build();
     let mut page = Vec::new();
-    let written = clap_mangen::Man::new(command.clone()).render(&mut page).and_then(|()| {
-        let subcommands: Vec<_> = command.get_subcommands().filter(|command| !command.is_hide_set()).collect();
-        subcommands.into_iter().try_for_each(|subcommand| {
-            let name = subcommand.get_display_name().unwrap_or(subcommand.get_name()).replace('-', " ");
-            page.extend_from_slice(format!(".SH {}\n", name.to_uppercase()).as_bytes());
-            let man = clap_mangen::Man::new(subcommand.clone());
-            man.render_synopsis_section(&mut page)?;
-            man.render_description_section(&mut page)?;
-            man.render_options_section(&mut page)
-        })
-    });
+    let written = clap_mangen::Man::new(command.clone()).render(&mut page).and_then(|()| sections(&command, &mut page));
     written.map_err(|cause| Failure::Internal(cause.to_string()))?;
     session.out.text(String::from_utf8_lossy(&page));
     Ok(exit::OK)
+}
+
+/// Writes a section for each command below `parent`.
+fn sections(parent: &Command, page: &mut Vec<u8>) -> std::io::Result<()> {
+    for command in parent.get_subcommands().filter(|command| !command.is_hide_set() && command.get_name() != "help") {
+        let name = command.get_bin_name().unwrap_or(command.get_name());
+        page.extend_from_slice(format!(".SH {}\n", name.to_uppercase()).as_bytes());
+        let man = clap_mangen::Man::new(command.clone());
+        man.render_synopsis_section(page)?;
+        man.render_description_section(page)?;
+        man.render_options_section(page)?;
+        sections(command, page)?;
+    }
+    Ok(())
 }
