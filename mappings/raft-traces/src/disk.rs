@@ -18,6 +18,8 @@ pub(crate) struct Disk {
     written: VecDeque<(u64, Image)>,
     /// The index up to which the log has matched that of the leader, in each term, when it was synced.
     matched: BTreeMap<u64, u64>,
+    /// The same since the last write. The model forgets it once the server and the leader have both left the term.
+    unwritten: BTreeMap<u64, u64>,
 }
 
 /// A server when it wrote.
@@ -38,11 +40,18 @@ impl Disk {
         self.durable = Arc::clone(server);
     }
 
+    /// Notes the entries that the server has accepted in its current term. They are part of its next write.
+    pub(crate) fn note_match(&mut self, state: &State, i: usize) {
+        let term = state.servers[i].current_term;
+        self.unwritten.extend(state.terms.get(&term).map(|said| (term, said.matched[i])));
+    }
+
     /// Notes that the server has given the disk all that it has changed so far.
     pub(crate) fn write(&mut self, state: &State, i: usize, number: Option<u64>) {
         self.has_writes = true;
         let next = self.written.back().map_or(1, |(last, _)| last + 1);
-        self.written.push_back((number.unwrap_or(next), self.image(state, i)));
+        let image = self.image(state, i);
+        self.written.push_back((number.unwrap_or(next), image));
     }
 
     /// Notes that the disk has all writes up to a number. Returns the index of the last entry that it has.
@@ -61,12 +70,13 @@ impl Disk {
         self.last_index()
     }
 
-    fn image(&self, state: &State, i: usize) -> Image {
+    fn image(&mut self, state: &State, i: usize) -> Image {
         let server = Arc::clone(&state.servers[i]);
         // Only since the write before can a match be new.
         let since = self.written.back().map_or(&self.durable, |(_, image)| &image.server).current_term;
         let terms = state.terms.range(since.min(server.current_term)..=server.current_term);
-        Image { matched: terms.map(|(&term, said)| (term, said.matched[i])).collect(), server }
+        let matched = terms.map(|(&term, said)| (term, said.matched[i]));
+        Image { matched: matched.chain(std::mem::take(&mut self.unwritten)).collect(), server }
     }
 
     /// Returns the index of the last entry that is synced.
@@ -76,6 +86,7 @@ impl Disk {
 
     /// Returns what a server finds after a crash. Writes that were not synced may have survived, in their order.
     pub(crate) fn recover(&mut self, shown: &Variables, before: &Arc<Server>) -> Server {
+        self.unwritten.clear();
         if self.has_syncs {
             let written = self.written.drain(..).map(|(_, image)| image.server);
             let unnamed = (!self.has_writes).then(|| Arc::clone(before));

@@ -207,6 +207,7 @@ impl Run {
     fn take(&mut self, recorded: &Recorded<'_>, read: &Read) -> Result<(), Unexplained> {
         let i = read.node;
         recorded.sent.iter().for_each(|&message| self.sent[message] = true);
+        self.nodes[i].disk.note_match(self.follower.state(), i);
         match read.kind {
             Some(Step::Start) => self.start(i, &read.variables)?,
             _ if !self.nodes[i].has_started => {

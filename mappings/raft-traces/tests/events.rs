@@ -155,3 +155,35 @@ fn members_can_change_in_two_steps() {
     assert_eq!(with(json!([["c"], ["a", "b", "c"]])), None);
     assert_eq!(with(json!(["c"])).as_deref(), Some("majorities-overlap"));
 }
+
+#[test]
+fn an_acknowledgement_may_leave_after_a_write_that_also_replaces_its_entry() {
+    let mut events = committed();
+    let append = |from: &str, term: u64| {
+        json!({
+            "type": "AppendEntries", "from": from, "to": "c", "term": term, "prev_log_index": 1, "prev_log_term": 1,
+            "entries": 1, "leader_commit": 1,
+        })
+    };
+    let replicate = |from, term| {
+        [json!({ "node": from, "sent": [append(from, term)] }), json!({ "node": "c", "received": append(from, term) })]
+    };
+    // `a` loses its second entry in a crash, so it can vote for `b`.
+    let [sync_a, sync_c] = ["a", "c"].map(|node| json!({ "node": node, "action": "Sync" }));
+    events.insert(4, sync_a.clone());
+    events.extend(replicate("a", 1));
+    events.push(json!({ "node": "a", "action": "Start", "state": { "last_log_index": 1 } }));
+    events.extend(voted_with("b", "a", 2, (1, 1)));
+    events.extend([sync_a, json!({ "node": "a", "sent": [vote("a", "b", 2)] })]);
+    events.push(json!({ "node": "b", "received": vote("a", "b", 2), "state": { "role": "leader" } }));
+    events.extend(replicate("b", 2));
+    let acknowledge = |index: u64| {
+        json!({ "node": "c", "sent": [{
+            "type": "AppendEntriesResponse", "from": "c", "to": "a", "term": 1, "success": true, "match_index": index,
+        }] })
+    };
+    let after = |last: [Value; 2]| evidence(&[&events[..], &last].concat());
+    assert_eq!(after([sync_c.clone(), acknowledge(2)]), None);
+    assert_eq!(after([sync_c.clone(), acknowledge(3)]).as_deref(), Some("entries-synced"));
+    assert_eq!(after([acknowledge(2), sync_c]).as_deref(), Some("entries-synced"));
+}
