@@ -3,5 +3,8 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    if let Some(code) = proofmark_mapping_kv::run_if_child() {
+        return code;
+    }
     proofmark_harness::cli::main_with(proofmark::registry, &proofmark_kv::commands(), proofmark_kv::main)
 }

@@ -38,6 +38,7 @@ pub fn registry() -> Registry {
         .system_row(proofmark_mapping_two_phase_commit::row())
         .system_row(proofmark_mapping_lock_table::row())
         .system_row(proofmark_mapping_raft::row())
+        .service_row(proofmark_mapping_kv::row())
         .traces("raft", RaftTraces)
         .traces("raft-rules", RaftTraces)
 }

@@ -52,7 +52,7 @@ pub fn main(registry: Registry) -> ExitCode {
     run_process(registry, &[])
 }
 
-/// Runs the command line like [`main`], with commands of the program's own in the help, the completions and the man page.
+/// Runs the command line like [`main`], with additional commands in the help, the completions and the man page.
 ///
 /// If the first argument names one of `commands`, this only calls `run_command`, which parses the arguments itself. The
 /// options of the harness do not apply then, and it installs no handlers for signals and panics.

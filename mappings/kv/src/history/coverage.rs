@@ -1,0 +1,50 @@
+//! The kinds of answer without which L5 is vacuous.
+
+use crate::recording::{Completion, Counts, Operation};
+use proofmark_impl::kv::{Rejection, Request, Response};
+
+/// Counts the operations of each kind.
+pub(super) fn count(operations: &[Operation]) -> Counts {
+    let mut counts = Counts::new();
+    operations.iter().filter_map(kind).for_each(|kind| *counts.entry(kind).or_default() += 1);
+    counts
+}
+
+fn kind(operation: &Operation) -> Option<&'static str> {
+    let outcome = match &operation.completion {
+        Completion::Answered(_, outcome) => outcome,
+        Completion::Pending => return Some("unknown outcome"),
+        Completion::Failed => return Some("definite failure"),
+    };
+    Some(match (&operation.request, outcome) {
+        (Request::Range(range), _) if range.serializable => "stale read",
+        (Request::Range(range), _) if range.range.range_end.is_empty() => "get",
+        (Request::Range(_), _) => "range",
+        (Request::LeaseKeepAlive(_), Ok(_)) => "lease renewal",
+        (Request::LeaseRevoke(_), Ok(_)) => "lease revocation",
+        (_, Ok(Response::Put { .. })) => "put",
+        (_, Ok(Response::DeleteRange(response))) if response.deleted > 0 => "delete",
+        (_, Ok(Response::Txn(txn))) if txn.succeeded => "transaction",
+        (_, Ok(Response::Txn(_))) => "false comparison",
+        (_, Ok(Response::Watch(watch))) if !watch.events.is_empty() => "watch",
+        (_, Err(Rejection::Compacted { .. })) => "compacted watch",
+        (_, Err(Rejection::LeaseNotFound(_))) => "lease expiry",
+        _ => return None,
+    })
+}
+
+/// The kinds that must occur.
+pub(crate) const KINDS: &[&str] = &[
+    "get",
+    "range",
+    "stale read",
+    "put",
+    "delete",
+    "transaction",
+    "false comparison",
+    "watch",
+    "compacted watch",
+    "lease renewal",
+    "lease revocation",
+    "lease expiry",
+];

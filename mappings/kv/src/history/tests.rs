@@ -1,0 +1,103 @@
+//! Small histories, each in a valid and an invalid form.
+
+use super::*;
+use proofmark_impl::kv::{
+    Event, KeyRange, KeyValue, LeaseResponse, Outcome, PutRequest, RangeRequest, RangeResponse, WatchRequest,
+    WatchResponse,
+};
+use std::sync::Arc;
+
+/// Returns the violated property. Operation `n` is invoked after `10 * n` ms, and takes 1 ms.
+fn violated(calls: impl IntoIterator<Item = (Request, Completion)>) -> Option<String> {
+    let mut recording = Recording::default();
+    for (n, (request, mut completion)) in (0..).zip(calls) {
+        if let Completion::Answered(at, _) = &mut completion {
+            *at = Duration::from_millis(10 * n + 1);
+        }
+        recording.operations.push(Operation { client: 0, request, invoked: Duration::from_millis(10 * n), completion });
+    }
+    let found = check(&recording);
+    assert_eq!(found.verdict == ConformVerdict::Ok, found.divergence.is_none());
+    found.divergence.map(|divergence| divergence.evidence)
+}
+
+fn answer(outcome: Outcome) -> Completion {
+    Completion::Answered(Duration::ZERO, outcome)
+}
+
+/// Returns the only key after a put at each revision.
+fn kv(value: &'static str, mod_revision: u64) -> Arc<KeyValue> {
+    let version = mod_revision - 1;
+    Arc::new(KeyValue { key: "k".into(), value: value.into(), create_revision: 2, mod_revision, version, lease: 0 })
+}
+
+fn put(value: &'static str, revision: u64) -> (Request, Completion) {
+    (
+        Request::Put(PutRequest { key: "k".into(), value: value.into(), lease: 0 }),
+        answer(Ok(Response::Put { revision })),
+    )
+}
+
+fn get(value: Option<&'static str>, revision: u64, serializable: bool) -> (Request, Completion) {
+    let kvs = value.map(|value| kv(value, revision)).into_iter().collect();
+    let response = Response::Range(RangeResponse { revision, kvs, ..RangeResponse::default() });
+    (Request::Range(RangeRequest { serializable, ..KeyRange::key("k").into() }), answer(Ok(response)))
+}
+
+fn watch(events: &[(&'static str, u64)], next_revision: u64) -> (Request, Completion) {
+    let events = events.iter().map(|&(value, revision)| Event::Put(kv(value, revision))).collect();
+    let request = Request::Watch(WatchRequest { range: KeyRange::prefix(""), start_revision: 1 });
+    (request, answer(Ok(Response::Watch(WatchResponse { events, next_revision }))))
+}
+
+#[test]
+fn only_a_stale_read_may_miss_a_write() {
+    let after_puts = |read| violated([put("a", 2), put("b", 3), read]);
+    assert_eq!(after_puts(get(Some("b"), 3, false)), None);
+    assert_eq!(after_puts(get(Some("a"), 2, true)), None);
+    assert_eq!(after_puts(get(Some("a"), 2, false)).unwrap(), LINEARIZABLE);
+    assert_eq!(after_puts(get(Some("b"), 2, true)).unwrap(), STALE_READS);
+    assert_eq!(violated([get(Some("a"), 2, true), put("a", 2)]).unwrap(), STALE_READS);
+}
+
+#[test]
+fn a_pending_write_takes_effect_at_most_once_and_a_failed_one_never() {
+    let run = |completion, revision| violated([(put("a", 0).0, completion), put("b", revision)]);
+    assert_eq!(run(Completion::Pending, 2), None);
+    assert_eq!(run(Completion::Pending, 3), None);
+    assert_eq!(run(Completion::Pending, 4).unwrap(), LINEARIZABLE);
+    assert_eq!(run(Completion::Failed, 3).unwrap(), LINEARIZABLE);
+}
+
+#[test]
+fn a_watch_has_each_change_once_and_in_order() {
+    let (a, b) = (("a", 2), ("b", 3));
+    let run = |events: &[_], next| violated([put("a", 2), put("b", 3), watch(events, next)]);
+    assert_eq!(run(&[a, b], 4), None);
+    assert_eq!(run(&[a], 3), None);
+    for (events, next) in [(&[b][..], 4), (&[a], 4), (&[b, a], 4), (&[a, a, b], 4), (&[a, b], 3), (&[a, b], u64::MAX)] {
+        assert_eq!(run(events, next).unwrap(), WATCHES, "{events:?} before {next}");
+    }
+}
+
+#[test]
+fn watches_must_agree_on_a_pending_write() {
+    let pending = |value| (put(value, 0).0, Completion::Pending);
+    let run = |one, other| {
+        violated([pending("a"), pending("b"), put("c", 3), watch(&[(one, 2)], 3), watch(&[(other, 2)], 3)])
+    };
+    assert_eq!((run("a", "a"), run("b", "b")), (None, None));
+    assert_eq!(run("a", "b").unwrap(), WATCHES);
+}
+
+#[test]
+fn a_key_lasts_as_long_as_the_last_renewal_of_its_lease() {
+    let run = |ttl_ms| {
+        let lease = answer(Ok(Response::Lease(LeaseResponse { id: 7, ttl_ms })));
+        let attach = Request::Put(PutRequest { key: "k".into(), value: "a".into(), lease: 7 });
+        let (grant, renew) = (Request::LeaseGrant { ttl_ms }, Request::LeaseKeepAlive(7));
+        violated([(grant, lease.clone()), (attach, put("a", 2).1), (renew, lease), get(None, 3, false)])
+    };
+    assert_eq!(run(11), None);
+    assert_eq!(run(12).unwrap(), LEASES_LAST);
+}

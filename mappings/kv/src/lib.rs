@@ -1,0 +1,30 @@
+//! Tests of the key-value store with faults. `docs/KV_LINKS.md` is the manual.
+//!
+//! The `simulator` and the cluster of `processes` run the same `workload`, and produce a `recording`. L2 checks its
+//! `trace` against the rules of Raft, and L5 its `history` against the sequential `specification`.
+
+#![forbid(unsafe_code)]
+
+mod history;
+mod mutants;
+mod processes;
+mod recording;
+mod simulator;
+mod specification;
+mod tally;
+mod trace;
+mod wal;
+mod workload;
+
+pub use processes::run_if_child;
+
+use proofmark_registry::service::ServiceRow;
+
+/// Returns the row of the store. A program that registers it must begin with [`run_if_child`].
+pub fn row() -> ServiceRow {
+    ServiceRow::new(
+        "kv",
+        "The replicated key-value store, with its driver and its write-ahead log.",
+        vec![Box::new(wal::CrashPoints), Box::new(simulator::Simulator), Box::new(processes::Processes)],
+    )
+}

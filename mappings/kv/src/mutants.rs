@@ -1,0 +1,166 @@
+//! The planted bugs, each with the link that must report it and the evidence. Any other failure does not kill it.
+
+use crate::history::{LEASES_LAST, LINEARIZABLE, WATCHES};
+use crate::trace::RECOVERY;
+use crate::workload::{LEASES_END, PROGRESS};
+use proofmark_conform::links::Link;
+use proofmark_impl::{Planted, drive, kv, wal};
+use proofmark_registry::MutantRow;
+
+pub(crate) struct Mutant<B> {
+    name: &'static str,
+    bug: B,
+    expected: (Link, &'static str),
+    lesson: &'static str,
+}
+
+/// Returns mutants for the registry. `bound` describes the runs in which they must be killed.
+pub(crate) fn rows<B>(mutants: &[Mutant<B>], bound: &'static str) -> Vec<MutantRow> {
+    let row = |&Mutant { name, expected, lesson, .. }: &Mutant<B>| MutantRow {
+        name,
+        bound,
+        expected: vec![expected],
+        lesson,
+    };
+    mutants.iter().map(row).collect()
+}
+
+/// Returns the bug of the mutant with this name.
+pub(crate) fn planted<B: Copy>(mutants: &[Mutant<B>], name: Option<&str>) -> Planted<B> {
+    mutants.iter().find(|mutant| Some(mutant.name) == name).map_or(Planted::none(), |mutant| Planted::some(mutant.bug))
+}
+
+pub(crate) const OF_WAL: &[Mutant<wal::Bug>] = &[
+    Mutant {
+        name: "no-fdatasync",
+        bug: wal::Bug::NoSync,
+        expected: (Link::L5, "Durability"),
+        lesson: "A write that is only in the page cache does not survive a power loss.",
+    },
+    Mutant {
+        name: "etcd-missing-dir-fsync",
+        bug: wal::Bug::NoDirectorySync,
+        expected: (Link::L5, "Durability"),
+        lesson: "A rename is durable only after its directory is synced.",
+    },
+    Mutant {
+        name: "failed-sync-retried",
+        bug: wal::Bug::FailedSyncRetried,
+        expected: (Link::L5, "FailStop"),
+        lesson: "After a failed sync, the next one succeeds although the data is lost.",
+    },
+    Mutant {
+        name: "checksum-ignored",
+        bug: wal::Bug::ChecksumIgnored,
+        expected: (Link::L5, "Integrity"),
+        lesson: "A torn frame can have an intact header.",
+    },
+    Mutant {
+        name: "corruption-truncated",
+        bug: wal::Bug::CorruptionTruncated,
+        expected: (Link::L5, "CorruptionDetected"),
+        lesson: "Truncating at a damaged frame silently drops the acknowledged frames after it.",
+    },
+    Mutant {
+        name: "torn-tail-kept",
+        bug: wal::Bug::TornTailKept,
+        expected: (Link::L5, "StableRecovery"),
+        lesson: "A later recovery finds the remains of a torn write again.",
+    },
+    Mutant {
+        name: "recovery-trusts-cache",
+        bug: wal::Bug::RecoveryTrustsCache,
+        expected: (Link::L5, "StableRecovery"),
+        lesson: "After a failed sync, recovery can read data that is not on the disk.",
+    },
+    Mutant {
+        name: "deletes-before-snapshot",
+        bug: wal::Bug::DeletesBeforeSnapshot,
+        expected: (Link::L5, "Durability"),
+        lesson: "Segments are needed until the snapshot that replaces them is durable.",
+    },
+    Mutant {
+        name: "snapshot-renamed-before-sync",
+        bug: wal::Bug::SnapshotRenamedBeforeSync,
+        expected: (Link::L5, "Durability"),
+        lesson: "A rename can reach the disk before the contents of the file.",
+    },
+];
+
+pub(crate) const OF_STORE: &[Mutant<kv::Bug>] = &[
+    Mutant {
+        name: "ack-before-quorum",
+        bug: kv::Bug::AckBeforeQuorum,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "The result of a write is known only when it is committed.",
+    },
+    Mutant {
+        name: "reads-locally",
+        bug: kv::Bug::ReadsLocally,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "A follower or a deposed leader may lack acknowledged writes.",
+    },
+    Mutant {
+        name: "session-ignored",
+        bug: kv::Bug::SessionIgnored,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "A client that gets no answer repeats a write that may have taken effect.",
+    },
+    Mutant {
+        name: "compares-early",
+        bug: kv::Bug::ComparesEarly,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "Entries that are not applied yet can change the result of a comparison.",
+    },
+    Mutant {
+        name: "expired-lease-served",
+        bug: kv::Bug::ExpiredLeaseServed,
+        expected: (Link::L5, LEASES_END),
+        lesson: "A new leader must end the leases that expired before its election.",
+    },
+    Mutant {
+        name: "etcd-old-leader-revokes-leases",
+        bug: kv::Bug::RevokesRenewedLease,
+        expected: (Link::L5, LEASES_LAST),
+        lesson: "A leader that revokes a lease unconditionally can undo a renewal that it has not seen.",
+    },
+    Mutant {
+        name: "watch-skips-events",
+        bug: kv::Bug::WatchSkipsEvents,
+        expected: (Link::L5, WATCHES),
+        lesson: "One step can apply several revisions.",
+    },
+    Mutant {
+        name: "watch-ignores-compaction",
+        bug: kv::Bug::WatchIgnoresCompaction,
+        expected: (Link::L5, WATCHES),
+        lesson: "A client must be told that events are no longer available.",
+    },
+];
+
+pub(crate) const OF_DRIVER: &[Mutant<drive::Bug>] = &[
+    Mutant {
+        name: "late-sync",
+        bug: drive::Bug::LateSync,
+        expected: (Link::L2, "vote-synced"),
+        lesson: "A message must wait for the sync of the records that it depends on.",
+    },
+    Mutant {
+        name: "checkpoint-without-vote",
+        bug: drive::Bug::CheckpointWithoutVote,
+        expected: (Link::L2, RECOVERY),
+        lesson: "A checkpoint replaces all records, including the term and the vote.",
+    },
+    Mutant {
+        name: "last-frame-ignored",
+        bug: drive::Bug::LastFrameIgnored,
+        expected: (Link::L2, RECOVERY),
+        lesson: "The last frame may have been acknowledged.",
+    },
+    Mutant {
+        name: "no-reconnect",
+        bug: drive::Bug::NoReconnect,
+        expected: (Link::L5, PROGRESS),
+        lesson: "Raft repeats lost messages, but needs a connection to send them on.",
+    },
+];

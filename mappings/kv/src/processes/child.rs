@@ -1,0 +1,99 @@
+//! A node as a child process: this program, with a hidden command.
+
+use crate::mutants;
+use crate::recording::TRACE_FILE;
+use crate::trace::Recorder;
+use crate::workload::LIMITS;
+use proofmark_core::NodeId;
+use proofmark_impl::drive::ClusterId;
+use proofmark_impl::kv::{ServeOptions, Start, serve};
+use proofmark_impl::wal::testing::VolatileDisk;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::fs::File;
+use std::io::{self, Write};
+use std::net::SocketAddr;
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::{Child, Command, ExitCode, Stdio};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The settings of a child.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Settings {
+    pub(super) id: NodeId,
+    pub(super) listen: SocketAddr,
+    /// The addresses of the proxies.
+    pub(super) addresses: BTreeMap<NodeId, String>,
+    /// The cluster, unless the node is a founder.
+    pub(super) join: Option<ClusterId>,
+    pub(super) mutant: Option<String>,
+}
+
+/// Runs a node and returns its exit code, if `conform kv` or `mutants kv` has started this process as one.
+pub fn run_if_child() -> Option<ExitCode> {
+    let mut arguments = std::env::args_os().skip(1);
+    arguments.next().filter(|first| first == COMMAND)?;
+    let Err(error) = run(&arguments.next()?.to_string_lossy()) else { return Some(ExitCode::SUCCESS) };
+    eprintln!("error: {error}");
+    Some(ExitCode::FAILURE)
+}
+
+impl Settings {
+    /// Starts the child in the directory of its cluster. It shuts down when its standard input is closed.
+    pub(super) fn spawn(&self, directory: &Path) -> io::Result<Child> {
+        // This link still works if the program is rebuilt during a long run.
+        let program = if cfg!(target_os = "linux") { "/proc/self/exe".into() } else { std::env::current_exe()? };
+        Command::new(program)
+            .arg0(std::env::args_os().next().unwrap_or_default())
+            .args([COMMAND, &serde_json::to_string(self)?])
+            .current_dir(directory)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(File::options().append(true).open(directory.join(LOG_FILE))?)
+            // Ctrl-C must reach only the parent, or it would look like the failure of a node.
+            .process_group(0)
+            .spawn()
+    }
+
+    fn options(self) -> io::Result<ServeOptions> {
+        let trace = File::options().append(true).open(TRACE_FILE)?;
+        // The line break comes first, so that a line that a kill has cut short does not spoil the next one.
+        let append = move |line| (&trace).write_all(format!("\n{line}").as_bytes()).expect("cannot write the trace");
+        let mut options = ServeOptions::new(self.id, self.addresses, format!("node-{}", self.id));
+        options.listen = Some(self.listen.to_string());
+        options.start = self.join.map_or(Start::New, Start::Join);
+        options.election_timeout = Duration::from_millis(150);
+        options.limits = LIMITS;
+        options.wal.file_system = Arc::new(VolatileDisk::default());
+        options.wal.segment_bytes = 16 << 10;
+        options.driver.checkpoint_bytes = 4 << 10;
+        options.driver.observer = Some(Arc::new(Recorder::new(self.id, append)));
+        options.driver.planted = mutants::planted(mutants::OF_DRIVER, self.mutant.as_deref());
+        options.network.planted = options.driver.planted;
+        Ok(options)
+    }
+}
+
+fn run(settings: &str) -> Result<(), Box<dyn Error>> {
+    // A paused process does not notice the end of its input.
+    #[cfg(target_os = "linux")]
+    rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL))?;
+    // tokio would hide the panic of a connection's task.
+    std::panic::set_hook(Box::new(|panic| {
+        eprintln!("error: {panic}");
+        std::process::exit(101);
+    }));
+    tracing_subscriber::fmt().with_writer(io::stderr).with_target(false).init();
+    let options = serde_json::from_str::<Settings>(settings)?.options()?;
+    let (close, closed) = tokio::sync::oneshot::channel();
+    std::thread::spawn(move || close.send(io::copy(&mut io::stdin(), &mut io::sink())));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    Ok(runtime.block_on(serve(options, async { drop(closed.await) }))?)
+}
+
+/// The file with the standard error of all nodes.
+pub(super) const LOG_FILE: &str = "nodes.log";
+const COMMAND: &str = "__kv-node";

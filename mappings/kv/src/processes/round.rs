@@ -1,0 +1,173 @@
+//! One round: a new cluster starts, serves clients during faults, and must then recover.
+
+use super::cluster::Cluster;
+use super::nemesis;
+use super::proxy::Network;
+use crate::recording::{Completion, REPLACEMENT, Recording, violation};
+use crate::workload::{self, PROGRESS, Workload};
+use proofmark_conform::links::Link;
+use proofmark_conform::outcome::FoundDivergence;
+use proofmark_impl::kv::{Client, ClientError, ClientOptions, Request, StatusResponse};
+use proofmark_registry::service::{Plan, Watch};
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::io;
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+use tokio::task::{JoinSet, LocalSet};
+use tokio::time::sleep;
+
+/// The state that the clients and the nemesis share. All run on one thread.
+pub(super) struct Round {
+    pub(super) cluster: RefCell<Cluster>,
+    pub(super) network: Rc<Network>,
+    pub(super) recording: RefCell<Recording>,
+    /// The clients that have not finished.
+    workloads: RefCell<BTreeMap<usize, Box<dyn Workload>>>,
+    faults_are_over: Cell<bool>,
+    started: Instant,
+}
+
+/// Runs a round, or the part of it before an interruption.
+pub(super) fn run(seed: u64, plan: &Plan<'_>, watch: &dyn Watch) -> io::Result<Recording> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    LocalSet::new().block_on(&runtime, async {
+        let network = Rc::default();
+        let cluster = Cluster::new(&network, plan.mutant).await?;
+        let round = Rc::new(Round {
+            workloads: RefCell::new((0..).zip(workload::clients(seed, &cluster.addresses, PACE)).collect()),
+            cluster: RefCell::new(cluster),
+            network,
+            recording: RefCell::default(),
+            faults_are_over: Cell::new(false),
+            started: Instant::now(),
+        });
+        let stall = tokio::select! {
+            stall = round.exercise(seed, plan) => stall?,
+            () = round.supervise(watch) => None,
+        };
+        let (mut recording, mut cluster) = (round.recording.take(), round.cluster.borrow_mut());
+        cluster.collect(&mut recording)?;
+        let exit = cluster.reap().map(|(id, status)| {
+            let error = recording.log.lines().find(|line| line.starts_with("error: ")).unwrap_or("no message");
+            violation(NO_EXIT, format_args!("node {id} has ended ({status}); {error}"))
+        });
+        recording.failure = exit.or(stall);
+        Ok(recording)
+    })
+}
+
+impl Round {
+    /// Returns a new client, which begins at a different node each time.
+    pub(super) fn client(&self, timeout: Duration) -> Client {
+        let mut options = ClientOptions::default();
+        (options.timeout, options.attempt_timeout) = (timeout, ATTEMPT_TIMEOUT);
+        let mut cluster = self.cluster.borrow_mut();
+        cluster.nodes.rotate_left(1);
+        Client::new(cluster.nodes.iter().map(|id| &cluster.addresses[id]), options)
+    }
+
+    pub(super) fn note(&self, text: impl Display) {
+        self.recording.borrow_mut().note(self.started.elapsed(), text);
+    }
+
+    /// Returns when the user interrupts the run, or a node fails.
+    async fn supervise(&self, watch: &dyn Watch) {
+        while !watch.interrupted() && self.cluster.borrow_mut().reap().is_none() {
+            sleep(POLL).await;
+        }
+    }
+
+    /// Runs the clients and the faults, and returns a lack of progress.
+    async fn exercise(self: &Rc<Self>, seed: u64, plan: &Plan<'_>) -> io::Result<Option<FoundDivergence>> {
+        self.cluster.borrow_mut().start()?;
+        let monitor = self.client(Duration::MAX);
+        if !in_time(converge(&monitor)).await {
+            return Ok(Some(violation(PROGRESS, format_args!("the cluster has not started in {RECOVERY_LIMIT:?}"))));
+        }
+        self.cluster.borrow_mut().id = monitor.cluster_id();
+        self.cluster.borrow_mut().start()?;
+        let mut clients = JoinSet::new();
+        for (&number, workload) in self.workloads.borrow().iter() {
+            clients.spawn_local(self.clone().work(number, self.client(workload.timeout().unwrap_or(Duration::MAX))));
+        }
+        nemesis::run(self, seed, plan.mutant).await?;
+        self.faults_are_over.set(true);
+        self.note("the faults are over");
+        let settle = async {
+            clients.join_all().await;
+            converge(&monitor).await;
+        };
+        // A broken cluster may never recover, and only L5 would report that.
+        if plan.mutant.is_some() && !plan.links.contains(&Link::L5) || in_time(settle).await {
+            return Ok(None);
+        }
+        let workloads = self.workloads.borrow();
+        let unfinished: Vec<_> = workloads.iter().map(|(&number, workload)| (number, &**workload)).collect();
+        Ok(Some(workload::stalled(&unfinished, RECOVERY_LIMIT)))
+    }
+
+    async fn work(self: Rc<Self>, number: usize, client: Client) {
+        let mut last = None;
+        while let Some((pause, request)) = self.next_request(number, last) {
+            sleep(pause).await;
+            let index = self.recording.borrow_mut().invoke(number, request.clone(), self.started.elapsed());
+            let completion = match client.call(request).await {
+                Ok(response) => Completion::Answered(self.started.elapsed(), Ok(response)),
+                Err(ClientError::Rejected(rejection)) => Completion::Answered(self.started.elapsed(), Err(rejection)),
+                Err(ClientError::Unknown(_)) => Completion::Pending,
+                Err(_) => Completion::Failed,
+            };
+            self.recording.borrow_mut().operations[index].completion = completion;
+            last = Some(index);
+        }
+        if let Some(id) = self.workloads.borrow_mut().remove(&number).and_then(|workload| workload.removed()) {
+            self.cluster.borrow_mut().retire(id);
+            self.recording.borrow_mut().count(REPLACEMENT);
+            self.note(format_args!("node {id} is replaced"));
+        }
+    }
+
+    fn next_request(&self, number: usize, last: Option<usize>) -> Option<(Duration, Request)> {
+        let recording = self.recording.borrow();
+        let last = last.map(|index| &recording.operations[index]);
+        self.workloads.borrow_mut().get_mut(&number)?.next(last, self.faults_are_over.get())
+    }
+}
+
+/// Waits until every member has applied all that is committed.
+async fn converge(client: &Client) {
+    loop {
+        if let Ok(view) = client.member_list().await {
+            let statuses = client.member_statuses(&view).await;
+            let has_caught_up = |status: &StatusResponse| status.log.commit_index >= view.log.commit_index;
+            if !statuses.is_empty() && statuses.values().all(|status| status.as_ref().is_ok_and(has_caught_up)) {
+                return;
+            }
+        }
+        sleep(POLL).await;
+    }
+}
+
+/// Returns whether `work` completes within the limit. The limit is counted in short sleeps, so that it grows if the
+/// machine is overloaded or suspended.
+async fn in_time(work: impl Future<Output = ()>) -> bool {
+    let limit = async {
+        for _ in 0..RECOVERY_LIMIT.as_millis() / POLL.as_millis() {
+            sleep(POLL).await;
+        }
+    };
+    tokio::select! {
+        () = work => true,
+        () = limit => false,
+    }
+}
+
+const NO_EXIT: &str = "nodes do not fail by themselves";
+
+const PACE: Duration = Duration::from_millis(8);
+const POLL: Duration = Duration::from_millis(20);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(400);
+/// The time after the last fault within which a round must settle.
+const RECOVERY_LIMIT: Duration = Duration::from_secs(25);

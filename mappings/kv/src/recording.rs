@@ -1,0 +1,111 @@
+//! The observations of one run.
+
+use proofmark_conform::outcome::FoundDivergence;
+use proofmark_conform::sim::Fired;
+use proofmark_impl::kv::{Outcome, Request, Response};
+use proofmark_registry::{WriteError, write_atomically};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::Path;
+use std::time::Duration;
+
+/// The observations of one run.
+#[derive(Default)]
+pub(crate) struct Recording {
+    /// The Raft events of all nodes, as JSON lines.
+    pub(crate) trace: String,
+    pub(crate) operations: Vec<Operation>,
+    /// The injected faults and the output of the nodes, for people.
+    pub(crate) log: String,
+    pub(crate) fired: Fired,
+    /// The disruptions for which the harness has no kind of fault.
+    pub(crate) disruptions: Counts,
+    /// A lack of progress, or a node that has failed by itself.
+    pub(crate) failure: Option<FoundDivergence>,
+}
+
+/// A call of a client, including its retries. Times count from the start of the run.
+#[derive(Clone, Debug)]
+pub(crate) struct Operation {
+    pub(crate) client: usize,
+    pub(crate) request: Request,
+    pub(crate) invoked: Duration,
+    pub(crate) completion: Completion,
+}
+
+/// The end of an operation.
+#[derive(Clone, Debug)]
+pub(crate) enum Completion {
+    /// It may take effect at any later time, or never.
+    Pending,
+    /// The client was told that it has no effect.
+    Failed,
+    Answered(Duration, Outcome),
+}
+
+/// Numbers of occurrences by name.
+pub(crate) type Counts = BTreeMap<&'static str, u64>;
+
+impl Recording {
+    /// Adds a pending operation, and returns its index.
+    pub(crate) fn invoke(&mut self, client: usize, request: Request, invoked: Duration) -> usize {
+        self.operations.push(Operation { client, request, invoked, completion: Completion::Pending });
+        self.operations.len() - 1
+    }
+
+    pub(crate) fn count(&mut self, disruption: &'static str) {
+        *self.disruptions.entry(disruption).or_default() += 1;
+    }
+
+    pub(crate) fn note(&mut self, now: Duration, text: impl fmt::Display) {
+        self.log.extend([format!("{:.6} {text}\n", now.as_secs_f64())]);
+    }
+
+    pub(crate) fn save(&self, directory: &Path) -> Result<(), WriteError> {
+        let history: String = self.operations.iter().map(|operation| operation.to_string() + "\n").collect();
+        let files = [(TRACE_FILE, &self.trace), ("history.txt", &history), ("log.txt", &self.log)];
+        files.into_iter().try_for_each(|(name, text)| write_atomically(&directory.join(name), text))
+    }
+}
+
+impl Operation {
+    pub(crate) fn outcome(&self) -> Option<&Outcome> {
+        if let Completion::Answered(_, outcome) = &self.completion { Some(outcome) } else { None }
+    }
+
+    pub(crate) fn response(&self) -> Option<&Response> {
+        self.outcome()?.as_ref().ok()
+    }
+
+    pub(crate) fn answered(&self) -> Option<Duration> {
+        if let Completion::Answered(at, _) = self.completion { Some(at) } else { None }
+    }
+}
+
+impl fmt::Display for Operation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:.6} client {}: {:?} -> ", self.invoked.as_secs_f64(), self.client, self.request)?;
+        match &self.completion {
+            Completion::Pending => f.write_str("unknown"),
+            Completion::Failed => f.write_str("failed"),
+            Completion::Answered(at, outcome) => write!(f, "{:.6} {outcome:?}", at.as_secs_f64()),
+        }
+    }
+}
+
+/// Returns the violation of a property, with the observation that shows it.
+pub(crate) fn violation(property: &str, observed: impl fmt::Display) -> FoundDivergence {
+    FoundDivergence {
+        property: property.to_owned(),
+        evidence: property.to_owned(),
+        event: Some(observed.to_string()),
+        explanation: Some(format!("“{property}” is violated")),
+        ..FoundDivergence::default()
+    }
+}
+
+pub(crate) const TRACE_FILE: &str = "trace.jsonl";
+
+pub(crate) const PAUSE: &str = "paused node";
+pub(crate) const POWER_LOSS: &str = "crash of all nodes";
+pub(crate) const REPLACEMENT: &str = "replaced node";

@@ -1,0 +1,76 @@
+//! A cluster in simulated time. A seed determines the whole run.
+//!
+//! The harness supplies the network. Its scheduler is not used, because it has no clients that react to answers, and
+//! takes no checkpoints.
+
+mod clients;
+mod faults;
+mod hosts;
+mod world;
+
+use crate::mutants;
+use crate::recording::{PAUSE, POWER_LOSS, REPLACEMENT};
+use crate::tally::{Checked, Tally};
+use proofmark_conform::links::{Link, judge_seeds};
+use proofmark_conform::outcome::Conformance;
+use proofmark_conform::sim::Fault;
+use proofmark_registry::service::{Plan, Suite, Watch};
+use proofmark_registry::{InputError, MutantRow};
+use std::ops::ControlFlow;
+use std::panic::{catch_unwind, resume_unwind};
+use world::World;
+
+pub(crate) struct Simulator;
+
+impl Suite for Simulator {
+    fn name(&self) -> &'static str {
+        "kv.simulator"
+    }
+
+    fn about(&self) -> &'static str {
+        "The nodes of the store with a simulated network, clock and disk. A seed determines the run."
+    }
+
+    fn links(&self) -> &'static [Link] {
+        &[Link::L2, Link::L5]
+    }
+
+    fn mutants(&self) -> Vec<MutantRow> {
+        mutants::rows(mutants::OF_STORE, "all seeds")
+    }
+
+    fn run(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, String> {
+        let planted = mutants::planted(mutants::OF_STORE, plan.mutant);
+        let simulate = |seed| {
+            let recording = catch_unwind(|| World::new(seed, planted).run()).unwrap_or_else(|panic| {
+                let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
+                resume_unwind(Box::new(format!("seed {seed}: {}", text.unwrap_or_default())))
+            });
+            Checked::new(seed, recording, &plan.links).map_err(InputError::new)
+        };
+        let mut tally = Tally::new(self.name(), plan, &FAULTS, &[PAUSE, POWER_LOSS, REPLACEMENT]);
+        let (seeds, mut done) = (plan.seeds.end - plan.seeds.start, 0);
+        let take = |runs: Vec<Checked>| {
+            for run in runs {
+                done += 1;
+                tally.add(run);
+                if tally.has_failed() {
+                    return ControlFlow::Break(());
+                }
+            }
+            ControlFlow::Continue(tally.steps())
+        };
+        judge_seeds(&plan.seeds, watch, simulate, take).map_err(|error| error.to_string())?;
+        Ok(tally.finish(done < seeds, seeds > 1))
+    }
+}
+
+const FAULTS: [Fault; 7] = [
+    Fault::Loss,
+    Fault::Duplication,
+    Fault::Delay,
+    Fault::Partition,
+    Fault::OneWayPartition,
+    Fault::Crash,
+    Fault::TornWrite,
+];

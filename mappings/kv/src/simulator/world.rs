@@ -1,0 +1,121 @@
+//! The state of a simulated run, and its event loop.
+
+use super::clients::{Client, ClientEvent};
+use super::faults::{self, FaultEvent};
+use super::hosts::{Host, HostEvent};
+use crate::recording::Recording;
+use crate::workload;
+use proofmark_conform::sim::{Dice, Faults, Network};
+use proofmark_core::{NodeId, Wait};
+use proofmark_impl::Planted;
+use proofmark_impl::kv::Bug;
+use std::collections::BTreeMap;
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::time::Duration;
+
+pub(super) struct World {
+    pub(super) now: Duration,
+    pub(super) dice: Dice,
+    pub(super) hosts: Vec<Host>,
+    pub(super) clients: Vec<Client>,
+    pub(super) network: Network,
+    /// The rates at which messages are lost, duplicated and delayed.
+    pub(super) faults: Faults,
+    pub(super) recording: Recording,
+    pub(super) trace: (Sender<String>, Receiver<String>),
+    /// The future events, by their time and a serial number.
+    queue: BTreeMap<(Duration, u64), Event>,
+    serial: u64,
+}
+
+#[derive(Clone)]
+pub(super) enum Event {
+    Host(NodeId, HostEvent),
+    Client(usize, ClientEvent),
+    Fault(FaultEvent),
+}
+
+impl World {
+    pub(super) fn new(seed: u64, planted: Planted<Bug>) -> Self {
+        let mut dice = Dice::of(seed, "world");
+        let spare = NodeId(workload::pick(&mut dice, &[3, 3, 3, 5]));
+        let mut addresses: BTreeMap<_, _> = (0..=spare.0).map(|id| (NodeId(id), format!("node{id}:1"))).collect();
+        let clients = workload::clients(seed, &addresses, PACE).into_iter().map(Client::new).collect();
+        addresses.remove(&spare);
+        let mut hosts: Vec<_> = addresses.keys().map(|&id| Host::new(id, addresses.clone(), planted)).collect();
+        hosts.push(Host::new(spare, BTreeMap::new(), planted));
+        Self {
+            now: Duration::ZERO,
+            faults: faults::of_messages(&mut dice),
+            dice,
+            hosts,
+            clients,
+            network: Network::default(),
+            recording: Recording::default(),
+            trace: channel(),
+            queue: BTreeMap::new(),
+            serial: 0,
+        }
+    }
+
+    pub(super) fn run(mut self) -> Recording {
+        self.ids().for_each(|id| self.start(id));
+        (0..self.clients.len()).for_each(|client| self.open_session(client));
+        self.plan_faults();
+        while !self.has_settled() {
+            let next = self.queue.pop_first().filter(|((at, _), _)| *at < faults::PERIOD + RECOVERY_LIMIT);
+            let Some(((at, serial), event)) = next else {
+                let clients = self.clients.iter().enumerate().filter(|(_, client)| !client.has_finished);
+                let unfinished: Vec<_> = clients.map(|(number, client)| (number, &*client.workload)).collect();
+                self.recording.failure = Some(workload::stalled(&unfinished, RECOVERY_LIMIT));
+                break;
+            };
+            self.now = at;
+            match event {
+                Event::Host(id, _) if self.hosts[id.index()].paused_until > at => {
+                    let jitter = workload::below(&mut self.dice, LATENCY.most);
+                    self.queue.insert((self.hosts[id.index()].paused_until + jitter, serial), event);
+                }
+                Event::Host(id, event) => self.host_event(id, serial, event),
+                Event::Client(client, event) => self.client_event(client, serial, event),
+                Event::Fault(event) => self.fault_event(event),
+            }
+        }
+        self.recording.trace = self.trace.1.try_iter().map(|line| line + "\n").collect();
+        self.recording
+    }
+
+    /// Schedules an event, and returns its serial number, which is never 0.
+    pub(super) fn schedule(&mut self, after: Duration, event: Event) -> u64 {
+        self.serial += 1;
+        self.queue.insert((self.now + after, self.serial), event);
+        self.serial
+    }
+
+    /// Sends an event through the network, which may lose, duplicate or delay it.
+    pub(super) fn transmit(&mut self, event: &Event) {
+        for nanos in Network::copies(LATENCY, &self.faults, &mut self.dice, &mut self.recording.fired) {
+            self.schedule(Duration::from_nanos(nanos), event.clone());
+        }
+    }
+
+    pub(super) fn ids(&self) -> impl Iterator<Item = NodeId> + use<> {
+        (0..self.hosts.len() as u16).map(NodeId)
+    }
+
+    pub(super) fn any_node(&mut self) -> NodeId {
+        NodeId(self.dice.below(self.hosts.len() as u64) as u16)
+    }
+
+    /// Returns whether all clients have finished, and all members have the same revision.
+    fn has_settled(&self) -> bool {
+        let members = self.hosts.iter().filter(|host| !host.is_retired);
+        let revisions = members.map(|host| host.node().map(|node| node.store().revision()));
+        self.clients.iter().all(|client| client.has_finished) && revisions.clone().min() == revisions.max()
+    }
+}
+
+const LATENCY: Wait = Wait { least: Duration::from_micros(200), most: Duration::from_millis(5) };
+const PACE: Duration = Duration::from_millis(100);
+/// The time after the last fault within which a run must settle.
+const RECOVERY_LIMIT: Duration = Duration::from_secs(15);

@@ -1,0 +1,163 @@
+//! The store as one sequential object. It shares only the types of the API with the code under test.
+//!
+//! Omitted: members, the quota, and the limits on the size of an answer. The workload stays below these limits.
+
+use proofmark_impl::kv::{
+    Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange, KeyValue, LeaseResponse, Outcome,
+    PutRequest, RangeRequest, RangeResponse, Rejection, Request, RequestOp, Response, ResponseOp, TxnRequest,
+    TxnResponse,
+};
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The state of the store.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct State {
+    pub(crate) revision: u64,
+    /// The changes that led to this revision.
+    pub(crate) events: Vec<Event>,
+    /// The keys, in ascending order.
+    keys: Vec<Arc<KeyValue>>,
+    /// The time to live of each lease, in milliseconds.
+    leases: BTreeMap<u64, u64>,
+    /// The identifiers of all leases so far.
+    granted: Vec<u64>,
+}
+
+impl State {
+    pub(crate) fn new() -> Self {
+        Self { revision: 1, events: Vec::new(), keys: Vec::new(), leases: BTreeMap::new(), granted: Vec::new() }
+    }
+
+    /// Executes a request, and returns the next state with the answer. Where the store has a choice, it takes that of
+    /// the `observed` answer if that is allowed.
+    pub(crate) fn execute(&self, request: &Request, observed: Option<&Response>) -> (Self, Outcome) {
+        let mut next = Self { events: Vec::new(), ..self.clone() };
+        let outcome = next.apply(request, observed);
+        if next.events.is_empty() {
+            next.events.clone_from(&self.events);
+        }
+        (if outcome.is_ok() { next } else { self.clone() }, outcome)
+    }
+
+    pub(crate) fn read(&self, request: &RangeRequest) -> RangeResponse {
+        let (mut kvs, revision) = (self.select(&request.range), self.revision);
+        let all = kvs.len();
+        if request.count_only {
+            return RangeResponse { revision, kvs: Vec::new(), more: false, count: Some(all as u64) };
+        }
+        if request.limit > 0 {
+            kvs.truncate(request.limit as usize);
+        }
+        RangeResponse { revision, more: kvs.len() < all, kvs, count: None }
+    }
+
+    fn apply(&mut self, request: &Request, observed: Option<&Response>) -> Outcome {
+        let chosen = match observed {
+            Some(Response::Lease(lease) | Response::LeaseTimeToLive(lease)) => *lease,
+            _ => LeaseResponse { id: 0, ttl_ms: 0 },
+        };
+        Ok(match *request {
+            Request::Range(ref range) => Response::Range(self.read(range)),
+            Request::Put(ref put) => {
+                self.put(put)?;
+                Response::Put { revision: self.revision }
+            }
+            Request::DeleteRange(ref range) => {
+                let deleted = self.delete(|kv| covers(range, kv));
+                Response::DeleteRange(DeleteRangeResponse { revision: self.revision, deleted })
+            }
+            Request::Txn(ref txn) => Response::Txn(self.txn(txn)?),
+            Request::LeaseGrant { ttl_ms } => {
+                let id = (chosen.id.max(1)..u64::MAX).find(|id| !self.granted.contains(id)).unwrap_or(u64::MAX);
+                self.granted.push(id);
+                self.leases.insert(id, ttl_ms);
+                Response::Lease(LeaseResponse { id, ttl_ms })
+            }
+            Request::LeaseKeepAlive(id) => Response::Lease(LeaseResponse { id, ttl_ms: self.ttl(id)? }),
+            Request::LeaseTimeToLive(id) => {
+                Response::LeaseTimeToLive(LeaseResponse { id, ttl_ms: self.ttl(id)?.min(chosen.ttl_ms) })
+            }
+            Request::LeaseRevoke(id) => {
+                self.leases.remove(&id).ok_or(Rejection::LeaseNotFound(id))?;
+                self.delete(|kv| kv.lease == id);
+                Response::Done
+            }
+            _ => unreachable!("the specification has no {request:?}"),
+        })
+    }
+
+    fn txn(&mut self, txn: &TxnRequest) -> Result<TxnResponse, Rejection> {
+        let succeeded = txn.compare.iter().all(|compare| self.holds(compare));
+        let mut responses = Vec::new();
+        for operation in if succeeded { &txn.success } else { &txn.failure } {
+            responses.push(match operation {
+                RequestOp::Range(range) => ResponseOp::Range { kvs: self.select(range), more: false },
+                RequestOp::Put(put) => self.put(put).map(|()| ResponseOp::Put)?,
+                RequestOp::DeleteRange(range) => ResponseOp::DeleteRange(self.delete(|kv| covers(range, kv))),
+            });
+        }
+        Ok(TxnResponse { revision: self.revision, succeeded, responses })
+    }
+
+    fn holds(&self, compare: &Compare) -> bool {
+        let kv = self.keys.iter().find(|kv| kv.key == compare.key).cloned().unwrap_or_default();
+        let order = match &compare.target {
+            CompareTarget::Value(_) if kv.version == 0 => return false,
+            CompareTarget::Value(value) => kv.value.cmp(value),
+            CompareTarget::Version(version) => kv.version.cmp(version),
+            CompareTarget::Create(revision) => kv.create_revision.cmp(revision),
+            CompareTarget::Mod(revision) => kv.mod_revision.cmp(revision),
+            CompareTarget::Lease(lease) => kv.lease.cmp(lease),
+        };
+        matches!(
+            (order, compare.result),
+            (Ordering::Equal, CompareResult::Equal)
+                | (Ordering::Less, CompareResult::Less | CompareResult::NotEqual)
+                | (Ordering::Greater, CompareResult::Greater | CompareResult::NotEqual)
+        )
+    }
+
+    fn put(&mut self, put: &PutRequest) -> Result<(), Rejection> {
+        let PutRequest { key, value, lease } = put.clone();
+        if lease != 0 {
+            self.ttl(lease)?;
+        }
+        let mod_revision = self.revision_of_change();
+        let old = self.keys.extract_if(.., |kv| kv.key == key).next();
+        let (create_revision, version) = old.map_or((mod_revision, 1), |old| (old.create_revision, old.version + 1));
+        let kv = Arc::new(KeyValue { key, value, create_revision, mod_revision, version, lease });
+        self.keys.insert(self.keys.partition_point(|other| other.key < kv.key), kv.clone());
+        self.events.push(Event::Put(kv));
+        Ok(())
+    }
+
+    fn delete(&mut self, selects: impl Fn(&KeyValue) -> bool) -> u64 {
+        let deleted: Vec<_> = self.keys.extract_if(.., |kv| selects(kv)).collect();
+        for kv in &deleted {
+            let (key, mod_revision) = (kv.key.clone(), self.revision_of_change());
+            self.events.push(Event::Delete(Arc::new(KeyValue { key, mod_revision, ..KeyValue::default() })));
+        }
+        deleted.len() as u64
+    }
+
+    /// Returns the revision of the next event. The first change of a request starts a new one.
+    fn revision_of_change(&mut self) -> u64 {
+        self.revision += u64::from(self.events.is_empty());
+        self.revision
+    }
+
+    fn select(&self, range: &KeyRange) -> Vec<Arc<KeyValue>> {
+        self.keys.iter().filter(|kv| covers(range, kv)).cloned().collect()
+    }
+
+    fn ttl(&self, lease: u64) -> Result<u64, Rejection> {
+        self.leases.get(&lease).copied().ok_or(Rejection::LeaseNotFound(lease))
+    }
+}
+
+/// Returns whether a range has a key. `KeyRange::contains` is part of the code under test.
+pub(crate) fn covers(KeyRange { key, range_end }: &KeyRange, kv: &KeyValue) -> bool {
+    if range_end.is_empty() { kv.key == key } else { kv.key >= key && (range_end == "\0" || kv.key < range_end) }
+}

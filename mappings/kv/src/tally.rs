@@ -1,0 +1,143 @@
+//! The verdicts of the links over many runs.
+
+use crate::recording::{Counts, Recording};
+use crate::{history, trace};
+use proofmark_conform::links::Link;
+use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use proofmark_conform::sim::Fault;
+use proofmark_registry::service::Plan;
+use std::path::Path;
+use std::time::Instant;
+
+/// The results of a suite so far, one for each link.
+pub(crate) struct Tally {
+    results: Vec<Conformance>,
+    keeps_recordings: bool,
+    started: Instant,
+}
+
+/// A run with the result of each link.
+pub(crate) struct Checked {
+    seed: u64,
+    recording: Recording,
+    results: Vec<Conformance>,
+}
+
+impl Checked {
+    pub(crate) fn new(seed: u64, recording: Recording, links: &[Link]) -> Result<Self, String> {
+        let check = |link: &Link| match link {
+            Link::L2 => trace::check(&recording.trace).map_err(|error| format!("seed {seed}: {error}")),
+            _ => Ok(history::check(&recording)),
+        };
+        Ok(Self { seed, results: links.iter().map(check).collect::<Result<_, _>>()?, recording })
+    }
+}
+
+impl Tally {
+    /// Returns an empty tally. It is vacuous until these faults and disruptions have occurred.
+    pub(crate) fn new(suite: &str, plan: &Plan<'_>, faults: &[Fault], disruptions: &[&'static str]) -> Self {
+        let begin = |&link: &Link| {
+            let kinds = if link == Link::L2 { trace::KINDS } else { history::KINDS };
+            Conformance {
+                mutant: plan.mutant.map(ToOwned::to_owned),
+                witnessed: kinds.iter().chain(disruptions).map(|&kind| (kind, 0)).collect(),
+                fired: faults.iter().map(|&fault| (fault, 0)).collect(),
+                ..Conformance::begun(suite, link, 0, 0)
+            }
+        };
+        let results = plan.links.iter().map(begin).collect();
+        Self { results, keeps_recordings: plan.keeps_recordings, started: Instant::now() }
+    }
+
+    pub(crate) fn add(&mut self, Checked { seed, recording, results }: Checked) {
+        for (sum, run) in self.results.iter_mut().zip(results) {
+            (sum.runs, sum.steps) = (sum.runs + 1, sum.steps + run.steps);
+            add_counts(&mut sum.witnessed, &run.witnessed);
+            add_counts(&mut sum.witnessed, &recording.disruptions);
+            add_counts(&mut sum.compared, &run.compared);
+            sum.fired.iter_mut().for_each(|(&fault, times)| *times += recording.fired.of(fault));
+            if run.verdict != ConformVerdict::Ok {
+                let mut at = vec![format!("seed {seed}")];
+                at.extend(run.divergence.iter().map(|found| found.at.clone()).filter(|line| !line.is_empty()));
+                at.extend(self.keeps_recordings.then(|| keep(&recording, &sum.system, seed)));
+                sum.verdict = run.verdict;
+                sum.divergence =
+                    run.divergence.map(|found| FoundDivergence { at: at.join(", "), seed: Some(seed), ..found });
+            }
+        }
+    }
+
+    pub(crate) fn has_failed(&self) -> bool {
+        self.results.iter().any(|sum| matches!(sum.verdict, ConformVerdict::Violated | ConformVerdict::Diverged))
+    }
+
+    pub(crate) fn is_vacuous(&self) -> bool {
+        self.results.iter().any(is_vacuous)
+    }
+
+    pub(crate) fn steps(&self) -> u64 {
+        self.results.iter().map(|sum| sum.steps).sum()
+    }
+
+    /// Returns the results. A link is incomplete if the user or the failure of another link has stopped it early.
+    pub(crate) fn finish(mut self, is_cut_short: bool, needs_coverage: bool) -> Vec<Conformance> {
+        // The links share their runs, and reports add their times up.
+        let seconds = self.started.elapsed().as_secs_f64() / self.results.len() as f64;
+        for sum in &mut self.results {
+            sum.seconds = seconds;
+            if sum.verdict == ConformVerdict::Ok && is_cut_short {
+                sum.verdict = ConformVerdict::Incomplete;
+            } else if sum.verdict == ConformVerdict::Ok && needs_coverage && is_vacuous(sum) {
+                (sum.verdict, sum.unwitnessed) = (ConformVerdict::Vacuous, unwitnessed(sum));
+            }
+        }
+        self.results
+    }
+}
+
+fn is_vacuous(sum: &Conformance) -> bool {
+    !unwitnessed(sum).is_empty() || sum.fired.values().any(|&times| times == 0)
+}
+
+fn unwitnessed(sum: &Conformance) -> Vec<&'static str> {
+    let kinds = sum.witnessed.iter().filter(|(_, times)| **times == 0).map(|(&kind, _)| kind);
+    kinds.chain((sum.steps < 500).then_some("500 steps")).collect()
+}
+
+fn add_counts(sum: &mut Counts, counts: &Counts) {
+    for (kind, times) in counts {
+        *sum.entry(kind).or_default() += times;
+    }
+}
+
+/// Saves a recording, and returns a clause that says where.
+fn keep(recording: &Recording, suite: &str, seed: u64) -> String {
+    let directory = Path::new(".proofmark/recordings").join(format!("{suite}-{seed}"));
+    match recording.save(&directory) {
+        Ok(()) => format!("recorded in {}", directory.display()),
+        Err(error) => format!("not recorded ({error})"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn verdict(has_crash: bool, kinds: &[&'static str], steps: u64, is_cut_short: bool) -> ConformVerdict {
+        let mut tally = Tally::new("kv", &Plan::new(vec![Link::L5], 0..1), &[Fault::Crash], &[]);
+        let (mut recording, mut run) = (Recording::default(), Conformance::begun("kv", Link::L5, 1, steps));
+        recording.fired.count(if has_crash { Fault::Crash } else { Fault::Loss });
+        run.witnessed = kinds.iter().map(|&kind| (kind, 1)).collect();
+        tally.add(Checked { seed: 0, recording, results: vec![run] });
+        tally.finish(is_cut_short, true)[0].verdict
+    }
+
+    #[test]
+    fn a_suite_conforms_only_with_all_faults_all_answers_and_enough_steps() {
+        assert_eq!(verdict(true, history::KINDS, 500, false), ConformVerdict::Ok);
+        assert_eq!(verdict(false, history::KINDS, 500, false), ConformVerdict::Vacuous);
+        assert_eq!(verdict(true, &history::KINDS[1..], 500, false), ConformVerdict::Vacuous);
+        assert_eq!(verdict(true, history::KINDS, 499, false), ConformVerdict::Vacuous);
+        assert_eq!(verdict(true, history::KINDS, 500, true), ConformVerdict::Incomplete);
+    }
+}

@@ -1,0 +1,78 @@
+//! The clients of a run, without I/O. Each has one operation at a time, and chooses the next from the answers so far.
+
+mod keys;
+mod leases;
+mod members;
+
+use crate::recording::{Operation, violation};
+use proofmark_conform::outcome::FoundDivergence;
+use proofmark_conform::sim::Dice;
+use proofmark_core::NodeId;
+use proofmark_impl::kv::{Limits, Request};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The behaviour of a client.
+pub(crate) trait Workload {
+    /// Returns a pause and the request after it, or `None` if the client has finished.
+    fn next(&mut self, last: Option<&Operation>, faults_are_over: bool) -> Option<(Duration, Request)>;
+
+    /// Returns the time after which the client gives an operation up, if it ever does.
+    fn timeout(&self) -> Option<Duration> {
+        None
+    }
+
+    /// Returns whether the client only waits for the end of a lease.
+    fn awaits_expiry(&self) -> bool {
+        false
+    }
+
+    /// Returns the node that the client has removed, once that can be stopped for good.
+    fn removed(&self) -> Option<NodeId> {
+        None
+    }
+}
+
+/// Returns the clients of a run. The last of the nodes is not a member yet, and will replace one of the others. `pace`
+/// is the longest pause between two reads or writes of a client.
+pub(crate) fn clients(seed: u64, addresses: &BTreeMap<NodeId, String>, pace: Duration) -> Vec<Box<dyn Workload>> {
+    let client = |number: usize| -> Box<dyn Workload> {
+        let dice = Dice::of(seed, &format!("client {number}"));
+        match number {
+            0..4 => Box::new(keys::Writer::new(number, dice, pace)),
+            4..6 => Box::new(keys::Watcher::new(dice, pace)),
+            6..8 => Box::new(leases::Holder::new(dice)),
+            _ => Box::new(members::Operator::new(dice, addresses)),
+        }
+    };
+    (0..9).map(client).collect()
+}
+
+/// Returns the violation of a run that has not ended in time, given the clients that have not finished.
+pub(crate) fn stalled(unfinished: &[(usize, &dyn Workload)], limit: Duration) -> FoundDivergence {
+    let clients: Vec<_> = unfinished.iter().map(|(number, _)| number).collect();
+    let (property, observed) = if unfinished.is_empty() {
+        (PROGRESS, "a member lacks the latest revision".to_owned())
+    } else if unfinished.iter().all(|(_, client)| client.awaits_expiry()) {
+        (LEASES_END, format!("the leases of clients {clients:?} still exist"))
+    } else {
+        (PROGRESS, format!("clients {clients:?} have not finished"))
+    };
+    violation(property, format_args!("{observed}, {limit:?} after the last fault"))
+}
+
+/// Returns a random time below a limit.
+pub(crate) fn below(dice: &mut Dice, limit: Duration) -> Duration {
+    Duration::from_nanos(dice.below(limit.as_nanos() as u64))
+}
+
+/// Returns a random item of a list that is not empty.
+pub(crate) fn pick<T: Clone>(dice: &mut Dice, items: &[T]) -> T {
+    items[dice.below(items.len() as u64) as usize].clone()
+}
+
+pub(crate) const PROGRESS: &str = "the cluster recovers after faults";
+pub(crate) const LEASES_END: &str = "leases end";
+
+/// Limits with room for all keys and leases of the workload, and for the last 30 events.
+pub(crate) const LIMITS: Limits = Limits { quota_bytes: 4 << 10, history_bytes: 8 << 10 };

@@ -1,0 +1,109 @@
+//! The commands of the key-value store in this program, and its fault tests.
+
+use serde_json::Value;
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use tempfile::tempdir;
+
+fn command(directory: &Path, arguments: &str) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_proofmark"));
+    command.args(arguments.split(' ')).current_dir(directory).env("TMPDIR", directory);
+    command
+}
+
+/// Checks the exit code, and returns the standard output, or the standard error of a usage error.
+fn run(directory: &Path, arguments: &str, code: i32) -> String {
+    let output = command(directory, arguments).output().unwrap();
+    assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
+    String::from_utf8(if code == 2 { output.stderr } else { output.stdout }).unwrap()
+}
+
+#[test]
+fn added_commands_are_documented_and_have_only_their_own_options() {
+    let here = tempdir().unwrap();
+    let output = |arguments| run(here.path(), arguments, 0);
+    assert!(output("--help").contains("\n  serve "));
+    assert!(output("completions zsh").contains("--peers"));
+    assert!(!output("serve --help").contains("--junit"));
+    let page = output("man");
+    let (own, added) = page.split_once(".SH PROOFMARK SERVE").unwrap();
+    assert!(own.contains("junit") && !added.contains("junit") && added.contains(".SH PROOFMARK KV MEMBER ADD"));
+}
+
+#[test]
+fn options_that_do_not_apply_are_refused() {
+    let here = tempdir().unwrap();
+    for (arguments, message) in [
+        ("--quiet kv get a", "`kv` must be the first argument"),
+        ("conform kv --link L1", "kv has no refinement (L1)"),
+        ("conform kv --set nodes=5", "neither --set nor --record"),
+        ("conform kv --mutant late", "late-sync"),
+        ("conform kv.simulator --duration 1m", "--duration applies only"),
+        ("conform raft --duration 1m", "--duration applies only"),
+    ] {
+        assert!(run(here.path(), arguments, 2).contains(message), "{arguments}");
+    }
+}
+
+#[test]
+fn every_bug_has_its_evidence_in_the_list() {
+    let service: Value = serde_json::from_str(&run(tempdir().unwrap().path(), "list kv --format json", 0)).unwrap();
+    let mutants = service["suites"].as_array().unwrap().iter().flat_map(|suite| suite["mutants"].as_array().unwrap());
+    assert_eq!(mutants.filter(|mutant| mutant["expected"][0]["evidence"].is_string()).count(), 21);
+}
+
+#[test]
+fn a_seed_determines_the_recording_of_a_violation() {
+    let record = || {
+        let here = tempdir().unwrap();
+        let output = run(here.path(), "conform kv --mutant reads-locally --seed 0 --junit kv.xml --report report", 12);
+        let directory = ".proofmark/recordings/kv.simulator-0";
+        assert!(output.contains(directory), "{output}");
+        assert!(fs::read_to_string(here.path().join("kv.xml")).unwrap().contains("operations are linearizable"));
+        ["trace.jsonl", "history.txt"].map(|file| fs::read(here.path().join(directory).join(file)).unwrap())
+    };
+    assert!(record() == record());
+    run(tempdir().unwrap().path(), "conform kv.simulator --seed 0", 0);
+}
+
+#[cfg(target_os = "linux")]
+mod processes {
+    use super::*;
+    use rustix::process::{Pid, Signal, kill_process};
+    use std::process::Stdio;
+    use std::time::{Duration, Instant};
+
+    #[test]
+    fn the_trace_of_a_divergence_can_be_checked_again() {
+        let here = tempdir().unwrap();
+        let output = run(here.path(), "conform kv --mutant late-sync --link L2 --seed 5 --format json", 30);
+        assert_eq!(serde_json::from_str::<Value>(&output).unwrap()["divergence"]["evidence"], "vote-synced");
+        run(here.path(), "trace raft .proofmark/recordings/kv.processes-5/trace.jsonl", 30);
+    }
+
+    #[test]
+    fn no_node_outlives_the_command() {
+        for (signal, code) in [(Signal::INT, Some(130)), (Signal::KILL, None)] {
+            let here = tempdir().unwrap();
+            let mut command = command(here.path(), "conform kv.processes --duration 2m");
+            let mut parent = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+            wait_for_processes(here.path(), |count| count >= 5);
+            kill_process(Pid::from_child(&parent), signal).unwrap();
+            assert_eq!(parent.wait().unwrap().code(), code);
+            wait_for_processes(here.path(), |count| count == 0);
+            assert!(code.is_none() || fs::read_dir(here.path()).unwrap().next().is_none(), "files are left");
+        }
+    }
+
+    /// Waits for a condition on the number of processes whose working directory is within `directory`.
+    fn wait_for_processes(directory: &Path, holds: impl Fn(usize) -> bool) {
+        let (started, directory) = (Instant::now(), directory.canonicalize().unwrap());
+        let is_within =
+            |entry: &fs::DirEntry| entry.path().join("cwd").read_link().is_ok_and(|cwd| cwd.starts_with(&directory));
+        while !holds(fs::read_dir("/proc").unwrap().flatten().filter(is_within).count()) {
+            assert!(started.elapsed() < Duration::from_mins(1));
+            std::thread::sleep(Duration::from_millis(20));
+        }
+    }
+}
