@@ -76,9 +76,10 @@ pub fn run(options: &Options) -> Result<()> {
 }
 
 fn measure<L: Leader>(threads: usize, clients: usize, duration: Duration) -> Result<Sample> {
-    let runtime = load::runtime()?;
-    let nodes = (threads > 1).then(|| Builder::new_multi_thread().worker_threads(threads - 1).enable_all().build());
-    let nodes = nodes.transpose()?;
+    // A current-thread runtime would limit both contenders: each wake-up from another thread costs it a system call.
+    let with_workers = |workers| Builder::new_multi_thread().worker_threads(workers).enable_time().build();
+    let runtime = with_workers(1)?;
+    let nodes = (threads > 1).then(|| with_workers(threads - 1)).transpose()?;
     let leader = nodes.as_ref().unwrap_or(&runtime).block_on(L::start())?;
     runtime.block_on(async {
         let workers = || (0..clients).map(|_| Worker { leader: leader.clone(), seen: 0 });

@@ -25,7 +25,7 @@ pub struct Options {
     #[arg(long, default_value = "4096")]
     syncs: NonZeroUsize,
     /// Number of runs of each case
-    #[arg(long, default_value = "7")]
+    #[arg(long, default_value = "9")]
     runs: NonZeroUsize,
     /// Directory on the disk to measure
     #[arg(long, default_value = ".")]

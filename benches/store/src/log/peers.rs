@@ -82,7 +82,8 @@ impl RaftEngine {
         let engine = Engine::open(config.clone())?;
         Self::write_garbage(&engine, segments + 1)?;
         engine.purge_expired_files()?;
-        ensure!(engine.get_used_size() <= SEGMENT_BYTES as usize, "no files were recycled");
+        // Each of its two queues keeps one file.
+        ensure!(engine.get_used_size() <= 2 * SEGMENT_BYTES as usize, "no files were recycled");
         // The current file is still a new one.
         Self::write_garbage(&engine, 1)?;
         Ok(Self { engine, config, batch: LogBatch::default(), entry: Default::default() })
