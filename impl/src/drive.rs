@@ -75,7 +75,7 @@ pub use connection::Connection;
 pub use driver::{Driver, Options};
 pub use handle::{Answer, COMMAND_BYTES, Handle, Refusal};
 pub use handshake::{Hello, Peer, VERSIONS, Welcome};
-pub use network::{InProcess, Network};
+pub use network::{InProcess, Network, Ping};
 pub use storage::{Blank, ClusterId, Identity, Opened, Storage};
 pub use tcp::{Tcp, TcpOptions};
 pub use tls::Tls;

@@ -8,18 +8,12 @@ use bytesize::ByteSize;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Backup, Client, Role, StatusResponse, salvage};
 use serde_json::json;
+use std::collections::BTreeMap;
+use std::io;
+use std::time::{Duration, Instant};
 
 pub(crate) async fn status(client: &Client, format: Format) -> Result {
-    let mut view = client.status().await?;
-    let mut statuses = client.member_statuses(&view).await;
-    // The first node may be behind, or removed.
-    let progress = |status: &StatusResponse| (status.log.term, status.log.commit_index);
-    if let Some(latest) = statuses.values().flatten().max_by_key(|status| progress(status))
-        && progress(latest) >= progress(&view)
-        && std::mem::replace(&mut view, latest.clone()).members != view.members
-    {
-        statuses = client.member_statuses(&view).await;
-    }
+    let (view, statuses, committed) = survey(client).await?;
     let cluster = client.cluster_id().unwrap_or_default().to_string();
     let width = view.members.values().map(|member| member.address.len()).max().unwrap_or(0);
     let head = format!("{:5}  {:width$}  ROLE       TERM   REVISION        SIZE  VERSION", "NODE", "ADDRESS");
@@ -33,7 +27,7 @@ pub(crate) async fn status(client: &Client, format: Format) -> Result {
             text = format!("{:5} {revision:10}  {size:>10}  {shown}  ", log.term);
             json = json!({ "term": log.term, "revision": revision, "db_size": db_size, "version": version });
         }
-        let problem = status.map_or_else(Some, |status| problem(&status, &view));
+        let problem = status.map_or_else(|error| Some(error.to_string()), |status| problem(&status, &view, committed));
         is_healthy &= problem.is_none();
         let line = format!("{id:<5}  {address:width$}  {role:8}  {text}{}", problem.as_deref().unwrap_or_default());
         lines.push(line.trim_end().to_owned());
@@ -45,6 +39,28 @@ pub(crate) async fn status(client: &Client, format: Format) -> Result {
     if is_healthy { Ok(()) } else { Err(Failure(Exit::No, "not all members are healthy".to_owned())) }
 }
 
+/// Returns the latest view, the status of each member, and an index that was committed at the start. Members get about
+/// two seconds to reach it.
+async fn survey(client: &Client) -> Result<(StatusResponse, BTreeMap<NodeId, io::Result<StatusResponse>>, u64)> {
+    // This node may be behind, or removed.
+    let mut view = client.status().await?;
+    let (start, mut committed) = (Instant::now(), None);
+    loop {
+        let statuses = client.member_statuses(&view).await;
+        let rank =
+            |status: &&StatusResponse| (status.log.leader == Some(status.id), status.log.term, status.log.commit_index);
+        let latest = statuses.values().flatten().max_by_key(rank).unwrap_or(&view).clone();
+        let is_complete = latest.members == view.members;
+        let committed = *committed.get_or_insert(latest.log.commit_index);
+        let is_healthy = statuses.values().flatten().all(|status| problem(status, &latest, committed).is_none());
+        if is_complete && is_healthy || start.elapsed() >= Duration::from_secs(2) {
+            return Ok((if is_complete { latest } else { view }, statuses, committed));
+        }
+        view = latest;
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
 fn role(id: NodeId, view: &StatusResponse, own: Option<&StatusResponse>) -> &'static str {
     match view.members[&id].role {
         _ if own.is_some_and(|own| own.log.leader == Some(id)) => "leader",
@@ -54,11 +70,15 @@ fn role(id: NodeId, view: &StatusResponse, own: Option<&StatusResponse>) -> &'st
     }
 }
 
-fn problem(status: &StatusResponse, view: &StatusResponse) -> Option<String> {
-    let behind = view.log.commit_index.saturating_sub(status.log.last_index);
-    match status.log.leader {
-        None => Some("has no leader".to_owned()),
-        Some(_) => (behind > LAG).then(|| format!("is {behind} entries behind")),
+fn problem(status: &StatusResponse, view: &StatusResponse, committed: u64) -> Option<String> {
+    // Only the leader knows what is on a member's disk.
+    match (status.log.leader, view.log.match_index.get(&status.id)) {
+        _ if status.is_disk_full => Some("its disk is full".to_owned()),
+        (Some(_), Some(&synced)) => {
+            let index = synced.min(status.log.commit_index);
+            (index < committed).then(|| format!("is behind, at entry {index} of {committed}"))
+        }
+        _ => Some("has no leader".to_owned()),
     }
 }
 
@@ -109,6 +129,3 @@ pub(crate) async fn snapshot(client: &Client, command: Snapshot, format: Format)
     let json = json!({ "revision": revision, "keys": count });
     format.print(&format!("{} has {} at revision {revision}", file.display(), keys(count)), &json)
 }
-
-/// The number of entries that a healthy member may lack.
-const LAG: u64 = 20_000;

@@ -3,7 +3,7 @@
 use crate::args::{Command, Get, Kv, Lease, Put};
 use crate::output::{Format, escape, json_of, keys, pair};
 use crate::{Exit, Failure, Result, admin, note, usage};
-use proofmark_impl::drive::COMMAND_BYTES;
+use proofmark_impl::drive::{COMMAND_BYTES, Refusal};
 use proofmark_impl::kv::{
     Client, ClientError, ClientOptions, Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange,
     LeaseResponse, PutRequest, RangeRequest, RequestOp, ResponseOp, TxnRequest, TxnResponse,
@@ -45,13 +45,13 @@ async fn put(client: &Client, Put { key, value, ttl, lease, if_value, if_missing
     let compare =
         Vec::from_iter(target.map(|target| Compare { key: key.clone(), result: CompareResult::Equal, target }));
     let success = vec![RequestOp::Put(PutRequest { key, value, lease })];
-    let TxnResponse { revision, succeeded, .. } =
-        client.txn(TxnRequest { compare, success, failure: Vec::new() }).await?;
+    let result = client.txn(TxnRequest { compare, success, failure: Vec::new() }).await;
+    if ttl.is_some() && matches!(result, Ok(TxnResponse { succeeded: false, .. }) | Err(ClientError::Rejected(_))) {
+        // If this fails, the unused lease expires later.
+        let _ = client.lease_revoke(lease).await;
+    }
+    let TxnResponse { revision, succeeded, .. } = result?;
     if !succeeded {
-        if ttl.is_some() {
-            // Otherwise the unused lease expires later.
-            let _ = client.lease_revoke(lease).await;
-        }
         let reason = if if_missing { "exists" } else { "does not have the expected value" };
         return Err(Failure(Exit::No, format!("not set: the key {reason}")));
     }
@@ -71,19 +71,19 @@ async fn get(client: &Client, Get { range, stale, limit, count, raw }: Get, form
     let limit = limit.unwrap_or(u64::MAX);
     let mut request = RangeRequest { range: range.into(), limit, serializable: stale, count_only: count };
     let mut page = client.range(request.clone()).await?;
-    if let Some(count) = page.count {
-        return format.print(&count.to_string(), &json!({ "count": count, "revision": page.revision }));
-    }
-    if request.range.range_end.is_empty() {
+    if request.range.range_end.is_empty() && !count {
         return match page.kvs.first() {
             None => Err(Failure(Exit::No, "the key does not exist".to_owned())),
             Some(kv) if raw => Ok(io::stdout().write_all(&kv.value).and_then(|()| io::stdout().flush())?),
             Some(kv) => format.print(&escape(&kv.value), &json_of(kv)),
         };
     }
-    let first = page.revision;
+    let (first, mut counted) = (page.revision, 0);
     loop {
-        page.kvs.iter().try_for_each(|kv| format.print_pair(kv))?;
+        match page.count {
+            Some(count) => counted += count,
+            None => page.kvs.iter().try_for_each(|kv| format.print(&pair(kv), &json_of(kv)))?,
+        }
         request.limit = request.limit.saturating_sub(page.kvs.len() as u64);
         let Some(last) = page.kvs.last().filter(|_| page.more && request.limit > 0) else { break };
         request.range.key = [&last.key[..], &[0]].concat().into();
@@ -92,7 +92,7 @@ async fn get(client: &Client, Get { range, stale, limit, count, raw }: Get, form
     if page.revision != first {
         note(&format!("warning: the keys were read in pages, at revisions {first} to {}", page.revision));
     }
-    Ok(())
+    if count { format.print(&counted.to_string(), &json!({ "count": counted })) } else { Ok(()) }
 }
 
 async fn delete(client: &Client, range: KeyRange, format: Format) -> Result {
@@ -119,7 +119,10 @@ async fn watch(client: &Client, range: KeyRange, first: Option<u64>, format: For
 
 /// Turns an outage into a warning, for commands that run until Ctrl-C.
 fn keep_trying<T>(result: std::result::Result<T, ClientError>) -> Result<Option<T>> {
-    if let Err(error @ (ClientError::Unavailable(_) | ClientError::Unknown(_))) = &result {
+    if let Err(
+        error @ (ClientError::Unavailable(_) | ClientError::Unknown(_) | ClientError::Refused(Refusal::NoSpace)),
+    ) = &result
+    {
         note(&format!("warning: {error}; trying again"));
         return Ok(None);
     }
@@ -158,10 +161,9 @@ async fn lease(client: &Client, command: Lease, format: Format) -> Result {
         Lease::TimeToLive { id } => print(client.lease_time_to_live(id).await?),
         Lease::KeepAlive { id, once: true } => print(client.lease_keep_alive(id).await?),
         Lease::KeepAlive { id, once: false } => loop {
-            if let Some(lease) = keep_trying(client.lease_keep_alive(id).await)? {
-                print(lease)?;
-                tokio::time::sleep(Duration::from_millis(lease.ttl_ms) / 3).await;
-            }
+            let renewed = keep_trying(client.lease_keep_alive(id).await)?;
+            renewed.map_or(Ok(()), print)?;
+            tokio::time::sleep(Duration::from_millis(renewed.map_or(500, |lease| lease.ttl_ms / 3))).await;
         },
         Lease::Revoke { id } => {
             client.lease_revoke(id).await?;

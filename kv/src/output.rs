@@ -23,10 +23,6 @@ impl Format {
             Self::Json => writeln!(io::stdout(), "{json}"),
         }?)
     }
-
-    pub(crate) fn print_pair(self, kv: &KeyValue) -> Result {
-        self.print(&pair(kv), &json_of(kv))
-    }
 }
 
 /// Returns a key and its value, with a tab between them.

@@ -1,7 +1,7 @@
 //! Connections from peers and clients. An error closes only its own connection.
 
 use super::handle::{COMMAND_BYTES, Route};
-use super::tcp::{Frame, Ping, Shared};
+use super::tcp::{Frame, Heard, Shared};
 use super::wire::{self, Wire, in_time, invalid};
 use super::{Handle, Hello, Peer, Welcome, handshake};
 use crate::replicated::Service;
@@ -22,6 +22,7 @@ enum Guest {
 
 pub(super) async fn run<S: Service>(listener: TcpListener, shared: Arc<Shared>, handle: Handle<S>) {
     let (mut connections, clients) = (JoinSet::new(), Arc::new(Semaphore::new(shared.options.max_clients)));
+    metrics::counter!(BAD_CONNECTIONS).increment(0);
     loop {
         while connections.try_join_next().is_some() {}
         if connections.len() >= shared.options.max_clients + OTHER_CONNECTIONS {
@@ -48,7 +49,7 @@ async fn serve<S: Service>(stream: TcpStream, shared: Arc<Shared>, handle: Handl
     };
     match result {
         Err(error) if matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::TimedOut) => {
-            metrics::counter!("proofmark_bad_connections_total").increment(1);
+            metrics::counter!(BAD_CONNECTIONS).increment(1);
             tracing::warn!("closed: {error}");
         }
         Err(error) => tracing::debug!("closed: {error}"),
@@ -66,6 +67,7 @@ async fn greet(stream: TcpStream, shared: &Shared, clients: Arc<Semaphore>) -> i
     let admitted = hello.check(shared.cluster, shared.node).and_then(|version| {
         let guest = if let Some(peer) = hello.peer {
             certificate.map_or(Ok(()), |certificate| certificate.check_node(peer.from))?;
+            shared.check_incarnation(peer.from, peer.incarnation)?;
             Guest::Peer(peer)
         } else {
             let busy = |_| format!("the node is busy: it has {} clients", shared.options.max_clients);
@@ -82,9 +84,12 @@ async fn serve_peer<S: Service>(mut wire: Wire, peer: &Peer, shared: &Shared, ha
     while let Some(frame) = wire.reader.read(PEER_FRAME_BYTES).await? {
         match frame {
             Frame::Message(message) => handle.messages.send((peer.from, message)).await.map_err(io::Error::other)?,
-            Frame::Ping { is_full } => {
-                let ping = Ping { at: Instant::now(), address: peer.address.clone(), is_full };
-                shared.pings.lock().insert(peer.from, ping);
+            Frame::Ping(ping) => {
+                shared.check_incarnation(peer.from, ping.incarnation).map_err(invalid)?;
+                shared
+                    .heard
+                    .lock()
+                    .insert(peer.from, Heard { at: Instant::now(), address: peer.address.clone(), ping });
             }
         }
     }
@@ -93,12 +98,13 @@ async fn serve_peer<S: Service>(mut wire: Wire, peer: &Peer, shared: &Shared, ha
 
 async fn serve_client<S: Service>(Wire { mut reader, mut writer }: Wire, handle: &Handle<S>) -> io::Result<()> {
     let (answers, mut queue) = mpsc::channel(CALLS);
+    let room = Arc::new(handle.room_for_connection());
     let read = async {
         // A client that reads no answers gets no more places, so its requests stay in its socket.
         while let Ok(place) = answers.clone().reserve_owned().await
             && let Some((number, command)) = reader.read(CLIENT_FRAME_BYTES).await?
         {
-            handle.submit(command, Route::Remote(number, place));
+            handle.submit(command, Route::Remote { number, place, room: room.clone() });
         }
         Ok(())
     };
@@ -109,6 +115,7 @@ async fn serve_client<S: Service>(Wire { mut reader, mut writer }: Wire, handle:
     }
 }
 
+const BAD_CONNECTIONS: &str = "proofmark_bad_connections_total";
 /// The number of connections that are left for peers and handshakes.
 const OTHER_CONNECTIONS: usize = 256;
 /// The number of unanswered calls on a connection.

@@ -53,6 +53,7 @@ impl<S: Service> Disk<S> {
             number: 0,
             is_full: false,
             checkpoint: None,
+            ask_from: Some(Instant::now()),
             sync_seconds: histogram!("proofmark_wal_sync_seconds"),
             written_bytes: counter!("proofmark_wal_bytes_total"),
         };
@@ -95,8 +96,10 @@ struct Writer<S: Service> {
     /// The number of the current job.
     number: u64,
     is_full: bool,
-    /// The thread that writes a checkpoint, and returns its size.
-    checkpoint: Option<JoinHandle<Result<u64, wal::Error>>>,
+    /// The thread that writes a checkpoint, and returns its size and that of the frames that it replaces.
+    checkpoint: Option<JoinHandle<Result<Sizes, wal::Error>>>,
+    /// The time from which it may ask for a checkpoint; `None` while one is requested or running.
+    ask_from: Option<Instant>,
     sync_seconds: Histogram,
     written_bytes: Counter,
 }
@@ -114,8 +117,8 @@ impl<S: Service> Writer<S> {
                 self.end_checkpoint()?;
             }
             // A large state is written less often, so that checkpoints at most double the writes.
-            if self.sizes.frames >= self.options.checkpoint_bytes.max(self.sizes.checkpoint) {
-                self.sizes.frames = 0;
+            let due = self.sizes.checkpoint.max(if is_full { 0 } else { self.options.checkpoint_bytes });
+            if self.sizes.frames >= due && self.ask_from.take_if(|from| *from <= Instant::now()).is_some() {
                 self.report(Report::CheckpointDue);
             }
             match jobs.recv_timeout(POLL) {
@@ -138,10 +141,11 @@ impl<S: Service> Writer<S> {
         if self.options.planted.is(Bug::CheckpointWithoutVote) {
             records.remove(0);
         }
-        let (file, identity) = (self.wal.begin_snapshot(), self.identity.clone());
+        let (file, identity, frames) = (self.wal.begin_snapshot(), self.identity.clone(), self.sizes.frames);
+        self.ask_from = None;
         self.checkpoint = Some(thread::Builder::new().name("checkpoint".to_owned()).spawn(move || {
             let bytes = encode_checkpoint(&identity, &records);
-            file?.write(&bytes).map(|()| bytes.len() as u64)
+            file?.write(&bytes).map(|()| Sizes { checkpoint: bytes.len() as u64, frames })
         })?);
         Ok(())
     }
@@ -149,12 +153,16 @@ impl<S: Service> Writer<S> {
     fn end_checkpoint(&mut self) -> io::Result<()> {
         let Some(thread) = self.checkpoint.take() else { return Ok(()) };
         match thread.join().map_err(|_| io::Error::other("the checkpoint's thread has panicked"))? {
-            Ok(bytes) => {
-                tracing::debug!(bytes, "wrote a checkpoint");
+            Ok(Sizes { checkpoint, frames }) => {
+                tracing::debug!(bytes = checkpoint, "wrote a checkpoint");
                 counter!("proofmark_checkpoints_total").increment(1);
-                self.sizes.checkpoint = bytes;
+                self.sizes = Sizes { checkpoint, frames: self.sizes.frames - frames };
+                self.ask_from = Some(Instant::now());
             }
-            Err(error) if error.is_full() => tracing::warn!("skipped a checkpoint: {error}"),
+            Err(error) if error.is_full() => {
+                tracing::warn!("postponed a checkpoint: {error}");
+                self.ask_from = Some(Instant::now() + RETRY);
+            }
             Err(error) => return Err(io::Error::other(error)),
         }
         self.report(Report::CheckpointEnded);
@@ -211,3 +219,5 @@ impl<S: Service> Log<S::Record> for Writer<S> {
 
 /// The time between two looks at the free space and the checkpoint.
 const POLL: Duration = Duration::from_millis(100);
+/// The time after which a checkpoint that did not fit is tried again.
+const RETRY: Duration = Duration::from_secs(3);

@@ -3,12 +3,12 @@
 use super::disk::{Disk, Job, Report};
 use super::handle::{Call, Caller, Inbox};
 use super::timers::Timers;
-use super::{Bug, Error, Handle, Network, Observer, Refusal, Storage};
+use super::{Bug, Error, Handle, Network, Observer, Ping, Refusal, Storage};
 use crate::Planted;
 use crate::replicated::{Operation, Response, Service, Status};
 use metrics::{Counter, counter, gauge};
 use proofmark_core::{Effects, Input, Log, NodeId, Output, Time, Wait};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -66,13 +66,14 @@ enum Timer<T> {
 struct Checkpoints {
     is_due: bool,
     is_running: bool,
+    /// The commit index at the last one.
+    index: u64,
 }
 
 #[derive(Default)]
 struct Space {
     is_full: bool,
-    /// Whether the voters whose disks have space are no quorum.
-    lacks_quorum: bool,
+    refuses_writes: bool,
 }
 
 impl<S: Service> Default for Options<S> {
@@ -97,6 +98,7 @@ impl<S: Service> Driver<S> {
         Ok(Self {
             id: identity.node,
             addresses: node.addresses(),
+            checkpoints: Checkpoints { index: node.status().commit_index, ..Checkpoints::default() },
             node,
             effects,
             handle,
@@ -105,7 +107,6 @@ impl<S: Service> Driver<S> {
             disk: wal.map(|wal| Disk::start(wal, identity, sizes, options)).transpose()?,
             writes: 0,
             is_writing: false,
-            checkpoints: Checkpoints::default(),
             space: Space::default(),
             timers: Timers::new(),
             start,
@@ -137,7 +138,7 @@ impl<S: Service> Driver<S> {
             () = stop => Ok(()),
         };
         if result.is_ok() {
-            result = self.hand_over(&mut network).await;
+            result = self.shut_down(&mut network).await;
         }
         drop(network);
         if let Some(disk) = self.disk.take() {
@@ -146,17 +147,25 @@ impl<S: Service> Driver<S> {
         Ok(result?)
     }
 
-    async fn hand_over(&mut self, network: &mut dyn Network<S>) -> io::Result<()> {
+    async fn shut_down(&mut self, network: &mut dyn Network<S>) -> io::Result<()> {
         tracing::info!("stopping");
         self.now = Instant::now();
-        let has_successor = self.step(S::hand_over);
+        let has_successor = self.hand_over(network);
         let is_done = |driver: &Self| {
-            if has_successor { driver.leader.is_some_and(|leader| leader != driver.id) } else { !driver.is_writing }
+            let is_replaced = driver.leader.is_some_and(|leader| leader != driver.id);
+            if has_successor { is_replaced } else { !driver.is_writing }
         };
         tokio::time::timeout(HAND_OVER, self.run_until(network, is_done)).await.unwrap_or(Ok(()))?;
         // The connections send the last answers.
         tokio::task::yield_now().await;
         Ok(())
+    }
+
+    /// Begins to transfer the leadership to a node that is up and has space. Returns whether it does.
+    fn hand_over(&mut self, network: &dyn Network<S>) -> bool {
+        let is_fit = |voter: &NodeId| network.ping(*voter).is_some_and(|ping| !ping.is_full);
+        let fit: Vec<_> = self.node.status().voters.into_iter().filter(is_fit).collect();
+        self.step(|node, now, effects| node.hand_over(now, &fit, effects))
     }
 
     /// Takes inputs. It is safe to cancel.
@@ -201,6 +210,8 @@ impl<S: Service> Driver<S> {
             Report::Full(is_full) => {
                 tracing::warn!("{}", if is_full { "the disk is full" } else { "the disk has space again" });
                 self.space.is_full = is_full;
+                self.node.set_disk_full(is_full);
+                self.tick(network);
             }
             Report::CheckpointDue => self.checkpoints.is_due = true,
             Report::CheckpointEnded => self.checkpoints.is_running = false,
@@ -209,11 +220,9 @@ impl<S: Service> Driver<S> {
 
     fn submit(&mut self, calls: &mut Vec<Call<S>>) {
         self.requests.increment(calls.len() as u64);
-        // A follower names the leader instead, which may have space.
-        let refuses_writes = (self.space.is_full || self.space.lacks_quorum) && self.leader == Some(self.id);
         let mut operations = Vec::with_capacity(calls.len());
         for (command, caller) in calls.drain(..) {
-            if refuses_writes && self.node.writes(&command) {
+            if self.space.refuses_writes && self.node.writes(&command) {
                 caller.answer(Err(Refusal::NoSpace));
             } else {
                 self.last_id += 1;
@@ -265,7 +274,7 @@ impl<S: Service> Driver<S> {
         if !self.checkpoints.is_due || self.checkpoints.is_running || self.is_writing || self.disk.is_none() {
             return None;
         }
-        self.checkpoints = Checkpoints { is_due: false, is_running: true };
+        self.checkpoints = Checkpoints { is_due: false, is_running: true, index: self.node.status().commit_index };
         Some(tracing::debug_span!("checkpoint").in_scope(|| self.step(S::checkpoint)))
     }
 
@@ -287,7 +296,10 @@ impl<S: Service> Driver<S> {
     fn answer(&mut self, response: Response<S::Output>, network: &dyn Network<S>) {
         let (id, answer) = match response {
             Response::Done { id, output } => (id, Ok(output)),
-            Response::Busy { id } => (id, Err(Refusal::Busy)),
+            Response::Busy { id } => {
+                self.handle.busy.increment(1);
+                (id, Err(Refusal::Busy))
+            }
             Response::Unknown { id } => (id, Err(Refusal::Unknown)),
             Response::NotLeader { id, leader } => {
                 (id, Err(Refusal::NotLeader(leader.and_then(|leader| network.address(leader)))))
@@ -301,12 +313,14 @@ impl<S: Service> Driver<S> {
     fn tick(&mut self, network: &mut dyn Network<S>) {
         self.timers.arm(Timer::Tick, self.now, Wait::of(TICK));
         let addresses = self.node.addresses();
-        network.update(&addresses, self.space.is_full);
+        network.update(&addresses, Ping { is_full: self.space.is_full, incarnation: self.node.incarnation() });
         // After a restart, the node needs the addresses before it can learn which entries are committed.
         self.checkpoints.is_due |= addresses != self.addresses;
         self.addresses = addresses;
         let Status { leader, term, commit_index, voters, .. } = self.node.status();
-        self.space.lacks_quorum = 2 * voters.iter().filter(|&&voter| network.is_full(voter)).count() >= voters.len();
+        self.checkpoints.is_due |= commit_index >= self.checkpoints.index + CHECKPOINT_ENTRIES;
+        // A follower names the leader instead.
+        self.space.refuses_writes = leader == Some(self.id) && !self.find_space(&voters, network);
         if std::mem::replace(&mut self.leader, leader) != leader {
             tracing::info!(term, "{} leads", leader.map_or("no node".to_owned(), |leader| format!("node {leader}")));
         }
@@ -316,6 +330,15 @@ impl<S: Service> Driver<S> {
         gauge!("proofmark_term").set(term as f64);
         gauge!("proofmark_commit_index").set(commit_index as f64);
         gauge!("proofmark_pending_requests").set(self.callers.len() as f64);
+    }
+
+    /// Returns whether the cluster can take writes without its full disks. A leader with one hands over for that.
+    fn find_space(&mut self, voters: &BTreeSet<NodeId>, network: &dyn Network<S>) -> bool {
+        let is_full =
+            |&voter| if voter == self.id { Some(self.space.is_full) } else { Some(network.ping(voter)?.is_full) };
+        let up: Vec<_> = voters.iter().filter_map(is_full).collect();
+        let with_space = up.iter().filter(|is_full| !**is_full).count();
+        with_space == up.len() || 2 * with_space > voters.len() && (!self.space.is_full || self.hand_over(network))
     }
 
     fn observe(&self, tell: impl FnOnce(&dyn Observer<S>)) {
@@ -351,3 +374,5 @@ const HAND_OVER: Duration = Duration::from_secs(2);
 const BATCH: usize = 1_024;
 /// The number of outputs that wait for the disk at which the node takes no more messages.
 const HELD_OUTPUTS: usize = 16_384;
+/// The number of entries after which a checkpoint is due. Small ones take far more memory than disk space.
+const CHECKPOINT_ENTRIES: u64 = 250_000;

@@ -12,6 +12,9 @@ pub struct Handle<S: Service> {
     calls: mpsc::UnboundedSender<Call<S>>,
     /// The bytes that more calls may take. This is the bound of `calls`.
     budget: Arc<Semaphore>,
+    /// The bytes that more unsent answers may take. Slow readers use up only this, so they do not block writes.
+    answers: Arc<Semaphore>,
+    pub(super) busy: metrics::Counter,
     pub(super) messages: mpsc::Sender<(NodeId, S::Message)>,
 }
 
@@ -34,8 +37,8 @@ pub enum Refusal {
     /// No node accepts this command.
     #[error("{0}")]
     Invalid(String),
-    /// The node has stopped or lost the leadership. The command may still take effect.
-    #[error("the node has stopped or lost the leadership")]
+    /// The node has stopped, lost the leadership, or has too many unsent answers. The command may take effect.
+    #[error("the node has stopped, lost the leadership, or has too many unsent answers")]
     Unknown,
 }
 
@@ -51,29 +54,45 @@ pub(super) type Call<S> = (<S as Service>::Command, Caller<<S as Service>::Outpu
 /// A client that waits for an answer, and its share of the budget.
 pub(super) struct Caller<O> {
     route: Route<O>,
-    share: Option<OwnedSemaphorePermit>,
+    _share: Option<OwnedSemaphorePermit>,
 }
 
 /// The way back to a client.
 pub(super) enum Route<O> {
     Local(oneshot::Sender<Answer<O>>),
     /// The client's number for the call, and a place in the queue of its connection.
-    Remote(u64, mpsc::OwnedPermit<Outgoing<O>>),
+    Remote {
+        number: u64,
+        place: mpsc::OwnedPermit<Outgoing<O>>,
+        room: Arc<Room>,
+    },
 }
 
-/// An answer that is not sent yet. It still counts against the budget.
+/// The bytes that more unsent answers may take.
+pub(super) struct Room {
+    connection: Arc<Semaphore>,
+    node: Arc<Semaphore>,
+}
+
+/// An answer that is not sent yet, with the room that it takes.
 #[derive(Serialize)]
 pub(super) struct Outgoing<O> {
     number: u64,
     answer: Answer<O>,
     #[serde(skip)]
-    _share: Option<OwnedSemaphorePermit>,
+    _room: Option<[OwnedSemaphorePermit; 2]>,
 }
 
 impl<S: Service> Handle<S> {
     pub(super) fn new(budget: usize) -> (Self, Inbox<S>) {
         let (calls, messages) = (mpsc::unbounded_channel(), mpsc::channel(MESSAGES));
-        let handle = Self { calls: calls.0, budget: Arc::new(Semaphore::new(budget)), messages: messages.0 };
+        let handle = Self {
+            calls: calls.0,
+            budget: Arc::new(Semaphore::new(budget)),
+            answers: Arc::new(Semaphore::new(NODE_ANSWER_BYTES as usize)),
+            busy: metrics::counter!("proofmark_busy_total"),
+            messages: messages.0,
+        };
         (handle, Inbox { calls: calls.1, messages: messages.1 })
     }
 
@@ -92,11 +111,15 @@ impl<S: Service> Handle<S> {
         let _ = self.messages.try_send((from, message));
     }
 
+    pub(super) fn room_for_connection(&self) -> Room {
+        Room { connection: Arc::new(Semaphore::new(CONNECTION_ANSWER_BYTES as usize)), node: self.answers.clone() }
+    }
+
     pub(super) fn submit(&self, command: S::Command, route: Route<S::Output>) {
         match self.admit(&command) {
             // If the node has stopped, the caller learns that from its closed channel or connection.
-            Ok(share) => drop(self.calls.send((command, Caller { route, share: Some(share) }))),
-            Err(refusal) => Caller { route, share: None }.answer(Err(refusal)),
+            Ok(share) => drop(self.calls.send((command, Caller { route, _share: Some(share) }))),
+            Err(refusal) => Caller { route, _share: None }.answer(Err(refusal)),
         }
     }
 
@@ -104,18 +127,33 @@ impl<S: Service> Handle<S> {
         S::validate(command).map_err(Refusal::Invalid)?;
         let bytes = command_bytes(command)? + CALL_BYTES;
         self.budget.clone().try_acquire_many_owned(bytes as u32).map_err(|_| {
-            metrics::counter!("proofmark_busy_total").increment(1);
+            self.busy.increment(1);
             Refusal::Busy
         })
     }
 }
 
-impl<O> Caller<O> {
+impl<O: Serialize> Caller<O> {
     pub(super) fn answer(self, answer: Answer<O>) {
         match self.route {
             Route::Local(sender) => drop(sender.send(answer)),
-            Route::Remote(number, place) => drop(place.send(Outgoing { number, answer, _share: self.share })),
+            Route::Remote { number, place, room } => {
+                let bytes = size(&answer);
+                let (answer, taken) = match (bytes > SMALL_ANSWER_BYTES).then(|| room.take(bytes)) {
+                    Some(None) => (Err(Refusal::Unknown), None),
+                    taken => (answer, taken.flatten()),
+                };
+                place.send(Outgoing { number, answer, _room: taken });
+            }
         }
+    }
+}
+
+impl Room {
+    /// Takes room for an answer. One that is larger than a limit needs all of it.
+    fn take(&self, bytes: u64) -> Option<[OwnedSemaphorePermit; 2]> {
+        let take = |from: &Arc<Semaphore>, limit| from.clone().try_acquire_many_owned(bytes.min(limit) as u32).ok();
+        Some([take(&self.connection, CONNECTION_ANSWER_BYTES)?, take(&self.node, NODE_ANSWER_BYTES)?])
     }
 }
 
@@ -131,5 +169,9 @@ pub(super) fn command_bytes(command: &impl Serialize) -> Result<usize, Refusal> 
 pub const COMMAND_BYTES: usize = 3 << 19;
 /// The bytes that a call counts besides its command, mostly for the answer.
 const CALL_BYTES: usize = 8 << 10;
+const NODE_ANSWER_BYTES: u64 = 128 << 20;
+const CONNECTION_ANSWER_BYTES: u64 = 16 << 20;
+/// The size up to which answers are limited only by their number.
+const SMALL_ANSWER_BYTES: u64 = 128;
 /// The number of messages that can wait for a node.
 const MESSAGES: usize = 1_024;

@@ -32,6 +32,8 @@ pub struct Peer {
     pub to: NodeId,
     /// The address of `from`. A node that lacks the latest entries may not know it.
     pub address: String,
+    /// The [incarnation](crate::replicated::Service::incarnation) of its cluster, if it knows it.
+    pub incarnation: Option<u64>,
 }
 
 /// The answer of a node that accepts a connection.
@@ -66,7 +68,9 @@ impl Hello {
             match read::<Result<Welcome, String>>(&mut wire.reader).await? {
                 Ok(welcome) if self.versions.contains(&welcome.version) => Ok((wire, welcome)),
                 Ok(Welcome { version, .. }) => Err(invalid(format!("the node chose the unknown version {version}"))),
-                Err(reason) => Err(invalid(format!("rejected: {}", reason.escape_debug()))),
+                Err(reason) => {
+                    Err(io::Error::new(ErrorKind::PermissionDenied, format!("rejected: {}", reason.escape_debug())))
+                }
             }
         };
         in_time("no answer to the handshake", connect).await

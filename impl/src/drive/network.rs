@@ -3,6 +3,7 @@
 use super::Handle;
 use crate::replicated::Service;
 use proofmark_core::NodeId;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// Carries a node's messages to the [`Handle`] of another node. No method may block.
@@ -10,9 +11,9 @@ pub trait Network<S: Service>: Send {
     /// Sends a message. It may be lost.
     fn send(&mut self, to: NodeId, message: S::Message);
 
-    /// Takes [`Service::addresses`], and whether this node's disk is full. The driver calls it ten times a second.
-    fn update(&mut self, addresses: &BTreeMap<NodeId, String>, is_full: bool) {
-        let _ = (addresses, is_full);
+    /// Takes [`Service::addresses`], and a ping for all peers. The driver calls it ten times a second.
+    fn update(&mut self, addresses: &BTreeMap<NodeId, String>, ping: Ping) {
+        let _ = (addresses, ping);
     }
 
     /// Returns the address at which clients find a node.
@@ -21,11 +22,20 @@ pub trait Network<S: Service>: Send {
         None
     }
 
-    /// Returns whether another node has said that its disk is full.
-    fn is_full(&self, node: NodeId) -> bool {
+    /// Returns the last ping of a peer, or `None` if it seems to be down.
+    fn ping(&self, node: NodeId) -> Option<Ping> {
         let _ = node;
-        false
+        Some(Ping::default())
     }
+}
+
+/// A sign of life from one driver to another.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ping {
+    /// Whether the sender's disk is full.
+    pub is_full: bool,
+    /// The sender's [`Service::incarnation`].
+    pub incarnation: Option<u64>,
 }
 
 /// A network of nodes in one process.

@@ -2,6 +2,7 @@
 
 use super::Error;
 use super::wire::{decode, encode};
+use crate::replicated::size;
 use crate::wal::{self, Wal};
 use proofmark_core::{NodeId, Part};
 use serde::{Deserialize, Serialize};
@@ -114,8 +115,9 @@ impl Blank {
 }
 
 pub(super) fn encode_checkpoint<R: Part>(identity: &Identity, records: &[R]) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    encode(&(VERSION, identity, records), &mut bytes);
+    let contents = (VERSION, identity, records);
+    let mut bytes = Vec::with_capacity(size(&contents) as usize);
+    encode(&contents, &mut bytes);
     bytes
 }
 

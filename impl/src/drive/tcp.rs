@@ -1,7 +1,7 @@
 //! Connections to peers. Each node sends on those that it has made, and receives on those that it has accepted.
 
 use super::wire::Wire;
-use super::{Backoff, Bug, ClusterId, Handle, Hello, Identity, Network, Peer, Tls, accept};
+use super::{Backoff, Bug, ClusterId, Handle, Hello, Identity, Network, Peer, Ping, Tls, accept};
 use crate::Planted;
 use crate::replicated::Service;
 use parking_lot::Mutex;
@@ -9,7 +9,7 @@ use proofmark_core::{Never, NodeId, Part};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
@@ -21,6 +21,7 @@ pub struct Tcp<S: Service> {
     shared: Arc<Shared>,
     links: BTreeMap<NodeId, Link<S::Message>>,
     tasks: JoinSet<()>,
+    dropped: metrics::Counter,
 }
 
 /// The settings of a node's network.
@@ -44,21 +45,22 @@ pub(super) struct Shared {
     pub(super) options: TcpOptions,
     /// The addresses of the other members.
     pub(super) peers: Mutex<Vec<String>>,
-    pub(super) pings: Mutex<BTreeMap<NodeId, Ping>>,
+    pub(super) heard: Mutex<BTreeMap<NodeId, Heard>>,
+    incarnation: OnceLock<u64>,
 }
 
 /// The last ping of a peer.
-pub(super) struct Ping {
+pub(super) struct Heard {
     pub(super) at: Instant,
     pub(super) address: String,
-    pub(super) is_full: bool,
+    pub(super) ping: Ping,
 }
 
 /// A frame between peers.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Frame<M> {
     Message(M),
-    Ping { is_full: bool },
+    Ping(Ping),
 }
 
 /// The queue of a connection to a peer.
@@ -78,28 +80,33 @@ impl<S: Service> Tcp<S> {
     /// Accepts peers and clients for a node. It must be called within a tokio runtime.
     pub fn start(listener: TcpListener, handle: Handle<S>, identity: &Identity, options: TcpOptions) -> Self {
         let Identity { cluster, node, .. } = *identity;
-        let shared = Arc::new(Shared { cluster, node, options, peers: Mutex::default(), pings: Mutex::default() });
+        let (peers, heard, incarnation) = Default::default();
+        let shared = Arc::new(Shared { cluster, node, options, peers, heard, incarnation });
         let mut tasks = JoinSet::new();
         tasks.spawn(accept::run(listener, shared.clone(), handle).in_current_span());
-        Self { shared, links: BTreeMap::new(), tasks }
+        Self { shared, links: BTreeMap::new(), tasks, dropped: metrics::counter!("proofmark_dropped_messages_total") }
     }
 }
 
 impl<S: Service> Network<S> for Tcp<S> {
     fn send(&mut self, to: NodeId, message: S::Message) {
         if self.links.get(&to).is_none_or(|link| link.queue.try_send(Frame::Message(message)).is_err()) {
-            metrics::counter!("proofmark_dropped_messages_total").increment(1);
+            self.dropped.increment(1);
         }
     }
 
-    fn update(&mut self, addresses: &BTreeMap<NodeId, String>, is_full: bool) {
-        let mut peers = if addresses.is_empty() { &self.shared.options.addresses } else { addresses }.clone();
-        peers.remove(&self.shared.node);
+    fn update(&mut self, addresses: &BTreeMap<NodeId, String>, ping: Ping) {
+        let Shared { node, options, incarnation, .. } = &*self.shared;
+        if ping.incarnation.is_some_and(|known| incarnation.set(known).is_ok())
+            && let Some(stored) = addresses.get(node).filter(|&stored| options.addresses.get(node) != Some(stored))
+        {
+            tracing::warn!("the cluster knows this node as {stored}; to change the address, replace the member");
+        }
+        let mut peers = if addresses.is_empty() { &options.addresses } else { addresses }.clone();
+        peers.remove(node);
         *self.shared.peers.lock() = peers.values().cloned().collect();
-        let mut pings = self.shared.pings.lock();
-        pings.retain(|_, ping| ping.at.elapsed() < SILENCE);
-        peers.extend(pings.iter().map(|(peer, ping)| (*peer, ping.address.clone())));
-        drop(pings);
+        self.shared.heard.lock().retain(|_, heard| heard.at.elapsed() < FORGOTTEN);
+        peers.extend(self.shared.heard.lock().iter().map(|(peer, heard)| (*peer, heard.address.clone())));
         self.links.retain(|peer, link| peers.get(peer) == Some(&link.address));
         while self.tasks.try_join_next().is_some() {}
         for (peer, address) in peers {
@@ -109,7 +116,7 @@ impl<S: Service> Network<S> for Tcp<S> {
                 self.tasks.spawn(keep_connected(self.shared.clone(), peer, address.clone(), frames).instrument(span));
                 Link { address, queue }
             });
-            let _ = link.queue.try_send(Frame::Ping { is_full });
+            let _ = link.queue.try_send(Frame::Ping(ping));
         }
     }
 
@@ -117,8 +124,18 @@ impl<S: Service> Network<S> for Tcp<S> {
         self.links.get(&node).map(|link| link.address.clone())
     }
 
-    fn is_full(&self, node: NodeId) -> bool {
-        self.shared.pings.lock().get(&node).is_some_and(|ping| ping.is_full)
+    fn ping(&self, node: NodeId) -> Option<Ping> {
+        self.shared.heard.lock().get(&node).filter(|heard| heard.at.elapsed() < DOWN).map(|heard| heard.ping)
+    }
+}
+
+impl Shared {
+    /// Checks the incarnation of a peer. A node that has applied no entry yet fits any.
+    pub(super) fn check_incarnation(&self, peer: NodeId, incarnation: Option<u64>) -> Result<(), String> {
+        if self.incarnation.get().zip(incarnation).is_none_or(|(own, other)| *own == other) {
+            return Ok(());
+        }
+        Err(format!("nodes {} and {peer} belong to two clusters with the same settings; stop the old one", self.node))
     }
 }
 
@@ -130,9 +147,11 @@ async fn keep_connected<M: Part>(
     mut frames: mpsc::Receiver<Frame<M>>,
 ) {
     let own = shared.options.addresses.get(&shared.node).cloned().unwrap_or_default();
-    let hello = Hello::new(Some(shared.cluster), Some(Peer { from: shared.node, to, address: own }));
     let (mut backoff, mut logged) = (Backoff::default(), String::new());
     while !frames.is_closed() {
+        let incarnation = shared.incarnation.get().copied();
+        let hello =
+            Hello::new(Some(shared.cluster), Some(Peer { from: shared.node, to, address: own.clone(), incarnation }));
         let error = match hello.connect(&address, shared.options.tls.as_ref()).await {
             Err(error) => error,
             Ok((wire, _)) => {
@@ -164,5 +183,7 @@ async fn send_frames<M: Part>(mut wire: Wire, frames: &mut mpsc::Receiver<Frame<
 
 /// The number of frames that can wait for a peer.
 const QUEUE: usize = 1_024;
-/// The time after which a ping no longer counts.
-const SILENCE: Duration = Duration::from_secs(5);
+/// The time without a ping after which a peer seems to be down.
+const DOWN: Duration = Duration::from_millis(500);
+/// The time without a ping after which the address that a peer gave is forgotten.
+const FORGOTTEN: Duration = Duration::from_secs(5);

@@ -93,14 +93,17 @@ impl Writer {
 
     /// Sends the values of a queue until it is closed. Those that wait together share a system call.
     pub(super) async fn forward<T: Serialize>(&mut self, queue: &mut mpsc::Receiver<T>) -> io::Result<()> {
-        while let Some(first) = queue.recv().await {
-            self.push(&first);
+        while let Some(mut last) = queue.recv().await {
+            self.push(&last);
             while self.buffer.len() < WRITE_BYTES
                 && let Ok(next) = queue.try_recv()
             {
-                self.push(&next);
+                last = next;
+                self.push(&last);
             }
             self.flush().await?;
+            // Only the last value can be large. It counts against its limits until it is sent.
+            drop(last);
         }
         Ok(())
     }

@@ -170,7 +170,7 @@ pub struct RangeRequest {
     pub limit: u64,
     /// Whether the node answers from its own state, which may be stale, without asking a quorum.
     pub serializable: bool,
-    /// Whether the keys are counted instead of returned.
+    /// Whether the keys are counted instead of returned. If there are more, the answer has the last counted one.
     pub count_only: bool,
 }
 
@@ -183,7 +183,7 @@ pub struct RangeResponse {
     pub kvs: Vec<Arc<KeyValue>>,
     /// Whether the range has more keys.
     pub more: bool,
-    /// With `count_only`: the number of keys in the range.
+    /// With `count_only`: the number of keys that the answer would have had.
     pub count: Option<u64>,
 }
 
@@ -342,6 +342,8 @@ pub struct StatusResponse {
     pub revision: u64,
     /// The bytes that count against the quota.
     pub db_size: u64,
+    /// Whether its disk is full.
+    pub is_disk_full: bool,
     /// The members that operators have asked for, including the removed ones.
     pub members: BTreeMap<NodeId, Member>,
     /// The state of its log, with the members that are in force.

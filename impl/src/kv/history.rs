@@ -20,12 +20,14 @@ impl History {
         Self { oldest: revision + 1, ..Self::default() }
     }
 
-    /// Adds an event, and drops the oldest ones beyond `limit` bytes.
+    /// Adds an event, and drops the oldest ones beyond `limit` bytes. The latest revision stays whole, so that a large
+    /// deletion does not end the watches that are up to date.
     pub(super) fn push(&mut self, event: Event, limit: u64) {
         self.bytes += size(event.kv());
+        let latest = event.kv().mod_revision;
         self.events.push_back(event);
         while self.bytes > limit
-            && let Some(dropped) = self.events.pop_front()
+            && let Some(dropped) = self.events.pop_front_if(|oldest| oldest.kv().mod_revision < latest)
         {
             self.bytes -= size(dropped.kv());
             self.oldest = dropped.kv().mod_revision + 1;
@@ -43,14 +45,17 @@ impl History {
         }
         let first = self.events.partition_point(|event| event.kv().mod_revision < watch.start_revision);
         let (mut events, mut page, mut last) = (Vec::new(), Page::new(0), 0);
-        for event in self.events.range(first..).filter(|event| watch.range.contains(&event.kv().key)) {
-            let next_revision = event.kv().mod_revision;
-            if !page.take(event.kv()) && next_revision > last {
+        for (scanned, event) in self.events.range(first..).enumerate() {
+            let (next_revision, matches) = (event.kv().mod_revision, watch.range.contains(&event.kv().key));
+            if (matches && !page.take(event.kv()) || scanned >= SCAN) && next_revision > last {
                 return Ok(WatchResponse { events, next_revision });
             }
-            events.push(event.clone());
+            events.extend(matches.then(|| event.clone()));
             last = next_revision;
         }
         Ok(WatchResponse { events, next_revision: watch.start_revision.max(revision + 1) })
     }
 }
+
+/// The number of events after which an answer ends, also if none matches. It limits the time of a step.
+const SCAN: usize = 4_096;

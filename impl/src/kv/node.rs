@@ -22,8 +22,9 @@ use std::time::Duration;
 pub struct Node<L> {
     id: NodeId,
     server: Inner<L>,
-    /// The command with which it begins each term as the leader.
-    configure: Command,
+    founders: Arc<BTreeMap<NodeId, String>>,
+    limits: Limits,
+    is_disk_full: bool,
     /// Whether it led after the last step.
     leads: bool,
     /// The revision after the last step.
@@ -77,7 +78,9 @@ impl<L: ReplicatedLog<Entry>> Core for Node<L> {
         let mut node = Self {
             id: config.server.id,
             server,
-            configure: Command::Configure { founders: Arc::new(config.founders.clone()), limits: config.limits },
+            founders: Arc::new(config.founders.clone()),
+            limits: config.limits,
+            is_disk_full: false,
             leads: false,
             revision: 0,
             recent_commit: 0,
@@ -133,8 +136,16 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
         self.with_server(now, effects, |server, inner| server.checkpoint(now, inner))
     }
 
-    fn hand_over(&mut self, now: Time, effects: &mut Effects<Self>) -> bool {
-        self.with_server(now, effects, |server, inner| server.hand_over(now, inner))
+    fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool {
+        self.with_server(now, effects, |server, inner| server.hand_over(now, to, inner))
+    }
+
+    fn set_disk_full(&mut self, is_full: bool) {
+        self.is_disk_full = is_full;
+    }
+
+    fn incarnation(&self) -> Option<u64> {
+        self.store().incarnation
     }
 
     fn validate(call: &Call) -> Result<(), String> {
@@ -171,6 +182,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             Request::Range(range) if range.serializable || self.planted.is(Bug::ReadsLocally) => {
                 done(self.store().read(&call.request))
             }
+            _ if !self.leads && self.is_disk_full => self.not_leader(id),
             Request::Watch(watch) => self.watch(now, id, watch.clone())?,
             Request::SnapshotPart { id, offset } => done(self.downloads.part(*id, *offset, now)),
             Request::MoveLeader(_) if !self.leads => self.not_leader(id),
@@ -201,10 +213,6 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     }
 
     fn watch(&mut self, now: Time, id: u64, mut watch: WatchRequest) -> Option<Reply> {
-        // A node that is cut off would stay silent for ever.
-        if !self.leads && self.status().leader.is_none() {
-            return Some(self.not_leader(id));
-        }
         if self.watches.is_full() {
             return Some(Reply::Busy { id });
         }
@@ -233,6 +241,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             revision: self.store().revision(),
             db_size: self.store().size(),
+            is_disk_full: self.is_disk_full,
             members: self.store().members.0.clone(),
             log: self.status(),
         }))
@@ -240,7 +249,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
 
     fn tick(&mut self, now: Time, effects: &mut Effects<Self>) {
         effects.push(Output::Arm { timer: Timer::Tick, wait: TICK });
-        self.poll_watches(now, effects);
+        self.end_watches(now, effects);
         self.downloads.expire(now);
         let leases = &self.server.machine().machine().leases;
         self.expiry.update(now, leases);
@@ -316,10 +325,13 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         });
         if self.revision != self.store().revision() {
             self.revision = self.store().revision();
-            self.poll_watches(now, effects);
+            let answer = |id, output| effects.push_early_reply(Reply::Done { id, output });
+            self.watches.poll(self.server.machine().machine(), self.planted, answer);
         }
         if !std::mem::replace(&mut self.leads, self.server.log().leads()) && self.leads {
-            self.propose(now, vec![self.configure.clone()], effects);
+            // The election timeout is random, so the time of the election is too.
+            let (founders, incarnation) = (self.founders.clone(), now.as_nanos());
+            self.propose(now, vec![Command::Configure { founders, incarnation, limits: self.limits }], effects);
         }
     }
 
@@ -342,9 +354,13 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         Reply::Done { id, output }
     }
 
-    fn poll_watches(&mut self, now: Time, effects: &mut Effects<Self>) {
-        let answer = |id, output| effects.push_early_reply(Reply::Done { id, output });
-        self.watches.poll(now, self.server.machine().machine(), self.planted, answer);
+    /// Turns the watches without events into linearizable reads. A node that is cut off or behind cannot answer those, so
+    /// their clients go to another.
+    fn end_watches(&mut self, now: Time, effects: &mut Effects<Self>) {
+        let command = |watch| SessionCommand::Idempotent(Command::Client(Request::Watch(watch).into()));
+        let reads: Vec<_> =
+            self.watches.overdue(now).map(|(id, watch)| Operation { id, command: command(watch) }).collect();
+        self.with_server(now, effects, |server, inner| server.submit(now, reads, inner));
     }
 }
 

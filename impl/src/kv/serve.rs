@@ -177,12 +177,18 @@ impl ServeOptions {
         ))
     }
 
-    /// Asks the peers whether this node has lost its data. It would then have forgotten its votes and its entries.
+    /// Asks the peers whether the settings are wrong, or this node has lost its data, and with it its votes.
     async fn check_first_start(&self) -> Result<(), String> {
         let (id, mut peers) = (self.id, self.network.addresses.clone());
         peers.remove(&id);
         let options = ClientOptions { tls: self.network.tls.clone(), ..ClientOptions::default() };
         let answers = statuses(peers, &options, Some(self.cluster())).await;
+        let mut errors = answers.values().filter_map(|answer| answer.as_ref().err());
+        if answers.values().all(Result::is_err)
+            && let Some(error) = errors.find(|error| error.kind() == io::ErrorKind::PermissionDenied)
+        {
+            return Err(format!("{error}; founders need the same peers and snapshot, and a new member must join"));
+        }
         let mut views = answers.values().flatten().filter_map(|status| status.members.get(&id));
         if views.any(|member| member.has_started || member.role == Role::Removed) {
             return Err(format!(
@@ -222,7 +228,7 @@ impl ServeOptions {
         log.heartbeat = Wait::of(self.election_timeout / 10);
         // A snapshot must arrive before the next ones replace the entries after it.
         log.limits.keep_bytes = self.driver.checkpoint_bytes.max(self.limits.quota_bytes).saturating_mul(2);
-        log.limits.keep_entries = u64::MAX;
+        log.limits.keep_entries = 1_000_000;
         let server = replicated::Config { id: self.id, log, snapshot_every: u64::MAX };
         Config { server, founders: identity.founders.clone(), limits: self.limits, planted: self.planted }
     }

@@ -25,6 +25,7 @@ pub struct Store {
     pub(super) history: History,
     pub(super) members: Members,
     pub(super) limits: Limits,
+    pub(super) incarnation: Option<u64>,
 }
 
 /// The limits of the store. They decide the results of commands, so the leader puts them into the log.
@@ -48,6 +49,8 @@ pub enum Command {
     Configure {
         /// The first members. They count only if the store has none.
         founders: Arc<BTreeMap<NodeId, String>>,
+        /// A random number. The first one identifies the cluster.
+        incarnation: u64,
         /// The limits from now on.
         limits: Limits,
     },
@@ -59,7 +62,7 @@ pub enum Command {
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { quota_bytes: 256 << 20, history_bytes: 16 << 20 }
+        Self { quota_bytes: 128 << 20, history_bytes: 16 << 20 }
     }
 }
 
@@ -70,7 +73,8 @@ impl StateMachine for Store {
     fn apply(&mut self, command: &Command) -> Outcome {
         match command {
             Command::Client(request) => return self.execute(request),
-            Command::Configure { founders, limits } => {
+            Command::Configure { founders, incarnation, limits } => {
+                self.incarnation.get_or_insert(*incarnation);
                 self.limits = *limits;
                 if self.members.0.is_empty() {
                     founders.iter().for_each(|(id, address)| self.members.insert(*id, address, Role::Voter));
@@ -157,13 +161,12 @@ impl Store {
     }
 
     fn range(&self, request: &RangeRequest) -> RangeResponse {
-        let mut response = RangeResponse { revision: self.revision(), ..RangeResponse::default() };
+        let (mut kvs, more) = self.keys.read(&request.range, &mut Page::new(request.limit));
+        let count = request.count_only.then_some(kvs.len() as u64);
         if request.count_only {
-            response.count = Some(self.keys.range(&request.range).count() as u64);
-        } else {
-            (response.kvs, response.more) = self.keys.read(&request.range, &mut Page::new(request.limit));
+            kvs = Vec::from_iter(kvs.pop().filter(|_| more));
         }
-        response
+        RangeResponse { revision: self.revision(), kvs, more, count }
     }
 
     fn range_op(&self, range: &KeyRange, page: &mut Page) -> ResponseOp {

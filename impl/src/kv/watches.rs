@@ -28,32 +28,31 @@ impl Watches {
     /// Returns the answer to a watch, or lets it wait.
     pub(super) fn start(&mut self, id: u64, request: WatchRequest, now: Time, store: &Store) -> Option<Outcome> {
         let mut watch = Watch { id, request, deadline: now + WAIT };
-        let outcome = watch.poll(now, store);
+        let outcome = watch.poll(store);
         self.waiting.extend(outcome.is_none().then_some(watch));
         outcome
     }
 
-    /// Answers the watches that have events, or have waited long enough.
-    pub(super) fn poll(
-        &mut self,
-        now: Time,
-        store: &Store,
-        planted: Planted<Bug>,
-        mut answer: impl FnMut(u64, Outcome),
-    ) {
+    /// Removes and returns the watches that have waited long enough.
+    pub(super) fn overdue(&mut self, now: Time) -> impl Iterator<Item = (u64, WatchRequest)> {
+        self.waiting.extract_if(.., move |watch| watch.deadline <= now).map(|watch| (watch.id, watch.request))
+    }
+
+    /// Answers the watches that have events.
+    pub(super) fn poll(&mut self, store: &Store, planted: Planted<Bug>, mut answer: impl FnMut(u64, Outcome)) {
         self.waiting.retain_mut(|watch| {
             if planted.is(Bug::WatchSkipsEvents) {
                 watch.request.start_revision = watch.request.start_revision.max(store.revision());
             }
-            watch.poll(now, store).map(|outcome| answer(watch.id, outcome)).is_none()
+            watch.poll(store).map(|outcome| answer(watch.id, outcome)).is_none()
         });
     }
 }
 
 impl Watch {
-    fn poll(&mut self, now: Time, store: &Store) -> Option<Outcome> {
+    fn poll(&mut self, store: &Store) -> Option<Outcome> {
         match store.watch(&self.request) {
-            Ok(response) if response.events.is_empty() && now < self.deadline => {
+            Ok(response) if response.events.is_empty() && response.next_revision > store.revision() => {
                 self.request.start_revision = response.next_revision;
                 None
             }
@@ -64,5 +63,5 @@ impl Watch {
 
 /// The number of waiting watches at which more are refused as busy.
 const MOST: usize = 2_048;
-/// The time after which a watch is answered without events, so that its client knows that the node is alive.
+/// The time after which a watch is answered without events, which tells its client that the node is up to date.
 pub(super) const WAIT: Duration = Duration::from_millis(500);

@@ -23,8 +23,8 @@ pub struct Server<L, S: StateMachine> {
     applied: u64,
     /// The index of the last snapshot that the log was given.
     saved: u64,
-    /// Whether a snapshot was read since the start.
-    is_checked: bool,
+    /// The size of the last snapshot. The first one is read back, unless one was restored.
+    snapshot_bytes: Option<usize>,
     /// The operations of clients that wait for an answer from this node.
     waiting: BTreeSet<u64>,
     /// Operations that change nothing and wait until the log confirms that this node leads.
@@ -114,7 +114,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Core for Server
             machine: S::default(),
             applied: 0,
             saved: 0,
-            is_checked: false,
+            snapshot_bytes: None,
             waiting: BTreeSet::new(),
             queries: BTreeMap::new(),
         };
@@ -184,9 +184,9 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
         self.log.checkpoint(index, snapshot)
     }
 
-    fn hand_over(&mut self, now: Time, effects: &mut Effects<Self>) -> bool {
+    fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool {
         let Status { voters, match_index, .. } = self.status();
-        let others = match_index.into_iter().filter(|(id, _)| *id != self.id && voters.contains(id));
+        let others = match_index.into_iter().filter(|(id, _)| *id != self.id && voters.contains(id) && to.contains(id));
         let Some((successor, _)) = others.max_by_key(|(_, index)| *index) else { return false };
         self.step_log(now, Input::Request(Request::Transfer(successor)), effects);
         true
@@ -240,8 +240,10 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
 
     fn snapshot(&mut self) -> Bytes {
         self.saved = self.applied;
-        let snapshot = postcard::to_allocvec(&self.machine).expect("a state machine can be serialised");
-        if !std::mem::replace(&mut self.is_checked, true) {
+        // A buffer that grows is copied several times, while the node takes no other step.
+        let buffer = Vec::with_capacity(self.snapshot_bytes.map_or(0, |bytes| bytes + bytes / 4));
+        let snapshot = postcard::to_extend(&self.machine, buffer).expect("a state machine can be serialised");
+        if self.snapshot_bytes.replace(snapshot.len()).is_none() {
             postcard::from_bytes::<S>(&snapshot).expect("postcard can read the state machine: see `StateMachine`");
         }
         snapshot.into()
@@ -256,7 +258,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         match reply {
             Reply::Restored { index, snapshot } => {
                 self.machine = postcard::from_bytes(&snapshot).expect("the snapshot is of this state machine");
-                (self.applied, self.saved, self.is_checked) = (index, index, true);
+                (self.applied, self.saved, self.snapshot_bytes) = (index, index, Some(snapshot.len()));
             }
             Reply::Committed { first, commands } => {
                 (first..).zip(commands).for_each(|(index, proposal)| self.apply(index, proposal, effects));

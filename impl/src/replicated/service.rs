@@ -27,8 +27,19 @@ pub trait Service:
     /// them, so a driver can write them in the background, or not at all.
     fn checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Vec<Self::Record>;
 
-    /// Begins to transfer the leadership. Returns false if the node does not lead, or no other can.
-    fn hand_over(&mut self, now: Time, effects: &mut Effects<Self>) -> bool;
+    /// Begins to transfer the leadership to one of these nodes. Returns false if this one does not lead, or none can.
+    fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool;
+
+    /// Learns whether the node's disk is full, in order to tell operators.
+    fn set_disk_full(&mut self, is_full: bool) {
+        let _ = is_full;
+    }
+
+    /// Returns a random number that the cluster has committed when it began, once the node knows it. It keeps apart two
+    /// clusters that were started with the same settings.
+    fn incarnation(&self) -> Option<u64> {
+        None
+    }
 
     /// Checks a command before it is queued. By default, all are valid.
     ///

@@ -30,7 +30,7 @@ pub enum Error {
         cause: Arc<io::Error>,
     },
     /// A file is damaged in a way that no crash explains.
-    #[error("{path} is corrupt at offset {offset}: {damage}; restore the data from a replica or a backup")]
+    #[error("{path} is corrupt at offset {offset}: {damage}; the log cannot be repaired, so replace this node")]
     Corrupt {
         /// Damaged file.
         path: PathBuf,
@@ -40,7 +40,7 @@ pub enum Error {
         damage: Damage,
     },
     /// A segment is missing, and no snapshot covers it.
-    #[error("{path} is missing and no snapshot covers it; restore the data from a replica or a backup")]
+    #[error("{path} is missing and no snapshot covers it; the log cannot be repaired, so replace this node")]
     Missing {
         /// Missing segment.
         path: PathBuf,

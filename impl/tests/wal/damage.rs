@@ -24,7 +24,7 @@ fn a_lost_sector_before_a_later_group_is_corruption() {
     assert_eq!(
         refusal(&disk).to_string(),
         "log/00000000000000000001.wal is corrupt at offset 512: invalid frame before the end of the log; \
-         restore the data from a replica or a backup"
+         the log cannot be repaired, so replace this node"
     );
 }
 

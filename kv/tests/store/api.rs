@@ -119,3 +119,10 @@ async fn a_client_replaces_a_session_that_has_ended() {
     }
     assert_eq!(client.put("a", "").await, Ok(2));
 }
+
+#[tokio::test]
+async fn a_revision_that_exceeds_the_history_can_still_be_watched() {
+    let Cluster { client, .. } = &Cluster::start(1, |options| options.limits.history_bytes = 1_000);
+    client.txn(TxnRequest { success: vec![put("a", 0); 100], ..TxnRequest::default() }).await.unwrap();
+    assert_eq!(client.watch(KeyRange::key("a"), 2).next().await.unwrap().len(), 100);
+}

@@ -76,6 +76,7 @@ async fn large_ranges_and_snapshots_come_in_parts() {
     }
     let keys: String = shell.kv("get '' --prefix --limit 5").await.lines().map(|line| &line[..1]).collect();
     assert_eq!(keys, "01234");
+    assert_eq!(shell.kv("get '' --prefix --count").await, "6\n");
     assert_has(&shell.kv("snapshot save file").await, "6 keys");
 }
 

@@ -1,6 +1,7 @@
 //! Full and failing disks, lost data, lost quorums and overload.
 
 use crate::cluster::{Cluster, Node, assert_has, patient, wait_for, wait_until};
+use crate::process::Shell;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Connection, Refusal};
 use proofmark_impl::kv::*;
@@ -23,6 +24,35 @@ async fn full_disks_refuse_writes_and_serve_reads() {
         full.for_each(|(_, node)| node.disk.set_capacity(u64::MAX));
         wait_until(async || client.put("b", "").await.is_ok()).await;
     }
+}
+
+#[tokio::test]
+async fn a_leader_with_a_full_disk_hands_over_and_is_unhealthy() {
+    let cluster = Cluster::start(3, |_| {});
+    let (leader, client) = (cluster.leader().await, &cluster.client);
+    cluster.nodes[&leader].disk.set_capacity(0);
+    wait_until(async || client.put("a", vec![0; 2_000]).await.is_ok() && cluster.leader().await != leader).await;
+    let shell = Shell::new(&[cluster.nodes[&leader].address().to_owned()]);
+    for _ in 0..100 {
+        wait_until(async || client.put("a", vec![0; 2_000]).await.is_ok()).await;
+    }
+    assert_has(&shell.run("kv status", 1).await, "its disk is full");
+    shell.start(&format!("kv watch b --rev {}", client.put("b", "").await.unwrap())).prints("PUT").await;
+}
+
+#[tokio::test]
+async fn a_checkpoint_that_did_not_fit_is_tried_again() {
+    let cluster = Cluster::start(1, |options| options.limits.history_bytes = 0);
+    let (client, disk) = (&cluster.client, &cluster.nodes[&1].disk);
+    for _ in 0..100 {
+        client.put("a", vec![0; 2_000]).await.unwrap();
+    }
+    disk.set_capacity(0);
+    wait_until(async || client.put("a", vec![0; 2_000]).await == Err(Refusal::NoSpace.into())).await;
+    tokio::time::sleep(Duration::from_millis(300)).await;
+    // This is room for a checkpoint, but not for a segment.
+    disk.set_capacity(disk.files().values().map(|file| file.len() as u64).sum::<u64>() + 20_000);
+    wait_until(async || client.put("a", "").await.is_ok()).await;
 }
 
 #[tokio::test]
@@ -68,6 +98,7 @@ async fn a_removal_never_costs_the_quorum_and_stale_reads_need_none() {
     cluster.node(2).stop().await;
     assert!(matches!(last.get("a").await, Err(ClientError::Unavailable(_))));
     assert!(matches!(last.put("a", "2").await, Err(ClientError::Unavailable(_))));
+    assert!(matches!(last.watch(KeyRange::key("b"), 3).next().await, Err(ClientError::Unavailable(_))));
     wait_until(reads_stale).await;
 }
 

@@ -137,13 +137,32 @@ async fn a_snapshot_is_consistent_and_starts_a_new_cluster() {
     }
     assert_has(&shell.run(&salvage, 0).await, &format!("5 keys at revision {}", last.revision));
     assert_has(&shell.run(&format!("{} --restore backup", commands[0]), 2).await, "use another directory");
-    // A node of the old cluster is still running.
-    let old = shell.start(&commands[2]);
     let _new = [0, 1].map(|node| shell.start(&format!("{} --restore backup --data-dir new", commands[node])));
-    old.prints("belongs to cluster").await;
+    shell.kv("get '' --prefix").await;
+    shell.start(&commands[2]).prints("belongs to cluster").await;
+    assert_has(&shell.run(&format!("{} --data-dir new", commands[2]), 2).await, "the same peers and snapshot");
     let client = Client::new(&addresses[..2], patient());
     let all = client.range(KeyRange::prefix("").into()).await.unwrap();
     assert!(all.revision >= before);
     assert_eq!(all.kvs.iter().map(|kv| kv.version).sum::<u64>(), all.revision - 1);
     assert_eq!(client.compare_and_set("end", None, "").await, Ok(true));
+}
+
+#[tokio::test]
+async fn a_node_of_an_earlier_cluster_with_the_same_settings_is_rejected() {
+    let (addresses, commands) = plan();
+    let shell = Shell::new(&addresses);
+    let mut old = commands.each_ref().map(|command| shell.start(&format!("{command} --log-level debug")));
+    old[2].prints("wrote a checkpoint").await;
+    for node in &mut old {
+        node.stop(Signal::KILL).await;
+    }
+    let new = [0, 1].map(|node| shell.start(&format!("{} --data-dir new --log-level debug", commands[node])));
+    for node in &new {
+        node.prints("wrote a checkpoint").await;
+    }
+    let survivor = shell.start(&commands[2]);
+    survivor.prints("two clusters with the same settings").await;
+    shell.kv("put a 1").await;
+    assert_has(&shell.run("kv status", 1).await, "has no leader");
 }

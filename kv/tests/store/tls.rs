@@ -63,7 +63,7 @@ async fn only_a_node_s_certificate_makes_a_peer() {
     let authority = Authority::new();
     let cluster = authority.cluster(1);
     cluster.leader().await;
-    let peer = Peer { from: NodeId(2), to: NodeId(1), address: crate::cluster::address() };
+    let peer = Peer { from: NodeId(2), to: NodeId(1), address: crate::cluster::address(), incarnation: None };
     let hello = Hello::new(cluster.client.cluster_id(), Some(peer));
     let greet = async |name| hello.probe(cluster.nodes[&1].address(), Some(&tls(&authority.issue(name)))).await;
     assert!(greet("node-2").await.is_ok());

@@ -4,8 +4,8 @@ use crate::cluster::{Cluster, address, assert_has, in_time, patient, wait_for};
 use crate::formats::requests;
 use crate::process::Shell;
 use proofmark_core::NodeId;
-use proofmark_impl::drive::{ClusterId, Connection, Hello, Peer};
-use proofmark_impl::kv::{Call, Client, Outcome, Request};
+use proofmark_impl::drive::{Answer, ClusterId, Connection, Hello, Peer, Refusal};
+use proofmark_impl::kv::{Call, Client, KeyRange, Outcome, Request};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -32,7 +32,7 @@ async fn each_bad_connection_is_logged_and_counted() {
     let node = shell.start(&format!("serve --id 1 --peers 1={at} --metrics {metrics}"));
     let good = wait_for(async || Connection::<Call, Outcome>::open(&at, None, None).await.ok()).await;
     let (cluster, client) = (Some(good.welcome().cluster), hello(None, None));
-    let peer = |to| Some(Peer { from: NodeId(2), to: NodeId(to), address: address() });
+    let peer = |to| Some(Peer { from: NodeId(2), to: NodeId(to), address: address(), incarnation: None });
     let cases = [
         (b"GET / HTTP/1.1\r\n\r\n".to_vec(), "oversized frame: the limit is 65536 bytes"),
         (frame(b"PM"), "malformed handshake"),
@@ -82,4 +82,21 @@ async fn damaged_requests_do_not_stop_a_node() {
     }
     assert!(cluster.client.put("a", "").await.unwrap() > 2, "some requests should still be valid");
     cluster.node(1).stop().await;
+}
+
+#[tokio::test]
+async fn answers_that_a_client_cannot_read_in_time_are_dropped() {
+    let cluster = Cluster::start(1, |options| options.election_timeout *= 10);
+    cluster.client.put("a", vec![0; 1 << 20]).await.unwrap();
+    let get = frame(&postcard::to_allocvec(&(1, Call::from(Request::Range(KeyRange::key("a").into())))).unwrap());
+    let mut stream = TcpStream::connect(cluster.nodes[&1].address()).await.unwrap();
+    stream.write_all(&[hello(None, None), get.repeat(500)].concat()).await.unwrap();
+    assert_eq!(cluster.client.put("b", "").await, Ok(3));
+    let mut dropped = 0;
+    for _ in 0..=500 {
+        let mut body = vec![0; in_time(stream.read_u32()).await.unwrap() as usize];
+        stream.read_exact(&mut body).await.unwrap();
+        dropped += u32::from(matches!(postcard::from_bytes(&body), Ok((1, Answer::<Outcome>::Err(Refusal::Unknown)))));
+    }
+    assert!((300..500).contains(&dropped), "{dropped}");
 }

@@ -7,11 +7,12 @@ use crate::kv::{Call, Outcome, Rejection, Request, Response, Role, StatusRespons
 use crate::replicated::Status;
 use proofmark_core::NodeId;
 use std::collections::BTreeMap;
+use std::io;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
 /// The status of each node, or the reason why it has given none.
-type Statuses = BTreeMap<NodeId, std::result::Result<StatusResponse, String>>;
+type Statuses = BTreeMap<NodeId, io::Result<StatusResponse>>;
 
 #[expect(clippy::missing_errors_doc, reason = "all calls fail in the ways that `ClientError` describes")]
 impl Client {
@@ -56,7 +57,11 @@ impl Client {
         if view.log.voters.remove(&id) && !view.log.voters.is_empty() {
             view.members.retain(|other, _| view.log.voters.contains(other));
             let statuses = self.member_statuses(&view).await;
-            let up = statuses.values().flatten().filter(|status| status.log.leader.is_some()).count();
+            let up = statuses
+                .values()
+                .flatten()
+                .filter(|status| status.log.leader.is_some() && !status.is_disk_full)
+                .count();
             if 2 * up <= statuses.len() {
                 let all = statuses.len();
                 let problem = format!("without node {id}, only {up} of {all} voters would be up, which is no quorum");
@@ -133,10 +138,10 @@ pub(in crate::kv) async fn statuses(
         tasks.spawn(async move {
             let status = match timeout(attempt_timeout, ask).await {
                 Ok(Ok(Ok(Ok(Response::Status(status))))) if status.id == id => Ok(*status),
-                Ok(Ok(Ok(_))) => Err("another node has its address".to_owned()),
-                Ok(Ok(Err(refusal))) => Err(refusal.to_string()),
-                Ok(Err(error)) => Err(error.to_string()),
-                Err(_) => Err(NO_ANSWER.to_owned()),
+                Ok(Ok(Ok(_))) => Err(io::Error::other("another node has its address")),
+                Ok(Ok(Err(refusal))) => Err(io::Error::other(refusal)),
+                Ok(Err(error)) => Err(error),
+                Err(_) => Err(io::Error::other(NO_ANSWER)),
             };
             (id, status)
         });
