@@ -44,13 +44,15 @@ impl State {
     pub(crate) fn read(&self, request: &RangeRequest) -> RangeResponse {
         let (mut kvs, revision) = (self.select(&request.range), self.revision);
         let all = kvs.len();
-        if request.count_only {
-            return RangeResponse { revision, kvs: Vec::new(), more: false, count: Some(all as u64) };
-        }
         if request.limit > 0 {
             kvs.truncate(request.limit as usize);
         }
-        RangeResponse { revision, more: kvs.len() < all, kvs, count: None }
+        let (more, count) = (kvs.len() < all, request.count_only.then_some(kvs.len() as u64));
+        if request.count_only {
+            // The client continues after the last counted key.
+            kvs = kvs.pop().filter(|_| more).into_iter().collect();
+        }
+        RangeResponse { revision, kvs, more, count }
     }
 
     fn apply(&mut self, request: &Request, observed: Option<&Response>) -> Outcome {
