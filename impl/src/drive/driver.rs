@@ -11,6 +11,7 @@ use proofmark_core::{Effects, Input, Log, NodeId, Output, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -176,6 +177,7 @@ impl<S: Service> Driver<S> {
             if is_done(self) {
                 return Ok(());
             }
+            requeue().await;
             // Peers wait while the disk is far behind. Clients can still read.
             let has_room = self.effects.outputs() < HELD_OUTPUTS;
             let (mut report, mut timer) = (None, None);
@@ -346,6 +348,20 @@ impl<S: Service> Driver<S> {
             tell(observer.as_ref());
         }
     }
+}
+
+/// Lets the tasks that are ready run first, so that their calls form one batch. Otherwise a multi-thread runtime runs
+/// the driver right after the first of them. Unlike `yield_now`, this does not wait for a poll of the sockets.
+async fn requeue() {
+    let mut is_queued = false;
+    std::future::poll_fn(|context| {
+        if std::mem::replace(&mut is_queued, true) {
+            return Poll::Ready(());
+        }
+        context.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
 }
 
 async fn next_report<S: Service>(disk: Option<&mut Disk<S>>) -> io::Result<Report<S>> {
