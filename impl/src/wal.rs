@@ -23,7 +23,7 @@
 //!
 //! 1. A file gets its final name only when it is complete and durable. Its length never changes afterwards.
 //! 2. A group of frames is written only when all earlier groups are durable, so only the last group can be torn.
-//! 3. A group overwrites only durable zeros, so a sector that a crash lost reads as zeros.
+//! 3. A group overwrites only durable zeros or sectors with a recorded checksum, so a lost write can be recognized.
 //! 4. A segment is sealed only when its successor is durable, so a missing successor is never the result of a crash.
 
 mod bug;
@@ -31,10 +31,12 @@ mod directory;
 mod error;
 mod file_system;
 mod format;
+mod pool;
 mod recovery;
 mod segment;
 mod snapshot;
 mod spare;
+mod stale;
 #[cfg(feature = "mutants")]
 pub mod testing;
 

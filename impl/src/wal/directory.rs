@@ -8,6 +8,7 @@ use std::sync::{Arc, OnceLock};
 use parking_lot::Mutex;
 
 use super::format::{FILE_HEADER_BYTES, FileHeader, HeaderError, Name};
+use super::pool::Pool;
 use super::{Bug, Damage, Error, File, FileSystem, Lock, Options};
 use crate::Planted;
 
@@ -18,6 +19,7 @@ pub(super) struct Directory {
     pub segment_bytes: usize,
     pub planted: Planted<Bug>,
     pub has_snapshot_writer: AtomicBool,
+    pub pool: Pool,
     path: PathBuf,
     poison: OnceLock<Error>,
     /// Serializes directory syncs, so that one thread cannot unknowingly retry the failed sync of another.
@@ -40,6 +42,7 @@ impl Directory {
             segment_bytes: segment_bytes.clamp(MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES) as usize,
             planted,
             has_snapshot_writer: AtomicBool::new(false),
+            pool: Pool::default(),
             path: path.into(),
             poison: OnceLock::new(),
             syncing: Mutex::new(()),
@@ -74,21 +77,40 @@ impl Directory {
         }
     }
 
-    /// Creates or replaces a file atomically and durably. Lack of space changes nothing; other errors poison the log.
+    /// Creates or replaces a file atomically and durably. Lack of space empties the pool; other errors poison the log.
     pub(super) fn create<'a>(
         &self,
         name: Name,
         header: &FileHeader,
-        body: impl Iterator<Item = &'a [u8]>,
+        body: &(impl Iterator<Item = &'a [u8]> + Clone),
+    ) -> Result<Box<dyn File>, Error> {
+        let write = || self.write_and_rename(name, header, body.clone());
+        self.pool.with_space(self, || self.install(name.temporary(), name, write))
+    }
+
+    /// Writes `parts` at their offsets in a free segment, and renames it durably. Deletes it on failure.
+    pub(super) fn reuse(&self, free: Name, name: Name, parts: &[(usize, &[u8])]) -> Result<Box<dyn File>, Error> {
+        self.install(free, name, || {
+            let mut file = self.file_system.open(&self.path(free))?;
+            parts.iter().try_for_each(|(offset, bytes)| file.write(*offset as u64, bytes))?;
+            file.sync()?;
+            self.file_system.rename(&self.path(free), &self.path(name))?;
+            Ok(file)
+        })
+    }
+
+    /// Runs `write`, which completes the file `temporary` and renames it to `name`, and syncs the directory.
+    fn install(
+        &self,
+        temporary: Name,
+        name: Name,
+        write: impl FnOnce() -> io::Result<Box<dyn File>>,
     ) -> Result<Box<dyn File>, Error> {
         self.check_poison()?;
-        let file = self.write_and_rename(name, header, body).map_err(|cause| {
+        let file = write().map_err(|cause| {
             // If this fails too, the next attempt truncates the file, or recovery deletes it.
-            let _ = self.file_system.remove(&self.path(name.temporary()));
-            match cause.kind() {
-                ErrorKind::StorageFull | ErrorKind::QuotaExceeded => Error::Full { path: self.path(name) },
-                _ => self.poison("create", &self.path(name), None, cause),
-            }
+            let _ = self.file_system.remove(&self.path(temporary));
+            self.creation_error(name, cause)
         })?;
         if !self.planted.is(Bug::NoDirectorySync) {
             self.sync()?;
@@ -122,6 +144,18 @@ impl Directory {
         file.sync()?;
         self.file_system.rename(&temporary, &self.path(name))?;
         Ok(file)
+    }
+
+    pub(super) fn rename(&self, from: Name, to: Name) -> Result<(), Error> {
+        self.file_system.rename(&self.path(from), &self.path(to)).map_err(|cause| self.creation_error(to, cause))
+    }
+
+    /// Poisons the log, unless the cause is lack of space.
+    fn creation_error(&self, name: Name, cause: io::Error) -> Error {
+        match cause.kind() {
+            ErrorKind::StorageFull | ErrorKind::QuotaExceeded => Error::Full { path: self.path(name) },
+            _ => self.poison("create", &self.path(name), None, cause),
+        }
     }
 
     /// Deletes the log's files that are `obsolete`. No sync follows: if a crash brings one back, recovery deletes it.

@@ -90,13 +90,13 @@ pub enum Damage {
     /// The file is not the segment that its name, its predecessor or the snapshot refers to.
     #[error("the segment belongs to another log or position")]
     WrongSegment,
-    /// A frame or snapshot fails its checksum, and does not look like a torn write.
+    /// A frame, sector table or snapshot fails its checksum, and does not look like a torn write.
     #[error("checksum mismatch")]
     Checksum,
     /// A frame is invalid, although later writes prove that it was synced.
     #[error("invalid frame before the end of the log")]
     Gap,
-    /// The spare segment contains something other than zeros.
+    /// The spare segment contains something other than zeros and stale sectors.
     #[error("data in an unused segment")]
     NotEmpty,
 }

@@ -8,6 +8,8 @@ use bytes::{Buf, BufMut};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Name {
     Segment(u64),
+    /// An obsolete segment in the pool, with its former number.
+    Free(u64),
     Snapshot,
     TemporarySegment,
     TemporarySnapshot,
@@ -17,8 +19,9 @@ impl Name {
     /// Accepts exactly the names that the log creates.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let segment = text.strip_suffix(".wal").and_then(|number| number.parse().ok()).map(Self::Segment);
+        let free = text.strip_suffix(".wal.free").and_then(|number| number.parse().ok()).map(Self::Free);
         let others = [Self::Snapshot, Self::TemporarySegment, Self::TemporarySnapshot];
-        segment.into_iter().chain(others).find(|name| name.to_string() == text)
+        segment.into_iter().chain(free).chain(others).find(|name| name.to_string() == text)
     }
 
     pub(super) fn segment(self) -> Option<u64> {
@@ -29,13 +32,14 @@ impl Name {
     pub(super) fn temporary(self) -> Self {
         match self {
             Self::Segment(_) | Self::TemporarySegment => Self::TemporarySegment,
+            Self::Free(_) => self,
             Self::Snapshot | Self::TemporarySnapshot => Self::TemporarySnapshot,
         }
     }
 
     fn magic(self) -> [u8; 8] {
         match self {
-            Self::Segment(_) | Self::TemporarySegment => *b"PMWALSEG",
+            Self::Segment(_) | Self::Free(_) | Self::TemporarySegment => *b"PMWALSEG",
             Self::Snapshot | Self::TemporarySnapshot => *b"PMWALSNP",
         }
     }
@@ -45,6 +49,7 @@ impl fmt::Display for Name {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Segment(number) => write!(f, "{number:020}.wal"),
+            Self::Free(number) => write!(f, "{number:020}.wal.free"),
             Self::Snapshot => f.write_str("snapshot.wal"),
             Self::TemporarySegment => f.write_str("segment.wal.tmp"),
             Self::TemporarySnapshot => f.write_str("snapshot.wal.tmp"),
@@ -64,7 +69,7 @@ pub(super) struct Position {
 /// The header of a segment or snapshot.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct FileHeader {
-    /// Checksum of a snapshot's data; zero in a segment.
+    /// Checksum of a snapshot's data or of a reused segment's sector table; zero in a new segment.
     pub data_checksum: u32,
     pub file_bytes: usize,
     /// Position of the first frame in the segment, or of the first frame after the snapshot.

@@ -7,6 +7,7 @@ use super::format::{
     FILE_HEADER_BYTES, FIRST_SEGMENT, FRAME_HEADER_BYTES, Frame, Name, Position, SEAL_BYTES, SECTOR_BYTES,
 };
 use super::segment::Segment;
+use super::stale::{self, SectorTable};
 use super::{Bug, Damage, Error, Recovered, snapshot};
 
 /// Returns the segment to append to, the spare if there is one, and the contents of the log.
@@ -26,6 +27,7 @@ pub(super) fn recover(directory: &Directory) -> Result<(Segment, Option<Segment>
         sealed = Some(tail);
         tail = Reader::open_at(directory, next)?;
     }
+    tail.clear_stale();
     let torn_bytes = tail.verify_torn_tail()? as u64;
     let spare = tail.verify_spare(last.unwrap_or(first))?;
 
@@ -36,7 +38,7 @@ pub(super) fn recover(directory: &Directory) -> Result<(Segment, Option<Segment>
         sealed.repair()?;
     }
     let tail = tail.repair()?;
-    let spare = spare.map(|spare| Segment::open(directory, spare.at, spare.bytes.len())).transpose()?;
+    let spare = spare.map(|spare| spare.open_for_writing()).transpose()?;
     directory.remove(|name| name == name.temporary())?;
     directory.remove_segments_before(first)?;
     Ok((tail, spare, Recovered { snapshot, frames, torn_bytes }))
@@ -45,7 +47,10 @@ pub(super) fn recover(directory: &Directory) -> Result<(Segment, Option<Segment>
 /// A cursor over the contents of a segment.
 struct Reader<'a> {
     directory: &'a Directory,
+    /// Contents of the file without the sector table.
     bytes: Vec<u8>,
+    /// Sector table, if the segment is a reused one.
+    table: Option<SectorTable>,
     /// End of the valid frames read so far.
     at: Position,
     /// Offset up to which the file is known to be durable: the start of the last group read.
@@ -55,14 +60,19 @@ struct Reader<'a> {
 impl<'a> Reader<'a> {
     fn open(directory: &'a Directory, number: u64) -> Result<Self, Error> {
         let name = Name::Segment(number);
-        let (header, bytes) = directory.read(name)?;
+        let (header, mut bytes) = directory.read(name)?;
+        let table = (header.data_checksum != 0).then(|| SectorTable::split_off(&mut bytes));
+        if table.as_ref().is_some_and(|table| table.checksum() != header.data_checksum) {
+            return Err(directory.corrupt(name, bytes.len(), Damage::Checksum));
+        }
         if header.start.offset != FILE_HEADER_BYTES || bytes.len() < FILE_HEADER_BYTES + SEAL_BYTES {
             return Err(directory.corrupt(name, 0, Damage::Header));
         }
         if header.start.segment != number {
             return Err(directory.corrupt(name, 0, Damage::WrongSegment));
         }
-        Ok(Self { directory, bytes, at: header.start, durable: FILE_HEADER_BYTES })
+        directory.pool.set_reusable(number, bytes.len() == directory.segment_bytes);
+        Ok(Self { directory, bytes, table, at: header.start, durable: FILE_HEADER_BYTES })
     }
 
     /// Follows a reference from a snapshot or a seal.
@@ -88,7 +98,18 @@ impl<'a> Reader<'a> {
                 let salt = frame.payload.get_u64_le();
                 return Some(Position { segment: self.at.segment + 1, salt, offset: FILE_HEADER_BYTES });
             }
-            payloads.push(frame.payload.to_vec());
+            let mut payload = frame.payload.to_vec();
+            if self.table.is_some() {
+                stale::mask(&mut payload, self.at.salt);
+            }
+            payloads.push(payload);
+        }
+    }
+
+    /// Replaces the stale sectors after the cursor with zeros, in memory. A reused segment then looks like a new one.
+    fn clear_stale(&mut self) {
+        if let Some(table) = &self.table {
+            table.clear_stale(&mut self.bytes, self.at.offset);
         }
     }
 
@@ -112,7 +133,8 @@ impl<'a> Reader<'a> {
         if last <= self.at.segment {
             return Ok(None);
         }
-        let spare = Self::open(self.directory, self.at.segment + 1)?;
+        let mut spare = Self::open(self.directory, self.at.segment + 1)?;
+        spare.clear_stale();
         if last > spare.at.segment || spare.remaining_frames().next().is_some() {
             Err(self.corrupt(Damage::Gap))
         } else if spare.remaining() > 0 {
@@ -132,9 +154,13 @@ impl<'a> Reader<'a> {
             self.bytes[self.at.offset..].fill(0);
         }
         let from = if planted.is(Bug::RecoveryTrustsCache) { self.at.offset } else { self.durable };
-        let mut segment = Segment::open(self.directory, self.at, self.bytes.len())?;
+        let mut segment = self.open_for_writing()?;
         segment.rewrite(self.directory, from, &self.bytes[from..])?;
         Ok(segment)
+    }
+
+    fn open_for_writing(&self) -> Result<Segment, Error> {
+        Segment::open(self.directory, self.at, self.bytes.len(), self.table.is_some())
     }
 
     /// Returns the number of bytes from the cursor to the last nonzero byte.

@@ -1,14 +1,18 @@
 //! A segment that is open for writing.
 
+use std::borrow::Cow;
 use std::{fmt, io};
 
 use super::directory::Directory;
-use super::format::{FILE_HEADER_BYTES, FileHeader, Frame, Name, Position, SALT_MARK, SEAL_BYTES};
+use super::format::{FILE_HEADER_BYTES, FileHeader, Frame, Name, Position, SALT_MARK, SEAL_BYTES, SECTOR_BYTES};
+use super::stale::{self, SectorTable};
 use super::{Bug, Error, File};
 
 pub(super) struct Segment {
     file: Box<dyn File>,
-    file_bytes: usize,
+    /// Length of the file without the sector table.
+    capacity: usize,
+    pub is_reused: bool,
     /// End of the durable frames.
     synced: Position,
     /// Encoded frames that the next sync writes.
@@ -22,19 +26,47 @@ impl Segment {
         let file_bytes = directory.segment_bytes + if fits { 0 } else { room };
         let salt = directory.file_system.random() | SALT_MARK;
         let start = Position { segment: number, salt, offset: FILE_HEADER_BYTES };
+        let reused = if fits { Self::reuse(directory, start)? } else { None };
+        let segment = reused.map_or_else(|| Self::allocate(directory, start, file_bytes), Ok)?;
+        directory.pool.set_reusable(number, fits);
+        Ok(segment)
+    }
+
+    /// Creates a file of zeros.
+    fn allocate(directory: &Directory, start: Position, file_bytes: usize) -> Result<Self, Error> {
         // `fallocate` would leave unwritten extents, and each sync that converts one would commit the journal.
         let zeros =
             (start.offset..file_bytes).step_by(ZEROS.len()).map(|at| &ZEROS[..ZEROS.len().min(file_bytes - at)]);
-        let file =
-            directory.create(Name::Segment(number), &FileHeader { data_checksum: 0, file_bytes, start }, zeros)?;
-        Ok(Self { file, file_bytes, synced: start, group: Vec::new() })
+        let header = FileHeader { data_checksum: 0, file_bytes, start };
+        let file = directory.create(Name::Segment(start.segment), &header, &zeros)?;
+        Ok(Self { file, capacity: file_bytes, is_reused: false, synced: start, group: Vec::new() })
+    }
+
+    /// Gives a free segment a new header and sector table. Returns `None` if there is none, or it had to be deleted.
+    fn reuse(directory: &Directory, start: Position) -> Result<Option<Self>, Error> {
+        let Some(free) = directory.pool.take() else { return Ok(None) };
+        let (name, capacity) = (Name::Segment(start.segment), directory.segment_bytes);
+        // These contents are durable: every write to the file was either synced or repeated by recovery.
+        let Some(table) = directory.read(free).ok().and_then(|(_, old)| old.get(..capacity).map(SectorTable::new))
+        else {
+            directory.check_poison()?;
+            return directory.remove(|name| name == free).map(|()| None);
+        };
+        let header = FileHeader { data_checksum: table.checksum(), file_bytes: capacity + table.bytes().len(), start };
+        let mut first_sector = header.encode(name);
+        first_sector.resize(SECTOR_BYTES.min(capacity), 0);
+        match directory.reuse(free, name, &[(0, &first_sector), (capacity, table.bytes())]) {
+            Ok(file) => Ok(Some(Self { file, capacity, is_reused: true, synced: start, group: Vec::new() })),
+            Err(error) if error.is_full() => Ok(None),
+            Err(error) => Err(error),
+        }
     }
 
     /// Opens a segment whose frames stop at `end`.
-    pub(super) fn open(directory: &Directory, end: Position, file_bytes: usize) -> Result<Self, Error> {
+    pub(super) fn open(directory: &Directory, end: Position, capacity: usize, is_reused: bool) -> Result<Self, Error> {
         let path = directory.path(Name::Segment(end.segment));
         let file = directory.file_system.open(&path).map_err(|cause| directory.poison("open", &path, None, cause))?;
-        Ok(Self { file, file_bytes, synced: end, group: Vec::new() })
+        Ok(Self { file, capacity, is_reused, synced: end, group: Vec::new() })
     }
 
     /// Returns the position of the next frame.
@@ -44,16 +76,20 @@ impl Segment {
 
     /// Returns the number of bytes left for frames other than the seal.
     pub(super) fn room(&self) -> usize {
-        self.file_bytes - SEAL_BYTES - self.end().offset
+        self.capacity - SEAL_BYTES - self.end().offset
     }
 
     /// Returns whether a group of twice the pending size would not fit, and sealing would waste little space.
     pub(super) fn is_nearly_full(&self) -> bool {
-        self.room() < (2 * self.group.len()).min(self.file_bytes / 8)
+        self.room() < (2 * self.group.len()).min(self.capacity / 8)
     }
 
     pub(super) fn append(&mut self, payload: &[u8]) {
-        let frame = Frame::data(self.synced.offset, payload);
+        let mut payload = Cow::from(payload);
+        if self.is_reused {
+            stale::mask(payload.to_mut(), self.synced.salt);
+        }
+        let frame = Frame::data(self.synced.offset, &payload);
         assert!(frame.encoded_bytes() <= self.room());
         frame.encode(self.end(), &mut self.group);
     }
@@ -69,14 +105,18 @@ impl Segment {
         if self.group.is_empty() {
             return Ok(());
         }
-        let offset = self.synced.offset;
-        self.file.write(offset as u64, &self.group).map_err(|cause| self.poison(directory, "write", offset, cause))?;
+        let (offset, end) = (self.synced.offset, self.end());
+        // A sector must not mix new and stale bytes, so zeros fill the last one.
+        self.group.resize(end.offset.next_multiple_of(SECTOR_BYTES).min(self.capacity) - offset, 0);
+        let written = self.file.write(offset as u64, &self.group);
+        self.group.truncate(end.offset - offset);
+        written.map_err(|cause| self.poison(directory, "write", offset, cause))?;
         let mut result = if directory.planted.is(Bug::NoSync) { Ok(()) } else { self.file.sync() };
         if result.is_err() && directory.planted.is(Bug::FailedSyncRetried) {
             result = self.file.sync();
         }
         result.map_err(|cause| self.poison(directory, "sync", offset, cause))?;
-        self.synced = self.end();
+        self.synced = end;
         self.group.clear();
         self.group.shrink_to(directory.segment_bytes);
         Ok(())

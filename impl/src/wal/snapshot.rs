@@ -26,18 +26,19 @@ impl SnapshotWriter {
         Ok(Self { directory, start })
     }
 
-    /// Replaces the previous snapshot atomically and durably, then deletes the segments that the new one covers.
+    /// Replaces the previous snapshot atomically and durably, then frees the segments that the new one covers.
     ///
     /// # Errors
     ///
-    /// [`Error::Full`] changes nothing and leaves no temporary file. Other errors poison the log.
+    /// [`Error::Full`] does not change the log and leaves no temporary file. Other errors poison the log.
     pub fn write(self, data: &[u8]) -> Result<(), Error> {
         if self.directory.planted.is(Bug::DeletesBeforeSnapshot) {
             self.directory.remove_segments_before(self.start.segment)?;
         }
         let file_bytes = FILE_HEADER_BYTES + data.len();
         let header = FileHeader { data_checksum: crc32fast::hash(data), file_bytes, start: self.start };
-        self.directory.create(Name::Snapshot, &header, data.chunks(BULK_SYNC_BYTES))?;
+        self.directory.create(Name::Snapshot, &header, &data.chunks(BULK_SYNC_BYTES))?;
+        self.directory.pool.refill(&self.directory, self.start.segment)?;
         self.directory.remove_segments_before(self.start.segment)
     }
 }

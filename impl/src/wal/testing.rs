@@ -42,7 +42,7 @@ pub enum Property {
     FailStop,
     /// A flipped bit or a shortened or missing file is either reported or does not affect the contents.
     CorruptionDetected,
-    /// On a full disk the log syncs, opens and leaves no temporary file. It continues once there is space.
+    /// On a full disk the log syncs, opens and leaves no temporary or free file. It continues once there is space.
     SurvivesFullDisk,
 }
 

@@ -28,7 +28,7 @@ fn the_seed_determines_the_result() {
 
 #[test]
 fn each_bug_violates_its_property() {
-    for seed in 0..3 {
+    for seed in [0, 1, 2, 3, 50, 100, 150] {
         for (bug, property) in MUTANTS {
             let Err(violation) = check(seed, Planted::some(bug)) else { panic!("seed {seed}: {bug:?} survived") };
             assert_eq!(violation.property, property, "seed {seed}: {bug:?}: {violation}");

@@ -146,7 +146,7 @@ fn compacted_log() -> SimulatedDisk {
     disk
 }
 
-fn edit(disk: &SimulatedDisk, number: u64, change: impl FnOnce(&mut Vec<u8>)) -> SimulatedDisk {
+pub(crate) fn edit(disk: &SimulatedDisk, number: u64, change: impl FnOnce(&mut Vec<u8>)) -> SimulatedDisk {
     let mut files = disk.files();
     change(files.get_mut(&segment(number)).unwrap());
     SimulatedDisk::from_files(0, files)
@@ -159,7 +159,7 @@ fn fix_checksum(file: &mut [u8], start: usize, end: usize) {
 }
 
 /// Returns the error of a recovery, which must not have touched the disk.
-fn refusal(disk: &SimulatedDisk) -> Error {
+pub(crate) fn refusal(disk: &SimulatedDisk) -> Error {
     let before = disk.operations();
     let error = open(disk).unwrap_err();
     assert_eq!(disk.operations(), before);

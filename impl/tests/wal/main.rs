@@ -4,6 +4,7 @@ mod crashes;
 mod damage;
 mod format;
 mod kill;
+mod reuse;
 mod usage;
 
 use std::path::{Path, PathBuf};

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use fastrand::Rng;
 
-use super::model::{Call, Model, Run, workload};
+use super::model::{Call, FIXED_PREFIXES, Model, Run, workload};
 use super::{Fault, Property, SimulatedDisk, Violation};
 use crate::Planted;
 use crate::wal::{Bug, Error, Options, Recovered, Wal};
@@ -21,11 +21,15 @@ use crate::wal::{Bug, Error, Options, Recovered, Wal};
 /// # Errors
 ///
 /// Returns the first violation of a [`Property`].
+///
+/// # Panics
+///
+/// Panics unless writes were torn in both new and reused segments.
 pub fn check(seed: u64, planted: Planted<Bug>) -> Result<Counts, Violation> {
     let calls = workload(&mut Rng::with_seed(seed), SEGMENT_BYTES);
-    let mut checker = Checker { seed, planted, calls: &calls, counts: Counts::default() };
+    let mut checker = Checker { seed, planted, calls: &calls, counts: Counts::default(), reused_torn_tails: 0 };
     let disk = SimulatedDisk::new(seed);
-    let model = checker.run(&disk)?;
+    let model = checker.run(&disk, &calls)?;
     checker.counts.crash_points = disk.operations();
     // Single faults come first, so that a violation has a short explanation.
     checker.at_every_point(&[Outage::PowerLoss], POWER_LOSS_SAMPLES, |checker, disk, model| {
@@ -33,10 +37,17 @@ pub fn check(seed: u64, planted: Planted<Bug>) -> Result<Counts, Violation> {
     })?;
     checker.at_every_point(&OUTAGES, 1, Checker::recover_and_continue)?;
     checker.damage_files(&disk, &model)?;
+    for length in FIXED_PREFIXES {
+        let disk = SimulatedDisk::new(seed);
+        let model = checker.run(&disk, &calls[..length])?;
+        checker.damage_files(&disk, &model).map_err(|violation| violation.after(format!("{length} calls")))?;
+    }
     for call in 0..calls.len() {
         checker.fill_disk(call).map_err(|violation| violation.after(format!("disk full from call {call}")))?;
     }
     checker.at_every_point(&OUTAGES, 1, Checker::interrupt_recovery)?;
+    assert!(checker.reused_torn_tails > 0, "no write was torn in a reused segment");
+    assert!(checker.reused_torn_tails < checker.counts.torn_tails, "no write was torn in a new segment");
     Ok(checker.counts)
 }
 
@@ -67,6 +78,8 @@ struct Checker<'a> {
     planted: Planted<Bug>,
     calls: &'a [Call],
     counts: Counts,
+    /// Recoveries that erased a torn tail in a reused segment.
+    reused_torn_tails: u64,
 }
 
 impl<'a> Checker<'a> {
@@ -76,13 +89,13 @@ impl<'a> Checker<'a> {
     }
 
     /// Runs the workload until it ends or the disk's fault occurs.
-    fn run(&self, disk: &SimulatedDisk) -> Result<Model<'a>, Violation> {
+    fn run(&self, disk: &SimulatedDisk, calls: &'a [Call]) -> Result<Model<'a>, Violation> {
         let mut run = match self.open(disk) {
             Ok((wal, _)) => Run::new(wal, Model::default()),
             Err(_) if disk.failed_operation().is_some() => return Ok(Model::default()),
             Err(error) => return Err(Property::Durability.violated(error)),
         };
-        for call in self.calls {
+        for call in calls {
             let result = run.apply(call);
             if disk.failed_operation().is_some() {
                 if run.wal.sync().is_ok() || run.wal.append(&[]).is_ok() {
@@ -106,7 +119,7 @@ impl<'a> Checker<'a> {
                 let disk = SimulatedDisk::new(self.seed.rotate_left(32) ^ point);
                 disk.inject(point, outage.fault());
                 self.counts.io_errors += u64::from(outage == Outage::IoError);
-                self.run(&disk)
+                self.run(&disk, self.calls)
                     .and_then(|model| (0..samples).try_for_each(|_| verify(self, &outage.restart(&disk), &model)))
                     .map_err(|violation| violation.after(outage.describe(&disk, point, "the workload")))?;
             }
@@ -118,6 +131,7 @@ impl<'a> Checker<'a> {
         let (wal, recovered) = self.open(disk).map_err(|error| Property::Durability.violated(error))?;
         self.counts.recoveries += 1;
         self.counts.torn_tails += u64::from(recovered.torn_bytes > 0);
+        self.reused_torn_tails += u64::from(recovered.torn_bytes > 0 && wal.tail.is_reused);
         Ok((Run::new(wal, model.recover(&recovered)?), recovered))
     }
 
@@ -213,8 +227,8 @@ impl<'a> Checker<'a> {
                 return Err(failed(error));
             }
             self.counts.full_disks += 1;
-            if disk.files().keys().any(|path| path.extension().is_some_and(|extension| extension == "tmp")) {
-                return Err(Property::SurvivesFullDisk.violated("a temporary file remains"));
+            if disk.files().keys().any(|path| path.extension().is_some_and(|extension| extension != "wal")) {
+                return Err(Property::SurvivesFullDisk.violated("a temporary or free file remains"));
             }
             run.apply(&Call::Sync).map_err(failed)?;
             run.model.recover(&self.open(&disk.after_power_loss()).map_err(failed)?.1)?;

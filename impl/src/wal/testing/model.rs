@@ -88,9 +88,13 @@ pub(super) enum Call {
     WriteSnapshot,
 }
 
-/// Returns random groups, with two snapshots that overlap appends and one frame that is larger than a segment.
+/// Returns calls that lead to a reused segment, and then random groups, with two snapshots that overlap appends and one
+/// frame that is larger than a segment.
 pub(super) fn workload(rng: &mut Rng, segment_bytes: usize) -> Vec<Call> {
-    let mut calls = Vec::new();
+    // Each of these frames needs its own segment. The fourth overwrites the first, which has the same payload.
+    let large = || Call::Append(vec![0xFF; segment_bytes / 2]);
+    let mut calls = vec![large(), Call::Sync];
+    calls.extend([large(), Call::BeginSnapshot, Call::WriteSnapshot, large(), large(), Call::Sync]);
     let oversized = rng.u32(0..GROUPS);
     for group in 0..GROUPS {
         calls.extend((0..rng.u32(1..=3)).map(|_| Call::Append(payload(rng))));
@@ -123,4 +127,6 @@ fn snapshot(frames: usize) -> Vec<u8> {
     (frames as u64).to_le_bytes().repeat(150)
 }
 
+/// Numbers of calls after which the last frame is synced, and is in a new and in a reused segment respectively.
+pub(super) const FIXED_PREFIXES: [usize; 2] = [2, 8];
 const GROUPS: u32 = 14;
