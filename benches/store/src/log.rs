@@ -1,5 +1,6 @@
 //! The write-ahead log, compared with a raw file and with other logs. One thread appends a batch and syncs it.
 
+mod compaction;
 mod peers;
 mod proofmark;
 mod raw;
@@ -42,6 +43,8 @@ enum Contender {
     Proofmark,
     /// Our log with one frame per record
     ProofmarkFrames,
+    /// Our log before its first compaction, when it has no segments to reuse
+    ProofmarkNew,
     Okaywal,
     RaftEngine,
     Redb,
@@ -121,10 +124,11 @@ fn create(contender: Contender, directory: &Path, bytes: u64) -> Result<Box<dyn 
     Ok(match contender {
         Contender::Raw => Box::new(raw::Raw::create(directory, bytes)?),
         Contender::RawGrowing => Box::new(raw::Raw::create(directory, 0)?),
-        Contender::Proofmark => Box::new(proofmark::Framed::create(directory, usize::MAX)?),
-        Contender::ProofmarkFrames => Box::new(proofmark::Framed::create(directory, 1)?),
+        Contender::Proofmark => Box::new(proofmark::Framed::create(directory, usize::MAX)?.into_steady_state()?),
+        Contender::ProofmarkFrames => Box::new(proofmark::Framed::create(directory, 1)?.into_steady_state()?),
+        Contender::ProofmarkNew => Box::new(proofmark::Framed::create(directory, usize::MAX)?),
         Contender::Okaywal => Box::new(peers::Okaywal::open(directory, peers::Manager::default())?),
-        Contender::RaftEngine => Box::new(peers::RaftEngine::create(directory, bytes)?),
+        Contender::RaftEngine => Box::new(peers::RaftEngine::create(directory)?),
         Contender::Redb => Box::new(peers::Redb::open(directory)?),
     })
 }

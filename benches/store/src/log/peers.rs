@@ -1,5 +1,6 @@
 //! The other logs. Like our driver, each gets a batch as one atomic value, so none pays for an index of single records.
 
+use super::compaction::{Compaction, STEADY_SEGMENTS};
 use super::{Log, Record, Recovered, SEGMENT_BYTES, index};
 use anyhow::{Result, ensure};
 use okaywal::{Configuration, Entry, EntryId, LogManager, SegmentReader, WriteAheadLog};
@@ -62,31 +63,37 @@ impl LogManager for Manager {
 
 /// raft-engine in its steady state, in which it overwrites recycled files.
 pub struct RaftEngine {
-    engine: Engine,
+    engine: Arc<Engine>,
+    compaction: Compaction,
     config: Config,
     batch: LogBatch,
     entry: [BytesValue; 1],
 }
 
 impl RaftEngine {
-    pub fn create(directory: &Path, bytes: u64) -> Result<Self> {
-        let segments = bytes / u64::from(SEGMENT_BYTES) + 2;
+    pub fn create(directory: &Path) -> Result<Self> {
         let config = Config {
             dir: directory.to_string_lossy().into_owned(),
             // The records are random.
             batch_compression_threshold: ReadableSize(0),
             target_file_size: ReadableSize(SEGMENT_BYTES.into()),
-            purge_threshold: ReadableSize(segments * u64::from(SEGMENT_BYTES)),
+            purge_threshold: ReadableSize(STEADY_SEGMENTS * u64::from(SEGMENT_BYTES)),
             ..Config::default()
         };
-        let engine = Engine::open(config.clone())?;
-        Self::write_garbage(&engine, segments + 1)?;
+        let engine = Arc::new(Engine::open(config.clone())?);
+        Self::write_garbage(&engine, STEADY_SEGMENTS + 1)?;
         engine.purge_expired_files()?;
         // Each of its two queues keeps one file.
         ensure!(engine.get_used_size() <= 2 * SEGMENT_BYTES as usize, "no files were recycled");
         // The current file is still a new one.
         Self::write_garbage(&engine, 1)?;
-        Ok(Self { engine, config, batch: LogBatch::default(), entry: Default::default() })
+        Ok(Self {
+            engine,
+            compaction: Compaction::default(),
+            config,
+            batch: LogBatch::default(),
+            entry: Default::default(),
+        })
     }
 
     fn write_garbage(engine: &Engine, segments: u64) -> Result<()> {
@@ -115,14 +122,21 @@ impl Log for RaftEngine {
         records.as_flattened().clone_into(&mut self.entry[0].value);
         self.batch.add_entries::<Self>(REGION, &self.entry)?;
         self.engine.write(&mut self.batch, true)?;
-        Ok(())
+        self.compaction.after_batch(records, || {
+            let engine = Arc::clone(&self.engine);
+            engine.compact_to(REGION, Self::index(&self.entry[0]) + 1);
+            Ok(move || Ok(engine.purge_expired_files().map(drop)?))
+        })
     }
 
-    fn recover(self: Box<Self>, _: &Path) -> Result<Recovered> {
+    fn recover(mut self: Box<Self>, _: &Path) -> Result<Recovered> {
+        let checkpointed = self.compaction.finish()?;
         drop(self.engine);
         let (engine, mut entries) = (Engine::open(self.config)?, Vec::new());
-        engine.fetch_entries_to::<Self>(REGION, 1, engine.last_index(REGION).unwrap_or(0) + 1, None, &mut entries)?;
-        Ok(entries.into_iter().map(|entry| entry.value).collect::<Vec<_>>().concat().into())
+        if let Some(last) = engine.last_index(REGION) {
+            engine.fetch_entries_to::<Self>(REGION, checkpointed as u64 + 1, last + 1, None, &mut entries)?;
+        }
+        Ok(Recovered { checkpointed, bytes: entries.into_iter().flat_map(|entry| entry.value).collect() })
     }
 }
 
