@@ -354,8 +354,8 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         Reply::Done { id, output }
     }
 
-    /// Turns the watches without events into linearizable reads. A node that is cut off or behind cannot answer those, so
-    /// their clients go to another.
+    /// Turns the watches without events into linearizable reads. A node that is cut off or behind cannot answer those,
+    /// so their clients go to another.
     fn end_watches(&mut self, now: Time, effects: &mut Effects<Self>) {
         let command = |watch| SessionCommand::Idempotent(Command::Client(Request::Watch(watch).into()));
         let reads: Vec<_> =

@@ -1,7 +1,7 @@
 //! Watches that wait at a node for their next events.
 //!
-//! A client asks again after each answer. So a slow client takes no memory here, and needs nothing but its next revision
-//! to continue at another node.
+//! A client asks again after each answer. So a slow client takes no memory here, and needs nothing but its next
+//! revision to continue at another node.
 
 use super::{Bug, Outcome, Response, Store, WatchRequest};
 use crate::Planted;

@@ -50,8 +50,8 @@ impl Client {
         self.wait_until(|log| log.is_settled && log.voters.contains(&id), late).await
     }
 
-    /// Removes a member, and waits until it can be stopped. A majority of the other voters must answer this client, since
-    /// the cluster would otherwise lose its quorum.
+    /// Removes a member, and waits until it can be stopped. A majority of the other voters must answer this client,
+    /// since the cluster would otherwise lose its quorum.
     pub async fn member_remove(&self, id: NodeId) -> Result<()> {
         let mut view = self.member_list().await?;
         if view.log.voters.remove(&id) && !view.log.voters.is_empty() {
