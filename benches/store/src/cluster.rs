@@ -76,7 +76,7 @@ pub fn run(options: &Options) -> Result<()> {
 }
 
 fn measure<L: Leader>(threads: usize, clients: usize, duration: Duration) -> Result<Sample> {
-    // A current-thread runtime would limit both contenders: each wake-up from another thread costs it a system call.
+    // A current-thread runtime would limit both: each wake-up from another thread costs it a system call.
     let with_workers = |workers| Builder::new_multi_thread().worker_threads(workers).enable_time().build();
     let runtime = with_workers(1)?;
     let nodes = (threads > 1).then(|| with_workers(threads - 1)).transpose()?;

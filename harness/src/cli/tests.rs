@@ -1,6 +1,7 @@
 mod advice;
 
 use super::*;
+use clap::CommandFactory;
 use proofmark_check::judgement::{Judgement, Verdict};
 use proofmark_check::{self as check, Engine, Options, Progress, Watch};
 use proofmark_vocabulary::{Model, Plain, Property};
