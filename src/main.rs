@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    #[cfg(unix)]
     if let Some(code) = proofmark_mapping_kv::run_if_child() {
         return code;
     }

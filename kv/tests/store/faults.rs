@@ -7,6 +7,7 @@ use proofmark_impl::drive::{Connection, Refusal};
 use proofmark_impl::kv::*;
 use proofmark_impl::wal::testing::{Fault, SimulatedDisk};
 use std::io::ErrorKind;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -113,7 +114,9 @@ async fn checkpoints_bound_the_log_and_a_late_node_gets_a_snapshot() {
     for round in 0..200 {
         cluster.client.put("a", vec![round; 10_000]).await.unwrap();
     }
-    wait_until(async || cluster.nodes[&2].disk.files().values().map(Vec::len).sum::<usize>() < 500_000).await;
+    // Without checkpoints, there would be more than 30 segments.
+    let is_used = |path: &PathBuf| path.extension().is_some_and(|extension| extension == "wal");
+    wait_until(async || cluster.nodes[&2].disk.files().into_keys().filter(is_used).count() < 8).await;
     cluster.node(1).resume();
     wait_until(async || {
         let statuses = cluster.client.member_statuses(&cluster.client.member_list().await.unwrap()).await;

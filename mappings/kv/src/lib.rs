@@ -7,6 +7,7 @@
 
 mod history;
 mod mutants;
+#[cfg(unix)]
 mod processes;
 mod recording;
 mod simulator;
@@ -16,6 +17,7 @@ mod trace;
 mod wal;
 mod workload;
 
+#[cfg(unix)]
 pub use processes::run_if_child;
 
 use proofmark_registry::service::ServiceRow;
@@ -25,6 +27,11 @@ pub fn row() -> ServiceRow {
     ServiceRow::new(
         "kv",
         "The replicated key-value store, with its driver and its write-ahead log.",
-        vec![Box::new(wal::CrashPoints), Box::new(simulator::Simulator), Box::new(processes::Processes)],
+        vec![
+            Box::new(wal::CrashPoints),
+            Box::new(simulator::Simulator),
+            #[cfg(unix)]
+            Box::new(processes::Processes),
+        ],
     )
 }
