@@ -20,8 +20,6 @@ mod leases;
 mod log;
 mod membership;
 mod node;
-mod outbox;
-mod parts;
 mod progress;
 mod reads;
 mod recovery;
@@ -30,19 +28,21 @@ mod snapshots;
 mod transfer;
 
 pub use bug::Bug;
-pub use config::{Config, ConfigError, Limits};
+pub use config::Config;
 pub use follower_reads::FollowerReads;
-pub use log::{ENTRY_BYTES, Entry, IndexedMembership, Log, Payload};
+pub use log::{Entry, IndexedMembership, Log, Payload};
 pub use membership::Membership;
 pub use node::{Raft, Role};
 pub use progress::{Progress, ProgressState};
 pub use reads::Reads;
 pub use recovery::replace_lost_quorum;
 
-pub use crate::replicated::{Batch, Bytes, Reply, Request};
+pub use crate::replicated::{Batch, Bytes, ConfigError, ENTRY_BYTES, Limits, Reply, Request};
 
 use proofmark_core::{NodeId, Time};
 use serde::{Deserialize, Serialize};
+
+type Outbox<'a, C> = crate::replicated::Outbox<'a, Raft<C>>;
 
 /// A message between servers.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

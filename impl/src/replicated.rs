@@ -5,14 +5,21 @@
 //! takes effect once.
 
 pub(crate) mod nested;
+mod outbox;
+mod parts;
 mod server;
 mod service;
 mod sessions;
+pub(crate) mod settings;
 
 pub use bytes::Bytes;
 pub use server::{Config, Operation, Proposal, Response, Server};
 pub use service::Service;
 pub use sessions::{SessionCommand, SessionOutput, Sessions};
+pub use settings::{ConfigError, ENTRY_BYTES, Limits};
+
+pub(crate) use outbox::Outbox;
+pub(crate) use parts::Parts;
 
 use proofmark_core::{Core, NodeId, Part};
 use serde::{Deserialize, Serialize};
@@ -155,4 +162,15 @@ pub trait StateMachine: Part {
 /// Returns the size of a value in postcard's format. One that postcard cannot encode counts with its size in memory.
 pub(crate) fn size<T: Serialize>(value: &T) -> u64 {
     postcard::serialize_with_flavor(value, postcard::ser_flavors::Size::default()).unwrap_or(size_of::<T>()) as u64
+}
+
+/// Collects items. This is faster than `collect`, both for one item and for many.
+#[inline]
+pub(crate) fn batch<T>(mut items: impl ExactSizeIterator<Item = T>) -> Batch<T> {
+    if items.len() == 1
+        && let Some(item) = items.next()
+    {
+        return Batch::from_buf([item]);
+    }
+    Batch::from_vec(items.collect())
 }

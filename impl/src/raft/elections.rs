@@ -1,8 +1,7 @@
 //! How a leader is elected and how it steps down.
 
-use super::outbox::Outbox;
 use super::replication::SendIf;
-use super::{Bug, Entry, Message, Payload, Raft, Role, Timer};
+use super::{Bug, Entry, Message, Outbox, Payload, Raft, Role, Timer};
 use proofmark_core::{NodeId, Part, Wait};
 use std::collections::BTreeSet;
 use std::time::Duration;

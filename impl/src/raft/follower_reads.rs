@@ -3,8 +3,7 @@
 //! A follower asks the leader to confirm its reads, and answers them when it has committed as much as the leader had by
 //! then. Reads that arrive meanwhile wait, and share the next request.
 
-use super::outbox::Outbox;
-use super::{Bug, Message, Raft, Reply, Timer};
+use super::{Bug, Message, Outbox, Raft, Reply, Timer};
 use proofmark_core::Part;
 
 /// The reads that a follower has taken.

@@ -1,7 +1,7 @@
 //! A server's log in memory.
 
 use super::Membership;
-use crate::replicated::size;
+use crate::replicated::{ENTRY_BYTES, size};
 use serde::{Deserialize, Serialize};
 
 /// An entry of the replicated log.
@@ -30,9 +30,6 @@ impl<C> Entry<C> {
         if let Payload::Command(command) = &self.payload { Some(command) } else { None }
     }
 }
-
-/// The size of an entry without its command, in bytes. The size of a command is that of its [`postcard`] encoding.
-pub const ENTRY_BYTES: u64 = 16;
 
 /// The members of a cluster, with the index of the entry that says so, 0 for the first members.
 pub type IndexedMembership = (u64, Membership);

@@ -3,9 +3,8 @@
 //! The leader appends a joint membership, in which the old and the new voters must both agree, and when that is
 //! committed, the new one. A server goes by the latest membership in its log, whether or not that is committed.
 
-use super::outbox::Outbox;
 use super::replication::SendIf;
-use super::{Bug, Entry, IndexedMembership, Payload, Progress, Raft, Role};
+use super::{Bug, Entry, IndexedMembership, Outbox, Payload, Progress, Raft, Role};
 use proofmark_core::{NodeId, Part};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;

@@ -1,10 +1,9 @@
 //! A Raft server: its state, recovery and inputs.
 
-use super::outbox::Outbox;
 use super::snapshots::{Incoming, SnapshotPart};
 use super::{
-    Bug, Bytes, Config, FollowerReads, IndexedMembership, Log, Membership, Message, Progress, Reads, Record, Reply,
-    Request, Timer,
+    Bug, Bytes, Config, FollowerReads, IndexedMembership, Log, Membership, Message, Outbox, Progress, Reads, Record,
+    Reply, Request, Timer,
 };
 use crate::replicated::{ReplicatedLog, Status};
 use proofmark_core::{Core, Effects, Input, NodeId, Part, Symmetric, Time};

@@ -1,7 +1,7 @@
 //! Flow control: how much a leader sends to a follower before it gets an answer.
 
-use super::parts::Parts;
 use super::{Bug, Config, Limits, Log};
+use crate::replicated::Parts;
 use proofmark_core::{NodeId, Part, Time};
 use std::collections::VecDeque;
 

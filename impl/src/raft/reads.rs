@@ -4,9 +4,8 @@
 //! it numbers its reads in rounds. Each message to a follower has the number of the current round, and the answer
 //! repeats it. When a quorum has answered, the leader still led after the round began.
 
-use super::outbox::Outbox;
 use super::replication::SendIf;
-use super::{Bug, Message, Raft, Reply, Role, Timer};
+use super::{Bug, Message, Outbox, Raft, Reply, Role, Timer};
 use proofmark_core::{NodeId, Part};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,10 +4,9 @@
 //! A snapshot is sent in parts. The follower acknowledges each part, so that a transfer continues where a message was
 //! lost. Heartbeats go on meanwhile: the follower's answers tell the leader whether it still lacks the snapshot.
 
-use super::outbox::Outbox;
-use super::parts::Parts;
 use super::replication::SendIf;
-use super::{Bug, Bytes, IndexedMembership, Message, ProgressState, Raft, Record, Reply, Role, Stamp};
+use super::{Bug, Bytes, IndexedMembership, Message, Outbox, ProgressState, Raft, Record, Reply, Role, Stamp};
+use crate::replicated::Parts;
 use proofmark_core::{NodeId, Part};
 use std::ops::Range;
 

@@ -1,7 +1,6 @@
 //! How a leader hands over to another server (thesis, section 3.10).
 
-use super::outbox::Outbox;
-use super::{Bug, Message, Raft, Role, Timer};
+use super::{Bug, Message, Outbox, Raft, Role, Timer};
 use proofmark_core::{NodeId, Part, Wait};
 
 impl<C: Part> Raft<C> {
