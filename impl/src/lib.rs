@@ -8,6 +8,7 @@ pub mod drive;
 #[cfg(feature = "kv")]
 pub mod kv;
 pub mod locks;
+pub mod paxos;
 mod planted;
 pub mod raft;
 pub mod replicated;

@@ -1,0 +1,132 @@
+//! The acceptor and the learner: phases 1b and 2b, and the report of chosen values.
+
+use super::{Ballot, Batch, Bug, Message, Outbox, Paxos, Record, Reply, Role, Timer, Value, Vote};
+use crate::replicated::batch;
+use proofmark_core::{NodeId, Part, Wait};
+
+impl<C: Part> Paxos<C> {
+    pub(super) fn handle_prepare(&mut self, from: NodeId, ballot: Ballot, after: u64, out: &mut Outbox<C>) {
+        if ballot < self.log.promised() {
+            return out.send(from, Message::Rejected(self.log.promised()));
+        }
+        if after < self.log.start() && !self.config.planted.is(Bug::PromisesTrimmed) {
+            return;
+        }
+        self.follow(ballot, out);
+        if self.leader.is_none() {
+            // The candidate needs time if the votes take many messages.
+            out.arm(Timer::Election, self.config.election);
+        }
+        let first = if self.config.planted.is(Bug::MergeOffset) { self.log.start() } else { after };
+        let votes = self.log.page(first, &self.config.limits);
+        out.send(from, Message::Promise { ballot, after, votes, last: self.log.last() });
+    }
+
+    /// Promises another server's ballot, if it is higher than the promised one.
+    pub(super) fn follow(&mut self, ballot: Ballot, out: &mut Outbox<C>) {
+        if ballot > self.log.promised() {
+            self.step_down(out);
+            self.promise(ballot);
+            out.write(self.log.promise_record());
+        }
+    }
+
+    /// Sets the promise in memory. Its record must include the chosen prefix, or [`Log::accepted`] could fall in a
+    /// crash after it was acknowledged.
+    ///
+    /// [`Log::accepted`]: super::Log::accepted
+    pub(super) fn promise(&mut self, ballot: Ballot) {
+        let keep = if self.config.planted.is(Bug::OldVotesCount) && ballot.proposer() != self.config.id {
+            self.log.accepted()
+        } else {
+            self.log.chosen()
+        };
+        self.log.promise(ballot, keep);
+        // The snapshots of two leaders may differ, although they have the same slot.
+        self.incoming = None;
+    }
+
+    /// Follows the sender of a leader's message and returns true, or rejects the message.
+    #[inline]
+    pub(super) fn admit(&mut self, from: NodeId, ballot: Ballot, out: &mut Outbox<C>) -> bool {
+        if ballot < self.log.promised() && !self.config.planted.is(Bug::AcceptsBelowPromise) {
+            out.send(from, Message::Rejected(self.log.promised()));
+            return false;
+        }
+        if ballot > self.log.promised() {
+            if self.config.planted.is(Bug::AcceptNeedsEqualBallot) {
+                return false;
+            }
+            self.follow(ballot, out);
+        } else if !matches!(self.role, Role::Follower) {
+            self.step_down(out);
+        }
+        self.leader = Some(from);
+        let election = self.config.election;
+        out.arm(Timer::Election, if self.config.pre_vote { Wait::of(election.least) } else { election });
+        true
+    }
+
+    /// Votes for values in any order, but no more than a window ahead, since gaps take memory.
+    #[inline]
+    pub(super) fn handle_accept(
+        &mut self,
+        from: NodeId,
+        after: u64,
+        mut values: Batch<Value<C>>,
+        chosen: u64,
+        round: u64,
+        out: &mut Outbox<C>,
+    ) {
+        let (had, last) = (self.log.accepted(), after.saturating_add(values.len() as u64));
+        if last > after.max(had) && after.saturating_sub(had) < self.config.limits.window_entries {
+            if had > after {
+                values.drain(..(had - after) as usize);
+            }
+            self.vote(after.max(had), values, out);
+        }
+        self.learn(chosen.min(self.log.accepted()), out);
+        let accepted = if self.config.planted.is(Bug::AcknowledgesPastGap) { last } else { self.log.accepted() };
+        let answer = Message::Accepted { ballot: self.log.promised(), accepted, gap: after > had, round };
+        if self.config.planted.is(Bug::AcknowledgesBeforeSync) {
+            return out.send_early(from, answer);
+        }
+        out.send(from, answer);
+    }
+
+    /// Votes in the promised ballot, in memory and on disk.
+    #[inline]
+    pub(super) fn vote(&mut self, after: u64, values: Batch<Value<C>>, out: &mut Outbox<C>) {
+        let ballot = self.log.promised();
+        self.log.vote(ballot, after, &values);
+        out.write(Record::Accepted { ballot, after, values, chosen: self.log.chosen() });
+    }
+
+    /// Acknowledges all votes so far, once they are durable.
+    #[inline]
+    pub(super) fn acknowledge(&self, to: NodeId, out: &mut Outbox<C>) {
+        let (ballot, accepted) = (self.log.promised(), self.log.accepted());
+        out.send(to, Message::Accepted { ballot, accepted, gap: false, round: 0 });
+    }
+
+    /// Learns that the slots up to one are chosen, and reports them. Returns whether the members have changed.
+    #[inline]
+    pub(super) fn learn(&mut self, slot: u64, out: &mut Outbox<C>) -> bool {
+        let known = self.log.chosen();
+        if slot <= known {
+            return false;
+        }
+        out.reply(Self::committed(known, self.log.learn(slot)));
+        let has_stopped = self.log.stop().is_some_and(|stop| stop.slot > known);
+        if has_stopped {
+            // After a crash, the old voters may no longer be there to choose the stop sign again.
+            out.write(self.log.promise_record());
+        }
+        has_stopped
+    }
+
+    #[inline]
+    pub(super) fn committed(after: u64, chosen: &[Vote<C>]) -> Reply<C> {
+        Reply::Committed { first: after + 1, commands: batch(chosen.iter().map(|vote| vote.value.command().cloned())) }
+    }
+}

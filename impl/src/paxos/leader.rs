@@ -1,0 +1,199 @@
+//! The leader: phase 2a, and the count of votes.
+
+use super::{Batch, Bug, Message, Outbox, Paxos, Progress, Reads, Reply, Role, Timer, Value};
+use crate::replicated::batch;
+use proofmark_core::{NodeId, Part};
+
+/// The state of a leader. Its members never change.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Leader {
+    /// Itself first, then the other members.
+    pub(super) progress: Vec<Progress>,
+    accept_quorum: usize,
+    recovered: u64,
+    pub(super) reads: Reads,
+    /// The server to which it hands over.
+    pub(super) transferee: Option<NodeId>,
+}
+
+impl Leader {
+    /// Returns the progress of the leader itself, and then that of the other members.
+    pub fn progress(&self) -> &[Progress] {
+        &self.progress
+    }
+
+    /// Returns the last slot that an earlier ballot may have chosen.
+    pub fn recovered(&self) -> u64 {
+        self.recovered
+    }
+
+    /// Returns the reads that it confirms.
+    pub fn reads(&self) -> &Reads {
+        &self.reads
+    }
+
+    /// Whether something is true for an accept quorum.
+    #[inline]
+    pub(super) fn is_quorum(&self, holds: impl Fn(&Progress) -> bool) -> bool {
+        self.progress.iter().filter(|known| known.is_voter && holds(known)).count() >= self.accept_quorum
+    }
+
+    #[inline]
+    pub(super) fn position(&self, id: NodeId) -> Option<usize> {
+        self.progress.iter().position(|known| known.id == id)
+    }
+}
+
+impl<C: Part> Paxos<C> {
+    /// Becomes the leader, and proposes the values that phase 1 has found.
+    pub(super) fn lead(&mut self, mut values: Batch<Value<C>>, out: &mut Outbox<C>) {
+        let (id, members, chosen) = (self.config.id, self.members(), self.log.chosen());
+        let others = members.voters().union(members.learners()).copied().filter(|&other| other != id);
+        let is_voter = |id| members.voters().contains(&id) || self.config.planted.is(Bug::LearnersCount);
+        self.role = Role::Leader(Leader {
+            progress: [id].into_iter().chain(others).map(|id| Progress::new(id, is_voter(id), chosen)).collect(),
+            accept_quorum: members.accept_quorum(),
+            recovered: chosen + values.len() as u64,
+            reads: Reads::default(),
+            transferee: None,
+        });
+        self.leader = Some(id);
+        out.arm(Timer::Heartbeat, self.config.heartbeat);
+        if self.config.pre_vote {
+            out.arm(Timer::Election, self.config.election);
+        } else {
+            out.disarm(Timer::Election);
+        }
+        if values.is_empty() && self.unsettled().is_some() {
+            // Once it is chosen, a quorum of the new voters has the whole log, and the old ones can go.
+            values.push(Value::NoOp);
+        }
+        if !values.is_empty() {
+            self.vote(chosen, values, out);
+        }
+        self.acknowledge(id, out);
+        self.replicate(true, out);
+    }
+
+    pub(super) fn submit(&mut self, commands: Batch<C>, out: &mut Outbox<C>) {
+        let Role::Leader(leader) = &self.role else {
+            return out.reply(Reply::NotLeader { commands, leader: self.leader });
+        };
+        if leader.transferee.is_some() || !leader.progress[0].is_voter {
+            return out.reply(Reply::NotLeader { commands, leader: leader.transferee });
+        }
+        if commands.is_empty() {
+            return;
+        }
+        let (limits, chosen, last) = (&self.config.limits, self.log.chosen(), self.log.accepted());
+        if last - chosen >= limits.uncommitted_entries
+            || self.log.bytes(chosen, last) >= limits.uncommitted_bytes
+            || self.is_stopping() && !self.config.planted.is(Bug::ProposesAfterStop)
+        {
+            return out.reply(Reply::Busy(commands));
+        }
+        self.propose(batch(commands.into_iter().map(Value::Command)), out);
+    }
+
+    /// Phase 2a for the next slots.
+    #[inline]
+    pub(super) fn propose(&mut self, values: Batch<Value<C>>, out: &mut Outbox<C>) {
+        self.vote(self.log.accepted(), values, out);
+        self.acknowledge(self.config.id, out);
+        self.replicate(false, out);
+    }
+
+    pub(super) fn heartbeat(&mut self, out: &mut Outbox<C>) {
+        let Role::Leader(leader) = &mut self.role else { return };
+        if !self.config.planted.is(Bug::HeartbeatsEnd) {
+            out.arm(Timer::Heartbeat, self.config.heartbeat);
+        }
+        leader.progress[1..].iter_mut().for_each(Progress::retry);
+        self.replicate(true, out);
+        self.hand_over(out);
+    }
+
+    /// Calls [`Self::replicate_to`] for each other member.
+    #[inline]
+    pub(super) fn replicate(&mut self, always: bool, out: &mut Outbox<C>) {
+        let Role::Leader(leader) = &self.role else { return };
+        for position in 1..leader.progress.len() {
+            self.replicate_to(position, always, out);
+        }
+    }
+
+    /// Sends values until the window is full; if `always`, at least an empty message. They need not wait for the disk:
+    /// a leader that crashes never uses its ballot again.
+    pub(super) fn replicate_to(&mut self, position: usize, mut always: bool, out: &mut Outbox<C>) {
+        let Role::Leader(leader) = &mut self.role else { return };
+        let (known, log, limits) = (&mut leader.progress[position], &self.log, &self.config.limits);
+        let (ballot, chosen, round) = (log.promised(), log.chosen(), leader.reads.round());
+        if known.sent < log.start() {
+            Self::send_parts(known, log, limits, out);
+        }
+        while known.sent < log.accepted() || always {
+            let (after, count) = (known.sent, known.take(log, limits));
+            if count == 0 && !always {
+                return;
+            }
+            let values = batch(log.after(after)[..count].iter().map(|vote| vote.value.clone()));
+            out.send_early(known.id, Message::Accept { ballot, after, values, chosen, round });
+            always = false;
+        }
+    }
+
+    pub(super) fn handle_accepted(&mut self, from: NodeId, accepted: u64, gap: bool, round: u64, out: &mut Outbox<C>) {
+        let Role::Leader(leader) = &mut self.role else { return };
+        let Some(position) = leader.position(from) else { return };
+        let (known, planted) = (&mut leader.progress[position], self.config.planted);
+        // The sender may know chosen slots beyond this leader's stop sign.
+        let accepted = accepted.min(self.log.accepted());
+        let is_new = known.acknowledge(accepted, gap && !planted.is(Bug::NeverResends));
+        (known.is_active, known.is_alive) = (self.config.pre_vote, self.target.is_some() && !known.is_voter);
+        known.round = known.round.max(round);
+        let lacks = position > 0 && known.sent < self.log.accepted();
+        let has_reads = leader.reads.round() > 0;
+        let is_leaving = leader.transferee.is_some() || !leader.progress[0].is_voter;
+        if is_new && accepted > self.log.chosen() && self.count_votes(out) {
+            return self.end_ballot(out);
+        }
+        if lacks {
+            self.replicate_to(position, false, out);
+        }
+        if has_reads {
+            self.continue_reads(out);
+        }
+        if self.target.is_some() {
+            self.continue_change(out);
+        }
+        if is_leaving && is_new {
+            self.hand_over(out);
+        }
+    }
+
+    /// Learns the slots that an accept quorum has accepted. Returns whether the members have changed.
+    #[inline]
+    fn count_votes(&mut self, out: &mut Outbox<C>) -> bool {
+        let Role::Leader(leader) = &self.role else { return false };
+        let unsynced = self.config.planted.is(Bug::UnsyncedCounted).then_some(self.config.id);
+        let mut chosen = self.log.chosen();
+        for slot in leader.progress.iter().map(|known| known.accepted) {
+            if slot > chosen && leader.is_quorum(|known| known.accepted >= slot || unsynced == Some(known.id)) {
+                chosen = slot;
+            }
+        }
+        self.learn(chosen, out)
+    }
+
+    /// Steps down unless a quorum and its own disk have answered since the last check.
+    pub(super) fn check_quorum(&mut self, out: &mut Outbox<C>) {
+        let Role::Leader(leader) = &mut self.role else { return };
+        if !leader.progress[0].is_active || !leader.is_quorum(|known| known.is_active) {
+            return self.step_down(out);
+        }
+        for known in &mut leader.progress {
+            known.is_active = known.id == self.config.id && known.accepted == self.log.accepted();
+        }
+        out.arm(Timer::Election, self.config.election);
+    }
+}

@@ -1,0 +1,221 @@
+//! An acceptor's promise and votes, and the prefix that it knows to be chosen.
+
+use super::{Ballot, Bytes, Limits, StopSign};
+use crate::replicated::{ENTRY_BYTES, size};
+use proofmark_core::Part;
+use serde::{Deserialize, Serialize};
+
+/// A server's promise and votes. `start() <= chosen() <= accepted() <= last()`.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Log<C> {
+    promised: Ballot,
+    snapshot: Snapshot,
+    /// The votes for the slots after the snapshot.
+    votes: Vec<Vote<C>>,
+    /// For each slot up to [`Self::accepted`], the size of all slots up to it.
+    ends: Vec<u64>,
+    chosen: u64,
+    /// The last chosen stop sign.
+    stop: Option<StopSign>,
+}
+
+/// An acceptor's last vote for a slot. Without one, it is a no-op of [`Ballot::NONE`].
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Vote<C> {
+    /// The ballot.
+    pub ballot: Ballot,
+    /// The value.
+    pub value: Value<C>,
+}
+
+/// The value of a slot.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Value<C> {
+    /// A value that fills a gap.
+    NoOp,
+    /// A command of the application.
+    Command(C),
+    /// The end of the current members.
+    Stop(Box<StopSign>),
+}
+
+/// The state of the application after a slot.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Snapshot {
+    /// The last slot that it replaces.
+    pub slot: u64,
+    /// The last stop sign up to that slot.
+    pub stop: Option<StopSign>,
+    /// The state.
+    pub bytes: Bytes,
+}
+
+impl<C: Part> Log<C> {
+    pub(super) fn new() -> Self {
+        let (votes, ends) = Default::default();
+        Self { promised: Ballot::NONE, snapshot: Snapshot::default(), votes, ends, chosen: 0, stop: None }
+    }
+
+    /// Returns the highest ballot that the server has promised.
+    pub fn promised(&self) -> Ballot {
+        self.promised
+    }
+
+    /// Returns the snapshot that replaces the trimmed slots.
+    pub fn snapshot(&self) -> &Snapshot {
+        &self.snapshot
+    }
+
+    /// Returns the last trimmed slot.
+    pub fn start(&self) -> u64 {
+        self.snapshot.slot
+    }
+
+    /// Returns the slot up to which the server knows all to be chosen.
+    pub fn chosen(&self) -> u64 {
+        self.chosen
+    }
+
+    /// Returns the slot up to which all are known to be chosen, or accepted in the promised ballot. For a leader, this
+    /// is the last one that it has proposed.
+    pub fn accepted(&self) -> u64 {
+        self.start() + self.ends.len() as u64
+    }
+
+    /// Returns the last slot that has a vote or is trimmed.
+    pub fn last(&self) -> u64 {
+        self.start() + self.votes.len() as u64
+    }
+
+    /// Returns the last chosen stop sign.
+    pub fn stop(&self) -> Option<&StopSign> {
+        self.stop.as_ref()
+    }
+
+    /// Returns the votes for the slots after one that are not trimmed.
+    #[inline]
+    pub fn after(&self, slot: u64) -> &[Vote<C>] {
+        self.votes.get(slot.saturating_sub(self.start()) as usize..).unwrap_or_default()
+    }
+
+    /// Returns the size of the slots after one, up to another that is not after [`Self::accepted`].
+    #[inline]
+    pub(super) fn bytes(&self, after: u64, last: u64) -> u64 {
+        let end = |slot: u64| slot.checked_sub(self.start() + 1).map_or(0, |position| self.ends[position as usize]);
+        if after < last { end(last) - end(after) } else { 0 }
+    }
+
+    /// Returns the votes after a slot that fit into a message.
+    pub(super) fn page(&self, after: u64, limits: &Limits) -> Vec<Vote<C>> {
+        let mut bytes = 0;
+        let fits = |vote: &&Vote<C>| {
+            let is_first = bytes == 0;
+            bytes += vote.value.size();
+            is_first || bytes <= limits.message_bytes
+        };
+        self.after(after).iter().take(limits.message_entries as usize).take_while(fits).cloned().collect()
+    }
+
+    /// Returns the snapshot of a chosen slot that is not before [`Self::start`].
+    pub(super) fn snapshot_at(&self, slot: u64, bytes: Bytes) -> Snapshot {
+        let stop = if self.stop().is_some_and(|stop| stop.slot > slot) {
+            let mut replaced = self.votes[..(slot - self.start()) as usize].iter().rev();
+            replaced.find_map(|vote| vote.value.stop()).or(self.snapshot.stop.as_ref())
+        } else {
+            self.stop()
+        };
+        Snapshot { slot, stop: stop.cloned(), bytes }
+    }
+
+    /// Sets the promise. Slots up to `keep` still count as accepted.
+    pub(super) fn promise(&mut self, ballot: Ballot, keep: u64) {
+        self.promised = ballot;
+        self.ends.truncate((keep - self.start()) as usize);
+        self.advance();
+    }
+
+    /// Votes for the slots after one, which is not before [`Self::accepted`].
+    #[inline]
+    pub(super) fn vote(&mut self, ballot: Ballot, after: u64, values: &[Value<C>]) {
+        assert!(after >= self.accepted(), "a slot has one value in a ballot");
+        let mut new = values.iter().map(|value| Vote { ballot, value: value.clone() });
+        let position = (after - self.start()) as usize;
+        if position > self.votes.len() {
+            self.votes.resize(position, Vote::NONE);
+        }
+        self.votes[position..].iter_mut().zip(&mut new).for_each(|(old, new)| *old = new);
+        self.votes.extend(new);
+        self.advance();
+    }
+
+    /// Marks the slots up to one as chosen. Returns those that were not.
+    #[inline]
+    pub(super) fn learn(&mut self, slot: u64) -> &[Vote<C>] {
+        let (start, known) = (self.start(), self.chosen);
+        self.chosen = known.max(slot);
+        if self.chosen > self.accepted() {
+            self.advance();
+        }
+        let new = &self.votes[(known - start) as usize..(self.chosen - start) as usize];
+        if let Some(stop) = new.iter().rev().find_map(|vote| vote.value.stop()) {
+            self.stop = Some(stop.clone());
+        }
+        new
+    }
+
+    /// Replaces slots by a later snapshot than the current one.
+    pub(super) fn trim(&mut self, snapshot: Snapshot) {
+        let count = (snapshot.slot - self.start()) as usize;
+        self.votes.drain(..count.min(self.votes.len()));
+        let trimmed = self.ends.drain(..count.min(self.ends.len())).next_back().unwrap_or(0);
+        for end in &mut self.ends {
+            *end -= trimmed;
+        }
+        if snapshot.slot >= self.chosen {
+            (self.chosen, self.stop) = (snapshot.slot, snapshot.stop.clone());
+        }
+        self.snapshot = snapshot;
+        self.advance();
+    }
+
+    /// Removes the votes after [`Self::accepted`]. Only a planted bug does that.
+    pub(super) fn drop_later_votes(&mut self) {
+        self.votes.truncate(self.ends.len());
+    }
+
+    /// Moves [`Self::accepted`] as far as possible.
+    #[inline]
+    fn advance(&mut self) {
+        let chosen = (self.chosen - self.start()) as usize;
+        let mut end = self.ends.last().copied().unwrap_or(0);
+        for vote in &self.votes[self.ends.len()..] {
+            if (vote.ballot != self.promised || vote.ballot == Ballot::NONE) && self.ends.len() >= chosen {
+                break;
+            }
+            end += vote.value.size();
+            self.ends.push(end);
+        }
+    }
+}
+
+impl<C> Vote<C> {
+    /// No vote.
+    pub const NONE: Self = Self { ballot: Ballot::NONE, value: Value::NoOp };
+}
+
+impl<C: Part> Value<C> {
+    /// Returns the command, if this is one.
+    pub fn command(&self) -> Option<&C> {
+        if let Self::Command(command) = self { Some(command) } else { None }
+    }
+
+    /// Returns the stop sign, if this is one.
+    pub fn stop(&self) -> Option<&StopSign> {
+        if let Self::Stop(stop) = self { Some(stop) } else { None }
+    }
+
+    #[inline]
+    fn size(&self) -> u64 {
+        ENTRY_BYTES + self.command().map_or(0, size)
+    }
+}

@@ -1,0 +1,175 @@
+//! A Multi-Paxos server: its state, its start and its inputs.
+
+use super::snapshots::Incoming;
+use super::{Ballot, Bug, Bytes, Config, Leader, Log, Members, Message, Outbox, Record, Reply, Report, Request, Timer};
+use crate::replicated::{ReplicatedLog, Status};
+use proofmark_core::{Core, Effects, Input, NodeId, Part, Time};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A Multi-Paxos server.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Paxos<C> {
+    pub(super) config: Config,
+    pub(super) log: Log<C>,
+    pub(super) role: Role<C>,
+    /// The leader, if the server is it or has heard from it recently.
+    pub(super) leader: Option<NodeId>,
+    /// The members that the server was asked for as the leader. A change takes several ballots.
+    pub(super) target: Option<Members>,
+    /// A snapshot, with its slot, that waits because a follower still needs the slots.
+    pub(super) deferred: Option<(u64, Bytes)>,
+    pub(super) incoming: Option<Incoming>,
+}
+
+/// The role of a server. The ballot of a candidate or a leader is the one that it has promised.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Role<C> {
+    /// It follows a leader, or waits for one.
+    Follower,
+    /// It asks for pre-votes, and has got these.
+    PreCandidate(BTreeSet<NodeId>),
+    /// It asks for promises, and has got these.
+    Candidate(BTreeMap<NodeId, Report<C>>),
+    /// It proposes values.
+    Leader(Leader),
+}
+
+impl<C: Part> Core for Paxos<C> {
+    type Config = Config;
+    type Message = Message<C>;
+    type Record = Record<C>;
+    type Request = Request<C>;
+    type Reply = Reply<C>;
+    type Timer = Timer;
+
+    /// # Panics
+    /// If [`Config::validate`] fails.
+    fn recover(config: &Config, records: &[Record<C>]) -> (Self, Effects<Self>) {
+        if let Err(error) = config.validate() {
+            panic!("{error}");
+        }
+        let mut log = Log::replay(records);
+        if config.planted.is(Bug::LogLost) {
+            log = Log::replay(&[Record::Snapshot(Box::new(log.snapshot().clone()))]);
+        } else if config.planted.is(Bug::PromiseOverwritten) {
+            log.promise(log.after(0).last().map_or(Ballot::NONE, |vote| vote.ballot), log.chosen());
+        }
+        let mut effects = Effects::none().arm(Timer::Election, config.election);
+        if log.start() > 0 {
+            effects = effects.reply(Reply::Restored { index: log.start(), snapshot: log.snapshot().bytes.clone() });
+        }
+        if log.chosen() > log.start() {
+            let chosen = &log.after(0)[..(log.chosen() - log.start()) as usize];
+            effects = effects.reply(Self::committed(log.start(), chosen));
+        }
+        let (config, role) = (config.clone(), Role::Follower);
+        (Self { config, log, role, leader: None, target: None, deferred: None, incoming: None }, effects)
+    }
+
+    fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self> {
+        let mut effects = Effects::none();
+        self.step_into(now, input, &mut effects);
+        effects
+    }
+
+    fn step_into(&mut self, now: Time, input: Input<Self>, effects: &mut Effects<Self>) {
+        let out = &mut Outbox::new(now, effects);
+        match input {
+            Input::Receive { from, message } => self.receive(from, message, out),
+            Input::Request(Request::Propose(commands)) => self.submit(commands, out),
+            Input::Request(Request::Read(reads)) => self.read(reads, out),
+            Input::Request(Request::Transfer(to)) => self.transfer(to, out),
+            Input::Request(Request::SetMembers { voters, learners }) => self.set_members(voters, learners, out),
+            Input::Request(Request::Compact { index, snapshot }) => self.take_snapshot(index, snapshot, out),
+            Input::Fired(Timer::Election) => self.election_timeout(out),
+            Input::Fired(Timer::Heartbeat) => self.heartbeat(out),
+            Input::Fired(Timer::Transfer) => self.abort_transfer(out),
+        }
+    }
+
+    fn compact(records: &mut Vec<Record<C>>) {
+        let log = Log::replay(records);
+        *records = log.records(log.snapshot().clone());
+    }
+}
+
+impl<C: Part> Paxos<C> {
+    /// Returns its configuration.
+    pub fn config(&self) -> &Config {
+        &self.config
+    }
+
+    /// Returns its promise and votes.
+    pub fn log(&self) -> &Log<C> {
+        &self.log
+    }
+
+    /// Returns its role.
+    pub fn role(&self) -> &Role<C> {
+        &self.role
+    }
+
+    /// Returns the members that choose the next slot, as far as the server knows.
+    pub fn members(&self) -> &Members {
+        self.log.stop().map_or(&self.config.members, |stop| &stop.members)
+    }
+
+    fn receive(&mut self, from: NodeId, message: Message<C>, out: &mut Outbox<C>) {
+        match message {
+            Message::PreVote { ballot, chosen } => self.handle_pre_vote(from, ballot, chosen, out),
+            Message::PreVoteGranted(ballot) => self.count_pre_vote(from, ballot, out),
+            Message::Prepare { ballot, after } => self.handle_prepare(from, ballot, after, out),
+            Message::Promise { ballot, after, votes, last } => {
+                self.handle_promise(from, ballot, after, Report { votes, last }, out);
+            }
+            Message::Accept { ballot, after, values, chosen, round } => {
+                if self.admit(from, ballot, out) {
+                    self.handle_accept(from, after, values, chosen, round, out);
+                }
+            }
+            Message::Accepted { ballot, accepted, gap, round } => {
+                if ballot == self.log.promised() || self.config.planted.is(Bug::StaleAcceptedCounted) {
+                    self.handle_accepted(from, accepted, gap, round, out);
+                }
+            }
+            Message::Rejected(ballot) => self.follow(ballot, out),
+            Message::Snapshot { ballot, part, offset, is_last } => {
+                if self.admit(from, ballot, out) {
+                    self.handle_part(from, *part, offset, is_last, out);
+                }
+            }
+            Message::NextPart { ballot, slot, offset, gap } => {
+                if ballot == self.log.promised() && slot == self.log.start() {
+                    self.handle_next_part(from, offset, gap, out);
+                }
+            }
+            Message::TakeOver(ballot) => self.take_over(ballot, out),
+        }
+    }
+}
+
+impl<C: Part> ReplicatedLog<C> for Paxos<C> {
+    fn leads(&self) -> bool {
+        matches!(self.role, Role::Leader(_))
+    }
+
+    fn status(&self) -> Status {
+        let outgoing = self.unsettled().into_iter().flat_map(|stop| &stop.outgoing);
+        let voters: BTreeSet<_> = self.members().voters().iter().chain(outgoing).copied().collect();
+        let progress = if let Role::Leader(leader) = &self.role { leader.progress() } else { &[] };
+        Status {
+            leader: self.leader,
+            term: self.log.promised().number(),
+            last_index: self.log.accepted(),
+            commit_index: self.log.chosen(),
+            learners: self.members().learners() - &voters,
+            voters,
+            is_settled: self.unsettled().is_none() && !self.is_stopping(),
+            match_index: progress.iter().map(|known| (known.id, known.accepted)).collect(),
+        }
+    }
+
+    fn checkpoint(&self, index: u64, snapshot: Bytes) -> Vec<Record<C>> {
+        self.log.records(self.log.snapshot_at(index, snapshot))
+    }
+}

@@ -1,0 +1,117 @@
+//! Trimming, and catch-up by a snapshot in parts.
+
+use super::progress::Flow;
+use super::{Bug, Bytes, Limits, Log, Message, Outbox, Paxos, Progress, Record, Reply, Role, Snapshot};
+use crate::replicated::Parts;
+use proofmark_core::{NodeId, Part};
+use std::ops::Range;
+
+/// The first bytes of a snapshot from the current leader.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Incoming {
+    slot: u64,
+    bytes: Vec<u8>,
+}
+
+impl<C: Part> Paxos<C> {
+    /// Trims slots that the application has applied. One record holds its snapshot and removes them.
+    ///
+    /// Under load, some member always lacks the latest slots. So a snapshot that comes too early waits for the next.
+    pub(super) fn take_snapshot(&mut self, slot: u64, bytes: Bytes, out: &mut Outbox<C>) {
+        if slot <= self.log.start() || slot > self.log.chosen() {
+            return;
+        }
+        if !self.is_needed(slot) {
+            return self.trim(self.log.snapshot_at(slot, bytes), out);
+        }
+        if let Some((slot, bytes)) = self.deferred.clone().filter(|(slot, _)| !self.is_needed(*slot)) {
+            self.trim(self.log.snapshot_at(slot, bytes), out);
+        }
+        self.deferred.get_or_insert((slot, bytes));
+    }
+
+    /// Whether a member that is not too far behind lacks a slot. Only a leader can rule that out.
+    fn is_needed(&self, slot: u64) -> bool {
+        let (limits, last) = (&self.config.limits, self.log.accepted());
+        let needs = |has: u64| {
+            has < slot && last - has <= limits.keep_entries && self.log.bytes(has, last) <= limits.keep_bytes
+        };
+        match &self.role {
+            Role::Leader(leader) => leader.progress.iter().any(|known| needs(known.accepted.max(self.log.start()))),
+            _ => needs(slot - 1),
+        }
+    }
+
+    fn trim(&mut self, snapshot: Snapshot, out: &mut Outbox<C>) {
+        self.deferred.take_if(|(slot, _)| *slot <= snapshot.slot);
+        out.write(Record::Snapshot(Box::new(snapshot.clone())));
+        self.log.trim(snapshot);
+        if self.config.planted.is(Bug::SnapshotDropsVotes) {
+            self.log.drop_later_votes();
+        }
+        if let Role::Leader(leader) = &mut self.role {
+            for known in &mut leader.progress {
+                known.parts = Parts::default();
+            }
+        }
+    }
+
+    /// Sends parts until the window is full. If it is full at a heartbeat, a probe finds out whether parts were lost.
+    pub(super) fn send_parts(known: &mut Progress, log: &Log<C>, limits: &Limits, out: &mut Outbox<C>) {
+        let (ballot, snapshot) = (log.promised(), log.snapshot());
+        let length = snapshot.bytes.len() as u64;
+        let probes = std::mem::replace(&mut known.flow, Flow::Paused) != Flow::Paused;
+        let mut next = known.parts.take(length, limits).or_else(|| probes.then(|| known.parts.probe()));
+        while let Some(Range { start: offset, end }) = next {
+            let part = Snapshot { bytes: snapshot.bytes.slice(offset as usize..end as usize), ..snapshot.clone() };
+            out.send_early(
+                known.id,
+                Message::Snapshot { ballot, part: Box::new(part), offset, is_last: end == length },
+            );
+            next = known.parts.take(length, limits);
+        }
+    }
+
+    pub(super) fn handle_next_part(&mut self, from: NodeId, offset: u64, gap: bool, out: &mut Outbox<C>) {
+        if let Role::Leader(leader) = &mut self.role
+            && let Some(known) = leader.progress.iter_mut().find(|known| known.id == from)
+            && known.sent < self.log.start()
+            && offset <= self.log.snapshot().bytes.len() as u64
+        {
+            known.is_active = self.config.pre_vote;
+            known.parts.acknowledge(offset, gap);
+            Self::send_parts(known, &self.log, &self.config.limits, out);
+        }
+    }
+
+    /// Collects a part. A server that has the slots already only learns that they are chosen.
+    pub(super) fn handle_part(
+        &mut self,
+        from: NodeId,
+        part: Snapshot,
+        offset: u64,
+        is_last: bool,
+        out: &mut Outbox<C>,
+    ) {
+        let slot = part.slot;
+        if slot <= self.log.accepted() {
+            self.incoming.take_if(|incoming| incoming.slot <= slot);
+            self.learn(slot, out);
+            return self.acknowledge(from, out);
+        }
+        let mut bytes = self.incoming.take().filter(|known| known.slot == slot).map_or(Vec::new(), |known| known.bytes);
+        let had = bytes.len() as u64;
+        if offset == had {
+            bytes.extend_from_slice(&part.bytes);
+        }
+        if offset == had && is_last {
+            let bytes = Bytes::from(bytes);
+            self.trim(Snapshot { bytes: bytes.clone(), ..part }, out);
+            out.reply(Reply::Restored { index: slot, snapshot: bytes });
+            return self.acknowledge(from, out);
+        }
+        let (ballot, gap) = (self.log.promised(), offset > had);
+        out.send_early(from, Message::NextPart { ballot, slot, offset: bytes.len() as u64, gap });
+        self.incoming = Some(Incoming { slot, bytes });
+    }
+}
