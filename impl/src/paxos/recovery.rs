@@ -44,7 +44,8 @@ impl<C: Part> Log<C> {
 }
 
 /// Returns records that make a server continue with other members, although a quorum of its cluster is lost for ever.
-/// Append them to its disk while it is stopped. They declare all of its votes chosen.
+/// Append them to its disk while it is stopped. They declare its votes up to the first gap chosen, and drop the later
+/// ones, which it has never acknowledged.
 ///
 /// **Chosen commands can be lost**: the lost servers may have been the only ones with them. So:
 ///
@@ -56,7 +57,10 @@ pub fn replace_lost_quorum<C: Part>(records: &[Record<C>], members: Members) -> 
     let log = Log::replay(records);
     let stops = log.after(0).iter().filter_map(|vote| vote.value.stop()).chain(log.stop());
     let number = stops.map(|stop| stop.number).max().unwrap_or(0) + 1;
-    let (ballot, after) = (log.promised(), log.last());
-    let stop = StopSign { number, slot: after + 1, members, outgoing: BTreeSet::new() };
-    vec![Record::Accepted { ballot, after, values: [Value::Stop(Box::new(stop))].into(), chosen: after + 1 }]
+    // A command after a gap may depend on one that was chosen for the gap.
+    let kept = log.after(log.chosen()).iter().take_while(|vote| vote.ballot != Ballot::NONE).count();
+    let (after, slot) = (log.chosen() + kept as u64, log.last() + 1);
+    let stop = StopSign { number, slot, members, outgoing: BTreeSet::new() };
+    let values = (after..log.last()).map(|_| Value::NoOp).chain([Value::Stop(Box::new(stop))]).collect();
+    vec![Record::Accepted { ballot: log.promised(), after, values, chosen: slot }]
 }
