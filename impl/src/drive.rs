@@ -34,11 +34,11 @@
 //! let (id, directory) = (NodeId(1), tempfile::tempdir()?);
 //! let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
 //! let founders = [(id, listener.local_addr()?.to_string())].into();
-//! let identity = Identity { cluster: ClusterId(1), node: id, founders };
+//! let identity = Identity { cluster: ClusterId(1), node: id, founders, protocol: "raft".to_owned() };
 //! let storage = match Storage::open(directory.path(), Default::default())? {
 //!     Opened::Used(storage) if *storage.identity() == identity => storage,
 //!     Opened::Used(_) => panic!("the directory belongs to another node"),
-//!     Opened::Blank(blank) => blank.initialize(identity.clone(), Vec::new())?,
+//!     Opened::Blank(blank) => blank.initialize::<raft::Record<Proposal<u64>>>(identity.clone(), &[])?,
 //! };
 //! let config = Config { id, log: raft::Config::new(id, Membership::new([id], [])), snapshot_every: u64::MAX };
 //! let driver = Driver::<Server<Raft<Proposal<u64>>, Sum>>::recover(storage, &config, Options::default())?;
@@ -108,20 +108,23 @@ pub enum Error {
 /// Watches a node, for example to record a trace. Writes are numbered from 1 at each start.
 pub trait Observer<S: Service>: Send + Sync {
     /// The node has recovered.
-    fn started(&self, node: &S);
+    fn started(&self, _node: &S) {}
 
     /// The node is about to take a message, which may be its own.
-    fn receiving(&self, from: NodeId, message: &S::Message);
+    fn receiving(&self, _from: NodeId, _message: &S::Message) {}
 
     /// The node has taken a step.
     fn stepped(&self, node: &S);
 
     /// The records of all steps so far go to the disk.
-    fn writing(&self, write: u64);
+    fn writing(&self, _write: u64) {}
 
     /// All writes up to this one are durable. The disk's thread calls this.
-    fn synced(&self, write: u64);
+    fn synced(&self, _write: u64) {}
 
     /// A message is about to leave for another node.
-    fn sending(&self, to: NodeId, message: &S::Message);
+    fn sending(&self, _to: NodeId, _message: &S::Message) {}
 }
+
+/// The consensus protocol of data directories and handshakes that name none.
+const UNNAMED_PROTOCOL: &str = "raft";

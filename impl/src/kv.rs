@@ -2,7 +2,7 @@
 //! manual.
 //!
 //! [`Store`] is the state machine, and [`Node`] a core without I/O that runs it on any replicated log. [`serve`] runs
-//! such a node with Raft, a disk and a network. [`Client`] talks to a cluster of them.
+//! such a node with a [`Protocol`], a disk and a network. [`Client`] talks to a cluster of them.
 
 mod api;
 mod backup;
@@ -14,6 +14,7 @@ mod keyspace;
 mod leases;
 mod members;
 mod node;
+mod protocol;
 mod salvage;
 mod serve;
 mod store;
@@ -25,6 +26,7 @@ pub use backup::Backup;
 pub use bug::Bug;
 pub use client::{Client, ClientError, ClientOptions, Watcher};
 pub use node::{Config, Entry, Node, Timer};
+pub use protocol::{Consensus, LogSettings, Protocol};
 pub use salvage::salvage;
 pub use serve::{RaftNode, ServeError, ServeOptions, Start, serve};
 pub use store::{Command, Limits, Store};

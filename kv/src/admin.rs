@@ -6,7 +6,7 @@ use crate::serve::peer_list;
 use crate::{Exit, Failure, Result, files, program, quote, usage};
 use bytesize::ByteSize;
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Backup, Client, Role, StatusResponse, salvage};
+use proofmark_impl::kv::{Backup, Client, Protocol, Role, StatusResponse, salvage};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::io;
@@ -15,16 +15,17 @@ use std::time::{Duration, Instant};
 pub(crate) async fn status(client: &Client, format: Format) -> Result {
     let (view, statuses, committed) = survey(client).await?;
     let cluster = client.cluster_id().unwrap_or_default().to_string();
+    let protocol = client.protocol().unwrap_or_default();
     let width = view.members.values().map(|member| member.address.len()).max().unwrap_or(0);
-    let head = format!("{:5}  {:width$}  ROLE       TERM   REVISION        SIZE  VERSION", "NODE", "ADDRESS");
-    let (mut lines, mut members) = (vec![format!("cluster {cluster}"), head], Vec::new());
+    let head = format!("{:5}  {:width$}  ROLE           TERM   REVISION        SIZE  VERSION", "NODE", "ADDRESS");
+    let (mut lines, mut members) = (vec![format!("cluster {cluster} ({protocol})"), head], Vec::new());
     let mut is_healthy = !statuses.is_empty();
     for (id, status) in statuses {
         let (address, role) = (&view.members[&id].address, role(id, &view, status.as_ref().ok()));
         let (mut text, mut json) = (String::new(), json!({}));
         if let Ok(StatusResponse { version, revision, db_size, log, .. }) = &status {
             let (size, shown) = (ByteSize(*db_size).to_string(), escape(version.as_bytes()));
-            text = format!("{:5} {revision:10}  {size:>10}  {shown}  ", log.term);
+            text = format!("{:9} {revision:10}  {size:>10}  {shown}  ", log.term);
             json = json!({ "term": log.term, "revision": revision, "db_size": db_size, "version": version });
         }
         let problem = status.map_or_else(|error| Some(error.to_string()), |status| problem(&status, &view, committed));
@@ -35,7 +36,7 @@ pub(crate) async fn status(client: &Client, format: Format) -> Result {
             (json!(id), json!(address), json!(role), json!(problem));
         members.push(json);
     }
-    format.print(&lines.join("\n"), &json!({ "cluster": cluster, "members": members }))?;
+    format.print(&lines.join("\n"), &json!({ "cluster": cluster, "protocol": protocol, "members": members }))?;
     if is_healthy { Ok(()) } else { Err(Failure(Exit::No, "not all members are healthy".to_owned())) }
 }
 
@@ -91,9 +92,12 @@ pub(crate) async fn member(client: &Client, command: Member, format: Format) -> 
             let current = members.into_iter().filter(|(_, member)| member.role != Role::Removed);
             let peers = peer_list(&current.map(|(id, member)| (id, member.address)).chain([(id, address)]).collect());
             let cluster = client.cluster_id().unwrap_or_default().to_string();
-            let start = format!("{} serve --id {id} --peers {} --join {cluster}", program(), quote(&peers));
+            let protocol = client.protocol().unwrap_or_default();
+            let is_default = protocol == Protocol::default().name();
+            let flag = if is_default { String::new() } else { format!(" --protocol {}", quote(&protocol)) };
+            let start = format!("{} serve --id {id} --peers {} --join {cluster}{flag}", program(), quote(&peers));
             let text = format!("added node {id}; start it with the options of the other nodes:\n  {start}");
-            format.print(&text, &json!({ "id": id, "peers": peers, "cluster": cluster }))
+            format.print(&text, &json!({ "id": id, "peers": peers, "cluster": cluster, "protocol": protocol }))
         }
         Member::Promote { id } => {
             client.member_promote(id).await?;

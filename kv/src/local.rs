@@ -67,10 +67,11 @@ impl Cluster<'_> {
         let nodes = self.peers.clone().into_keys().map(|id| self.start(id)).collect::<Result<String>>()?;
         tokio::select! {
             () = wait_for_leader(&self.peers) => {}
-            Some(Ok((id, _))) = self.exits.join_next() => {
+            Some(Ok((id, status))) = self.exits.join_next() => {
                 let log = fs::read_to_string(self.log(id)).unwrap_or_default();
                 let reason = log.lines().last().unwrap_or_default().trim_start_matches("error: ");
-                return Err(Failure(Exit::Io, format!("node {id} did not start: {reason}")));
+                let exit = if status?.code() == Some(Exit::Usage as i32) { Exit::Usage } else { Exit::Io };
+                return Err(Failure(exit, format!("node {id} did not start: {reason}")));
             }
         }
         self.print_usage(&nodes)?;
@@ -104,10 +105,11 @@ impl Cluster<'_> {
     }
 
     fn arguments(&self, id: NodeId) -> Vec<OsString> {
-        let Serve { data_dir, election_timeout, quota, history, log_level, .. } = self.settings;
+        let Serve { data_dir, election_timeout, quota, history, log_level, protocol, .. } = self.settings;
         let (peers, timeout) = (peer_list(&self.peers), election_timeout.as_millis());
+        let protocol = protocol.map(|protocol| format!(" --protocol {protocol}")).unwrap_or_default();
         let words = format!(
-            "serve --id {id} --peers {peers} --election-timeout {timeout}ms --quota {} --history {} \
+            "serve --id {id} --peers {peers}{protocol} --election-timeout {timeout}ms --quota {} --history {} \
              --log-level {log_level} --data-dir",
             quota.0, history.0
         );

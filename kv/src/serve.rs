@@ -4,11 +4,12 @@ use crate::args::{address, node};
 use crate::files::{self, Certificates};
 use crate::{Exit, Failure, Result, local, usage};
 use bytesize::ByteSize;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
 use metrics_exporter_prometheus::PrometheusBuilder;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::ClusterId;
-use proofmark_impl::kv::{self, Limits, ServeOptions, Start};
+use proofmark_impl::kv::{self, Limits, Protocol, ServeOptions, Start};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -36,6 +37,9 @@ pub(crate) struct Serve {
     /// Directory for the data; each node uses its subdirectory node-ID
     #[arg(long, value_name = "DIR", default_value = "proofmark-data")]
     pub(crate) data_dir: PathBuf,
+    /// Consensus protocol (default: that of the data, or raft for a new node)
+    #[arg(long, value_name = "NAME", value_parser = protocol())]
+    pub(crate) protocol: Option<Protocol>,
     /// Address to listen on (default: this node's in --peers)
     #[arg(long, value_name = "IP:PORT")]
     listen: Option<SocketAddr>,
@@ -80,6 +84,7 @@ impl Serve {
     pub(crate) fn options(&self, id: NodeId, peers: &Peers) -> Result<ServeOptions> {
         let mut options = ServeOptions::new(id, peers.clone(), self.data_dir.join(format!("node-{id}")));
         options.listen = self.listen.map(|address| address.to_string());
+        options.protocol = self.protocol;
         options.election_timeout = self.election_timeout;
         options.limits = Limits { quota_bytes: self.quota.0, history_bytes: self.history.0 };
         options.network.tls = self.certificates.read()?;
@@ -161,6 +166,10 @@ async fn serve_metrics(address: SocketAddr) -> Result {
         axum::Router::new().route("/metrics", axum::routing::get(move || std::future::ready(metrics.render())));
     tokio::spawn(axum::serve(listener, routes).into_future());
     Ok(())
+}
+
+fn protocol() -> impl TypedValueParser<Value = Protocol> {
+    PossibleValuesParser::new(Protocol::ALL.iter().map(|protocol| protocol.name())).try_map(|name| name.parse())
 }
 
 fn peers(text: &str) -> std::result::Result<Peers, String> {

@@ -3,7 +3,7 @@
 use super::handle::{COMMAND_BYTES, Route};
 use super::tcp::{Frame, Heard, Shared};
 use super::wire::{self, Wire, in_time, invalid};
-use super::{Handle, Hello, Peer, Welcome, handshake};
+use super::{Handle, Hello, Peer, Welcome};
 use crate::replicated::Service;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
@@ -63,8 +63,8 @@ async fn greet(stream: TcpStream, shared: &Shared, clients: Arc<Semaphore>) -> i
         Some(tls) => tls.accept(stream).await.map(|(stream, certificate)| (Wire::new(stream), Some(certificate)))?,
         None => (Wire::new(Box::new(stream)), None),
     };
-    let hello: Hello = handshake::read(&mut wire.reader).await?;
-    let admitted = hello.check(shared.cluster, shared.node).and_then(|version| {
+    let hello = Hello::read(&mut wire.reader).await?;
+    let admitted = hello.check(shared.cluster, shared.node, &shared.protocol).and_then(|version| {
         let guest = if let Some(peer) = hello.peer {
             certificate.map_or(Ok(()), |certificate| certificate.check_node(peer.from))?;
             shared.check_incarnation(peer.from, peer.incarnation)?;
@@ -74,7 +74,7 @@ async fn greet(stream: TcpStream, shared: &Shared, clients: Arc<Semaphore>) -> i
             Guest::Client(clients.try_acquire_owned().map_err(busy)?)
         };
         let addresses = shared.peers.lock().clone();
-        Ok((Welcome { version, cluster: shared.cluster, addresses }, guest))
+        Ok((Welcome { version, cluster: shared.cluster, addresses, protocol: shared.protocol.clone() }, guest))
     });
     wire.writer.write(&admitted.as_ref().map(|(welcome, _)| welcome)).await?;
     Ok((wire, admitted.map_err(invalid)?.1))

@@ -2,12 +2,13 @@
 
 use super::storage::{Sizes, encode_checkpoint};
 use super::wire::encode;
-use super::{Bug, Identity, Options};
+use super::{Bug, Identity, Observer, Options};
 use crate::replicated::Service;
 use crate::wal::{self, Wal};
 use metrics::{Counter, Histogram, counter, histogram};
 use proofmark_core::{Effects, Log, Output};
 use std::io;
+use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
@@ -41,13 +42,20 @@ pub(super) enum Report<S: Service> {
 }
 
 impl<S: Service> Disk<S> {
-    pub(super) fn start(wal: Wal, identity: Identity, sizes: Sizes, options: Options<S>) -> io::Result<Self> {
+    pub(super) fn start(
+        wal: Wal,
+        identity: Identity,
+        sizes: Sizes,
+        options: Options,
+        observer: Option<Arc<dyn Observer<S>>>,
+    ) -> io::Result<Self> {
         let ((jobs, queue), (sender, reports)) = (sync_channel(1), mpsc::channel(8));
         let mut writer = Writer {
             wal,
             identity,
             sizes,
             options,
+            observer,
             reports: sender,
             frame: Vec::new(),
             number: 0,
@@ -90,7 +98,8 @@ struct Writer<S: Service> {
     wal: Wal,
     identity: Identity,
     sizes: Sizes,
-    options: Options<S>,
+    options: Options,
+    observer: Option<Arc<dyn Observer<S>>>,
     reports: mpsc::Sender<io::Result<Report<S>>>,
     frame: Vec<u8>,
     /// The number of the current job.
@@ -184,7 +193,7 @@ impl<S: Service> Writer<S> {
         let start = Instant::now();
         self.wal.sync().map_err(io::Error::other)?;
         self.sync_seconds.record(start.elapsed());
-        if let Some(observer) = &self.options.observer {
+        if let Some(observer) = &self.observer {
             observer.synced(number);
         }
         Ok(())

@@ -43,15 +43,13 @@ pub struct Driver<S: Service> {
 }
 
 /// The settings of a driver.
-#[derive(Clone)]
+#[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
-pub struct Options<S: Service> {
+pub struct Options {
     /// The bytes of unanswered commands at which the node answers *busy*. Each counts its size plus 8 KiB.
     pub queue_bytes: usize,
     /// The growth of the log after which a checkpoint replaces it, or the size of the last checkpoint if that is more.
     pub checkpoint_bytes: u64,
-    /// An observer of the node.
-    pub observer: Option<Arc<dyn Observer<S>>>,
     /// The planted bug.
     pub planted: Planted<Bug>,
 }
@@ -77,9 +75,9 @@ struct Space {
     refuses_writes: bool,
 }
 
-impl<S: Service> Default for Options<S> {
+impl Default for Options {
     fn default() -> Self {
-        Self { queue_bytes: 64 << 20, checkpoint_bytes: 64 << 20, observer: None, planted: Planted::none() }
+        Self { queue_bytes: 64 << 20, checkpoint_bytes: 64 << 20, planted: Planted::none() }
     }
 }
 
@@ -87,9 +85,23 @@ impl<S: Service> Driver<S> {
     /// Rebuilds a node from its storage. It must be called within a tokio runtime.
     ///
     /// # Errors
-    /// If no thread can be started for the disk.
-    pub fn recover(storage: Storage<S::Record>, config: &S::Config, options: Options<S>) -> Result<Self, Error> {
-        let Storage { identity, mut records, wal, sizes } = storage;
+    /// If the records are of another service, or no thread can be started for the disk.
+    pub fn recover(storage: Storage, config: &S::Config, options: Options) -> Result<Self, Error> {
+        Self::recover_observed(storage, config, options, None)
+    }
+
+    /// Rebuilds a node that reports its steps to an observer.
+    ///
+    /// # Errors
+    /// Those of [`Self::recover`].
+    pub fn recover_observed(
+        mut storage: Storage,
+        config: &S::Config,
+        options: Options,
+        observer: Option<Arc<dyn Observer<S>>>,
+    ) -> Result<Self, Error> {
+        let mut records = storage.take_records()?;
+        let Storage { identity, wal, sizes, .. } = storage;
         if options.planted.is(Bug::LastFrameIgnored) && records.len() > 1 {
             records.pop();
         }
@@ -104,8 +116,8 @@ impl<S: Service> Driver<S> {
             effects,
             handle,
             inbox,
-            observer: options.observer.clone(),
-            disk: wal.map(|wal| Disk::start(wal, identity, sizes, options)).transpose()?,
+            observer: observer.clone(),
+            disk: wal.map(|wal| Disk::start(wal, identity, sizes, options, observer)).transpose()?,
             writes: 0,
             is_writing: false,
             space: Space::default(),

@@ -1,7 +1,8 @@
 //! The first frames of a connection. Later versions may append fields to them, which this one ignores.
 
 use super::wire::{Reader, Wire, in_time, invalid};
-use super::{ClusterId, Tls};
+use super::{ClusterId, Tls, UNNAMED_PROTOCOL};
+use bytes::BytesMut;
 use proofmark_core::NodeId;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -21,6 +22,9 @@ pub struct Hello {
     pub cluster: Option<ClusterId>,
     /// `None` for a client.
     pub peer: Option<Peer>,
+    /// The consensus protocol of a peer. It is sent only after [`MAGIC_WITH_PROTOCOL`].
+    #[serde(skip_deserializing, default = "unnamed", skip_serializing_if = "is_unnamed")]
+    protocol: String,
 }
 
 /// A node that connects to another.
@@ -45,12 +49,31 @@ pub struct Welcome {
     pub cluster: ClusterId,
     /// The addresses of the other members, as far as the node knows them.
     pub addresses: Vec<String>,
+    /// The node's consensus protocol. A program that has only Raft does not send it.
+    #[serde(skip_deserializing, default = "unnamed")]
+    pub protocol: String,
 }
 
 impl Hello {
     /// Returns the first frame of this version.
     pub fn new(cluster: Option<ClusterId>, peer: Option<Peer>) -> Self {
-        Self { magic: MAGIC, versions: VERSIONS, cluster, peer }
+        Self { magic: MAGIC, versions: VERSIONS, cluster, peer, protocol: unnamed() }
+    }
+
+    /// Sets the consensus protocol of a peer. The default is `raft`.
+    #[must_use]
+    pub fn with_protocol(self, protocol: &str) -> Self {
+        let magic = if is_unnamed(protocol) { MAGIC } else { MAGIC_WITH_PROTOCOL };
+        Self { magic, protocol: protocol.to_owned(), ..self }
+    }
+
+    pub(super) async fn read(reader: &mut Reader) -> io::Result<Self> {
+        let frame = read_frame(reader).await?;
+        let (mut hello, rest) = take::<Self>(&frame)?;
+        if hello.magic == MAGIC_WITH_PROTOCOL {
+            hello.protocol = take_protocol(rest)?;
+        }
+        Ok(hello)
     }
 
     /// Finds out whether a node accepts this handshake, and closes the connection again.
@@ -65,7 +88,7 @@ impl Hello {
         let connect = async {
             let mut wire = Wire::connect(address, tls).await?;
             wire.writer.write(self).await?;
-            match read::<Result<Welcome, String>>(&mut wire.reader).await? {
+            match Welcome::read(&mut wire.reader).await? {
                 Ok(welcome) if self.versions.contains(&welcome.version) => Ok((wire, welcome)),
                 Ok(Welcome { version, .. }) => Err(invalid(format!("the node chose the unknown version {version}"))),
                 Err(reason) => {
@@ -77,9 +100,9 @@ impl Hello {
     }
 
     /// Returns the version that a node uses with the sender, or the reason why it rejects it.
-    pub(super) fn check(&self, cluster: ClusterId, node: NodeId) -> Result<u16, String> {
+    pub(super) fn check(&self, cluster: ClusterId, node: NodeId, protocol: &str) -> Result<u16, String> {
         let version = *self.versions.end().min(VERSIONS.end());
-        if self.magic != MAGIC {
+        if ![MAGIC, MAGIC_WITH_PROTOCOL].contains(&self.magic) {
             return Err("this is not the protocol of proofmark".to_owned());
         }
         if !self.versions.contains(&version) || !VERSIONS.contains(&version) {
@@ -87,6 +110,10 @@ impl Hello {
             return Err(format!("node {node} speaks only versions {first} to {last} of the protocol"));
         }
         match (self.cluster, &self.peer) {
+            (_, Some(Peer { from, .. })) if self.protocol != protocol => Err(format!(
+                "node {node} runs {protocol}, but node {from} runs {}; all members need the same protocol",
+                self.protocol
+            )),
             (Some(other), _) if other != cluster => {
                 Err(format!("node {node} belongs to cluster {cluster}, not to cluster {other}"))
             }
@@ -98,11 +125,40 @@ impl Hello {
     }
 }
 
-pub(super) async fn read<T: DeserializeOwned>(reader: &mut Reader) -> io::Result<T> {
+impl Welcome {
+    /// Reads a node's answer, which may be the reason for a rejection.
+    async fn read(reader: &mut Reader) -> io::Result<Result<Self, String>> {
+        Ok(match take(&read_frame(reader).await?)? {
+            (Ok(welcome), rest @ [_, ..]) => Ok(Self { protocol: take_protocol(rest)?, ..welcome }),
+            (answer, _) => answer,
+        })
+    }
+}
+
+async fn read_frame(reader: &mut Reader) -> io::Result<BytesMut> {
     let closed = || io::Error::new(ErrorKind::UnexpectedEof, "closed during the handshake");
-    let frame = reader.read_frame(FRAME_BYTES).await?.ok_or_else(closed)?;
-    postcard::from_bytes(&frame).map_err(|error| invalid(format!("malformed handshake: {error}")))
+    reader.read_frame(FRAME_BYTES).await?.ok_or_else(closed)
+}
+
+fn take<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<(T, &[u8])> {
+    postcard::take_from_bytes(bytes).map_err(|error| invalid(format!("malformed handshake: {error}")))
+}
+
+/// The name appears in logs and on terminals.
+fn take_protocol(bytes: &[u8]) -> io::Result<String> {
+    let name = Some(take::<String>(bytes)?.0).filter(|name| !name.contains(char::is_control));
+    name.ok_or_else(|| invalid("malformed handshake: the name of the protocol has a control character"))
+}
+
+fn unnamed() -> String {
+    UNNAMED_PROTOCOL.to_owned()
+}
+
+fn is_unnamed(protocol: &str) -> bool {
+    protocol == UNNAMED_PROTOCOL
 }
 
 const MAGIC: [u8; 4] = *b"PMRK";
+/// A program that has only Raft would ignore the name of a protocol, and misread the messages. It rejects this instead.
+const MAGIC_WITH_PROTOCOL: [u8; 4] = *b"PMRP";
 const FRAME_BYTES: usize = 64 << 10;

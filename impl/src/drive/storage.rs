@@ -1,38 +1,42 @@
 //! The contents of a data directory.
 
-use super::Error;
 use super::wire::{decode, encode};
+use super::{Error, UNNAMED_PROTOCOL};
 use crate::replicated::size;
 use crate::wal::{self, Wal};
 use proofmark_core::{NodeId, Part};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-/// The durable state of a node, with records of type `R`.
-pub struct Storage<R> {
+/// The durable state of a node. Its records are decoded only at recovery, so the identity can decide their type.
+pub struct Storage {
     pub(super) identity: Identity,
-    /// The records of the checkpoint, then those of each frame.
-    pub(super) records: Vec<Vec<R>>,
+    directory: PathBuf,
+    /// The encoded records of the checkpoint, then those of each frame.
+    encoded: Vec<Vec<u8>>,
     pub(super) wal: Option<Wal>,
     pub(super) sizes: Sizes,
 }
 
 /// An open data directory.
-pub enum Opened<R> {
+pub enum Opened {
     /// A node has used it.
-    Used(Storage<R>),
+    Used(Storage),
     /// No node has used it.
     Blank(Blank),
 }
 
 /// A data directory that no node has used.
-pub struct Blank(Wal);
+pub struct Blank {
+    wal: Wal,
+    directory: PathBuf,
+}
 
 /// The owner of a data directory. It never changes.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Identity {
     /// The cluster.
     pub cluster: ClusterId,
@@ -40,6 +44,9 @@ pub struct Identity {
     pub node: NodeId,
     /// The first members of the cluster, with their addresses. A node that joined later has none.
     pub founders: BTreeMap<NodeId, String>,
+    /// The name of the consensus protocol, which determines the types of records and messages. Peers with different
+    /// ones reject each other.
+    pub protocol: String,
 }
 
 /// The identifier of a cluster. It guards against mistakes, not against attackers.
@@ -54,40 +61,37 @@ pub(super) struct Sizes {
     pub(super) frames: u64,
 }
 
-impl<R: Part> Storage<R> {
+impl Storage {
     /// Opens a data directory, or creates it. This blocks while the files are read.
     ///
     /// # Errors
     /// If it is in use, damaged, or of an unknown version.
-    pub fn open(directory: &Path, options: wal::Options) -> Result<Opened<R>, Error> {
+    pub fn open(directory: &Path, options: wal::Options) -> Result<Opened, Error> {
         let (wal, recovered) = Wal::open(directory, options)?;
         let refuse = |problem: String| Error::Format { directory: directory.to_owned(), problem };
         if recovered.torn_bytes > 0 {
             tracing::warn!(bytes = recovered.torn_bytes, "discarded an incomplete write at the end of the log");
         }
-        let checkpoint = match recovered.snapshot {
-            None if recovered.frames.is_empty() => return Ok(Opened::Blank(Blank(wal))),
+        let mut checkpoint = match recovered.snapshot {
+            None if recovered.frames.is_empty() => {
+                return Ok(Opened::Blank(Blank { wal, directory: directory.to_owned() }));
+            }
             None => return Err(refuse("the log has no checkpoint, so it is not that of a node".to_owned())),
             Some(checkpoint) => checkpoint,
         };
-        if let Some(version) = checkpoint.first().filter(|&&version| version != VERSION) {
-            return Err(refuse(format!("the data has version {version}, but this program reads version {VERSION}")));
-        }
-        let (_, identity, first): (u8, _, _) =
-            decode(&checkpoint).map_err(|error| refuse(format!("the checkpoint is of another service: {error}")))?;
-        let (mut records, mut sizes) = (vec![first], Sizes { checkpoint: checkpoint.len() as u64, frames: 0 });
-        for frame in recovered.frames {
-            sizes.frames += frame.len() as u64;
-            records.push(decode(&frame).map_err(|error| refuse(format!("the log is of another service: {error}")))?);
-        }
-        Ok(Opened::Used(Self { identity, records, wal: Some(wal), sizes }))
+        let frames = recovered.frames.iter().map(|frame| frame.len() as u64).sum();
+        let sizes = Sizes { checkpoint: checkpoint.len() as u64, frames };
+        let (identity, records) = decode_header(&checkpoint).map_err(refuse)?;
+        checkpoint.drain(..checkpoint.len() - records.len());
+        let encoded = [checkpoint].into_iter().chain(recovered.frames).collect();
+        Ok(Opened::Used(Self { identity, directory: directory.to_owned(), encoded, wal: Some(wal), sizes }))
     }
 
     /// Returns a storage that keeps nothing, for tests and benchmarks. Its node must never start again. It takes no
     /// checkpoints, so the service must compact its own log.
     pub fn volatile(node: NodeId) -> Self {
         let identity = Identity { node, ..Identity::default() };
-        Self { identity, records: Vec::new(), wal: None, sizes: Sizes::default() }
+        Self { identity, directory: PathBuf::new(), encoded: Vec::new(), wal: None, sizes: Sizes::default() }
     }
 
     /// Returns its owner.
@@ -96,8 +100,20 @@ impl<R: Part> Storage<R> {
     }
 
     /// Closes it, and returns its records, for tools that read a stopped node.
-    pub fn into_records(self) -> Vec<R> {
-        self.records.into_iter().flatten().collect()
+    ///
+    /// # Errors
+    /// If they are not of this type.
+    pub fn into_records<R: Part>(mut self) -> Result<Vec<R>, Error> {
+        Ok(self.take_records()?.into_iter().flatten().collect())
+    }
+
+    /// Decodes the records of the checkpoint, then those of each frame.
+    pub(super) fn take_records<R: Part>(&mut self) -> Result<Vec<Vec<R>>, Error> {
+        let records: Result<_, _> = self.encoded.drain(..).map(|bytes| decode(&bytes)).collect();
+        records.map_err(|error| Error::Format {
+            directory: self.directory.clone(),
+            problem: format!("the log is of another service: {error}"),
+        })
     }
 }
 
@@ -106,19 +122,44 @@ impl Blank {
     ///
     /// # Errors
     /// If the disk fails or is full.
-    pub fn initialize<R: Part>(mut self, identity: Identity, records: Vec<R>) -> Result<Storage<R>, Error> {
-        let checkpoint = encode_checkpoint(&identity, &records);
-        self.0.begin_snapshot()?.write(&checkpoint)?;
+    pub fn initialize<R: Part>(mut self, identity: Identity, records: &[R]) -> Result<Storage, Error> {
+        let mut checkpoint = encode_checkpoint(&identity, records);
+        self.wal.begin_snapshot()?.write(&checkpoint)?;
         let sizes = Sizes { checkpoint: checkpoint.len() as u64, frames: 0 };
-        Ok(Storage { identity, records: vec![records], wal: Some(self.0), sizes })
+        checkpoint.drain(..encode_header(&identity).len());
+        Ok(Storage { identity, directory: self.directory, encoded: vec![checkpoint], wal: Some(self.wal), sizes })
     }
 }
 
 pub(super) fn encode_checkpoint<R: Part>(identity: &Identity, records: &[R]) -> Vec<u8> {
-    let contents = (VERSION, identity, records);
-    let mut bytes = Vec::with_capacity(size(&contents) as usize);
-    encode(&contents, &mut bytes);
+    let mut bytes = encode_header(identity);
+    bytes.reserve_exact(size(&records) as usize);
+    encode(&records, &mut bytes);
     bytes
+}
+
+/// Raft keeps version 1, so that programs without other protocols can read its directories, and only those.
+fn encode_header(Identity { cluster, node, founders, protocol }: &Identity) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    if protocol == UNNAMED_PROTOCOL {
+        bytes.push(WITHOUT_PROTOCOL);
+    } else {
+        encode(&(WITH_PROTOCOL, protocol), &mut bytes);
+    }
+    encode(&(cluster, node, founders), &mut bytes);
+    bytes
+}
+
+/// Returns the identity in a checkpoint, and the bytes after it.
+fn decode_header(checkpoint: &[u8]) -> Result<(Identity, &[u8]), String> {
+    let foreign = |error| format!("the checkpoint is of another service: {error}");
+    let (protocol, rest) = match postcard::take_from_bytes(checkpoint).map_err(foreign)? {
+        (WITHOUT_PROTOCOL, rest) => (UNNAMED_PROTOCOL.to_owned(), rest),
+        (WITH_PROTOCOL, rest) => postcard::take_from_bytes(rest).map_err(foreign)?,
+        (version, _) => return Err(format!("the data has version {version}, but this program reads versions 1 and 2")),
+    };
+    let ((cluster, node, founders), rest) = postcard::take_from_bytes(rest).map_err(foreign)?;
+    Ok((Identity { cluster, node, founders, protocol }, rest))
 }
 
 impl fmt::Display for ClusterId {
@@ -136,5 +177,6 @@ impl FromStr for ClusterId {
     }
 }
 
-/// The version of the contents of checkpoints and frames.
-const VERSION: u8 = 1;
+// The versions of checkpoints.
+const WITHOUT_PROTOCOL: u8 = 1;
+const WITH_PROTOCOL: u8 = 2;

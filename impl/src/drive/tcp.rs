@@ -42,6 +42,7 @@ pub struct TcpOptions {
 pub(super) struct Shared {
     pub(super) cluster: ClusterId,
     pub(super) node: NodeId,
+    pub(super) protocol: String,
     pub(super) options: TcpOptions,
     /// The addresses of the other members.
     pub(super) peers: Mutex<Vec<String>>,
@@ -79,9 +80,9 @@ impl TcpOptions {
 impl<S: Service> Tcp<S> {
     /// Accepts peers and clients for a node. It must be called within a tokio runtime.
     pub fn start(listener: TcpListener, handle: Handle<S>, identity: &Identity, options: TcpOptions) -> Self {
-        let Identity { cluster, node, .. } = *identity;
+        let Identity { cluster, node, protocol, .. } = identity.clone();
         let (peers, heard, incarnation) = Default::default();
-        let shared = Arc::new(Shared { cluster, node, options, peers, heard, incarnation });
+        let shared = Arc::new(Shared { cluster, node, protocol, options, peers, heard, incarnation });
         let mut tasks = JoinSet::new();
         tasks.spawn(accept::run(listener, shared.clone(), handle).in_current_span());
         Self { shared, links: BTreeMap::new(), tasks, dropped: metrics::counter!("proofmark_dropped_messages_total") }
@@ -150,8 +151,8 @@ async fn keep_connected<M: Part>(
     let (mut backoff, mut logged) = (Backoff::default(), String::new());
     while !frames.is_closed() {
         let incarnation = shared.incarnation.get().copied();
-        let hello =
-            Hello::new(Some(shared.cluster), Some(Peer { from: shared.node, to, address: own.clone(), incarnation }));
+        let peer = Peer { from: shared.node, to, address: own.clone(), incarnation };
+        let hello = Hello::new(Some(shared.cluster), Some(peer)).with_protocol(&shared.protocol);
         let error = match hello.connect(&address, shared.options.tls.as_ref()).await {
             Err(error) => error,
             Ok((wire, _)) => {

@@ -187,6 +187,8 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             Request::SnapshotPart { id, offset } => done(self.downloads.part(*id, *offset, now)),
             Request::MoveLeader(_) if !self.leads => self.not_leader(id),
             Request::MoveLeader(to) => done(self.move_leader(now, *to, effects)),
+            // Multi-Paxos may choose this command and lose the `Configure` before it. The founders would then be lost.
+            Request::MemberAdd { .. } if self.leads && self.store().members.0.is_empty() => Reply::Busy { id },
             Request::Put(_) if self.leads && self.planted.is(Bug::AckBeforeQuorum) => {
                 effects.push_early_reply(done(Ok(Response::Put { revision: self.revision + 1 })));
                 return Some(Operation { id: NO_CLIENT, command: self.command(call) });

@@ -1,14 +1,13 @@
 //! A snapshot from the data directory of a stopped node, for a cluster that has lost its quorum for good.
 
-use super::{RaftNode, ServeError, ServeOptions, Timer, backup};
+use super::{Consensus, Node, ServeError, ServeOptions, Timer, backup};
 use crate::drive::{Opened, Storage};
-use crate::raft::{self, Membership, replace_lost_quorum};
 use proofmark_core::{Core, Input, MemoryLog, Output, Time};
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
 
 /// Returns the contents of a snapshot file with every entry in a node's log, committed or not. It lacks acknowledged
-/// writes that had not reached this node.
+/// writes that had not reached this node. With Multi-Paxos, the log ends at its first gap.
 ///
 /// # Errors
 /// If the directory is in use, damaged, or not that of a node.
@@ -20,18 +19,22 @@ pub fn salvage(directory: &Path) -> Result<Vec<u8>, ServeError> {
     let Opened::Used(storage) = Storage::open(directory, crate::wal::Options::default())? else {
         return Err(no_data());
     };
+    let options = ServeOptions::new(storage.identity().node, BTreeMap::new(), directory);
+    let protocol = options.stored_protocol(storage.identity()).map_err(ServeError::Settings)?;
+    (protocol.engine().salvage)(storage, &options)
+}
 
-    // In memory only, the node becomes a cluster of its own, elects itself, and so commits its whole log.
-    let id = storage.identity().node;
-    let config = ServeOptions::new(id, BTreeMap::new(), directory).config(storage.identity());
-    let mut records = storage.into_records();
-    records.extend(replace_lost_quorum(&config.server.log, &records, Membership::new([id], [])));
-    let (mut node, _) = RaftNode::recover(&config, &records);
-    let mut inputs = VecDeque::from([Input::Fired(Timer::Log(raft::Timer::Election))]);
+/// In memory only, the node becomes a cluster of its own, elects itself, and so commits its whole log.
+pub(super) fn salvage_on<L: Consensus>(storage: Storage, options: &ServeOptions) -> Result<Vec<u8>, ServeError> {
+    let config = options.config::<L>(storage.identity());
+    let mut records = storage.into_records()?;
+    records.extend(L::continue_alone(&config.server.log, &records));
+    let (mut node, _) = Node::<L>::recover(&config, &records);
+    let mut inputs = VecDeque::from([Input::Fired(Timer::Log(L::ELECTION))]);
     while let Some(input) = inputs.pop_front() {
         for output in node.step(Time::default(), input).release(&mut MemoryLog::new()).unwrap_or_default() {
             if let Output::Send { message, .. } = output {
-                inputs.push_back(Input::Receive { from: id, message });
+                inputs.push_back(Input::Receive { from: options.id, message });
             }
         }
     }

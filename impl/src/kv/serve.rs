@@ -1,9 +1,12 @@
-//! A running node: the store on Raft, with a data directory and a listener.
+//! A running node: the store on a consensus protocol, with a data directory and a listener.
 
 use super::client::statuses;
-use super::{Backup, Bug, ClientOptions, Config, Entry, Limits, Node, Role, check_address, members};
-use crate::drive::{self, Blank, ClusterId, Driver, Identity, Opened, Storage, Tcp, TcpOptions};
-use crate::raft::{self, Membership, Raft, Record};
+use super::{
+    Backup, Bug, ClientOptions, Config, Consensus, Entry, Limits, LogSettings, Node, Protocol, Role, check_address,
+    members,
+};
+use crate::drive::{self, ClusterId, Driver, Hello, Identity, Observer, Opened, Storage, Tcp, TcpOptions};
+use crate::raft::Raft;
 use crate::replicated::{self, Sessions};
 use crate::{Planted, wal};
 use proofmark_core::{NodeId, Wait};
@@ -11,8 +14,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::PathBuf;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
 use tracing::Instrument;
 
 /// A node of the store on Raft.
@@ -30,6 +36,8 @@ pub struct ServeOptions {
     pub listen: Option<String>,
     /// The way to start with an empty data directory.
     pub start: Start,
+    /// The consensus protocol. Without one, it is that of the data directory, or Raft if that is empty.
+    pub protocol: Option<Protocol>,
     /// The shortest election timeout. The longest is twice that, and heartbeats come ten times as often.
     pub election_timeout: Duration,
     /// The limits of the store.
@@ -37,7 +45,9 @@ pub struct ServeOptions {
     /// The addresses and the certificates.
     pub network: TcpOptions,
     /// The settings of the driver.
-    pub driver: drive::Options<RaftNode>,
+    pub driver: drive::Options,
+    /// An observer of the node, if it runs Raft.
+    pub raft_observer: Option<Arc<dyn Observer<RaftNode>>>,
     /// The settings of the write-ahead log.
     pub wal: wal::Options,
     /// The planted bug.
@@ -70,7 +80,15 @@ pub enum ServeError {
     Storage(#[from] drive::Error),
 }
 
-type Boxed<T> = Pin<Box<dyn Future<Output = T> + Send>>;
+/// A node whose settings fit its directory and its peers.
+pub(super) struct Prepared {
+    options: ServeOptions,
+    opened: Opened,
+    listener: TcpListener,
+    stop: Boxed<()>,
+}
+
+pub(super) type Boxed<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
 /// Runs a node until `stop` completes. It is fastest on a runtime of its own with one thread.
 ///
@@ -91,24 +109,33 @@ async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeErro
     let (directory, settings) = (options.directory.clone(), options.wal.clone());
     let opened = tokio::task::spawn_blocking(move || Storage::open(&directory, settings)).await;
     let opened = opened.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()))?;
+    if let Opened::Used(storage) = &opened {
+        options.protocol = Some(options.stored_protocol(storage.identity()).map_err(ServeError::Settings)?);
+    }
     match &opened {
         Opened::Used(storage) => options.check_owner(storage.identity()),
         Opened::Blank(_) => options.check_first_start().await,
     }
     .map_err(ServeError::Settings)?;
     // The directory stays blank if this fails, so that the addresses can still be corrected.
-    let address = options.listen.as_ref().unwrap_or(&options.network.addresses[&options.id]).clone();
-    let listener = TcpListener::bind(&address).await.map_err(|error| ServeError::Listen(address.clone(), error))?;
+    let address = options.listen_address();
+    let listener = TcpListener::bind(&address).await.map_err(|error| ServeError::Listen(address, error))?;
+    (options.protocol().engine().run)(Prepared { options, opened, listener, stop }).await
+}
+
+pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), ServeError> {
+    let Prepared { mut options, opened, listener, stop } = prepared;
     let storage = match opened {
         Opened::Used(storage) => storage,
-        Opened::Blank(blank) => options.initialize(blank)?,
+        Opened::Blank(blank) => blank.initialize(options.first_identity(), &options.first_records::<L>())?,
     };
     // This frees the snapshot.
     options.start = Start::New;
     let identity = storage.identity().clone();
-    let driver = Driver::recover(storage, &options.config(&identity), options.driver)?;
+    let (config, address) = (options.config::<L>(&identity), options.listen_address());
+    let driver = Driver::recover_observed(storage, &config, options.driver, L::observer(&options))?;
     let network = Tcp::start(listener, driver.handle(), &identity, options.network);
-    tracing::info!(cluster = %identity.cluster, "listening on {address}");
+    tracing::info!(cluster = %identity.cluster, protocol = %identity.protocol, "listening on {address}");
     Ok(driver.run(network, stop).await?)
 }
 
@@ -120,10 +147,12 @@ impl ServeOptions {
             directory: directory.into(),
             listen: None,
             start: Start::New,
+            protocol: None,
             election_timeout: Duration::from_secs(1),
             limits: Limits::default(),
             network: TcpOptions::new(addresses),
             driver: drive::Options::default(),
+            raft_observer: None,
             wal: wal::Options::default(),
             planted: Planted::none(),
         }
@@ -153,8 +182,29 @@ impl ServeOptions {
         self.network.tls.as_ref().map_or(Ok(()), |tls| tls.check_node(self.id))
     }
 
-    /// Returns the cluster of a first start. Founders with different addresses or snapshots get different ones, so they
-    /// reject each other.
+    fn protocol(&self) -> Protocol {
+        self.protocol.unwrap_or_default()
+    }
+
+    fn listen_address(&self) -> String {
+        self.listen.as_ref().unwrap_or(&self.network.addresses[&self.id]).clone()
+    }
+
+    /// Returns the protocol of a data directory, unless the settings contradict it.
+    pub(super) fn stored_protocol(&self, identity: &Identity) -> Result<Protocol, String> {
+        let directory = self.directory.display();
+        let stored = identity.protocol.parse().map_err(|problem| format!("{directory}: {problem}"))?;
+        match self.protocol {
+            Some(asked) if asked != stored => Err(format!(
+                "{directory} has the data of a {stored} node, so it cannot run {asked}; name no protocol, or restore a \
+                 snapshot into another directory"
+            )),
+            _ => Ok(stored),
+        }
+    }
+
+    /// Returns the cluster of a first start. Founders with different addresses, snapshots or protocols get different
+    /// ones, so they reject each other.
     fn cluster(&self) -> ClusterId {
         let mut hasher = crc32fast::Hasher::new_with_initial(match &self.start {
             Start::Join(cluster) => return *cluster,
@@ -163,6 +213,10 @@ impl ServeOptions {
         });
         for (id, address) in &self.network.addresses {
             hasher.update(format!("{id}={},", address.to_lowercase()).as_bytes());
+        }
+        // Founders of a Raft cluster must agree with programs that have no other protocol.
+        if self.protocol() != Protocol::Raft {
+            hasher.update(self.protocol().name().as_bytes());
         }
         ClusterId(hasher.finalize())
     }
@@ -182,7 +236,11 @@ impl ServeOptions {
         let (id, mut peers) = (self.id, self.network.addresses.clone());
         peers.remove(&id);
         let options = ClientOptions { tls: self.network.tls.clone(), ..ClientOptions::default() };
-        let answers = statuses(peers, &options, Some(self.cluster())).await;
+        let (protocols, answers) = tokio::join!(
+            self.check_protocols(&peers, &options),
+            statuses(peers.clone(), &options, Some(self.cluster()))
+        );
+        protocols?;
         let mut errors = answers.values().filter_map(|answer| answer.as_ref().err());
         if answers.values().all(Result::is_err)
             && let Some(error) = errors.find(|error| error.kind() == io::ErrorKind::PermissionDenied)
@@ -200,40 +258,49 @@ impl ServeOptions {
         Ok(())
     }
 
-    fn initialize(&self, blank: Blank) -> Result<Storage<Record<Entry>>, drive::Error> {
-        let mut identity =
-            Identity { cluster: self.cluster(), node: self.id, founders: self.network.addresses.clone() };
-        let mut records = Vec::new();
-        match &self.start {
-            Start::New => {}
-            Start::Join(_) => identity.founders.clear(),
-            Start::Restore(backup) => {
-                let machine = Sessions::new(*backup.store.clone());
-                let snapshot = postcard::to_allocvec(&machine).expect("postcard can write the store").into();
-                records.push(Record::Vote { term: 1, voted_for: None });
-                records.push(Record::Snapshot {
-                    index: 1,
-                    term: 1,
-                    members: Box::new((0, voters(&identity))),
-                    snapshot,
-                });
+    /// Fails if peers answer, and all of them run another protocol. One wrong peer must not keep this node out.
+    async fn check_protocols(&self, peers: &BTreeMap<NodeId, String>, options: &ClientOptions) -> Result<(), String> {
+        let ask = |address: &String| {
+            let (address, ClientOptions { tls, attempt_timeout, .. }) = (address.clone(), options.clone());
+            async move {
+                let welcome = timeout(attempt_timeout, Hello::new(None, None).probe(&address, tls.as_ref())).await;
+                Some((welcome.ok()?.ok()?.protocol, address))
             }
+        };
+        let answers = peers.values().map(ask).collect::<JoinSet<_>>().join_all().await;
+        let (own, found) = (self.protocol(), answers.into_iter().flatten().collect::<BTreeMap<_, _>>());
+        match found.first_key_value() {
+            Some((other, address)) if !found.contains_key(own.name()) => Err(format!(
+                "the node at {address} runs {other}, but this one would run {own}; all members need the same protocol"
+            )),
+            _ => Ok(()),
         }
-        blank.initialize(identity, records)
     }
 
-    pub(super) fn config(&self, identity: &Identity) -> Config<raft::Config> {
-        let mut log = raft::Config::new(self.id, voters(identity));
-        log.election = Wait { least: self.election_timeout, most: 2 * self.election_timeout };
-        log.heartbeat = Wait::of(self.election_timeout / 10);
+    fn first_identity(&self) -> Identity {
+        let founders =
+            if matches!(self.start, Start::Join(_)) { BTreeMap::new() } else { self.network.addresses.clone() };
+        Identity { cluster: self.cluster(), node: self.id, founders, protocol: self.protocol().to_string() }
+    }
+
+    fn first_records<L: Consensus>(&self) -> Vec<L::Record> {
+        let Start::Restore(backup) = &self.start else { return Vec::new() };
+        let machine = Sessions::new(*backup.store.clone());
+        let snapshot = postcard::to_allocvec(&machine).expect("postcard can write the store").into();
+        L::restore(&self.config::<L>(&self.first_identity()).server.log, snapshot)
+    }
+
+    pub(super) fn config<L: Consensus>(&self, identity: &Identity) -> Config<L::Config> {
         // A snapshot must arrive before the next ones replace the entries after it.
-        log.limits.keep_bytes = self.driver.checkpoint_bytes.max(self.limits.quota_bytes).saturating_mul(2);
-        log.limits.keep_entries = 1_000_000;
+        let keep_bytes = self.driver.checkpoint_bytes.max(self.limits.quota_bytes).saturating_mul(2);
+        let log = L::configure(LogSettings {
+            id: self.id,
+            founders: identity.founders.keys().copied().collect(),
+            election: Wait { least: self.election_timeout, most: 2 * self.election_timeout },
+            heartbeat: Wait::of(self.election_timeout / 10),
+            limits: replicated::Limits { keep_bytes, keep_entries: 1_000_000, ..replicated::Limits::default() },
+        });
         let server = replicated::Config { id: self.id, log, snapshot_every: u64::MAX };
         Config { server, founders: identity.founders.clone(), limits: self.limits, planted: self.planted }
     }
-}
-
-fn voters(identity: &Identity) -> Membership {
-    Membership::new(identity.founders.keys().copied(), [])
 }

@@ -8,9 +8,9 @@ fn put(key: &'static str, lease: u64) -> RequestOp {
     RequestOp::Put(PutRequest { key: key.into(), value: "new".into(), lease })
 }
 
-#[tokio::test]
-async fn keys_have_revisions_and_versions() {
-    let Cluster { client, .. } = &Cluster::start(1, |_| {});
+with_each_protocol!(keys_have_revisions_and_versions);
+async fn keys_have_revisions_and_versions(protocol: Protocol) {
+    let Cluster { client, .. } = &Cluster::start(protocol, 1, |_| {});
     assert_eq!((client.put("a", "1").await, client.put("a", "2").await), (Ok(2), Ok(3)));
     let expected =
         KeyValue { key: "a".into(), value: "2".into(), create_revision: 2, mod_revision: 3, version: 2, lease: 0 };
@@ -23,9 +23,9 @@ async fn keys_have_revisions_and_versions() {
     assert_eq!(client.get("a").await.unwrap().unwrap().version, 1);
 }
 
-#[tokio::test]
-async fn ranges_end_where_they_should() {
-    let Cluster { client, .. } = &Cluster::start(1, |_| {});
+with_each_protocol!(ranges_end_where_they_should);
+async fn ranges_end_where_they_should(protocol: Protocol) {
+    let Cluster { client, .. } = &Cluster::start(protocol, 1, |_| {});
     for key in [&b"a"[..], b"a\xff", b"a\xff\xff", b"b", b"\xff"] {
         client.put(key, "").await.unwrap();
     }
@@ -40,9 +40,9 @@ async fn ranges_end_where_they_should() {
     }
 }
 
-#[tokio::test]
-async fn a_transaction_takes_effect_whole_or_not_at_all() {
-    let Cluster { client, .. } = &Cluster::start(1, |_| {});
+with_each_protocol!(a_transaction_takes_effect_whole_or_not_at_all);
+async fn a_transaction_takes_effect_whole_or_not_at_all(protocol: Protocol) {
+    let Cluster { client, .. } = &Cluster::start(protocol, 1, |_| {});
     let missing = Compare { key: "a".into(), result: CompareResult::Less, target: CompareTarget::Create(1) };
     let txn = |lease| TxnRequest {
         compare: vec![missing.clone()],
@@ -56,9 +56,9 @@ async fn a_transaction_takes_effect_whole_or_not_at_all() {
     assert_eq!(client.txn(txn(7)).await, Ok(TxnResponse { revision: 3, succeeded: false, responses }));
 }
 
-#[tokio::test]
-async fn a_watch_gets_whole_revisions_or_an_error() {
-    let Cluster { client, .. } = &Cluster::start(1, |options| options.limits.history_bytes = 300_000);
+with_each_protocol!(a_watch_gets_whole_revisions_or_an_error);
+async fn a_watch_gets_whole_revisions_or_an_error(protocol: Protocol) {
+    let Cluster { client, .. } = &Cluster::start(protocol, 1, |options| options.limits.history_bytes = 300_000);
     for _ in 0..10 {
         client.txn(TxnRequest { success: vec![put("a", 0); 127], ..TxnRequest::default() }).await.unwrap();
     }
@@ -69,9 +69,9 @@ async fn a_watch_gets_whole_revisions_or_an_error() {
     assert_eq!(watcher.next().await.unwrap().len(), 127);
 }
 
-#[tokio::test]
-async fn a_lease_deletes_the_keys_that_it_still_has() {
-    let Cluster { client, .. } = &Cluster::start(1, |_| {});
+with_each_protocol!(a_lease_deletes_the_keys_that_it_still_has);
+async fn a_lease_deletes_the_keys_that_it_still_has(protocol: Protocol) {
+    let Cluster { client, .. } = &Cluster::start(protocol, 1, |_| {});
     let lease = client.lease_grant(Duration::from_hours(1)).await.unwrap().id;
     for key in ["a", "b"] {
         client.put_with_lease(key, "", lease).await.unwrap();
@@ -83,9 +83,9 @@ async fn a_lease_deletes_the_keys_that_it_still_has() {
     assert_eq!(client.lease_keep_alive(lease).await, Err(Rejection::LeaseNotFound(lease).into()));
 }
 
-#[tokio::test]
-async fn a_lease_expires_under_the_next_leader_and_never_early() {
-    let mut cluster = Cluster::start(3, |_| {});
+with_each_protocol!(a_lease_expires_under_the_next_leader_and_never_early);
+async fn a_lease_expires_under_the_next_leader_and_never_early(protocol: Protocol) {
+    let mut cluster = Cluster::start(protocol, 3, |_| {});
     let (leader, client, ttl) = (cluster.leader().await, cluster.client.clone(), Duration::from_secs(4));
     let lease = client.lease_grant(ttl).await.unwrap().id;
     let revision = client.put_with_lease("a", "", lease).await.unwrap();
@@ -97,9 +97,9 @@ async fn a_lease_expires_under_the_next_leader_and_never_early() {
     assert!(matches!(events[..], [Event::Delete(_)]) && renewed.elapsed() >= ttl);
 }
 
-#[tokio::test]
-async fn requests_beyond_a_limit_change_nothing() {
-    let Cluster { client, .. } = &Cluster::start(1, |options| options.limits.quota_bytes = 2_000);
+with_each_protocol!(requests_beyond_a_limit_change_nothing);
+async fn requests_beyond_a_limit_change_nothing(protocol: Protocol) {
+    let Cluster { client, .. } = &Cluster::start(protocol, 1, |options| options.limits.quota_bytes = 2_000);
     client.put("a", vec![1; 1_500]).await.unwrap();
     assert_has(&client.put("", "").await.unwrap_err(), "the key is empty");
     assert_has(&client.put("b", vec![0; 2 << 20]).await.unwrap_err(), "the limit is 1572864");
@@ -110,9 +110,9 @@ async fn requests_beyond_a_limit_change_nothing() {
     assert_eq!(client.put("b", "").await, Ok(5));
 }
 
-#[tokio::test]
-async fn a_client_replaces_a_session_that_has_ended() {
-    let Cluster { client, .. } = &Cluster::start(1, |_| {});
+with_each_protocol!(a_client_replaces_a_session_that_has_ended);
+async fn a_client_replaces_a_session_that_has_ended(protocol: Protocol) {
+    let Cluster { client, .. } = &Cluster::start(protocol, 1, |_| {});
     // Each of these uses the client's session, and one of them closes it.
     for session in (1..20).rev() {
         client.call(Request::SessionClose(session)).await.unwrap();
@@ -120,9 +120,9 @@ async fn a_client_replaces_a_session_that_has_ended() {
     assert_eq!(client.put("a", "").await, Ok(2));
 }
 
-#[tokio::test]
-async fn a_revision_that_exceeds_the_history_can_still_be_watched() {
-    let Cluster { client, .. } = &Cluster::start(1, |options| options.limits.history_bytes = 1_000);
+with_each_protocol!(a_revision_that_exceeds_the_history_can_still_be_watched);
+async fn a_revision_that_exceeds_the_history_can_still_be_watched(protocol: Protocol) {
+    let Cluster { client, .. } = &Cluster::start(protocol, 1, |options| options.limits.history_bytes = 1_000);
     client.txn(TxnRequest { success: vec![put("a", 0); 100], ..TxnRequest::default() }).await.unwrap();
     assert_eq!(client.watch(KeyRange::key("a"), 2).next().await.unwrap().len(), 100);
 }

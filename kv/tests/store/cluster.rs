@@ -1,7 +1,7 @@
 //! Nodes on threads of the test, with simulated disks.
 
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{self, Client, ClientOptions, ServeError, ServeOptions};
+use proofmark_impl::kv::{self, Client, ClientOptions, Protocol, ServeError, ServeOptions};
 use proofmark_impl::wal::testing::SimulatedDisk;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,10 +24,11 @@ pub(crate) struct Node {
 }
 
 impl Cluster {
-    pub(crate) fn start(size: u16, change: impl Fn(&mut ServeOptions)) -> Self {
+    pub(crate) fn start(protocol: Protocol, size: u16, change: impl Fn(&mut ServeOptions)) -> Self {
         let peers: BTreeMap<_, _> = (1..=size).map(|id| (NodeId(id), address())).collect();
         let node = |id| {
             let mut options = ServeOptions::new(NodeId(id), peers.clone(), "/data");
+            options.protocol = Some(protocol);
             options.election_timeout = Duration::from_millis(if size == 1 { 100 } else { 400 });
             options.wal.segment_bytes = 64 << 10;
             change(&mut options);
@@ -88,7 +89,7 @@ impl Node {
 /// Returns the first of three free ports. They are below those of outgoing connections, so none of these takes them.
 pub(crate) fn ports() -> u16 {
     static NEXT: AtomicU16 = AtomicU16::new(0);
-    let next = || 10_000 + (std::process::id() % 16) as u16 * 500 + NEXT.fetch_add(3, Ordering::Relaxed);
+    let next = || 10_000 + (std::process::id() % 16) as u16 * 1_000 + NEXT.fetch_add(3, Ordering::Relaxed);
     // A probe that listened could live on in a process that another test is starting.
     let is_free = |port| {
         let socket = TcpSocket::new_v4().unwrap();

@@ -2,13 +2,14 @@
 
 use crate::cluster::{Cluster, address, assert_has, ports, wait_until};
 use crate::process::{Shell, send, suggested};
+use proofmark_impl::kv::Protocol;
 use rustix::process::Signal;
 
-#[tokio::test]
-async fn a_local_cluster_survives_the_kill_of_each_node() {
+with_each_protocol!(a_local_cluster_survives_the_kill_of_each_node);
+async fn a_local_cluster_survives_the_kill_of_each_node(protocol: Protocol) {
     let port = ports();
     let shell = Shell::new(&[0, 1, 2].map(|node| format!("127.0.0.1:{}", port + node)));
-    let serve = format!("serve --cluster 3 --port {port} --election-timeout 400ms");
+    let serve = format!("serve --cluster 3 --port {port} --election-timeout 400ms --protocol {protocol}");
     let mut cluster = shell.start(&serve);
     let output = cluster.prints("Ctrl-C").await;
     let mut restarted = Vec::new();
@@ -34,9 +35,9 @@ async fn a_local_cluster_survives_the_kill_of_each_node() {
     wait_until(async || shell.start("kv status --timeout 1s").exit().await == Some(4)).await;
 }
 
-#[tokio::test]
-async fn commands_print_results_and_exit_with_their_codes() {
-    let cluster = Cluster::start(1, |_| {});
+with_each_protocol!(commands_print_results_and_exit_with_their_codes);
+async fn commands_print_results_and_exit_with_their_codes(protocol: Protocol) {
+    let cluster = Cluster::start(protocol, 1, |_| {});
     let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
     cluster.client.put("bytes", &b"\xff\x1b[2J\n"[..]).await.unwrap();
     let watch = shell.start("kv watch a --rev 1");
@@ -67,9 +68,9 @@ async fn commands_print_results_and_exit_with_their_codes() {
     assert_eq!(watch.prints("DELETE").await, "3\tPUT\ta\t-1\n6\tPUT\ta\t3\n7\tDELETE\ta\n");
 }
 
-#[tokio::test]
-async fn large_ranges_and_snapshots_come_in_parts() {
-    let cluster = Cluster::start(1, |options| options.election_timeout *= 10);
+with_each_protocol!(large_ranges_and_snapshots_come_in_parts);
+async fn large_ranges_and_snapshots_come_in_parts(protocol: Protocol) {
+    let cluster = Cluster::start(protocol, 1, |options| options.election_timeout *= 10);
     let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
     for key in 0..6 {
         cluster.client.put(key.to_string(), vec![b'x'; 1 << 20]).await.unwrap();
@@ -80,8 +81,8 @@ async fn large_ranges_and_snapshots_come_in_parts() {
     assert_has(&shell.kv("snapshot save file").await, "6 keys");
 }
 
-#[tokio::test]
-async fn wrong_settings_are_refused_before_any_file_is_written() {
+with_each_protocol!(wrong_settings_are_refused_before_any_file_is_written);
+async fn wrong_settings_are_refused_before_any_file_is_written(protocol: Protocol) {
     let at = address();
     let shell = Shell::new(std::slice::from_ref(&at));
     for (arguments, cause) in [
@@ -94,7 +95,7 @@ async fn wrong_settings_are_refused_before_any_file_is_written() {
         ("--cluster 3 --quota 1TB", "at most 512 MiB"),
         ("--cluster 3 --restore /dev/null", "not a snapshot"),
     ] {
-        assert_has(&shell.run(&format!("serve {}", arguments.replace('@', &at)), 2).await, cause);
+        assert_has(&shell.run(&format!("serve --protocol {protocol} {}", arguments.replace('@', &at)), 2).await, cause);
     }
     assert!(!shell.directory.path().join("proofmark-data").exists());
 }

@@ -12,10 +12,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
 
-#[tokio::test]
-async fn full_disks_refuse_writes_and_serve_reads() {
+with_each_protocol!(full_disks_refuse_writes_and_serve_reads);
+async fn full_disks_refuse_writes_and_serve_reads(protocol: Protocol) {
     for spares_leader in [false, true] {
-        let cluster = Cluster::start(3, |options| options.wal.segment_bytes = 256 << 10);
+        let cluster = Cluster::start(protocol, 3, |options| options.wal.segment_bytes = 256 << 10);
         let (leader, client) = (cluster.leader().await, &cluster.client);
         client.put("a", vec![0; 200_000]).await.unwrap();
         let full = cluster.nodes.iter().filter(|(id, _)| !spares_leader || **id != leader);
@@ -27,9 +27,9 @@ async fn full_disks_refuse_writes_and_serve_reads() {
     }
 }
 
-#[tokio::test]
-async fn a_leader_with_a_full_disk_hands_over_and_is_unhealthy() {
-    let cluster = Cluster::start(3, |_| {});
+with_each_protocol!(a_leader_with_a_full_disk_hands_over_and_is_unhealthy);
+async fn a_leader_with_a_full_disk_hands_over_and_is_unhealthy(protocol: Protocol) {
+    let cluster = Cluster::start(protocol, 3, |_| {});
     let (leader, client) = (cluster.leader().await, &cluster.client);
     cluster.nodes[&leader].disk.set_capacity(0);
     wait_until(async || client.put("a", vec![0; 2_000]).await.is_ok() && cluster.leader().await != leader).await;
@@ -41,9 +41,9 @@ async fn a_leader_with_a_full_disk_hands_over_and_is_unhealthy() {
     shell.start(&format!("kv watch b --rev {}", client.put("b", "").await.unwrap())).prints("PUT").await;
 }
 
-#[tokio::test]
-async fn a_checkpoint_that_did_not_fit_is_tried_again() {
-    let cluster = Cluster::start(1, |options| options.limits.history_bytes = 0);
+with_each_protocol!(a_checkpoint_that_did_not_fit_is_tried_again);
+async fn a_checkpoint_that_did_not_fit_is_tried_again(protocol: Protocol) {
+    let cluster = Cluster::start(protocol, 1, |options| options.limits.history_bytes = 0);
     let (client, disk) = (&cluster.client, &cluster.nodes[&1].disk);
     for _ in 0..100 {
         client.put("a", vec![0; 2_000]).await.unwrap();
@@ -56,9 +56,9 @@ async fn a_checkpoint_that_did_not_fit_is_tried_again() {
     wait_until(async || client.put("a", "").await.is_ok()).await;
 }
 
-#[tokio::test]
-async fn a_failed_sync_stops_the_node_and_is_not_acknowledged() {
-    let mut cluster = Cluster::start(1, |_| {});
+with_each_protocol!(a_failed_sync_stops_the_node_and_is_not_acknowledged);
+async fn a_failed_sync_stops_the_node_and_is_not_acknowledged(protocol: Protocol) {
+    let mut cluster = Cluster::start(protocol, 1, |_| {});
     cluster.leader().await;
     cluster.client.put("a", "1").await.unwrap();
     let (client, node) = (cluster.client.clone(), cluster.node(1));
@@ -72,9 +72,9 @@ async fn a_failed_sync_stops_the_node_and_is_not_acknowledged() {
     assert_eq!(cluster.client.revision().await, Ok(3));
 }
 
-#[tokio::test]
-async fn a_node_refuses_an_empty_or_foreign_directory() {
-    let mut cluster = Cluster::start(3, |_| {});
+with_each_protocol!(a_node_refuses_an_empty_or_foreign_directory);
+async fn a_node_refuses_an_empty_or_foreign_directory(protocol: Protocol) {
+    let mut cluster = Cluster::start(protocol, 3, |_| {});
     cluster.leader().await;
     cluster.node(1).stop().await;
     cluster.leader().await;
@@ -83,9 +83,9 @@ async fn a_node_refuses_an_empty_or_foreign_directory() {
     assert_has(&Node::start(options, cluster.node(2).disk.after_kill()).failure().await, "has the data of node 2");
 }
 
-#[tokio::test]
-async fn a_removal_never_costs_the_quorum_and_stale_reads_need_none() {
-    let mut cluster = Cluster::start(3, |_| {});
+with_each_protocol!(a_removal_never_costs_the_quorum_and_stale_reads_need_none);
+async fn a_removal_never_costs_the_quorum_and_stale_reads_need_none(protocol: Protocol) {
+    let mut cluster = Cluster::start(protocol, 3, |_| {});
     cluster.leader().await;
     cluster.client.put("a", "1").await.unwrap();
     cluster.node(1).stop().await;
@@ -103,9 +103,9 @@ async fn a_removal_never_costs_the_quorum_and_stale_reads_need_none() {
     wait_until(reads_stale).await;
 }
 
-#[tokio::test]
-async fn checkpoints_bound_the_log_and_a_late_node_gets_a_snapshot() {
-    let mut cluster = Cluster::start(3, |options| {
+with_each_protocol!(checkpoints_bound_the_log_and_a_late_node_gets_a_snapshot);
+async fn checkpoints_bound_the_log_and_a_late_node_gets_a_snapshot(protocol: Protocol) {
+    let mut cluster = Cluster::start(protocol, 3, |options| {
         options.driver.checkpoint_bytes = 50_000;
         options.limits = Limits { quota_bytes: 50_000, history_bytes: 0 };
     });
@@ -130,9 +130,10 @@ async fn checkpoints_bound_the_log_and_a_late_node_gets_a_snapshot() {
     assert_eq!(cluster.client.get("a").await.unwrap().unwrap().value, vec![199; 10_000]);
 }
 
-#[tokio::test]
-async fn an_overloaded_node_answers_busy_and_recovers() {
-    let cluster = Cluster::start(1, |options| (options.driver.queue_bytes, options.network.max_clients) = (100_000, 2));
+with_each_protocol!(an_overloaded_node_answers_busy_and_recovers);
+async fn an_overloaded_node_answers_busy_and_recovers(protocol: Protocol) {
+    let cluster =
+        Cluster::start(protocol, 1, |options| (options.driver.queue_bytes, options.network.max_clients) = (100_000, 2));
     cluster.leader().await;
     let open = async || Connection::<Call, Outcome>::open(cluster.nodes[&1].address(), None, None).await;
     let connection = Arc::new(wait_for(async || open().await.ok()).await);

@@ -1,17 +1,22 @@
-//! Version 1 of the protocol and of the files. Never change the files in `tests/version-1` to make a test pass.
+//! The frozen formats. Never change the files in `tests/version-1` or `tests/paxos-1` to make a test pass.
 
 use crate::cluster::{Node, address, patient};
 use proofmark_core::NodeId;
-use proofmark_impl::drive::{Answer, Refusal};
+use proofmark_impl::drive::{Answer, ClusterId, Hello, Peer, Refusal};
 use proofmark_impl::kv::*;
+use proofmark_impl::paxos;
 use proofmark_impl::raft::{self, Message, Payload, Stamp};
 use proofmark_impl::replicated::StateMachine;
 use proofmark_impl::wal::testing::SimulatedDisk;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-fn frozen(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/version-1").join(name)
+fn frozen(protocol: Protocol, name: &str) -> PathBuf {
+    let directory = match protocol {
+        Protocol::Raft => "tests/version-1",
+        Protocol::Paxos => "tests/paxos-1",
+    };
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join(name)
 }
 
 /// Returns a request of each kind.
@@ -81,29 +86,75 @@ fn requests_answers_and_messages_keep_their_bytes() {
     let refusals = [Refusal::Busy, Refusal::NotLeader(None), Refusal::NoSpace, Refusal::Unknown];
     values.extend(refusals.iter().map(postcard::to_allocvec).chain(messages().iter().map(postcard::to_allocvec)));
     let lines: Vec<_> = values.into_iter().map(|bytes| format!("{:02x?}", bytes.unwrap())).collect();
-    assert_eq!(lines, fs::read_to_string(frozen("wire.txt")).unwrap().lines().collect::<Vec<_>>());
+    assert_eq!(lines, fs::read_to_string(frozen(Protocol::Raft, "wire.txt")).unwrap().lines().collect::<Vec<_>>());
 }
 
-#[tokio::test]
-async fn a_data_directory_and_a_snapshot_still_open() {
-    let files = fs::read_dir(frozen("node-1")).unwrap().map(Result::unwrap);
+#[test]
+fn messages_and_records_of_paxos_keep_their_bytes() {
+    use paxos::{Ballot, Batch, Members, Message, Record, Snapshot, StopSign, Value, Vote};
+    let (ballot, after, chosen, round, slot, offset) = (Ballot::new(1, NodeId(2)), 3, 4, 5, 6, 7);
+    let members = Members::new([NodeId(1), NodeId(2)], [NodeId(3)]).with_accept_quorum(2);
+    let stop = StopSign { number: 8, slot, members, outgoing: [NodeId(4)].into() };
+    let values: Batch<_> = vec![Value::NoOp, Value::Command(9_u8), Value::Stop(Box::new(stop.clone()))].into();
+    let snapshot = Box::new(Snapshot { slot, stop: Some(stop), bytes: "a".into() });
+    let messages = [
+        Message::PreVote { ballot, chosen },
+        Message::PreVoteGranted(ballot),
+        Message::Prepare { ballot, after },
+        Message::Promise {
+            ballot,
+            after,
+            votes: vec![Vote::NONE, Vote { ballot, value: Value::Command(9) }],
+            last: 10,
+        },
+        Message::Accept { ballot, after, values: values.clone(), chosen, round },
+        Message::Accepted { ballot, accepted: 11, gap: true, round },
+        Message::Rejected(ballot),
+        Message::Snapshot { ballot, part: snapshot.clone(), offset, is_last: true },
+        Message::NextPart { ballot, slot, offset, gap: true },
+        Message::TakeOver(ballot),
+    ];
+    let records = [
+        Record::Promised { ballot, chosen },
+        Record::Accepted { ballot, after, values, chosen },
+        Record::Snapshot(snapshot),
+    ];
+    let values = messages.iter().map(postcard::to_allocvec).chain(records.iter().map(postcard::to_allocvec));
+    let lines: Vec<_> = values.map(|bytes| format!("{:02x?}", bytes.unwrap())).collect();
+    assert_eq!(lines, fs::read_to_string(frozen(Protocol::Paxos, "wire.txt")).unwrap().lines().collect::<Vec<_>>());
+}
+
+#[test]
+fn the_handshakes_of_peers_keep_their_bytes() {
+    let peer = Peer { from: NodeId(2), to: NodeId(3), address: "a:1".to_owned(), incarnation: Some(4) };
+    let hello = Hello::new(Some(ClusterId(7)), Some(peer));
+    let bytes = |protocol: Protocol| postcard::to_allocvec(&hello.clone().with_protocol(protocol.name())).unwrap();
+    assert_eq!(bytes(Protocol::Raft), b"PMRK\x01\x01\x01\x07\x01\x02\x03\x03a:1\x01\x04");
+    assert_eq!(bytes(Protocol::Paxos), b"PMRP\x01\x01\x01\x07\x01\x02\x03\x03a:1\x01\x04\x05paxos");
+}
+
+with_each_protocol!(a_data_directory_and_a_snapshot_still_open);
+async fn a_data_directory_and_a_snapshot_still_open(protocol: Protocol) {
+    let files = fs::read_dir(frozen(protocol, "node-1")).unwrap().map(Result::unwrap);
     let files = files.map(|file| (Path::new("/data").join(file.file_name()), fs::read(file.path()).unwrap())).collect();
-    let restore = Start::Restore(Backup::read(&fs::read(frozen("snapshot")).unwrap()).unwrap());
+    let restore = Start::Restore(Backup::read(&fs::read(frozen(Protocol::Raft, "snapshot")).unwrap()).unwrap());
     for (disk, start) in [(SimulatedDisk::from_files(0, files), Start::New), (SimulatedDisk::new(0), restore)] {
         let mut options = ServeOptions::new(NodeId(1), [(NodeId(1), address())].into(), "/data");
+        options.protocol = matches!(start, Start::Restore(_)).then_some(protocol);
         (options.start, options.wal.segment_bytes) = (start, 4_096);
         let node = Node::start(options, disk);
         let client = Client::new([node.address()], patient());
         let all = client.range(KeyRange::prefix("").into()).await.unwrap();
         let keys: Vec<_> = all.kvs.iter().map(|kv| (&kv.key[..], kv.version, kv.lease)).collect();
         assert_eq!((all.revision, keys), (42, vec![(&b"counter"[..], 40, 0), (b"leased", 1, 1)]));
+        assert_eq!(client.protocol().unwrap(), protocol.name());
         assert_eq!(client.lease_keep_alive(1).await, Ok(LeaseResponse { id: 1, ttl_ms: 3_600_000 }));
     }
 }
 
 #[test]
 fn each_damaged_or_shortened_snapshot_is_refused() {
-    let file = fs::read(frozen("snapshot")).unwrap();
+    let file = fs::read(frozen(Protocol::Raft, "snapshot")).unwrap();
     for at in 0..file.len() {
         let mut damaged = file.clone();
         damaged[at] ^= 1 << (at % 8);

@@ -2,12 +2,33 @@
 
 #![cfg(unix)]
 
+/// Defines the tests `NAME::raft` and `NAME::paxos` for an async function that takes the protocol.
+macro_rules! with_each_protocol {
+    ($name:ident) => {
+        mod $name {
+            use proofmark_impl::kv::Protocol;
+
+            #[tokio::test]
+            async fn raft() {
+                super::$name(Protocol::Raft).await;
+            }
+
+            #[tokio::test]
+            async fn paxos() {
+                super::$name(Protocol::Paxos).await;
+            }
+        }
+    };
+}
+
 mod api;
 mod cluster;
 mod commands;
 mod faults;
 mod formats;
+mod gaps;
 mod operations;
 mod process;
+mod protocols;
 mod tls;
 mod wire;

@@ -2,7 +2,7 @@
 
 use crate::cluster::{address, assert_has, in_time, patient, wait_until};
 use crate::process::{Process, Shell, suggested};
-use proofmark_impl::kv::{Client, KeyRange};
+use proofmark_impl::kv::{Client, KeyRange, Protocol};
 use rustix::process::Signal;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -64,19 +64,19 @@ async fn count(client: Client, key: String, stop: Arc<AtomicBool>) -> u64 {
 }
 
 /// Returns the addresses of three nodes, and the commands that start them.
-fn plan() -> ([String; 3], [String; 3]) {
+pub(crate) fn plan(protocol: Protocol) -> ([String; 3], [String; 3]) {
     let [a, b, c] = [address(), address(), address()];
-    let commands = [1, 2, 3].map(|id| format!("serve --id {id} --peers 1={a},2={b},3={c}"));
+    let commands = [1, 2, 3].map(|id| format!("serve --id {id} --peers 1={a},2={b},3={c} --protocol {protocol}"));
     ([a, b, c], commands)
 }
 
-async fn healthy(shell: &Shell) {
+pub(crate) async fn healthy(shell: &Shell) {
     wait_until(async || shell.start("kv status").exit().await == Some(0)).await;
 }
 
-#[tokio::test]
-async fn nodes_restart_one_at_a_time() {
-    let (addresses, commands) = plan();
+with_each_protocol!(nodes_restart_one_at_a_time);
+async fn nodes_restart_one_at_a_time(protocol: Protocol) {
+    let (addresses, commands) = plan(protocol);
     let (shell, load) = (Shell::new(&addresses), Load::start(&addresses));
     let mut nodes = commands.each_ref().map(|command| shell.start(command));
     for (index, node) in nodes.iter_mut().enumerate() {
@@ -90,9 +90,9 @@ async fn nodes_restart_one_at_a_time() {
     load.finish().await;
 }
 
-#[tokio::test]
-async fn all_members_are_replaced() {
-    let ((old, commands), (new, _)) = (plan(), plan());
+with_each_protocol!(all_members_are_replaced);
+async fn all_members_are_replaced(protocol: Protocol) {
+    let ((old, commands), (new, _)) = (plan(protocol), plan(protocol));
     let (shell, load) = (Shell::new(&[&old[..], &new].concat()), Load::start(&old));
     let mut nodes: Vec<Process> = commands.iter().map(|command| shell.start(command)).collect();
     // A member that never starts holds nothing up.
@@ -119,9 +119,9 @@ async fn all_members_are_replaced() {
     load.finish().await;
 }
 
-#[tokio::test]
-async fn a_snapshot_is_consistent_and_starts_a_new_cluster() {
-    let (addresses, commands) = plan();
+with_each_protocol!(a_snapshot_is_consistent_and_starts_a_new_cluster);
+async fn a_snapshot_is_consistent_and_starts_a_new_cluster(protocol: Protocol) {
+    let (addresses, commands) = plan(protocol);
     let (shell, load) = (Shell::new(&addresses), Load::start(&addresses));
     let mut nodes = commands.each_ref().map(|command| shell.start(command));
     load.goes_on().await;
@@ -148,9 +148,9 @@ async fn a_snapshot_is_consistent_and_starts_a_new_cluster() {
     assert_eq!(client.compare_and_set("end", None, "").await, Ok(true));
 }
 
-#[tokio::test]
-async fn a_node_of_an_earlier_cluster_with_the_same_settings_is_rejected() {
-    let (addresses, commands) = plan();
+with_each_protocol!(a_node_of_an_earlier_cluster_with_the_same_settings_is_rejected);
+async fn a_node_of_an_earlier_cluster_with_the_same_settings_is_rejected(protocol: Protocol) {
+    let (addresses, commands) = plan(protocol);
     let shell = Shell::new(&addresses);
     let mut old = commands.each_ref().map(|command| shell.start(&format!("{command} --log-level debug")));
     old[2].prints("wrote a checkpoint").await;

@@ -4,7 +4,7 @@ use crate::cluster::{Cluster, assert_has, patient, wait_until};
 use crate::process::Shell;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Connection, Hello, Peer, Tls};
-use proofmark_impl::kv::{Call, Client, Outcome};
+use proofmark_impl::kv::{Call, Client, Outcome, Protocol};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 
 struct Authority(CertifiedIssuer<'static, KeyPair>);
@@ -23,9 +23,10 @@ impl Authority {
         [self.0.pem(), parameters.signed_by(&key, &self.0).unwrap().pem(), key.serialize_pem()]
     }
 
-    fn cluster(&self, size: u16) -> Cluster {
-        let mut cluster =
-            Cluster::start(size, |node| node.network.tls = Some(tls(&self.issue(&format!("node-{}", node.id)))));
+    fn cluster(&self, protocol: Protocol, size: u16) -> Cluster {
+        let mut cluster = Cluster::start(protocol, size, |node| {
+            node.network.tls = Some(tls(&self.issue(&format!("node-{}", node.id))));
+        });
         let mut options = patient();
         options.tls = Some(tls(&self.issue("client")));
         cluster.client = Client::new([cluster.node(1).address()], options);
@@ -37,10 +38,10 @@ fn tls([authority, certificate, key]: &[String; 3]) -> Tls {
     Tls::from_pem(authority.as_bytes(), certificate.as_bytes(), key.as_bytes()).unwrap()
 }
 
-#[tokio::test]
-async fn both_sides_need_a_certificate_of_the_authority() {
+with_each_protocol!(both_sides_need_a_certificate_of_the_authority);
+async fn both_sides_need_a_certificate_of_the_authority(protocol: Protocol) {
     let authority = Authority::new();
-    let cluster = authority.cluster(3);
+    let cluster = authority.cluster(protocol, 3);
     assert_eq!(cluster.client.put("a", vec![1; 100_000]).await, Ok(2));
     let open = async |tls: Option<Tls>| {
         Connection::<Call, Outcome>::open(cluster.nodes[&1].address(), tls.as_ref(), None)
@@ -58,13 +59,13 @@ async fn both_sides_need_a_certificate_of_the_authority() {
     wait_until(async || open(None).await.contains("the other side uses TLS")).await;
 }
 
-#[tokio::test]
-async fn only_a_node_s_certificate_makes_a_peer() {
+with_each_protocol!(only_a_node_s_certificate_makes_a_peer);
+async fn only_a_node_s_certificate_makes_a_peer(protocol: Protocol) {
     let authority = Authority::new();
-    let cluster = authority.cluster(1);
+    let cluster = authority.cluster(protocol, 1);
     cluster.leader().await;
     let peer = Peer { from: NodeId(2), to: NodeId(1), address: crate::cluster::address(), incarnation: None };
-    let hello = Hello::new(cluster.client.cluster_id(), Some(peer));
+    let hello = Hello::new(cluster.client.cluster_id(), Some(peer)).with_protocol(protocol.name());
     let greet = async |name| hello.probe(cluster.nodes[&1].address(), Some(&tls(&authority.issue(name)))).await;
     assert!(greet("node-2").await.is_ok());
     for name in ["client", "node-3"] {
@@ -72,10 +73,10 @@ async fn only_a_node_s_certificate_makes_a_peer() {
     }
 }
 
-#[tokio::test]
-async fn certificates_can_have_any_encoding_and_line_ending() {
+with_each_protocol!(certificates_can_have_any_encoding_and_line_ending);
+async fn certificates_can_have_any_encoding_and_line_ending(protocol: Protocol) {
     let authority = Authority::new();
-    let cluster = authority.cluster(1);
+    let cluster = authority.cluster(protocol, 1);
     let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
     let [ca, certificate, key] = authority.issue("client");
     let utf16 = format!("\u{feff}{ca}").encode_utf16().flat_map(u16::to_le_bytes).collect();

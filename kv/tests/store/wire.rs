@@ -5,7 +5,7 @@ use crate::formats::requests;
 use crate::process::Shell;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Answer, ClusterId, Connection, Hello, Peer, Refusal};
-use proofmark_impl::kv::{Call, Client, KeyRange, Outcome, Request};
+use proofmark_impl::kv::{Call, Client, KeyRange, Outcome, Protocol, Request};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -13,8 +13,10 @@ fn frame(body: &[u8]) -> Vec<u8> {
     [&(body.len() as u32).to_be_bytes(), body].concat()
 }
 
-fn hello(cluster: Option<ClusterId>, peer: Option<Peer>) -> Vec<u8> {
-    frame(&postcard::to_allocvec(&Hello::new(cluster, peer)).unwrap())
+fn hello(protocol: Protocol, cluster: Option<ClusterId>, peer: Option<Peer>) -> Vec<u8> {
+    let hello = Hello::new(cluster, peer);
+    let hello = if hello.peer.is_some() { hello.with_protocol(protocol.name()) } else { hello };
+    frame(&postcard::to_allocvec(&hello).unwrap())
 }
 
 /// Sends bytes, and returns what the node sends until it closes the connection.
@@ -26,22 +28,23 @@ async fn exchange(address: &str, bytes: &[u8]) -> Vec<u8> {
     answer
 }
 
-#[tokio::test]
-async fn each_bad_connection_is_logged_and_counted() {
+with_each_protocol!(each_bad_connection_is_logged_and_counted);
+async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
     let (at, metrics, shell) = (address(), address(), Shell::new(&[]));
-    let node = shell.start(&format!("serve --id 1 --peers 1={at} --metrics {metrics}"));
+    let node = shell.start(&format!("serve --id 1 --peers 1={at} --metrics {metrics} --protocol {protocol}"));
     let good = wait_for(async || Connection::<Call, Outcome>::open(&at, None, None).await.ok()).await;
-    let (cluster, client) = (Some(good.welcome().cluster), hello(None, None));
+    let (cluster, client) = (Some(good.welcome().cluster), hello(protocol, None, None));
     let peer = |to| Some(Peer { from: NodeId(2), to: NodeId(to), address: address(), incarnation: None });
     let cases = [
         (b"GET / HTTP/1.1\r\n\r\n".to_vec(), "oversized frame: the limit is 65536 bytes"),
         (frame(b"PM"), "malformed handshake"),
+        (frame(b"PMRP\x01\x01\0\0\x01\n"), "has a control character"),
         (frame(b"ETCD\x01\x01\0\0"), "not the protocol of proofmark"),
         (frame(b"PMRK\x02\x03\0\0"), "speaks only versions 1 to 1"),
-        (hello(Some(ClusterId(7)), peer(1)), "not to cluster 00000007"),
-        (hello(None, peer(1)), "must name its cluster"),
-        (hello(cluster, peer(3)), "this is node 1, not node 3"),
-        ([hello(cluster, peer(1)), vec![0xff; 4]].concat(), "the limit is 4194304 bytes"),
+        (hello(protocol, Some(ClusterId(7)), peer(1)), "not to cluster 00000007"),
+        (hello(protocol, None, peer(1)), "must name its cluster"),
+        (hello(protocol, cluster, peer(3)), "this is node 1, not node 3"),
+        ([hello(protocol, cluster, peer(1)), vec![0xff; 4]].concat(), "the limit is 4194304 bytes"),
         ([&client[..], &[0, 0x20, 0, 0]].concat(), "the limit is 1572874 bytes"),
         ([&client[..], &[0, 0, 0, 9]].concat(), "truncated frame"),
         ([client, frame(&[1, 0, 99])].concat(), "malformed frame"),
@@ -61,9 +64,9 @@ async fn each_bad_connection_is_logged_and_counted() {
     assert_has(&page, "proofmark_wal_sync_seconds_count");
 }
 
-#[tokio::test]
-async fn damaged_requests_do_not_stop_a_node() {
-    let mut cluster = Cluster::start(1, |_| {});
+with_each_protocol!(damaged_requests_do_not_stop_a_node);
+async fn damaged_requests_do_not_stop_a_node(protocol: Protocol) {
+    let mut cluster = Cluster::start(protocol, 1, |_| {});
     cluster.leader().await;
     let mut random = fastrand::Rng::with_seed(1);
     // A new member would make the node connect to a random address.
@@ -77,20 +80,20 @@ async fn damaged_requests_do_not_stop_a_node() {
         let greatest_number = [&[0xff; 9][..], &[1]].concat();
         body.splice(at..=at, [vec![random.u8(..20)], Vec::new(), greatest_number][random.usize(..3)].clone());
         if !adds(&body) {
-            exchange(cluster.nodes[&1].address(), &[hello(None, None), frame(&body)].concat()).await;
+            exchange(cluster.nodes[&1].address(), &[hello(protocol, None, None), frame(&body)].concat()).await;
         }
     }
     assert!(cluster.client.put("a", "").await.unwrap() > 2, "some requests should still be valid");
     cluster.node(1).stop().await;
 }
 
-#[tokio::test]
-async fn answers_that_a_client_cannot_read_in_time_are_dropped() {
-    let cluster = Cluster::start(1, |options| options.election_timeout *= 10);
+with_each_protocol!(answers_that_a_client_cannot_read_in_time_are_dropped);
+async fn answers_that_a_client_cannot_read_in_time_are_dropped(protocol: Protocol) {
+    let cluster = Cluster::start(protocol, 1, |options| options.election_timeout *= 10);
     cluster.client.put("a", vec![0; 1 << 20]).await.unwrap();
     let get = frame(&postcard::to_allocvec(&(1, Call::from(Request::Range(KeyRange::key("a").into())))).unwrap());
     let mut stream = TcpStream::connect(cluster.nodes[&1].address()).await.unwrap();
-    stream.write_all(&[hello(None, None), get.repeat(500)].concat()).await.unwrap();
+    stream.write_all(&[hello(protocol, None, None), get.repeat(500)].concat()).await.unwrap();
     assert_eq!(cluster.client.put("b", "").await, Ok(3));
     let mut dropped = 0;
     for _ in 0..=500 {

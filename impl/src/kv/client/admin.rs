@@ -21,6 +21,11 @@ impl Client {
         self.router.cluster()
     }
 
+    /// Returns the name of the cluster's consensus protocol, once a node has answered.
+    pub fn protocol(&self) -> Option<String> {
+        self.router.protocol()
+    }
+
     /// Returns the view of any one node. It needs no quorum, and may be stale.
     pub async fn status(&self) -> Result<StatusResponse> {
         call!(self, Request::Status, Response::Status(status) => *status)

@@ -18,6 +18,8 @@ pub(super) struct Router {
 struct State {
     /// The cluster of the first node that answered. Sessions and revisions mean nothing in another one.
     cluster: Option<ClusterId>,
+    /// The consensus protocol of the last node that answered.
+    protocol: Option<String>,
     /// The addresses, in the order in which they are tried.
     addresses: VecDeque<String>,
     current: Option<Arc<Route>>,
@@ -40,12 +42,16 @@ struct Attempts {
 
 impl Router {
     pub(super) fn new(addresses: VecDeque<String>, options: ClientOptions) -> Self {
-        let state = State { cluster: None, addresses, current: None };
+        let state = State { cluster: None, protocol: None, addresses, current: None };
         Self { options, state: Mutex::new(state) }
     }
 
     pub(super) fn cluster(&self) -> Option<ClusterId> {
         self.state.lock().cluster
+    }
+
+    pub(super) fn protocol(&self) -> Option<String> {
+        self.state.lock().protocol.clone()
     }
 
     /// Repeats a call until it has a result. It must have a session, or be harmless to repeat.
@@ -115,6 +121,7 @@ impl Router {
         if *state.cluster.get_or_insert(welcome.cluster) != welcome.cluster {
             return Err("the node belongs to another cluster".to_owned());
         }
+        state.protocol = Some(welcome.protocol.clone());
         // A node with an old list must not make the client forget the new members, so addresses are only added.
         for address in &welcome.addresses {
             if !state.addresses.contains(address) {
