@@ -64,7 +64,13 @@ fn a_seed_determines_the_recording_of_a_violation() {
         ["trace.jsonl", "history.txt"].map(|file| fs::read(here.path().join(directory).join(file)).unwrap())
     };
     assert!(record() == record());
-    run(tempdir().unwrap().path(), "conform kv.simulator --seed 0", 0);
+}
+
+#[test]
+fn paxos_is_judged_by_client_histories_only() {
+    let output = |options| run(tempdir().unwrap().path(), &format!("conform kv.simulator --seed 0 {options}"), 0);
+    assert_eq!(output("--format json").matches(r#""kv.simulator on paxos""#).count(), 1);
+    assert!(!output("--link L2").contains("paxos"));
 }
 
 #[cfg(target_os = "linux")]

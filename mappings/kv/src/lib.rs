@@ -1,7 +1,8 @@
 //! Tests of the key-value store with faults. `docs/KV_LINKS.md` is the manual.
 //!
 //! The `simulator` and the cluster of `processes` run the same `workload`, and produce a `recording`. L2 checks its
-//! `trace` against the rules of Raft, and L5 its `history` against the sequential `specification`.
+//! `trace` against the rules of Raft, and L5 its `history` against the sequential `specification`. Both run on
+//! each protocol, but only Raft has a trace.
 
 #![forbid(unsafe_code)]
 

@@ -10,12 +10,14 @@ pub use child::run_if_child;
 
 use crate::mutants;
 use crate::recording::{PAUSE, POWER_LOSS, REPLACEMENT};
-use crate::tally::{Checked, Tally};
+use crate::tally::{Checked, Part, Tally};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::Conformance;
 use proofmark_conform::sim::Fault;
 use proofmark_registry::MutantRow;
 use proofmark_registry::service::{Plan, Suite, Watch};
+use std::panic::resume_unwind;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 pub(crate) struct Processes;
@@ -41,22 +43,40 @@ impl Suite for Processes {
         true
     }
 
+    /// A round mostly waits, so the protocols run at the same time.
     fn run(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, String> {
-        let duration = plan.duration.unwrap_or(if plan.mutant.is_some() { MUTANT_DURATION } else { DURATION });
-        let faults = [Fault::Crash, Fault::Partition, Fault::OneWayPartition];
-        let disruptions = [PAUSE, POWER_LOSS, REPLACEMENT, nemesis::RESET, nemesis::SHUTDOWN];
-        let (started, mut tally) = (Instant::now(), Tally::new(self.name(), plan, &faults, &disruptions));
-        let (mut seed, needs_coverage) = (plan.seeds.start, plan.mutant.is_none());
-        loop {
-            let recording = round::run(seed, plan, watch).map_err(|error| format!("seed {seed}: {error}"))?;
-            tally.add(Checked::new(seed, recording, &plan.links)?);
-            let overtime = if needs_coverage && tally.is_vacuous() { OVERTIME } else { Duration::ZERO };
-            let is_cut_short = tally.has_failed() || watch.interrupted();
-            if is_cut_short || started.elapsed() >= duration.saturating_add(overtime) {
-                return Ok(tally.finish(is_cut_short, needs_coverage));
+        let (parts, has_failed) = (Part::all(self.name(), plan), AtomicBool::new(false));
+        let run = |part| run_part(part, watch, &has_failed).inspect_err(|_| has_failed.store(true, Ordering::Relaxed));
+        std::thread::scope(|scope| {
+            let threads: Vec<_> = parts.iter().map(|part| scope.spawn(move || run(part))).collect();
+            let mut results = Vec::new();
+            for thread in threads {
+                results.extend(thread.join().unwrap_or_else(|panic| resume_unwind(panic))?);
             }
-            seed = seed.wrapping_add(1);
+            Ok(results)
+        })
+    }
+}
+
+/// Runs rounds until the time is over, or any part has failed.
+fn run_part(part: &Part<'_>, watch: &dyn Watch, has_failed: &AtomicBool) -> Result<Vec<Conformance>, String> {
+    let Part { name, protocol, plan } = part;
+    let duration = plan.duration.unwrap_or(if plan.mutant.is_some() { MUTANT_DURATION } else { DURATION });
+    let faults = [Fault::Crash, Fault::Partition, Fault::OneWayPartition];
+    let disruptions = [PAUSE, POWER_LOSS, REPLACEMENT, nemesis::RESET, nemesis::SHUTDOWN];
+    let (started, mut tally) = (Instant::now(), Tally::new(name, plan, &faults, &disruptions));
+    let (mut seed, needs_coverage) = (plan.seeds.start, plan.mutant.is_none());
+    loop {
+        let recording =
+            round::run(seed, *protocol, plan, watch).map_err(|error| format!("seed {seed} on {protocol}: {error}"))?;
+        tally.add(Checked::new(seed, recording, &plan.links)?);
+        let overtime = if needs_coverage && tally.is_vacuous() { OVERTIME } else { Duration::ZERO };
+        has_failed.fetch_or(tally.has_failed(), Ordering::Relaxed);
+        let is_cut_short = has_failed.load(Ordering::Relaxed) || watch.interrupted();
+        if is_cut_short || started.elapsed() >= duration.saturating_add(overtime) {
+            return Ok(tally.finish(is_cut_short, needs_coverage));
         }
+        seed = seed.wrapping_add(1);
     }
 }
 

@@ -12,7 +12,7 @@ use std::time::Duration;
 /// The observations of one run.
 #[derive(Default)]
 pub(crate) struct Recording {
-    /// The Raft events of all nodes, as JSON lines.
+    /// The Raft events of all nodes, as JSON lines. It is empty with other protocols.
     pub(crate) trace: String,
     pub(crate) operations: Vec<Operation>,
     /// The injected faults and the output of the nodes, for people.
@@ -64,7 +64,8 @@ impl Recording {
     pub(crate) fn save(&self, directory: &Path) -> Result<(), WriteError> {
         let history: String = self.operations.iter().map(|operation| operation.to_string() + "\n").collect();
         let files = [(TRACE_FILE, &self.trace), ("history.txt", &history), ("log.txt", &self.log)];
-        files.into_iter().try_for_each(|(name, text)| write_atomically(&directory.join(name), text))
+        let mut files = files.into_iter().filter(|(name, text)| *name != TRACE_FILE || !text.is_empty());
+        files.try_for_each(|(name, text)| write_atomically(&directory.join(name), text))
     }
 }
 

@@ -9,16 +9,20 @@ mod hosts;
 mod world;
 
 use crate::mutants;
-use crate::recording::{PAUSE, POWER_LOSS, REPLACEMENT};
-use crate::tally::{Checked, Tally};
+use crate::recording::{PAUSE, POWER_LOSS, REPLACEMENT, Recording};
+use crate::tally::{Checked, Part, Tally};
+use crate::trace::Recorder;
 use proofmark_conform::links::{Link, judge_seeds};
 use proofmark_conform::outcome::Conformance;
 use proofmark_conform::sim::Fault;
+use proofmark_impl::kv::{Entry, Protocol};
+use proofmark_impl::paxos::Paxos;
+use proofmark_impl::raft::Raft;
 use proofmark_registry::service::{Plan, Suite, Watch};
 use proofmark_registry::{InputError, MutantRow};
 use std::ops::ControlFlow;
 use std::panic::{catch_unwind, resume_unwind};
-use world::World;
+use world::{NewRecorder, World};
 
 pub(crate) struct Simulator;
 
@@ -40,28 +44,49 @@ impl Suite for Simulator {
     }
 
     fn run(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, String> {
-        let planted = mutants::planted(mutants::OF_STORE, plan.mutant);
-        let simulate = |seed| {
-            let recording = catch_unwind(|| World::new(seed, planted).run()).unwrap_or_else(|panic| {
-                let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
-                resume_unwind(Box::new(format!("seed {seed}: {}", text.unwrap_or_default())))
-            });
-            Checked::new(seed, recording, &plan.links).map_err(InputError::new)
-        };
-        let mut tally = Tally::new(self.name(), plan, &FAULTS, &[PAUSE, POWER_LOSS, REPLACEMENT]);
-        let (seeds, mut done) = (plan.seeds.end - plan.seeds.start, 0);
-        let take = |runs: Vec<Checked>| {
-            for run in runs {
-                done += 1;
-                tally.add(run);
-                if tally.has_failed() {
-                    return ControlFlow::Break(());
-                }
+        let mut results = Vec::new();
+        for part in Part::all(self.name(), plan) {
+            results.extend(run_part(&part, watch)?);
+        }
+        Ok(results)
+    }
+}
+
+fn run_part(part: &Part<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, String> {
+    let Part { name, protocol, plan } = part;
+    let simulate = |seed| {
+        let recording = catch_unwind(|| run_seed(seed, part)).unwrap_or_else(|panic| {
+            let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
+            resume_unwind(Box::new(format!("seed {seed} on {protocol}: {}", text.unwrap_or_default())))
+        });
+        Checked::new(seed, recording, &plan.links).map_err(InputError::new)
+    };
+    let mut tally = Tally::new(name, plan, &FAULTS, &[PAUSE, POWER_LOSS, REPLACEMENT]);
+    let (seeds, mut done) = (plan.seeds.end - plan.seeds.start, 0);
+    let take = |runs: Vec<Checked>| {
+        for run in runs {
+            done += 1;
+            tally.add(run);
+            if tally.has_failed() {
+                return ControlFlow::Break(());
             }
-            ControlFlow::Continue(tally.steps())
-        };
-        judge_seeds(&plan.seeds, watch, simulate, take).map_err(|error| error.to_string())?;
-        Ok(tally.finish(done < seeds, seeds > 1))
+        }
+        ControlFlow::Continue(tally.steps())
+    };
+    judge_seeds(&plan.seeds, watch, simulate, take).map_err(|error| error.to_string())?;
+    Ok(tally.finish(done < seeds, seeds > 1))
+}
+
+fn run_seed(seed: u64, Part { protocol, plan, .. }: &Part<'_>) -> Recording {
+    let planted = mutants::planted(mutants::OF_STORE, plan.mutant);
+    match protocol {
+        Protocol::Raft => {
+            let new: NewRecorder<Raft<Entry>> =
+                |id, trace| Box::new(Recorder::new(id, move |line| drop(trace.send(line))));
+            let needs_trace = plan.keeps_recordings || plan.links.contains(&Link::L2);
+            World::new(seed, planted, needs_trace.then_some(new)).run()
+        }
+        Protocol::Paxos => World::<Paxos<Entry>>::new(seed, planted, None).run(),
     }
 }
 

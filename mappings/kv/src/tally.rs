@@ -5,6 +5,7 @@ use crate::{history, trace};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::sim::Fault;
+use proofmark_impl::kv::Protocol;
 use proofmark_registry::service::Plan;
 use std::path::Path;
 use std::time::Instant;
@@ -21,6 +22,29 @@ pub(crate) struct Checked {
     seed: u64,
     recording: Recording,
     results: Vec<Conformance>,
+}
+
+/// The runs of a suite on one protocol. Each has its own tally, so that no protocol is vacuous unnoticed.
+pub(crate) struct Part<'a> {
+    /// The name in results and recordings.
+    pub(crate) name: String,
+    pub(crate) protocol: Protocol,
+    pub(crate) plan: Plan<'a>,
+}
+
+impl<'a> Part<'a> {
+    /// Returns the parts of a plan. Only Raft has L2 and planted bugs.
+    pub(crate) fn all(suite: &str, plan: &Plan<'a>) -> Vec<Self> {
+        let part = |&protocol: &Protocol| {
+            let (mut name, mut plan) = (suite.to_owned(), plan.clone());
+            if protocol != Protocol::Raft {
+                name = format!("{suite} on {protocol}");
+                plan.links.retain(|&link| link == Link::L5 && plan.mutant.is_none());
+            }
+            Self { name, protocol, plan }
+        };
+        Protocol::ALL.iter().map(part).filter(|part| !part.plan.links.is_empty()).collect()
+    }
 }
 
 impl Checked {
@@ -112,7 +136,7 @@ fn add_counts(sum: &mut Counts, counts: &Counts) {
 
 /// Saves a recording, and returns a clause that says where.
 fn keep(recording: &Recording, suite: &str, seed: u64) -> String {
-    let directory = Path::new(".proofmark/recordings").join(format!("{suite}-{seed}"));
+    let directory = Path::new(".proofmark/recordings").join(format!("{suite}-{seed}").replace(' ', "-"));
     match recording.save(&directory) {
         Ok(()) => format!("recorded in {}", directory.display()),
         Err(error) => format!("not recorded ({error})"),

@@ -29,6 +29,7 @@ pub(super) struct Settings {
     pub(super) addresses: BTreeMap<NodeId, String>,
     /// The cluster, unless the node is a founder.
     pub(super) join: Option<ClusterId>,
+    pub(super) protocol: String,
     pub(super) mutant: Option<String>,
 }
 
@@ -65,12 +66,13 @@ impl Settings {
         let mut options = ServeOptions::new(self.id, self.addresses, format!("node-{}", self.id));
         options.listen = Some(self.listen.to_string());
         options.start = self.join.map_or(Start::New, Start::Join);
+        options.protocol = Some(self.protocol.parse().map_err(io::Error::other)?);
         options.election_timeout = Duration::from_millis(150);
         options.limits = LIMITS;
         options.wal.file_system = Arc::new(VolatileDisk::default());
         options.wal.segment_bytes = 16 << 10;
         options.driver.checkpoint_bytes = 4 << 10;
-        options.driver.observer = Some(Arc::new(Recorder::new(self.id, append)));
+        options.raft_observer = Some(Arc::new(Recorder::new(self.id, append)));
         options.driver.planted = mutants::planted(mutants::OF_DRIVER, self.mutant.as_deref());
         options.network.planted = options.driver.planted;
         Ok(options)

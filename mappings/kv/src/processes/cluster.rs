@@ -5,6 +5,7 @@ use super::proxy::Network;
 use crate::recording::{Recording, TRACE_FILE};
 use proofmark_core::NodeId;
 use proofmark_impl::drive::ClusterId;
+use proofmark_impl::kv::Protocol;
 use rustix::process::{Pid, Signal, kill_process};
 use serde::de::IgnoredAny;
 use std::collections::BTreeMap;
@@ -30,13 +31,14 @@ pub(super) struct Cluster {
     running: BTreeMap<NodeId, Child>,
     /// The first node that has ended by itself.
     failed: Option<(NodeId, ExitStatus)>,
+    protocol: Protocol,
     mutant: Option<String>,
     directory: TempDir,
 }
 
 impl Cluster {
     /// Reserves the ports and starts the proxies.
-    pub(super) async fn new(network: &Rc<Network>, mutant: Option<&str>) -> io::Result<Self> {
+    pub(super) async fn new(network: &Rc<Network>, protocol: Protocol, mutant: Option<&str>) -> io::Result<Self> {
         let any_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
         let nodes: Vec<_> = FOUNDERS.into_iter().chain([SPARE]).collect();
         let (mut addresses, mut ports) = (BTreeMap::new(), BTreeMap::new());
@@ -50,8 +52,8 @@ impl Cluster {
         }
         let directory = TempDir::with_prefix("proofmark-kv-")?;
         [TRACE_FILE, LOG_FILE].into_iter().try_for_each(|file| fs::write(directory.path().join(file), ""))?;
-        let mutant = mutant.map(ToOwned::to_owned);
-        Ok(Self { addresses, id: None, nodes, ports, running: BTreeMap::new(), failed: None, mutant, directory })
+        let (running, mutant) = (BTreeMap::new(), mutant.map(ToOwned::to_owned));
+        Ok(Self { addresses, id: None, nodes, ports, running, failed: None, protocol, mutant, directory })
     }
 
     /// Starts the nodes that are down. The spare one needs the identifier of the cluster.
@@ -62,8 +64,8 @@ impl Cluster {
             }
             let (mut addresses, join) = (self.addresses.clone(), self.id.filter(|_| id == SPARE));
             addresses.retain(|&peer, _| peer != SPARE || id == SPARE);
-            let settings =
-                Settings { id, listen: self.ports[&id].local_addr()?, addresses, join, mutant: self.mutant.clone() };
+            let (protocol, mutant) = (self.protocol.to_string(), self.mutant.clone());
+            let settings = Settings { id, listen: self.ports[&id].local_addr()?, addresses, join, protocol, mutant };
             self.running.insert(id, settings.spawn(self.directory.path())?);
         }
         Ok(())

@@ -7,7 +7,7 @@ use crate::recording::{Completion, REPLACEMENT, Recording, violation};
 use crate::workload::{self, PROGRESS, Workload};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::FoundDivergence;
-use proofmark_impl::kv::{Client, ClientError, ClientOptions, Request, StatusResponse};
+use proofmark_impl::kv::{Client, ClientError, ClientOptions, Protocol, Request, StatusResponse};
 use proofmark_registry::service::{Plan, Watch};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -30,11 +30,11 @@ pub(super) struct Round {
 }
 
 /// Runs a round, or the part of it before an interruption.
-pub(super) fn run(seed: u64, plan: &Plan<'_>, watch: &dyn Watch) -> io::Result<Recording> {
+pub(super) fn run(seed: u64, protocol: Protocol, plan: &Plan<'_>, watch: &dyn Watch) -> io::Result<Recording> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     LocalSet::new().block_on(&runtime, async {
         let network = Rc::default();
-        let cluster = Cluster::new(&network, plan.mutant).await?;
+        let cluster = Cluster::new(&network, protocol, plan.mutant).await?;
         let round = Rc::new(Round {
             workloads: RefCell::new((0..).zip(workload::clients(seed, &cluster.addresses, PACE)).collect()),
             cluster: RefCell::new(cluster),

@@ -5,7 +5,7 @@ use super::world::{Event, World};
 use crate::recording::{Completion, REPLACEMENT};
 use crate::workload::Workload;
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Call, Outcome, Request, Response};
+use proofmark_impl::kv::{Call, Consensus, Outcome, Request, Response};
 use proofmark_impl::replicated::Response as Reply;
 use std::time::Duration;
 
@@ -45,7 +45,7 @@ impl Client {
     }
 }
 
-impl World {
+impl<L: Consensus> World<L> {
     pub(super) fn open_session(&mut self, index: usize) {
         self.clients[index].call = Some(Request::SessionOpen.into());
         self.attempt(index);

@@ -5,7 +5,7 @@ use crate::recording::{PAUSE, POWER_LOSS};
 use crate::workload::{below, pick};
 use proofmark_conform::sim::{Dice, Fault, Faults};
 use proofmark_core::NodeId;
-use proofmark_impl::replicated::ReplicatedLog;
+use proofmark_impl::kv::Consensus;
 use std::time::Duration;
 
 #[derive(Clone, Copy, Debug)]
@@ -28,7 +28,7 @@ pub(super) fn of_messages(dice: &mut Dice) -> Faults {
     Faults { loss, duplication, delay, longest_delay: LONGEST, ..Faults::none() }
 }
 
-impl World {
+impl<L: Consensus> World<L> {
     pub(super) fn plan_faults(&mut self) {
         let [both_ways, one_way] = [false, true].map(|one_way| FaultEvent::Partition { one_way });
         for (fault, most) in

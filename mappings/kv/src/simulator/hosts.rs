@@ -2,89 +2,91 @@
 
 use super::clients::ClientEvent;
 use super::world::{Event, World};
-use crate::trace::Recorder;
 use crate::workload::{LIMITS, below};
 use proofmark_conform::sim::Fault;
-use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
+use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::drive::Observer;
-use proofmark_impl::kv::{Bug, Call, Config, Entry, RaftNode, Timer};
-use proofmark_impl::raft::{self, Membership, Message, Record};
+use proofmark_impl::kv::{Bug, Call, Config, Consensus, LogSettings, Node, Timer};
 use proofmark_impl::replicated::{self, Operation, Response, Service};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-pub(super) struct Host {
+pub(super) struct Host<L: Consensus> {
     pub(super) paused_until: Duration,
     /// Whether it was replaced, and never starts again.
     pub(super) is_retired: bool,
-    config: Config<raft::Config>,
-    disk: Vec<Record<Entry>>,
-    process: Option<Box<Process>>,
+    config: Config<L::Config>,
+    disk: Vec<L::Record>,
+    process: Option<Box<Process<L>>>,
 }
 
 #[derive(Clone)]
-pub(super) enum HostEvent {
-    Message(NodeId, Message<Entry>),
+pub(super) enum HostEvent<L: Consensus> {
+    Message(NodeId, L::Message),
     /// A call with its client and its number there.
     Call(usize, u64, Call),
-    Timer(Timer<raft::Timer>),
+    Timer(Timer<L::Timer>),
     Synced,
     /// The end of a batch of messages.
     Flush,
 }
 
 /// The state that a crash loses.
-struct Process {
+struct Process<L: Consensus> {
     id: NodeId,
-    node: RaftNode,
+    node: Node<L>,
     started: Duration,
-    recorder: Recorder,
+    recorder: Option<Box<dyn Observer<Node<L>>>>,
     /// The effects since the last write began.
-    effects: Effects<RaftNode>,
-    writing: Option<Write>,
+    effects: Effects<Node<L>>,
+    writing: Option<Write<L>>,
     /// The serial number of the event of each armed timer.
-    timers: BTreeMap<Timer<raft::Timer>, u64>,
+    timers: BTreeMap<Timer<L::Timer>, u64>,
     /// The client and the number of each unanswered call.
     callers: BTreeMap<u64, (usize, u64)>,
 }
 
 /// A write that is not synced yet.
-struct Write {
+struct Write<L: Consensus> {
     /// The serial number of the event that completes it.
     serial: u64,
-    records: Vec<Record<Entry>>,
-    outputs: Vec<Output<RaftNode>>,
-    checkpoint: Option<Vec<Record<Entry>>>,
+    records: Vec<L::Record>,
+    outputs: Vec<Output<Node<L>>>,
+    checkpoint: Option<Vec<L::Record>>,
 }
 
-impl Host {
+impl<L: Consensus> Host<L> {
     pub(super) fn new(id: NodeId, founders: BTreeMap<NodeId, String>, planted: Planted<Bug>) -> Self {
-        let mut log = raft::Config::new(id, Membership::new(founders.keys().copied(), []));
+        let mut limits = replicated::Limits::default();
         // A node that was down for a moment needs a snapshot, in several parts.
-        (log.limits.keep_entries, log.limits.snapshot_part_bytes) = (8, 512);
+        (limits.keep_entries, limits.snapshot_part_bytes) = (8, 512);
+        let millis = Duration::from_millis;
+        let (election, heartbeat) = (Wait { least: millis(300), most: millis(600) }, Wait::of(millis(100)));
+        let log =
+            L::configure(LogSettings { id, founders: founders.keys().copied().collect(), election, heartbeat, limits });
         let server = replicated::Config { id, log, snapshot_every: u64::MAX };
         let config = Config { server, founders, limits: LIMITS, planted };
         Self { paused_until: Duration::ZERO, is_retired: false, config, disk: Vec::new(), process: None }
     }
 
-    pub(super) fn node(&self) -> Option<&RaftNode> {
+    pub(super) fn node(&self) -> Option<&Node<L>> {
         self.process.as_ref().map(|process| &process.node)
     }
 }
 
-impl World {
+impl<L: Consensus> World<L> {
     /// Starts a node, unless it runs or is retired.
     pub(super) fn start(&mut self, id: NodeId) {
         let (host, trace) = (&self.hosts[id.index()], self.trace.0.clone());
         if host.process.is_some() || host.is_retired {
             return;
         }
-        let (node, effects) = RaftNode::recover(&host.config, &host.disk);
-        let recorder = Recorder::new(id, move |line| drop(trace.send(line)));
-        recorder.started(&node);
+        let (node, effects) = Node::recover(&host.config, &host.disk);
+        let recorder = self.new_recorder.map(|new| new(id, trace));
         let (timers, callers) = Default::default();
         let mut process = Process { id, node, started: self.now, recorder, effects, writing: None, timers, callers };
+        process.record(|recorder| recorder.started(&process.node));
         process.flush(self);
         self.hosts[id.index()].process = Some(Box::new(process));
     }
@@ -102,7 +104,7 @@ impl World {
         true
     }
 
-    pub(super) fn host_event(&mut self, id: NodeId, serial: u64, event: HostEvent) {
+    pub(super) fn host_event(&mut self, id: NodeId, serial: u64, event: HostEvent<L>) {
         if let Some(mut process) = self.hosts[id.index()].process.take() {
             // Like the driver, a host may take several messages before it carries out their effects.
             let is_message = matches!(event, HostEvent::Message(..));
@@ -120,12 +122,12 @@ impl World {
     }
 }
 
-impl Process {
-    fn handle(&mut self, world: &mut World, serial: u64, event: HostEvent) {
+impl<L: Consensus> Process<L> {
+    fn handle(&mut self, world: &mut World<L>, serial: u64, event: HostEvent<L>) {
         match event {
             HostEvent::Message(from, message) => {
                 if world.network.lets_through(from, self.id, &mut world.recording.fired) {
-                    self.recorder.receiving(from, &message);
+                    self.record(|recorder| recorder.receiving(from, &message));
                     self.step(world, Input::Receive { from, message });
                 }
             }
@@ -147,23 +149,29 @@ impl Process {
                     Some(checkpoint) => *disk = checkpoint,
                     None => disk.extend(write.records),
                 }
-                self.recorder.synced(serial);
+                self.record(|recorder| recorder.synced(serial));
                 self.carry_out(world, write.outputs);
             }
         }
     }
 
-    fn step(&mut self, world: &World, input: Input<RaftNode>) {
+    fn step(&mut self, world: &World<L>, input: Input<Node<L>>) {
         self.node.step_into(self.clock(world), input, &mut self.effects);
-        self.recorder.stepped(&self.node);
+        self.record(|recorder| recorder.stepped(&self.node));
     }
 
-    fn clock(&self, world: &World) -> Time {
+    fn record(&self, tell: impl FnOnce(&dyn Observer<Node<L>>)) {
+        if let Some(recorder) = &self.recorder {
+            tell(recorder.as_ref());
+        }
+    }
+
+    fn clock(&self, world: &World<L>) -> Time {
         Time::default() + world.now.saturating_sub(self.started)
     }
 
     /// Carries out the effects that need not wait, and begins the next write.
-    fn flush(&mut self, world: &mut World) {
+    fn flush(&mut self, world: &mut World<L>) {
         loop {
             let writes = self.writing.is_none() && self.effects.writes() > 0;
             let is_due = writes && world.dice.per_mille(80);
@@ -179,7 +187,7 @@ impl Process {
                 let stalls = !world.faults_are_over() && world.dice.per_mille(10);
                 let time = below(&mut world.dice, Duration::from_millis(if stalls { 600 } else { 12 }));
                 let serial = world.schedule(time, Event::Host(self.id, HostEvent::Synced));
-                self.recorder.writing(serial);
+                self.record(|recorder| recorder.writing(serial));
                 self.writing = Some(Write { serial, records: log.durable().to_vec(), outputs, checkpoint });
             } else {
                 self.carry_out(world, outputs);
@@ -187,12 +195,12 @@ impl Process {
         }
     }
 
-    fn carry_out(&mut self, world: &mut World, outputs: Vec<Output<RaftNode>>) {
+    fn carry_out(&mut self, world: &mut World<L>, outputs: Vec<Output<Node<L>>>) {
         for output in outputs {
             match output {
                 Output::Send { to, message } if to == self.id => self.step(world, Input::Receive { from: to, message }),
                 Output::Send { to, message } => {
-                    self.recorder.sending(to, &message);
+                    self.record(|recorder| recorder.sending(to, &message));
                     world.transmit(&Event::Host(to, HostEvent::Message(self.id, message)));
                 }
                 Output::Reply(reply) => {
@@ -205,7 +213,8 @@ impl Process {
                 }
                 Output::Arm { timer, wait } => {
                     let time = Duration::from_nanos(world.dice.wait(wait));
-                    self.timers.insert(timer, world.schedule(time, Event::Host(self.id, HostEvent::Timer(timer))));
+                    let serial = world.schedule(time, Event::Host(self.id, HostEvent::Timer(timer.clone())));
+                    self.timers.insert(timer, serial);
                 }
                 Output::Disarm(timer) => drop(self.timers.remove(&timer)),
             }

@@ -8,35 +8,40 @@ use crate::workload;
 use proofmark_conform::sim::{Dice, Faults, Network};
 use proofmark_core::{NodeId, Wait};
 use proofmark_impl::Planted;
-use proofmark_impl::kv::Bug;
+use proofmark_impl::drive::Observer;
+use proofmark_impl::kv::{Bug, Consensus, Node};
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
-pub(super) struct World {
+pub(super) struct World<L: Consensus> {
     pub(super) now: Duration,
     pub(super) dice: Dice,
-    pub(super) hosts: Vec<Host>,
+    pub(super) hosts: Vec<Host<L>>,
     pub(super) clients: Vec<Client>,
     pub(super) network: Network,
     /// The rates at which messages are lost, duplicated and delayed.
     pub(super) faults: Faults,
     pub(super) recording: Recording,
     pub(super) trace: (Sender<String>, Receiver<String>),
+    pub(super) new_recorder: Option<NewRecorder<L>>,
     /// The future events, by their time and a serial number.
-    queue: BTreeMap<(Duration, u64), Event>,
+    queue: BTreeMap<(Duration, u64), Event<L>>,
     serial: u64,
 }
 
+/// Makes an observer that sends the lines of a node's trace to a channel.
+pub(super) type NewRecorder<L> = fn(NodeId, Sender<String>) -> Box<dyn Observer<Node<L>>>;
+
 #[derive(Clone)]
-pub(super) enum Event {
-    Host(NodeId, HostEvent),
+pub(super) enum Event<L: Consensus> {
+    Host(NodeId, HostEvent<L>),
     Client(usize, ClientEvent),
     Fault(FaultEvent),
 }
 
-impl World {
-    pub(super) fn new(seed: u64, planted: Planted<Bug>) -> Self {
+impl<L: Consensus> World<L> {
+    pub(super) fn new(seed: u64, planted: Planted<Bug>, new_recorder: Option<NewRecorder<L>>) -> Self {
         let mut dice = Dice::of(seed, "world");
         let spare = NodeId(workload::pick(&mut dice, &[3, 3, 3, 5]));
         let mut addresses: BTreeMap<_, _> = (0..=spare.0).map(|id| (NodeId(id), format!("node{id}:1"))).collect();
@@ -53,6 +58,7 @@ impl World {
             network: Network::default(),
             recording: Recording::default(),
             trace: channel(),
+            new_recorder,
             queue: BTreeMap::new(),
             serial: 0,
         }
@@ -86,20 +92,20 @@ impl World {
     }
 
     /// Schedules an event, and returns its serial number, which is never 0.
-    pub(super) fn schedule(&mut self, after: Duration, event: Event) -> u64 {
+    pub(super) fn schedule(&mut self, after: Duration, event: Event<L>) -> u64 {
         self.serial += 1;
         self.queue.insert((self.now + after, self.serial), event);
         self.serial
     }
 
     /// Sends an event through the network, which may lose, duplicate or delay it.
-    pub(super) fn transmit(&mut self, event: &Event) {
+    pub(super) fn transmit(&mut self, event: &Event<L>) {
         for nanos in Network::copies(LATENCY, &self.faults, &mut self.dice, &mut self.recording.fired) {
             self.schedule(Duration::from_nanos(nanos), event.clone());
         }
     }
 
-    pub(super) fn ids(&self) -> impl Iterator<Item = NodeId> + use<> {
+    pub(super) fn ids(&self) -> impl Iterator<Item = NodeId> + use<L> {
         (0..self.hosts.len() as u16).map(NodeId)
     }
 
