@@ -1,6 +1,6 @@
 //! The bounds at which a model is checked, and the bugs that can be planted in it.
 
-use crate::{Constant, ConstantError, Constants, Describe, Value};
+use crate::{Constant, ConstantError, Constants, Describe, Domain, Value};
 
 /// A model with a name, constants, bounds and mutants: all that `proofmark` needs to check it.
 pub trait Catalogued: Describe + Sized {
@@ -88,6 +88,45 @@ pub struct Mutant<B> {
     pub property: &'static str,
     /// Description of the bug in one sentence, with the source of a real one.
     pub lesson: &'static str,
+}
+
+impl Bound {
+    /// Returns bounds that check all properties. A row has the name, the description, the constants in the syntax of
+    /// `--set`, and the [`Counts`]. Constants are those of the first row unless they are named; there, they have the
+    /// first value of their domain. A name that begins with `deep` selects that profile.
+    ///
+    /// ```
+    /// use proofmark_vocabulary::{Bound, Constant, Domain, Profile};
+    ///
+    /// let constant = |name| Constant { name, domain: Domain::Integer(0, 5), about: "" };
+    /// let rows = [("ci", "no crash", "servers=3", [9, 5, 3]), ("deep", "two crashes", "crashes=2", [90, 50, 7])];
+    /// let bounds = Bound::table(&["servers", "crashes"].map(constant), &rows);
+    /// assert_eq!(bounds[0].constants, [("servers", 3_i64.into()), ("crashes", 0_i64.into())]);
+    /// assert_eq!(bounds[1].constants, [("servers", 3_i64.into()), ("crashes", 2_i64.into())]);
+    /// assert_eq!(bounds[1].profile, Profile::Deep);
+    /// ```
+    ///
+    /// # Panics
+    /// If a row names a constant that is not declared, or a value outside its domain.
+    pub fn table(declared: &[Constant], rows: &[(&'static str, &'static str, &str, [u64; 3])]) -> Vec<Self> {
+        let first = |constant: &Constant| match constant.domain {
+            Domain::Integer(least, _) => (constant.name, least.into()),
+            Domain::Choice(words) => (constant.name, words[0].into()),
+            Domain::Boolean => (constant.name, false.into()),
+        };
+        let start: Vec<_> = declared.iter().map(first).collect();
+        let bound = |&(name, about, set, [generated, distinct, depth]): &(&'static str, _, &str, [u64; 3])| {
+            let set = rows[0].2.split_whitespace().chain(set.split_whitespace());
+            let chosen = Constants::choose(declared, &start, set.map(|one| one.split_once('=').unwrap_or((one, ""))));
+            let chosen = chosen.unwrap_or_else(|error| panic!("bound `{name}`: {error}"));
+            let mut constants: Vec<_> = chosen.iter().map(|(name, value)| (name, value.clone())).collect();
+            constants.sort_by_key(|(name, _)| declared.iter().position(|constant| constant.name == *name));
+            let profile = if name.starts_with("deep") { Profile::Deep } else { Profile::Ci };
+            let counts = Some(Counts { generated, distinct, depth });
+            Self { name, about, profile, constants, properties: PropertySet::All, expected: &[], counts }
+        };
+        rows.iter().map(bound).collect()
+    }
 }
 
 impl PropertySet {
