@@ -17,6 +17,7 @@ use proofmark_vocabulary::{Catalogued, Change, Constants, Describe, Model, Value
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
 use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 /// Returns the number of steps that are not decided, with the reason.
@@ -88,7 +89,16 @@ impl<P: Protocol> Links for StepLinks<P> {
         let started = Instant::now();
         let kinds: Vec<_> = cluster::<P>(plan, plan.seeds.start)?.judge().kinds().collect();
         let mut of_links: BTreeMap<Link, Judged> = links.iter().map(|&link| (link, Judged::default())).collect();
-        let judge = |seed| Ok(judge(&cluster::<P>(plan, seed)?, seed));
+        // L2 ends with the first seed that diverges, while L5 may continue.
+        let diverged = AtomicU64::new(u64::MAX);
+        let judge = |seed| {
+            let compares = links.contains(&Link::L2) && seed <= diverged.load(Ordering::Relaxed);
+            let judged = judge(&cluster::<P>(plan, seed)?, seed, compares);
+            if judged.faults.contains_key(&Link::L2) {
+                diverged.fetch_min(seed, Ordering::Relaxed);
+            }
+            Ok(judged)
+        };
         let stopped = judge_seeds(&plan.seeds, watch, judge, |batch| {
             for run in &batch {
                 for (_, all) in of_links.iter_mut().filter(|(link, all)| !all.faults.contains_key(link)) {

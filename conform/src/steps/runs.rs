@@ -204,14 +204,18 @@ pub(super) fn run<P: Protocol>(
     (nodes.into_all(), summary)
 }
 
-/// Judges the run of a seed.
-pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64) -> Judged {
+/// Judges the run of a seed. Its steps are compared with the model only if `compares`: that takes most of the time.
+pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, compares: bool) -> Judged {
     let (mut found, mut steps) = (Judged { runs: 1, ..Judged::default() }, Vec::new());
     let at = || format!("seed {seed}");
     let mut idle: Vec<_> = cluster.scenario().configs.iter().map(|_| Idle(Vec::new())).collect();
     let (nodes, summary) = run(cluster, seed, |(_, before, event, step)| {
-        let verdict = idle[event.node().index()].decide(cluster.judge(), before, &event, step);
-        found.step(cluster.judge(), &event, verdict.as_ref(), at);
+        if compares {
+            let verdict = idle[event.node().index()].decide(cluster.judge(), before, &event, step);
+            found.step(cluster.judge(), &event, verdict.as_ref(), at);
+        } else {
+            found.steps += 1;
+        }
         let reply =
             |output: &Output<P::Core>| if let Output::Reply(reply) = output { Some(reply.clone()) } else { None };
         steps.push(Seen { event, replies: step.outputs.iter().filter_map(reply).collect() });
