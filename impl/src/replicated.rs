@@ -66,7 +66,8 @@ pub struct Status {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Request<C> {
-    /// Append commands to the log. Several at once share a write and a message.
+    /// Append commands to the log. Several at once share a write and a message. If the leader fails, Multi-Paxos may
+    /// commit a command without those before it, or after commands of later leaders.
     Propose(Batch<C>),
     /// Confirm reads, so that the application can answer them from its state machine without an entry in the log. The
     /// application gives each read a number of its own, which it never uses again, even after a restart.

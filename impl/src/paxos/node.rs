@@ -52,7 +52,7 @@ impl<C: Part> Core for Paxos<C> {
         if config.planted.is(Bug::LogLost) {
             log = Log::replay(&[Record::Snapshot(Box::new(log.snapshot().clone()))]);
         } else if config.planted.is(Bug::PromiseOverwritten) {
-            log.promise(log.after(0).last().map_or(Ballot::NONE, |vote| vote.ballot), log.chosen());
+            log.promise(log.after(0).iter().map(|vote| vote.ballot).max().unwrap_or(Ballot::NONE), log.chosen());
         }
         let mut effects = Effects::none().arm(Timer::Election, config.election);
         if log.start() > 0 {

@@ -14,7 +14,7 @@ impl<C: Part> Log<C> {
                 Record::Promised { ballot, chosen } => (promised, known) = (*ballot, known.max(*chosen)),
                 Record::Accepted { ballot, after, values, chosen } => {
                     log.vote(*ballot, *after, values);
-                    known = known.max(*chosen);
+                    (promised, known) = (promised.max(*ballot), known.max(*chosen));
                 }
                 Record::Snapshot(snapshot) if snapshot.slot > log.start() => log.trim(Snapshot::clone(snapshot)),
                 Record::Snapshot(_) => {}

@@ -99,6 +99,9 @@ impl<C: Part> Paxos<C> {
             self.learn(slot, out);
             return self.acknowledge(from, out);
         }
+        if self.incoming.as_ref().is_some_and(|known| known.slot > slot) {
+            return;
+        }
         let mut bytes = self.incoming.take().filter(|known| known.slot == slot).map_or(Vec::new(), |known| known.bytes);
         let had = bytes.len() as u64;
         if offset == had {
