@@ -7,8 +7,8 @@ use proofmark_models::problems::{
     consensus, mutual_exclusion, ownership, register, replicated_log, transaction_commit, voting,
 };
 use proofmark_models::{
-    failover, failure_detector, paxos, paxos_commit, raft, raft_rules, sharding, single_decree_paxos, transactions,
-    two_phase,
+    failover, failure_detector, multi_paxos, paxos, paxos_commit, raft, raft_rules, sharding, single_decree_paxos,
+    transactions, two_phase,
 };
 
 /// Returns every model and every system of this repository.
@@ -20,6 +20,7 @@ pub fn registry() -> Registry {
         .row(replicated_log::row())
         .row(register::row())
         .row(paxos::row())
+        .row(multi_paxos::row())
         .row(raft::row())
         .row(raft_rules::row())
         .row(transaction_commit::row())
@@ -38,6 +39,7 @@ pub fn registry() -> Registry {
         .system_row(proofmark_mapping_two_phase_commit::row())
         .system_row(proofmark_mapping_lock_table::row())
         .system_row(proofmark_mapping_raft::row())
+        .system_row(proofmark_mapping_paxos::row())
         .service_row(proofmark_mapping_kv::row())
         .traces("raft", RaftTraces)
         .traces("raft-rules", RaftTraces)

@@ -93,6 +93,7 @@ const RULE: &[Row] = &[
             "proofmark-registry",
             "proofmark-model-*",
             "proofmark-mapping-raft-traces",
+            "proofmark-mapping-replicated-log",
         ],
         stateright: false,
     },

@@ -7,6 +7,7 @@
 //! ```text
 //! consensus  <-  voting  <-  single-decree-paxos
 //! replicated-log         <-  paxos
+//! replicated-log         <-  multi-paxos
 //! replicated-log         <-  raft
 //! replicated-log         <-  raft-rules
 //! register               <-  raft, its reads
@@ -46,6 +47,7 @@ pub mod locks {
 pub use proofmark_model_distributed_transactions as transactions;
 pub use proofmark_model_failover as failover;
 pub use proofmark_model_failure_detector as failure_detector;
+pub use proofmark_model_multi_paxos as multi_paxos;
 pub use proofmark_model_parts::{Few, Map, Small, Word};
 pub use proofmark_model_paxos as paxos;
 pub use proofmark_model_paxos_commit as paxos_commit;

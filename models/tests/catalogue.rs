@@ -6,6 +6,7 @@ use proofmark_models::locks::lease::LeaseLock;
 use proofmark_models::locks::naive::NaiveLock;
 use proofmark_models::locks::service::LockService;
 use proofmark_models::locks::table::LockTable;
+use proofmark_models::multi_paxos::MultiPaxos;
 use proofmark_models::paxos::Paxos;
 use proofmark_models::paxos_commit::PaxosCommit;
 use proofmark_models::problems::{
@@ -172,6 +173,7 @@ fn single_decree_paxos() {
 fn paxos() {
     // A prime, so that every bug meets constants of all kinds.
     keeps_around_its_bounds::<Paxos>(199);
+    keeps_around_its_bounds::<MultiPaxos>(61);
 }
 
 #[test]

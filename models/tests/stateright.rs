@@ -6,6 +6,7 @@ use proofmark_models::locks::lease::LeaseLock;
 use proofmark_models::locks::naive::NaiveLock;
 use proofmark_models::locks::service::LockService;
 use proofmark_models::locks::table::LockTable;
+use proofmark_models::multi_paxos::MultiPaxos;
 use proofmark_models::paxos::Paxos;
 use proofmark_models::paxos_commit::PaxosCommit;
 use proofmark_models::problems::{
@@ -59,6 +60,7 @@ fn algorithms_have_the_recorded_counts() {
     holds_up_to::<PaxosCommit>(100_000);
     holds::<SingleDecreePaxos>();
     holds::<Paxos>();
+    holds_up_to::<MultiPaxos>(100_000);
     holds::<NaiveLock>();
     holds::<LockTable>();
     holds_up_to::<LeaseLock>(30_000);

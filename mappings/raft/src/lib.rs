@@ -19,7 +19,6 @@ mod indexes;
 mod members;
 mod mutants;
 mod reads;
-mod runs;
 mod view;
 
 use explained::Explained;
@@ -30,6 +29,7 @@ use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario, St
 use proofmark_core::{Core, NodeId, Time};
 use proofmark_impl::Planted;
 use proofmark_impl::raft::{self, Bug, Bytes, Config, ENTRY_BYTES, Entry, Log, Message, Record, Request, Role};
+use proofmark_mapping_replicated_log as runs;
 use proofmark_model_raft::{self as model, Action, Change, Guard};
 use proofmark_registry::SystemRow;
 use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Temporal, Value};
@@ -386,7 +386,7 @@ impl Protocol for Raft {
     }
 
     fn judge_run(&self, run: &Run<Server>) -> Result<(), (&'static str, String)> {
-        runs::judge(run)
+        runs::judge(run, has_recovered)
     }
 
     fn properties(&self) -> Vec<Temporal<Cluster<Self>>> {
@@ -433,6 +433,18 @@ fn agree(state: &State<Server>) -> bool {
     let servers = || state.nodes().filter_map(Node::core);
     let Some(most) = servers().max_by_key(|server| server.commit()) else { return true };
     servers().all(|server| have_same(server.log(), most.log(), server.commit()))
+}
+
+/// One server leads, and all members have its log and have committed it.
+fn has_recovered(servers: &[&Server]) -> bool {
+    let leaders =
+        servers.iter().filter(|server| matches!(server.role(), Role::Leader(_)) && !server.members().is_joint());
+    leaders.max_by_key(|server| server.term()).is_some_and(|leader| {
+        let last = leader.log().last();
+        servers.iter().filter(|server| leader.members().is_member(server.config().id)).all(|server| {
+            server.log().last() == last && server.commit() == last && have_same(server.log(), leader.log(), last)
+        })
+    })
 }
 
 /// Whether two logs have the same entries up to an index, as far as no snapshot has replaced them.

@@ -1,21 +1,36 @@
-//! What the applications on the servers see in a simulated run.
+//! Client histories (L5) of any [`ReplicatedLog`]: what the applications on its servers see in a simulated run.
 
-use super::{Server, have_same};
-use proofmark_conform::steps::{CALM, Event, Node, Run};
+#![forbid(unsafe_code)]
+
+use proofmark_conform::steps::{CALM, Event, Run};
 use proofmark_core::NodeId;
-use proofmark_impl::raft::{Reply, Request, Role};
+use proofmark_impl::replicated::{ReplicatedLog, Reply, Request};
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(super) const PROPERTIES: &[&str] = &[AGREE, REQUESTED, IN_ORDER, RESTORES, READS_ALL, RECOVERS, READS_END];
-pub(super) const AGREE: &str = "all servers commit the same entries";
+/// The properties that [`judge`] checks.
+pub const PROPERTIES: &[&str] = &[AGREE, REQUESTED, IN_ORDER, RESTORES, READS_ALL, RECOVERS, READS_END];
+/// State machine safety.
+pub const AGREE: &str = "all servers commit the same entries";
 const REQUESTED: &str = "a committed command was requested";
-pub(super) const IN_ORDER: &str = "a server reports each entry once, in order";
-pub(super) const RESTORES: &str = "a snapshot is that of the entries that it replaces";
-pub(super) const READS_ALL: &str = "a read shows all that was committed before it";
-pub(super) const RECOVERS: &str = "a leader is elected and commits its log after faults cease";
+/// The order of a server's reports.
+pub const IN_ORDER: &str = "a server reports each entry once, in order";
+/// The integrity of snapshots, which clients make with [`snapshot`].
+pub const RESTORES: &str = "a snapshot is that of the entries that it replaces";
+/// Linearizability of reads.
+pub const READS_ALL: &str = "a read shows all that was committed before it";
+/// Liveness.
+pub const RECOVERS: &str = "a leader is elected and commits its log after faults cease";
 const READS_END: &str = "every read is answered or refused after faults cease";
 
-pub(super) fn judge(run: &Run<Server>) -> Result<(), (&'static str, String)> {
+/// Judges a run. `has_recovered` gets all servers at its end, and says whether one leads and all members have
+/// committed its log.
+///
+/// # Errors
+/// The property that is violated, and why.
+pub fn judge<L: ReplicatedLog<u8>>(
+    run: &Run<L>,
+    has_recovered: fn(&[&L]) -> bool,
+) -> Result<(), (&'static str, String)> {
     let mut seen = Seen { servers: vec![Application::default(); run.nodes().len()], ..Seen::default() };
     for step in run.steps() {
         let node = step.event.node();
@@ -44,7 +59,11 @@ pub(super) fn judge(run: &Run<Server>) -> Result<(), (&'static str, String)> {
             }
         }
     }
-    has_recovered(run)?;
+    let servers: Vec<_> = run.nodes().iter().filter_map(|node| node.core()).collect();
+    if servers.len() < run.nodes().len() || !has_recovered(&servers) {
+        let states: Vec<_> = run.nodes().iter().map(|node| format!("{:?}", node.core())).collect();
+        return Err((RECOVERS, format!("after {} s without faults: {}", CALM.as_secs(), states.join("; "))));
+    }
     if let Some((node, (read, _))) =
         (0..).zip(&seen.servers).find_map(|(node, server)| Some((node, server.reads.first()?)))
     {
@@ -57,7 +76,7 @@ pub(super) fn judge(run: &Run<Server>) -> Result<(), (&'static str, String)> {
     Ok(())
 }
 
-/// What the applications have seen so far.
+/// The reports to all applications so far.
 #[derive(Default)]
 struct Seen {
     requested: BTreeSet<u8>,
@@ -72,7 +91,7 @@ struct Seen {
     servers: Vec<Application>,
 }
 
-/// What one of them has seen since it has started.
+/// The reports to one application since its start.
 #[derive(Clone, Default)]
 struct Application {
     /// The index of the last entry that its server has reported.
@@ -94,8 +113,8 @@ impl Application {
     }
 }
 
-/// The snapshot of the entries up to an index. Each part has one byte.
-pub(super) fn snapshot(index: u64, parts: usize) -> Vec<u8> {
+/// Returns the snapshot of the entries up to an index. Each part has one byte.
+pub fn snapshot(index: u64, parts: usize) -> Vec<u8> {
     vec![index as u8; parts]
 }
 
@@ -140,26 +159,4 @@ impl Seen {
         }
         Err((READS_ALL, format!("server {node} answers reads with entry {last}, after {committed} were committed")))
     }
-}
-
-/// At the end, one server leads, and all have its log and have committed it.
-fn has_recovered(run: &Run<Server>) -> Result<(), (&'static str, String)> {
-    let servers: Vec<_> = run.nodes().iter().filter_map(|node| node.core()).collect();
-    let leads = |server: &&&Server| matches!(server.role(), Role::Leader(_)) && !server.members().is_joint();
-    let leader = servers.iter().filter(leads).max_by_key(|server| server.term());
-    let follows = |leader: &Server| {
-        let last = leader.log().last();
-        let is_same = |server: &&Server| {
-            server.log().last() == last && server.commit() == last && have_same(server.log(), leader.log(), last)
-        };
-        let has_log = |(id, node): (NodeId, &Node<Server>)| {
-            !leader.members().is_member(id) || node.core().is_some_and(|server| is_same(&server))
-        };
-        (0..).map(NodeId).zip(run.nodes()).all(has_log)
-    };
-    if servers.len() == run.nodes().len() && leader.is_some_and(|leader| follows(leader)) {
-        return Ok(());
-    }
-    let states: Vec<_> = run.nodes().iter().map(|node| format!("{:?}", node.core())).collect();
-    Err((RECOVERS, format!("after {} s without faults: {}", CALM.as_secs(), states.join("; "))))
 }

@@ -1,0 +1,108 @@
+//! The servers and messages of the code, as the model sees them.
+
+use super::Server;
+use proofmark_conform::cluster::Envelope;
+use proofmark_conform::steps::Node;
+use proofmark_core::NodeId;
+use proofmark_impl::paxos::{Ballot, Log, Message, Role, StopSign, Value, Vote};
+use proofmark_model_multi_paxos::{self as model, Body, Configuration, Count, Messages, Slot};
+
+/// Returns a node without the messages that wait for its disk. `first` is the configuration before any stop sign.
+pub(super) fn server(node: &Node<Server>, first: Configuration) -> model::Server {
+    let durable = Log::replay(node.disk());
+    let log = node.core().map_or(&durable, Server::log);
+    let [memory, disk] = [log, &durable].map(|log| model::Record {
+        promised: ballot(log.promised()),
+        trimmed: log.start() as Slot,
+        base: log.snapshot().stop.as_ref().map_or(first, configuration),
+        votes: log.after(0).iter().map(vote).collect(),
+    });
+    let role = match node.core().map(Server::role) {
+        None | Some(Role::Follower | Role::PreCandidate(_)) => model::Role::Follower,
+        Some(Role::Candidate(_)) => model::Role::Candidate,
+        Some(Role::Leader(leader)) => model::Role::Leader {
+            recovered: leader.recovered() as Slot,
+            rounds: leader.reads().rounds() as u16,
+            reading: leader.reads().round() > 0,
+        },
+    };
+    let (chosen, saved, disk) = (log.chosen() as Slot, durable.chosen() as Slot, (disk != memory).then_some(disk));
+    model::Server { down: node.core().is_none(), role, memory, disk, chosen, saved, unsent: Messages::default() }
+}
+
+/// Lists the messages that a candidate or a leader has counted.
+pub(super) fn remembered(server: &Server, mut add: impl FnMut(model::Message)) {
+    let (id, ballot) = (server.config().id, ballot(server.log().promised()));
+    let mut add = |from: NodeId, body| add(model::Message { ballot, from: from.0 as u8, body });
+    match server.role() {
+        Role::Candidate(reports) => {
+            for (&from, report) in reports.iter().filter(|(from, _)| **from != id) {
+                promise(server.log().chosen(), &report.votes, report.last).for_each(|body| add(from, body));
+            }
+        }
+        Role::Leader(leader) => {
+            for known in &leader.progress()[1..] {
+                add(known.id, up_to(Count::Accepted, known.accepted));
+                add(known.id, up_to(Count::Confirmed, known.round));
+            }
+        }
+        Role::Follower | Role::PreCandidate(_) => {}
+    }
+}
+
+/// Returns the model's messages that one of the code stands for.
+pub(super) fn messages(sent: &Envelope<Message<u8>>, first: Configuration) -> Vec<model::Message> {
+    let (of, bodies) = match sent.message {
+        Message::Prepare { ballot, .. } => (ballot, vec![Body::Prepare]),
+        Message::Rejected(promised) => return vec![model::Message::of_proposer(ballot(promised), Body::Prepare)],
+        Message::Promise { ballot, after, ref votes, last } => (ballot, promise(after, votes, last).collect()),
+        Message::Accept { ballot, after, ref values, chosen, round } => {
+            let proposals = (after as Slot + 1..).zip(values).map(|(slot, new)| Body::Proposal(slot, value(new)));
+            (
+                ballot,
+                proposals.chain([Body::Prepare, up_to(Count::Chosen, chosen), up_to(Count::Reads, round)]).collect(),
+            )
+        }
+        Message::Accepted { ballot, accepted, round, .. } => {
+            (ballot, vec![up_to(Count::Accepted, accepted), up_to(Count::Confirmed, round)])
+        }
+        Message::Snapshot { ballot, ref part, .. } => {
+            let snapshot = Body::Snapshot(part.slot as Slot, part.stop.as_ref().map_or(first, configuration));
+            (ballot, vec![Body::Prepare, snapshot, up_to(Count::Chosen, part.slot)])
+        }
+        Message::PreVote { .. } | Message::PreVoteGranted(_) | Message::NextPart { .. } | Message::TakeOver(_) => {
+            return Vec::new();
+        }
+    };
+    bodies.into_iter().map(|body| model::Message { ballot: ballot(of), from: sent.from.0 as u8, body }).collect()
+}
+
+pub(super) fn ballot(ballot: Ballot) -> model::Ballot {
+    model::Ballot { round: ballot.round() as u16, proposer: ballot.proposer().0 as u8 }
+}
+
+pub(super) fn value(value: &Value<u8>) -> model::Value {
+    match value {
+        Value::NoOp => model::Value::NoOp,
+        Value::Command(command) => model::Value::Command(*command),
+        Value::Stop(stop) => model::Value::Stop(configuration(stop)),
+    }
+}
+
+fn vote(vote: &Vote<u8>) -> model::Vote {
+    model::Vote { ballot: ballot(vote.ballot), value: value(&vote.value) }
+}
+
+fn configuration(stop: &StopSign) -> Configuration {
+    let voters = stop.members.voters().iter().map(|id| id.index()).collect();
+    Configuration { number: stop.number as u8, slot: stop.slot as Slot, voters }
+}
+
+fn promise(after: u64, votes: &[Vote<u8>], last: u64) -> impl Iterator<Item = Body> {
+    let reports = (after as Slot + 1..).zip(votes).map(|(slot, reported)| Body::Report(slot, vote(reported)));
+    reports.chain([Body::Promise(last as Slot)])
+}
+
+fn up_to(count: Count, number: u64) -> Body {
+    Body::UpTo(count, number as u16)
+}
