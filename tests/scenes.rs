@@ -35,6 +35,8 @@ const WHOLE: &[(&str, &[&str])] = &[
             "what is in flight fits the window",
         ],
     ),
+    ("multi-paxos", &["a server's voters are those of its last stop sign"]),
+    ("paxos.cluster", &["servers agree on chosen values"]),
     ("failure-detector", &["a suspicion ends"]),
     ("distributed-transactions", &["an ended transaction holds no lock", "non-blocking"]),
     ("naive-lock", &["every waiter is granted, times out or is cancelled"]),
@@ -90,6 +92,7 @@ const LATE: &[(&str, &[&str])] = &[
             "one valid lease at a time",
         ],
     ),
+    ("multi-paxos", &["one value per ballot"]),
     ("raft-rules", &["state machine safety"]),
     ("paxos-commit", &["AC1 agreement"]),
     ("lock-service", &["the head of the queue is incompatible, or lock-delay runs"]),
@@ -196,10 +199,11 @@ impl Seen {
         for at in 0..breadth.len() {
             let (id, from) = breadth.at(at);
             sent.push(from.map_or_else(BTreeSet::new, |(before, edge)| {
-                let scene = walk.step(breadth.at(before).0, edge).scene;
+                let scene = walk.scene(breadth.at(before).0, edge);
                 sent[before].iter().cloned().chain(scene.sent).collect()
             }));
-            for Step { action, kind, scene, .. } in walk.steps(id) {
+            for &edge in &*walk.edges(id) {
+                let ((action, kind), scene) = (walk.action(id, edge), walk.scene(id, edge));
                 let step = || format!("{place}: {action} in {}: {scene:?}", walk.value(id));
                 let within = |message: &Message| message.from < processes && message.to.is_none_or(|to| to < processes);
                 assert!(scene.process.is_some_and(|process| process < processes), "{}", step());

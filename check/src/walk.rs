@@ -65,6 +65,11 @@ pub trait Walk: Send {
     /// Description of a step from a state.
     fn step(&mut self, id: StateId, edge: Edge) -> Step;
 
+    /// Returns the scene of a step, without the work for the rest of its description.
+    fn scene(&mut self, id: StateId, edge: Edge) -> Scene {
+        self.step(id, edge).scene
+    }
+
     /// The action of an edge of a state, in words, and its kind, where the model names kinds.
     fn action(&self, id: StateId, edge: Edge) -> (String, Option<&'static str>);
 
@@ -370,6 +375,10 @@ impl<D: Describe> Walk for Space<D> {
             scene: Scene::default(),
             note: None,
         })
+    }
+
+    fn scene(&mut self, id: StateId, edge: Edge) -> Scene {
+        self.taken(id, edge).map(|(action, next)| self.model.scene(&self.states[id], action, &next)).unwrap_or_default()
     }
 
     fn action(&self, id: StateId, edge: Edge) -> (String, Option<&'static str>) {
