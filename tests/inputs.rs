@@ -87,10 +87,11 @@ fn traces_of_other_programs_are_refused_with_what_to_do() {
     std::fs::write(here.path().join("other.ndjson"), "{\"at\":1}\n{\"at\":2}\n").unwrap();
     for (arguments, says) in [
         (&["conform", "raft", "--trace", "etcd.ndjson"][..], "this is a trace of etcd's raft library"),
-        (&["conform", "paxos", "--trace", "etcd.ndjson"], "no code is linked to it"),
+        (&["conform", "voting", "--trace", "etcd.ndjson"], "no code is linked to it"),
         (&["conform", "--trace", "other.ndjson"], "its fields are `at`; expected `trace`, `system` and `constants`"),
         (&["replay", "other.ndjson"], "{\"trace\":1,\"system\":\"two-phase-commit\",\"constants\":{"),
-        (&["conform", "paxos"], "no code is linked to it"),
+        (&["conform", "multi-paxos"], "the code that is linked to it is `paxos`"),
+        (&["conform", "voting"], "no code is linked to it"),
     ] {
         let (code, out, told) = run(here.path(), arguments);
         assert!(code == 2 && out.is_empty() && told.contains(says), "{arguments:?}: {told}");

@@ -79,19 +79,25 @@ fn cutting_the_logs_of_raft_changes_no_verdict() {
 /// The explorer shows a run event by event, up to the first that the model does not explain.
 #[test]
 fn a_run_is_shown_beside_the_model() {
+    is_shown_beside("raft", "raft-vote-reset-same-term", "voted_for");
+    is_shown_beside("paxos", "paxos-ballot-not-persisted", "disk");
+}
+
+/// With the mutant, the first run ends with a difference in the field.
+fn is_shown_beside(system: &str, mutant: &str, field: &str) {
     let registry = registry();
-    let raft = registry.find_system("raft").unwrap();
-    let shown = |mutant| raft.links.beside_run(&Plan { mutant, ..Plan::default() }, 0).unwrap();
+    let system = registry.find_system(system).unwrap();
+    let shown = |mutant| system.links.beside_run(&Plan { mutant, ..Plan::default() }, 0).unwrap();
     let sound = shown(None);
     assert_eq!(sound.verdict, BesideVerdict::Explained);
     let instances = || sound.events.iter().flat_map(|event| &event.instances);
     assert!(instances().count() > 300 && instances().all(|instance| instance.model.is_some()));
 
-    let broken = shown(Some("raft-vote-reset-same-term"));
+    let broken = shown(Some(mutant));
     let BesideVerdict::Diverges(at, _) = broken.verdict else { panic!("{:?}", broken.verdict) };
     assert_eq!(at + 1, broken.events.len());
     let differences = &broken.events[at].instances[0].allowed[0].differences;
-    assert!(differences.iter().any(|difference| difference.field.contains("voted_for")), "{differences:?}");
+    assert!(differences.iter().any(|difference| difference.field.contains(field)), "{differences:?}");
 }
 
 /// Concurrent code is sound in every interleaving, of which there are as many as were recorded.

@@ -67,10 +67,16 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Conform) -> Ended {
     Ok(exit::ended(code, all))
 }
 
-/// Returns the system of that name. Of a model that has no system it is said that it lacks one.
+/// Returns the system of that name. For the name of a model, the error says which system is linked to it, if any.
 fn named<'a>(registry: &'a Registry, name: &str) -> Result<&'a SystemRow, InputError> {
     registry.find_system(name).map_err(|unknown| match registry.find(name) {
         Ok(row) if row.target.1 == Link::Model => {
+            if let Some(system) = registry.systems().iter().find(|system| system.links.model() == name) {
+                return InputError::new(format!(
+                    "{name} is a model; the code that is linked to it is `{}`",
+                    system.name
+                ));
+            }
             let unknown = unknown.to_string();
             let systems = unknown.split_once('\n').map_or("", |(_, systems)| systems);
             InputError::new(format!("{name} is a model, and no code is linked to it\n{systems}"))
