@@ -39,15 +39,29 @@ pub fn measure(mut cluster: impl Replicates, load: Load) -> f64 {
     committed as f64 / start.elapsed().as_secs_f64()
 }
 
-/// Our Raft.
+/// Our Raft and our Multi-Paxos.
 pub mod proofmark {
     use super::{Load, Replicates};
-    use proofmark_core::{Core, Effects, Input, Log, NodeId, Output, Time};
-    use proofmark_impl::raft::{Config, Membership, Raft, Reply, Request, Timer};
+    use proofmark_core::{Effects, Input, Log, NodeId, Output, Time};
+    use proofmark_impl::paxos::{self, Members, Paxos};
+    use proofmark_impl::raft::{self, Membership, Raft};
+    use proofmark_impl::replicated::{ReplicatedLog, Reply, Request};
     use std::io;
     use std::sync::Arc;
 
-    type Server = Raft<Arc<[u8]>>;
+    type Command = Arc<[u8]>;
+
+    /// Returns a cluster of Raft.
+    pub fn raft() -> impl Replicates {
+        let config = |id| raft::Config::new(id, Membership::new((0..3).map(NodeId), []));
+        Cluster::<Raft<Command>>::new(config, raft::Timer::Election)
+    }
+
+    /// Returns a cluster of Multi-Paxos.
+    pub fn paxos() -> impl Replicates {
+        let config = |id| paxos::Config::new(id, Members::new((0..3).map(NodeId), []));
+        Cluster::<Paxos<Command>>::new(config, paxos::Timer::Election)
+    }
 
     /// The servers keep their logs in memory by themselves, so nothing else has to.
     struct Forgets;
@@ -62,28 +76,25 @@ pub mod proofmark {
         }
     }
 
-    /// Its servers.
-    pub struct Cluster {
-        servers: Vec<Server>,
+    struct Cluster<L: ReplicatedLog<Command>> {
+        servers: Vec<L>,
         /// The effects of each server that were not carried out yet.
-        effects: [Effects<Server>; 3],
+        effects: [Effects<L>; 3],
         /// Takes the place of the effects that are being carried out.
-        spare: Effects<Server>,
+        spare: Effects<L>,
     }
 
-    impl Cluster {
+    impl<L: ReplicatedLog<Command>> Cluster<L> {
         /// Elects the first server.
-        #[expect(clippy::new_without_default, reason = "it does work")]
-        pub fn new() -> Self {
-            let config = |id| Config::new(NodeId(id), Membership::new((0..3).map(NodeId), []));
-            let servers = (0..3).map(|id| Server::recover(&config(id), &[]).0).collect();
+        fn new(config: impl Fn(NodeId) -> L::Config, election: L::Timer) -> Self {
+            let servers = (0..3).map(|id| L::recover(&config(NodeId(id)), &[]).0).collect();
             let mut cluster = Self { servers, effects: Default::default(), spare: Effects::none() };
-            cluster.take(NodeId(0), Input::Fired(Timer::Election));
+            cluster.take(NodeId(0), Input::Fired(election));
             cluster.deliver();
             cluster
         }
 
-        fn take(&mut self, server: NodeId, input: Input<Server>) {
+        fn take(&mut self, server: NodeId, input: Input<L>) {
             self.servers[server.index()].step_into(Time::default(), input, &mut self.effects[server.index()]);
         }
 
@@ -104,7 +115,7 @@ pub mod proofmark {
         }
     }
 
-    impl Replicates for Cluster {
+    impl<L: ReplicatedLog<Command>> Replicates for Cluster<L> {
         fn commit(&mut self, load: Load) -> usize {
             let commands = load.commands().collect();
             self.take(NodeId(0), Input::Request(Request::Propose(commands)));
@@ -217,15 +228,15 @@ pub mod omnipaxos {
     }
 
     impl Cluster {
-        /// Waits until some server leads.
+        /// Waits until some server leads. Servers collect `batch_size` commands before they store and send them.
         ///
         /// # Errors
         /// Those of the library.
-        pub fn new() -> Result<Self, ConfigError> {
+        pub fn new(batch_size: usize) -> Result<Self, ConfigError> {
             let server = |pid| {
                 let nodes = vec![1, 2, 3];
                 let cluster_config = ClusterConfig { configuration_id: 1, nodes, ..ClusterConfig::default() };
-                let server_config = ServerConfig { pid, ..ServerConfig::default() };
+                let server_config = ServerConfig { pid, batch_size, ..ServerConfig::default() };
                 OmniPaxosConfig { cluster_config, server_config }.build(MemoryStorage::default())
             };
             let servers = (1..=3).map(server).collect::<Result<_, _>>()?;

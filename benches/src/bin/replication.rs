@@ -1,4 +1,4 @@
-//! Measures how many commands three servers commit in a second: our Raft and its peers, in turn.
+//! Measures how many commands three servers commit in a second: our Raft, our Multi-Paxos and their peers, in turn.
 
 use proofmark_benches::replication::{Load, measure, omnipaxos, proofmark, raft_rs};
 use serde::Serialize;
@@ -11,9 +11,12 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 struct Line {
     #[serde(flatten)]
     load: Load,
-    proofmark: f64,
+    raft: f64,
+    paxos: f64,
     raft_rs: f64,
     omnipaxos: f64,
+    /// With the batch of the load as its `batch_size`, instead of the default of 1.
+    omnipaxos_batched: f64,
 }
 
 const RUNS: usize = 7;
@@ -22,17 +25,19 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     for bytes in [16, 256] {
         for batch in [1, 64] {
             let load = Load { bytes, batch };
-            let mut rates = [const { Vec::new() }; 3];
+            let mut rates = [const { Vec::new() }; 5];
             for _ in 0..RUNS {
-                rates[0].push(measure(proofmark::Cluster::new(), load));
-                rates[1].push(measure(raft_rs::Cluster::new()?, load));
-                rates[2].push(measure(omnipaxos::Cluster::new()?, load));
+                rates[0].push(measure(proofmark::raft(), load));
+                rates[1].push(measure(proofmark::paxos(), load));
+                rates[2].push(measure(raft_rs::Cluster::new()?, load));
+                rates[3].push(measure(omnipaxos::Cluster::new(1)?, load));
+                rates[4].push(measure(omnipaxos::Cluster::new(batch)?, load));
             }
-            let [proofmark, raft_rs, omnipaxos] = rates.map(|mut rates| {
+            let [raft, paxos, raft_rs, omnipaxos, omnipaxos_batched] = rates.map(|mut rates| {
                 rates.sort_by(f64::total_cmp);
                 (rates[RUNS / 2] / 10_000.0).round() / 100.0
             });
-            println!("{}", serde_json::to_string(&Line { load, proofmark, raft_rs, omnipaxos })?);
+            println!("{}", serde_json::to_string(&Line { load, raft, paxos, raft_rs, omnipaxos, omnipaxos_batched })?);
         }
     }
     Ok(())

@@ -7,6 +7,8 @@ mod proofmark;
 use crate::load::{self, Client};
 use crate::results::{self, Sample, name};
 use anyhow::{Context, Result, ensure};
+use proofmark_impl::paxos::Paxos;
+use proofmark_impl::raft::Raft;
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::ops::Range;
@@ -34,7 +36,10 @@ pub struct Options {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
 enum Contender {
+    /// On Raft
     Proofmark,
+    /// On Multi-Paxos
+    ProofmarkPaxos,
     Openraft,
 }
 
@@ -57,11 +62,12 @@ pub fn run(options: &Options) -> Result<()> {
     for &threads in &options.threads {
         for &clients in &options.clients {
             for contender in results::turns(&options.only, options.runs) {
-                let sample = match contender {
-                    Contender::Proofmark => measure::<proofmark::Cluster>(threads.get(), clients.get(), duration),
-                    Contender::Openraft => measure::<openraft::Cluster>(threads.get(), clients.get(), duration),
+                let measure = match contender {
+                    Contender::Proofmark => measure::<proofmark::Cluster<Raft<_>>>,
+                    Contender::ProofmarkPaxos => measure::<proofmark::Cluster<Paxos<_>>>,
+                    Contender::Openraft => measure::<openraft::Cluster>,
                 };
-                let sample = sample.with_context(|| name(&contender))?;
+                let sample = measure(threads.get(), clients.get(), duration).with_context(|| name(&contender))?;
                 eprintln!("{}, threads: {threads}, clients: {clients}: {sample}", name(&contender));
                 results.entry((threads, clients, contender)).or_default().push(sample);
             }

@@ -53,7 +53,10 @@ pub struct Options {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 enum Contender {
+    /// On Raft
     Proofmark,
+    /// On Multi-Paxos
+    ProofmarkPaxos,
     Etcd,
 }
 
@@ -100,7 +103,9 @@ pub fn run(options: &Options) -> Result<()> {
     for contender in results::turns(&options.only, options.runs) {
         let runtime = load::runtime()?;
         match contender {
-            Contender::Proofmark => runtime.block_on(turn::<proofmark::Connection>(options, contender, &mut results)),
+            Contender::Proofmark | Contender::ProofmarkPaxos => {
+                runtime.block_on(turn::<proofmark::Connection>(options, contender, &mut results))
+            }
             Contender::Etcd => runtime.block_on(turn::<etcd::Connection>(options, contender, &mut results)),
         }?;
     }
@@ -112,7 +117,7 @@ pub fn run(options: &Options) -> Result<()> {
 impl Options {
     fn program(&self, contender: Contender) -> &Path {
         match contender {
-            Contender::Proofmark => &self.server,
+            Contender::Proofmark | Contender::ProofmarkPaxos => &self.server,
             Contender::Etcd => &self.etcd,
         }
     }
@@ -120,7 +125,9 @@ impl Options {
     /// Returns the version of a server, or an error that says how to get the program.
     fn version(&self, contender: Contender) -> Result<String> {
         let advice = match contender {
-            Contender::Proofmark => "build it with `cargo build --release -p proofmark-kv`, or pass --server",
+            Contender::Proofmark | Contender::ProofmarkPaxos => {
+                "build it with `cargo build --release -p proofmark-kv`, or pass --server"
+            }
             Contender::Etcd => "install it with `apt install etcd-server`, or pass --etcd or `--only proofmark`",
         };
         let program = self.program(contender);
@@ -132,7 +139,8 @@ impl Options {
 
 /// Starts a new cluster, and runs each case once on it.
 async fn turn<S: Store>(options: &Options, contender: Contender, results: &mut Results) -> Result<()> {
-    let nodes = Nodes::start::<S>(options.program(contender), &options.directory)?;
+    let flags: &[_] = if contender == Contender::ProofmarkPaxos { &["--protocol", "paxos"] } else { &[] };
+    let nodes = Nodes::start::<S>(options.program(contender), flags, &options.directory)?;
     let result = measure::<S>(options, contender, &nodes, results).await;
     result
         .with_context(|| format!("{} failed; the logs of its nodes end with:\n{}cause", name(&contender), nodes.logs()))

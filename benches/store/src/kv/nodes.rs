@@ -27,13 +27,13 @@ pub struct Addresses {
 
 impl Nodes {
     /// Starts a new cluster with its files below `parent`.
-    pub fn start<S: Store>(program: &Path, parent: &Path) -> Result<Self> {
+    pub fn start<S: Store>(program: &Path, flags: &[&str], parent: &Path) -> Result<Self> {
         let directory = crate::scratch_directory(parent)?;
         let mut nodes = Self { addresses: free_addresses()?, processes: Vec::new(), directory };
         for index in 0..NODES {
             let mut command = Command::new(program);
             S::configure(&mut command, index, &nodes.addresses, &nodes.directory.path().join(index.to_string()));
-            command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(File::create(nodes.log(index))?);
+            command.args(flags).stdin(Stdio::null()).stdout(Stdio::null()).stderr(File::create(nodes.log(index))?);
             // Ctrl-C must not stop the servers before the clients, which would wait for their answers.
             nodes.processes.push(command.process_group(0).spawn()?);
         }
