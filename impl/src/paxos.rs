@@ -29,6 +29,7 @@ mod reads;
 mod recovery;
 mod snapshots;
 mod transfer;
+mod votes;
 
 pub use ballot::Ballot;
 pub use bug::Bug;
@@ -41,6 +42,7 @@ pub use node::{Paxos, Role};
 pub use progress::Progress;
 pub use reads::Reads;
 pub use recovery::replace_lost_quorum;
+pub use votes::Values;
 
 pub use crate::replicated::{Batch, Bytes, ConfigError, Limits, Reply, Request};
 
@@ -85,7 +87,7 @@ pub enum Message<C> {
         /// The slot before the first value.
         after: u64,
         /// The values for consecutive slots.
-        values: Batch<Value<C>>,
+        values: Values<C>,
         /// The number of slots that the leader knows to be chosen.
         chosen: u64,
         /// The round of reads that the leader confirms, 0 if there is none.
@@ -147,7 +149,7 @@ pub enum Record<C> {
         /// The slot before the first value.
         after: u64,
         /// The values.
-        values: Batch<Value<C>>,
+        values: Values<C>,
         /// The number of slots that the server knew to be chosen.
         chosen: u64,
     },

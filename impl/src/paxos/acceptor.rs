@@ -1,7 +1,6 @@
 //! The acceptor and the learner: phases 1b and 2b, and the report of chosen values.
 
-use super::{Ballot, Batch, Bug, Message, Outbox, Paxos, Record, Reply, Role, Timer, Value, Vote};
-use crate::replicated::batch;
+use super::{Ballot, Bug, Message, Outbox, Paxos, Record, Reply, Role, Timer, Values};
 use proofmark_core::{NodeId, Part, Wait};
 
 impl<C: Part> Paxos<C> {
@@ -73,7 +72,7 @@ impl<C: Part> Paxos<C> {
         &mut self,
         from: NodeId,
         after: u64,
-        mut values: Batch<Value<C>>,
+        mut values: Values<C>,
         chosen: u64,
         round: u64,
         out: &mut Outbox<C>,
@@ -81,7 +80,7 @@ impl<C: Part> Paxos<C> {
         let (had, last) = (self.log.accepted(), after.saturating_add(values.len() as u64));
         if last > after.max(had) && after.saturating_sub(had) < self.config.limits.window_entries {
             if had > after {
-                values.drain(..(had - after) as usize);
+                values = values[(had - after) as usize..].into();
             }
             self.vote(after.max(had), values, out);
         }
@@ -96,7 +95,7 @@ impl<C: Part> Paxos<C> {
 
     /// Votes in the promised ballot, in memory and on disk.
     #[inline]
-    pub(super) fn vote(&mut self, after: u64, values: Batch<Value<C>>, out: &mut Outbox<C>) {
+    pub(super) fn vote(&mut self, after: u64, values: Values<C>, out: &mut Outbox<C>) {
         let ballot = self.log.promised();
         self.log.vote(ballot, after, &values);
         out.write(Record::Accepted { ballot, after, values, chosen: self.log.chosen() });
@@ -116,17 +115,13 @@ impl<C: Part> Paxos<C> {
         if slot <= known {
             return false;
         }
-        out.reply(Self::committed(known, self.log.learn(slot)));
+        self.log.learn(slot);
+        out.reply(Reply::Committed { first: known + 1, commands: self.log.commands(known) });
         let has_stopped = self.log.stop().is_some_and(|stop| stop.slot > known);
         if has_stopped {
             // After a crash, the old voters may no longer be there to choose the stop sign again.
             out.write(self.log.promise_record());
         }
         has_stopped
-    }
-
-    #[inline]
-    pub(super) fn committed(after: u64, chosen: &[Vote<C>]) -> Reply<C> {
-        Reply::Committed { first: after + 1, commands: batch(chosen.iter().map(|vote| vote.value.command().cloned())) }
     }
 }

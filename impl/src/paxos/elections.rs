@@ -115,7 +115,7 @@ impl<C: Part> Paxos<C> {
     /// Returns the values that a new leader must propose: for each slot that of the highest ballot, or a no-op for a
     /// gap. They end with the first stop sign.
     fn recovered(&self, reports: impl Iterator<Item = Report<C>>) -> Batch<Value<C>> {
-        let mut highest = self.log.after(self.log.chosen()).to_vec();
+        let mut highest = self.log.after(self.log.chosen());
         for report in reports {
             highest.resize(highest.len().max(report.votes.len()), Vote::NONE);
             for (known, vote) in highest.iter_mut().zip(report.votes) {

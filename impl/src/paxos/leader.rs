@@ -1,7 +1,6 @@
 //! The leader: phase 2a, and the count of votes.
 
-use super::{Batch, Bug, Message, Outbox, Paxos, Progress, Reads, Reply, Role, Timer, Value};
-use crate::replicated::batch;
+use super::{Batch, Bug, Message, Outbox, Paxos, Progress, Reads, Reply, Role, Timer, Value, Values};
 use proofmark_core::{NodeId, Part};
 
 /// The state of a leader. Its members never change.
@@ -69,7 +68,7 @@ impl<C: Part> Paxos<C> {
             values.push(Value::NoOp);
         }
         if !values.is_empty() {
-            self.vote(chosen, values, out);
+            self.vote(chosen, values.into_vec().into(), out);
         }
         self.acknowledge(id, out);
         self.replicate(true, out);
@@ -92,12 +91,17 @@ impl<C: Part> Paxos<C> {
         {
             return out.reply(Reply::Busy(commands));
         }
-        self.propose(batch(commands.into_iter().map(Value::Command)), out);
+        // Both ways allocate only once.
+        let values = match commands.into_inner() {
+            Ok([command]) => [Value::Command(command)].into(),
+            Err(commands) => commands.into_vec().into_iter().map(Value::Command).collect(),
+        };
+        self.propose(values, out);
     }
 
     /// Phase 2a for the next slots.
     #[inline]
-    pub(super) fn propose(&mut self, values: Batch<Value<C>>, out: &mut Outbox<C>) {
+    pub(super) fn propose(&mut self, values: Values<C>, out: &mut Outbox<C>) {
         self.vote(self.log.accepted(), values, out);
         self.acknowledge(self.config.id, out);
         self.replicate(false, out);
@@ -136,7 +140,7 @@ impl<C: Part> Paxos<C> {
             if count == 0 && !always {
                 return;
             }
-            let values = batch(log.after(after)[..count].iter().map(|vote| vote.value.clone()));
+            let values = log.values(after, after + count as u64);
             out.send_early(known.id, Message::Accept { ballot, after, values, chosen, round });
             always = false;
         }

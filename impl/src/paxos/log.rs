@@ -1,6 +1,7 @@
 //! An acceptor's promise and votes, and the prefix that it knows to be chosen.
 
-use super::{Ballot, Bytes, Limits, StopSign};
+use super::votes::Votes;
+use super::{Ballot, Batch, Bytes, Limits, StopSign, Values};
 use crate::replicated::{ENTRY_BYTES, size};
 use proofmark_core::Part;
 use serde::{Deserialize, Serialize};
@@ -11,7 +12,7 @@ pub struct Log<C> {
     promised: Ballot,
     snapshot: Snapshot,
     /// The votes for the slots after the snapshot.
-    votes: Vec<Vote<C>>,
+    votes: Votes<C>,
     /// For each slot up to [`Self::accepted`], the size of all slots up to it.
     ends: Vec<u64>,
     chosen: u64,
@@ -52,7 +53,7 @@ pub struct Snapshot {
 
 impl<C: Part> Log<C> {
     pub(super) fn new() -> Self {
-        let (votes, ends) = Default::default();
+        let (votes, ends) = (Votes::new(), Vec::new());
         Self { promised: Ballot::NONE, snapshot: Snapshot::default(), votes, ends, chosen: 0, stop: None }
     }
 
@@ -84,7 +85,7 @@ impl<C: Part> Log<C> {
 
     /// Returns the last slot that has a vote or is trimmed.
     pub fn last(&self) -> u64 {
-        self.start() + self.votes.len() as u64
+        self.votes.last()
     }
 
     /// Returns the last chosen stop sign.
@@ -92,10 +93,34 @@ impl<C: Part> Log<C> {
         self.stop.as_ref()
     }
 
-    /// Returns the votes for the slots after one that are not trimmed.
+    /// Returns a copy of the votes for the slots after one that are not trimmed.
+    pub fn after(&self, slot: u64) -> Vec<Vote<C>> {
+        self.votes.after(slot).map(|(ballot, value)| Vote { ballot, value: value.clone() }).collect()
+    }
+
+    /// Returns the values of the slots after one, up to another.
     #[inline]
-    pub fn after(&self, slot: u64) -> &[Vote<C>] {
-        self.votes.get(slot.saturating_sub(self.start()) as usize..).unwrap_or_default()
+    pub(super) fn values(&self, after: u64, last: u64) -> Values<C> {
+        self.votes.values(after, last)
+    }
+
+    /// Returns the commands of the chosen slots after one.
+    #[inline]
+    pub(super) fn commands(&self, after: u64) -> Batch<Option<C>> {
+        if after + 1 == self.chosen {
+            return [self.votes.after(after).next().and_then(|(_, value)| value.command().cloned())].into();
+        }
+        let mut commands = Vec::with_capacity((self.chosen - after) as usize);
+        for (_, values) in self.votes.slices(after, self.chosen) {
+            commands.extend(values.iter().map(|value| value.command().cloned()));
+        }
+        commands.into()
+    }
+
+    /// Returns the last stop sign in the slots after one, up to another.
+    #[inline]
+    pub(super) fn last_stop(&self, after: u64, last: u64) -> Option<&StopSign> {
+        self.votes.slices(after, last).filter_map(|(_, values)| values.iter().rev().find_map(Value::stop)).last()
     }
 
     /// Returns the size of the slots after one, up to another that is not after [`Self::accepted`].
@@ -108,19 +133,19 @@ impl<C: Part> Log<C> {
     /// Returns the votes after a slot that fit into a message.
     pub(super) fn page(&self, after: u64, limits: &Limits) -> Vec<Vote<C>> {
         let mut bytes = 0;
-        let fits = |vote: &&Vote<C>| {
+        let fits = |vote: &Vote<C>| {
             let is_first = bytes == 0;
             bytes += vote.value.size();
             is_first || bytes <= limits.message_bytes
         };
-        self.after(after).iter().take(limits.message_entries as usize).take_while(fits).cloned().collect()
+        let votes = self.votes.after(after).map(|(ballot, value)| Vote { ballot, value: value.clone() });
+        votes.take(limits.message_entries as usize).take_while(fits).collect()
     }
 
     /// Returns the snapshot of a chosen slot that is not before [`Self::start`].
     pub(super) fn snapshot_at(&self, slot: u64, bytes: Bytes) -> Snapshot {
         let stop = if self.stop().is_some_and(|stop| stop.slot > slot) {
-            let mut replaced = self.votes[..(slot - self.start()) as usize].iter().rev();
-            replaced.find_map(|vote| vote.value.stop()).or(self.snapshot.stop.as_ref())
+            self.last_stop(self.start(), slot).or(self.snapshot.stop.as_ref())
         } else {
             self.stop()
         };
@@ -136,37 +161,29 @@ impl<C: Part> Log<C> {
 
     /// Votes for the slots after one, which is not before [`Self::accepted`].
     #[inline]
-    pub(super) fn vote(&mut self, ballot: Ballot, after: u64, values: &[Value<C>]) {
+    pub(super) fn vote(&mut self, ballot: Ballot, after: u64, values: &Values<C>) {
         assert!(after >= self.accepted(), "a slot has one value in a ballot");
-        let mut new = values.iter().map(|value| Vote { ballot, value: value.clone() });
-        let position = (after - self.start()) as usize;
-        if position > self.votes.len() {
-            self.votes.resize(position, Vote::NONE);
-        }
-        self.votes[position..].iter_mut().zip(&mut new).for_each(|(old, new)| *old = new);
-        self.votes.extend(new);
+        self.votes.set(ballot, after, values.clone());
         self.advance();
     }
 
-    /// Marks the slots up to one as chosen. Returns those that were not.
+    /// Marks the slots up to one as chosen.
     #[inline]
-    pub(super) fn learn(&mut self, slot: u64) -> &[Vote<C>] {
-        let (start, known) = (self.start(), self.chosen);
+    pub(super) fn learn(&mut self, slot: u64) {
+        let known = self.chosen;
         self.chosen = known.max(slot);
         if self.chosen > self.accepted() {
             self.advance();
         }
-        let new = &self.votes[(known - start) as usize..(self.chosen - start) as usize];
-        if let Some(stop) = new.iter().rev().find_map(|vote| vote.value.stop()) {
+        if let Some(stop) = self.last_stop(known, self.chosen) {
             self.stop = Some(stop.clone());
         }
-        new
     }
 
     /// Replaces slots by a later snapshot than the current one.
     pub(super) fn trim(&mut self, snapshot: Snapshot) {
         let count = (snapshot.slot - self.start()) as usize;
-        self.votes.drain(..count.min(self.votes.len()));
+        self.votes.trim(snapshot.slot);
         let trimmed = self.ends.drain(..count.min(self.ends.len())).next_back().unwrap_or(0);
         for end in &mut self.ends {
             *end -= trimmed;
@@ -180,20 +197,23 @@ impl<C: Part> Log<C> {
 
     /// Removes the votes after [`Self::accepted`]. Only a planted bug does that.
     pub(super) fn drop_later_votes(&mut self) {
-        self.votes.truncate(self.ends.len());
+        self.votes.truncate(self.accepted());
     }
 
     /// Moves [`Self::accepted`] as far as possible.
     #[inline]
     fn advance(&mut self) {
-        let chosen = (self.chosen - self.start()) as usize;
-        let mut end = self.ends.last().copied().unwrap_or(0);
-        for vote in &self.votes[self.ends.len()..] {
-            if (vote.ballot != self.promised || vote.ballot == Ballot::NONE) && self.ends.len() >= chosen {
+        for (ballot, values) in self.votes.slices(self.accepted(), u64::MAX) {
+            let is_current = ballot == self.promised && ballot != Ballot::NONE;
+            let most = if is_current { usize::MAX } else { self.chosen.saturating_sub(self.accepted()) as usize };
+            let mut end = self.ends.last().copied().unwrap_or(0);
+            self.ends.extend(values.iter().take(most).map(move |value| {
+                end += value.size();
+                end
+            }));
+            if most < values.len() {
                 break;
             }
-            end += vote.value.size();
-            self.ends.push(end);
         }
     }
 }

@@ -138,7 +138,7 @@ impl<C: Part> Paxos<C> {
     #[inline]
     pub(super) fn is_stopping(&self) -> bool {
         let last = self.log.accepted();
-        last > self.log.chosen() && self.log.after(last - 1)[0].value.stop().is_some()
+        last > self.log.chosen() && self.log.last_stop(last - 1, last).is_some()
     }
 
     pub(super) fn next_stop_number(&self) -> u64 {

@@ -59,8 +59,7 @@ impl<C: Part> Core for Paxos<C> {
             effects = effects.reply(Reply::Restored { index: log.start(), snapshot: log.snapshot().bytes.clone() });
         }
         if log.chosen() > log.start() {
-            let chosen = &log.after(0)[..(log.chosen() - log.start()) as usize];
-            effects = effects.reply(Self::committed(log.start(), chosen));
+            effects = effects.reply(Reply::Committed { first: log.start() + 1, commands: log.commands(log.start()) });
         }
         let (config, role) = (config.clone(), Role::Follower);
         (Self { config, log, role, leader: None, target: None, deferred: None, incoming: None }, effects)

@@ -55,7 +55,8 @@ impl<C: Part> Log<C> {
 /// 4. Erase the disks of the other servers, and add them under new identifiers.
 pub fn replace_lost_quorum<C: Part>(records: &[Record<C>], members: Members) -> Vec<Record<C>> {
     let log = Log::replay(records);
-    let stops = log.after(0).iter().filter_map(|vote| vote.value.stop()).chain(log.stop());
+    let votes = log.after(0);
+    let stops = votes.iter().filter_map(|vote| vote.value.stop()).chain(log.stop());
     let number = stops.map(|stop| stop.number).max().unwrap_or(0) + 1;
     // A command after a gap may depend on one that was chosen for the gap.
     let kept = log.after(log.chosen()).iter().take_while(|vote| vote.ballot != Ballot::NONE).count();

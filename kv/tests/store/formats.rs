@@ -91,11 +91,11 @@ fn requests_answers_and_messages_keep_their_bytes() {
 
 #[test]
 fn messages_and_records_of_paxos_keep_their_bytes() {
-    use paxos::{Ballot, Batch, Members, Message, Record, Snapshot, StopSign, Value, Vote};
+    use paxos::{Ballot, Members, Message, Record, Snapshot, StopSign, Value, Values, Vote};
     let (ballot, after, chosen, round, slot, offset) = (Ballot::new(1, NodeId(2)), 3, 4, 5, 6, 7);
     let members = Members::new([NodeId(1), NodeId(2)], [NodeId(3)]).with_accept_quorum(2);
     let stop = StopSign { number: 8, slot, members, outgoing: [NodeId(4)].into() };
-    let values: Batch<_> = vec![Value::NoOp, Value::Command(9_u8), Value::Stop(Box::new(stop.clone()))].into();
+    let values: Values<_> = vec![Value::NoOp, Value::Command(9_u8), Value::Stop(Box::new(stop.clone()))].into();
     let snapshot = Box::new(Snapshot { slot, stop: Some(stop), bytes: "a".into() });
     let messages = [
         Message::PreVote { ballot, chosen },

@@ -85,7 +85,7 @@ impl Explanation<'_> {
     fn follow(&mut self, message: &Message<u8>, window: u64) {
         match *message {
             Message::Accept { after, ref values, .. } if after < u64::from(self.server().accepted()) + window => {
-                for (slot, value) in (after as Slot + 1..).zip(values) {
+                for (slot, value) in (after as Slot + 1..).zip(values.iter()) {
                     self.attempt(Step::Accept(slot, view::value(value)));
                 }
             }

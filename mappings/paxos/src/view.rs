@@ -57,7 +57,8 @@ pub(super) fn messages(sent: &Envelope<Message<u8>>, first: Configuration) -> Ve
         Message::Rejected(promised) => return vec![model::Message::of_proposer(ballot(promised), Body::Prepare)],
         Message::Promise { ballot, after, ref votes, last } => (ballot, promise(after, votes, last).collect()),
         Message::Accept { ballot, after, ref values, chosen, round } => {
-            let proposals = (after as Slot + 1..).zip(values).map(|(slot, new)| Body::Proposal(slot, value(new)));
+            let proposals =
+                (after as Slot + 1..).zip(values.iter()).map(|(slot, new)| Body::Proposal(slot, value(new)));
             (
                 ballot,
                 proposals.chain([Body::Prepare, up_to(Count::Chosen, chosen), up_to(Count::Reads, round)]).collect(),
