@@ -14,6 +14,7 @@ use crate::tally::{Checked, Part, Tally};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::Conformance;
 use proofmark_conform::sim::Fault;
+use proofmark_impl::kv::Protocol;
 use proofmark_registry::MutantRow;
 use proofmark_registry::service::{Plan, Suite, Watch};
 use std::panic::resume_unwind;
@@ -67,13 +68,16 @@ fn run_part(part: &Part<'_>, watch: &dyn Watch, has_failed: &AtomicBool) -> Resu
     let (started, mut tally) = (Instant::now(), Tally::new(name, plan, &faults, &disruptions));
     let (mut seed, needs_coverage) = (plan.seeds.start, plan.mutant.is_none());
     loop {
+        let round_started = Instant::now();
         let recording =
             round::run(seed, *protocol, plan, watch).map_err(|error| format!("seed {seed} on {protocol}: {error}"))?;
         tally.add(Checked::new(seed, recording, &plan.links)?);
         let overtime = if needs_coverage && tally.is_vacuous() { OVERTIME } else { Duration::ZERO };
         has_failed.fetch_or(tally.has_failed(), Ordering::Relaxed);
         let is_cut_short = has_failed.load(Ordering::Relaxed) || watch.interrupted();
-        if is_cut_short || started.elapsed() >= duration.saturating_add(overtime) {
+        // Only Raft begins a round that would end late, so that the others do not lengthen the run.
+        let next_round = if *protocol == Protocol::Raft { Duration::ZERO } else { round_started.elapsed() };
+        if is_cut_short || started.elapsed() + next_round >= duration.saturating_add(overtime) {
             return Ok(tally.finish(is_cut_short, needs_coverage));
         }
         seed = seed.wrapping_add(1);
