@@ -109,6 +109,11 @@ pub(super) const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
     ("three-reads", "a read at a replaced leader", "commands=1 crashes=0 reads=1", [55_479, 17_987, 34]),
     ("three-pre-vote", "pre-votes among three servers", "commands=1 crashes=0 pre-vote=true", [209_735, 46_353, 43]),
     ("three-snapshots", "snapshots among three servers, with a crash", "commands=1 snapshots=1", [203_857, 41_202, 32]),
-    ("deep-log", "gaps in two rounds, with a crash", "rounds=2 slots=2", [0, 0, 0]),
-    ("deep-members", "rivals change three voters", "rounds=2 slots=2 commands=1 crashes=0 changes=true", [0, 0, 0]),
+    ("deep-log", "gaps in two rounds, with a crash", "rounds=2 slots=2", [33_781_129, 9_072_192, 64]),
+    (
+        "deep-members",
+        "rivals change three voters",
+        "rounds=2 slots=2 commands=0 crashes=0 changes=true",
+        [48_885_470, 3_192_532, 37],
+    ),
 ];

@@ -106,11 +106,16 @@ const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
         "servers=2 spare=1 changes=1 commands=0 trimming=true reads=1 crashes=1",
         [558_535, 82_938, 24],
     ),
-    ("deep-stop", "three voters change in three ballots", "changes=1 commands=1 slots=2 ballots=3", [0, 0, 0]),
+    (
+        "deep-stop",
+        "three voters change in three ballots",
+        "changes=1 commands=1 slots=2 ballots=3",
+        [46_315_805, 5_019_957, 39],
+    ),
     (
         "deep-stop-disk",
         "a stop sign with snapshots, a read and a lost write",
         "servers=2 spare=1 changes=1 commands=0 trimming=true reads=1 crashes=1 async-disk=true",
-        [0, 0, 0],
+        [5_587_826, 709_433, 35],
     ),
 ];
