@@ -184,6 +184,8 @@ impl Report {
     /// the report does not know the input, which is a trace from a file or a single seed.
     fn link_command(&self, found: &Conformance) -> Option<String> {
         let Conformance { system, link, mutant, runs, divergence, .. } = found;
+        // The result of a service may name a variant after its suite, as in `kv.simulator on paxos`.
+        let system = system.split(' ').next()?;
         let mut words = vec![format!("{} conform {system} --link {link}", self.run.program)];
         words.extend(words::changes::<&str, &str>([], mutant.as_deref()));
         if matches!(link, Link::L2 | Link::L5) {
