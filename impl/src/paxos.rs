@@ -10,8 +10,8 @@
 //!   the chosen prefix with another.
 //! - **A ballot ends at its first stop sign.** The leader proposes nothing after it. Once it is chosen, the next ballot
 //!   needs promises from the new voters. So acceptors need not know the members.
-//! - **An acceptor reports all slots that a candidate asks for, or none.** A candidate that lacks trimmed slots gets no
-//!   promise, so no election waits for a snapshot.
+//! - **An acceptor reports all slots that a candidate asks for, or none.** If it has trimmed some, it stands for
+//!   election itself, so no election waits for a snapshot.
 //!
 //! Left out: leases, and reads at followers.
 

@@ -164,14 +164,3 @@ pub trait StateMachine: Part {
 pub(crate) fn size<T: Serialize>(value: &T) -> u64 {
     postcard::serialize_with_flavor(value, postcard::ser_flavors::Size::default()).unwrap_or(size_of::<T>()) as u64
 }
-
-/// Collects items. This is faster than `collect`, both for one item and for many.
-#[inline]
-pub(crate) fn batch<T>(mut items: impl ExactSizeIterator<Item = T>) -> Batch<T> {
-    if items.len() == 1
-        && let Some(item) = items.next()
-    {
-        return Batch::from_buf([item]);
-    }
-    Batch::from_vec(items.collect())
-}

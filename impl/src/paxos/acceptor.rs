@@ -8,10 +8,16 @@ impl<C: Part> Paxos<C> {
         if ballot < self.log.promised() {
             return out.send(from, Message::Rejected(self.log.promised()));
         }
+        let is_new = ballot > self.log.promised();
+        self.follow(ballot, out);
         if after < self.log.start() && !self.config.planted.is(Bug::PromisesTrimmed) {
+            // The candidate may be unable to win. If this server waited for its timeout, the candidate's next ballots
+            // could defeat each of its own.
+            if is_new {
+                self.campaign(out);
+            }
             return;
         }
-        self.follow(ballot, out);
         if self.leader.is_none() {
             // The candidate needs time if the votes take many messages.
             out.arm(Timer::Election, self.config.election);

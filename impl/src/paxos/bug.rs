@@ -46,6 +46,8 @@ pub enum Bug {
     ReadsPastInProgress,
     /// A confirmation of any round of reads counts for the current one.
     StaleRoundCounted,
+    /// A read joins a round that began before it.
+    ReadJoinsRound,
     /// A leader proposes commands after a stop sign.
     ProposesAfterStop,
     /// A leader continues its ballot among the new members.

@@ -105,7 +105,12 @@ impl<C: Part> Paxos<C> {
         let is_complete = |report: &Report<C>| reached(report) >= report.last || planted.is(Bug::PartialPromiseCounted);
         if !is_complete(report) && has_grown {
             out.arm(Timer::Election, self.config.election);
-            out.send(from, Message::Prepare { ballot, after: reached(report) });
+            // Voters that have reported all are asked again, or they would time out and depose this candidate.
+            for (&voter, report) in reports.iter().filter(|(voter, _)| **voter != self.config.id) {
+                if voter == from || is_complete(report) {
+                    out.send(voter, Message::Prepare { ballot, after: reached(report) });
+                }
+            }
         } else if reports.values().filter(|report| is_complete(report)).count() >= needed {
             let reports = std::mem::take(reports).into_values().filter(is_complete);
             self.lead(self.recovered(reports), out);

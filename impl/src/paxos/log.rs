@@ -144,6 +144,7 @@ impl<C: Part> Log<C> {
 
     /// Returns the snapshot of a chosen slot that is not before [`Self::start`].
     pub(super) fn snapshot_at(&self, slot: u64, bytes: Bytes) -> Snapshot {
+        assert!((self.start()..=self.chosen).contains(&slot), "slot {slot} is trimmed or not chosen");
         let stop = if self.stop().is_some_and(|stop| stop.slot > slot) {
             self.last_stop(self.start(), slot).or(self.snapshot.stop.as_ref())
         } else {

@@ -30,8 +30,8 @@ pub struct Progress {
 /// The way in which a leader sends values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Flow {
-    /// One message. The member may have all later ones already, since it accepts slots in any order.
-    Probe,
+    /// One message, with up to this number of values. The member may have all later ones already.
+    Probe(u64),
     /// Nothing until the probe is answered, or the next heartbeat.
     Paused,
     /// As much as the window allows.
@@ -40,21 +40,21 @@ pub(super) enum Flow {
 
 impl Progress {
     pub(super) fn new(id: NodeId, is_voter: bool, sent: u64) -> Self {
-        let (flow, in_flight, parts) = (Flow::Probe, VecDeque::new(), Parts::default());
+        let (flow, in_flight, parts) = (Flow::Probe(1), VecDeque::new(), Parts::default());
         Self { id, accepted: 0, round: 0, is_voter, is_active: false, is_alive: false, sent, flow, in_flight, parts }
     }
 
     /// Returns the number of values in the next message, and counts them as sent.
     #[inline]
     pub(super) fn take<C: Part>(&mut self, log: &Log<C>, limits: &Limits) -> usize {
-        let (after, is_probe) = (self.sent, self.flow == Flow::Probe);
+        let (after, is_probe) = (self.sent, matches!(self.flow, Flow::Probe(_)));
         if self.flow == Flow::Paused || after < log.start() || self.in_flight.len() as u64 >= limits.window_messages {
             return 0;
         }
         let base = if is_probe { after } else { self.accepted };
         let room = limits.window_entries.saturating_sub(after - base);
-        // Each heartbeat repeats a probe, also to a member that is down, so it has one value.
-        let most = (log.accepted() - after).min(room).min(if is_probe { 1 } else { limits.message_entries });
+        let most = if let Flow::Probe(most) = self.flow { most } else { limits.message_entries };
+        let most = (log.accepted() - after).min(room).min(most);
         let fits = |&count: &u64| {
             let fits_message = count == 1 || log.bytes(after, after + count) <= limits.message_bytes;
             fits_message && log.bytes(base, after + count - 1) < limits.window_bytes
@@ -69,10 +69,10 @@ impl Progress {
         count as usize
     }
 
-    /// Allows another probe.
+    /// Allows another probe. Each heartbeat does that, also for a member that is down, so it has one value.
     pub(super) fn retry(&mut self) {
         if self.flow == Flow::Paused {
-            self.flow = Flow::Probe;
+            self.flow = Flow::Probe(1);
         }
     }
 
@@ -86,9 +86,10 @@ impl Progress {
         }
         let is_new = accepted > std::mem::replace(&mut self.accepted, accepted);
         if gap && accepted < self.sent {
-            (self.flow, self.sent) = (Flow::Probe, accepted);
+            let lost = self.in_flight.iter().find(|&&last| last > accepted).map_or(1, |last| last - accepted);
+            (self.flow, self.sent) = (Flow::Probe(lost), accepted);
             self.in_flight.clear();
-        } else if accepted > self.sent || accepted == self.sent && self.flow == Flow::Probe {
+        } else if accepted > self.sent || accepted == self.sent && matches!(self.flow, Flow::Probe(_)) {
             (self.flow, self.sent, self.parts) = (Flow::Stream, accepted, Parts::default());
         }
         while self.in_flight.front().is_some_and(|&last| last <= accepted) {

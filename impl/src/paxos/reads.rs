@@ -26,7 +26,12 @@ impl Reads {
         if self.confirming.is_empty() { 0 } else { self.rounds }
     }
 
-    /// Returns the reads.
+    /// Returns the reads that wait for the next round.
+    pub fn waiting(&self) -> &[u64] {
+        &self.waiting
+    }
+
+    /// Returns all reads.
     pub fn pending(&self) -> impl Iterator<Item = u64> {
         self.confirming.iter().chain(&self.waiting).copied()
     }
@@ -40,6 +45,9 @@ impl<C: Part> Paxos<C> {
         let reads = &mut leader.reads;
         if (reads.confirming.len() + reads.waiting.len()) as u64 >= self.config.limits.reads {
             return out.reply(Reply::ReadsBusy(new));
+        }
+        if self.config.planted.is(Bug::ReadJoinsRound) && reads.round() > 0 {
+            return reads.confirming.extend(new);
         }
         reads.waiting.extend(new);
         self.continue_reads(out);

@@ -1,7 +1,6 @@
 //! How a leader replicates its log and commits entries.
 
 use super::{Batch, Bug, Entry, Message, Outbox, Payload, ProgressState, Raft, Record, Reply, Role, Stamp, Timer};
-use crate::replicated::batch;
 use proofmark_core::{NodeId, Part};
 
 /// When a leader sends a message to a follower.
@@ -253,4 +252,15 @@ impl<C: Part> Raft<C> {
         out.reply(Reply::Committed { first: previous + 1, commands });
         self.answer_reads(out);
     }
+}
+
+/// Collects items. This is faster than `collect`, both for one item and for many.
+#[inline]
+fn batch<T>(mut items: impl ExactSizeIterator<Item = T>) -> Batch<T> {
+    if items.len() == 1
+        && let Some(item) = items.next()
+    {
+        return Batch::from_buf([item]);
+    }
+    Batch::from_vec(items.collect())
 }

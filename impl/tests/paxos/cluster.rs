@@ -14,6 +14,8 @@ pub(crate) struct Node {
     pub(crate) server: Server,
     pub(crate) disk: Vec<Record<String>>,
     pub(crate) timers: BTreeSet<Timer>,
+    /// Whether its disk has stalled, so that it gets no messages from itself.
+    pub(crate) stalls: bool,
     /// The state of the application: the commands, with `-` for other values.
     pub(crate) applied: Vec<String>,
     /// All other replies.
@@ -38,8 +40,8 @@ impl Cluster {
             if id.index() >= voters {
                 config.members = Members::default();
             }
-            let (disk, timers, applied, replies) = Default::default();
-            Node { server: Server::recover(&config, &[]).0, disk, timers, applied, replies }
+            let (disk, timers, stalls, applied, replies) = Default::default();
+            Node { server: Server::recover(&config, &[]).0, disk, timers, stalls, applied, replies }
         };
         let mut cluster = Self { nodes: ids(0..servers).into_iter().map(node).collect(), network: VecDeque::new() };
         (0..servers).for_each(|at| cluster.restart(at));
@@ -134,7 +136,7 @@ impl Cluster {
         let (node, mut written, mut own) = (&mut self.nodes[at], MemoryLog::new(), Vec::new());
         for output in effects.release(&mut written).unwrap() {
             match output {
-                Output::Send { to, message } if to.index() == at => own.push(message),
+                Output::Send { to, message } if to.index() == at => own.extend((!node.stalls).then_some(message)),
                 Output::Send { to, message } => self.network.push_back((at, to.index(), message)),
                 Output::Arm { timer, .. } => _ = node.timers.insert(timer),
                 Output::Disarm(timer) => _ = node.timers.remove(&timer),

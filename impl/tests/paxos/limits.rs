@@ -46,12 +46,12 @@ fn a_leader_without_answers_becomes_busy() {
 }
 
 #[test]
-fn only_a_lost_value_is_sent_again() {
+fn only_a_lost_message_is_sent_again() {
     let mut cluster = Cluster::led(2, 2, |_| {});
-    fill(&mut cluster, 20);
+    (0..20).for_each(|number| cluster.request(0, Request::Propose(vec![number.to_string(); 3].into())));
     cluster.network.remove(3);
-    assert_eq!(values(&cluster.deliver(|_| true), 1), [1; 20]);
-    assert_eq!(cluster.nodes[0].applied.len(), 20);
+    assert_eq!(values(&cluster.deliver(|_| true), 1), [3; 20]);
+    assert_eq!(cluster.nodes[0].applied.len(), 60);
 }
 
 #[test]
@@ -98,4 +98,52 @@ fn a_long_promise_arrives_in_parts() {
     let votes = |sent: Sent| if let Message::Promise { votes, .. } = sent.2 { Some(votes.len()) } else { None };
     assert_eq!(Vec::from_iter(cluster.among(&[1, 2]).into_iter().filter_map(votes)), [4, 4, 2]);
     assert_eq!(cluster.nodes[2].applied, cluster.nodes[0].applied);
+}
+
+#[test]
+fn an_acceptor_that_cannot_report_trimmed_slots_leads_instead() {
+    let mut cluster = Cluster::led(3, 3, |config| (config.pre_vote, config.limits.keep_entries) = (false, 0));
+    fill(&mut cluster, 2);
+    cluster.among(&[0, 1]);
+    cluster.compact(0);
+    cluster.restart(0);
+    cluster.fire(2, Timer::Election);
+    cluster.among(&[0, 2]);
+    assert_eq!((cluster.leaders(), cluster.nodes[2].applied.len()), (vec![0], 2));
+}
+
+#[test]
+fn no_voter_times_out_while_a_long_promise_arrives() {
+    let mut cluster = Cluster::led(5, 5, |config| (config.pre_vote, config.limits.message_entries) = (false, 1));
+    fill(&mut cluster, 10);
+    cluster.among(&[0, 1]);
+    cluster.fire(2, Timer::Election);
+    let mut armed = [0; 5];
+    while !cluster.nodes[2].server.leads() {
+        let sent @ (_, to @ 1..=3, _) = cluster.network.pop_front().unwrap() else { continue };
+        cluster.nodes[to].timers.clear();
+        cluster.receive(sent);
+        armed[to] += cluster.nodes[to].timers.len();
+    }
+    assert!(armed[1..=3].iter().all(|&times| times >= 9), "{armed:?}");
+}
+
+#[test]
+fn parts_of_different_snapshots_are_not_mixed() {
+    for changes_leader in [false, true] {
+        let mut cluster = Cluster::led(3, 3, |config| {
+            (config.pre_vote, config.limits.keep_entries, config.limits.snapshot_part_bytes) = (false, 0, 1);
+        });
+        fill(&mut cluster, 2);
+        cluster.among(&[0, 1]);
+        cluster.request(0, Request::Compact { index: 1, snapshot: "old".into() });
+        cluster.fire(0, Timer::Heartbeat);
+        cluster.deliver(|sent| !matches!(sent.2, Message::Snapshot { is_last: true, .. }));
+        let (leader, index, snapshot) = if changes_leader { (1, 1, "new") } else { (0, 2, "new two") };
+        cluster.request(leader, Request::Compact { index, snapshot: snapshot.into() });
+        cluster.fire(leader, if changes_leader { Timer::Election } else { Timer::Heartbeat });
+        let offset = |sent: Sent| if let Message::Snapshot { offset, .. } = sent.2 { Some(offset) } else { None };
+        assert_eq!(cluster.deliver(|_| true).into_iter().find_map(offset), Some(0));
+        assert_eq!(cluster.nodes[2].applied[0], "new");
+    }
 }

@@ -47,6 +47,7 @@ fn an_old_voter_tells_the_new_ones_after_a_crash() {
     cluster.restart(0);
     assert_eq!(cluster.nodes[0].server.members().voters(), &ids([1]));
     assert_ne!(cluster.nodes[1].server.members().voters(), &ids([1]));
+    assert!(!cluster.nodes[0].server.status().is_settled, "the old voter is still needed");
     cluster.pass_time(&[0, 1], 3);
     assert_eq!(cluster.leaders(), [1]);
 }
@@ -100,4 +101,15 @@ fn a_server_continues_after_the_loss_of_a_quorum() {
     cluster.propose(2, "d");
     cluster.nodes[2].applied.retain(|command| command != "-");
     assert_eq!(cluster.nodes[2].applied, ["a", "d"], "nothing after the gap is kept");
+}
+
+#[test]
+fn an_acceptor_may_know_slots_beyond_the_leaders_stop_sign() {
+    let mut cluster = overtaken(|_| {});
+    cluster.set_voters(1, [1]);
+    cluster.deliver(|sent| matches!(sent, (1, 2, Message::Accept { chosen: 0, .. }) | (2, 1, _)));
+    cluster.fire(2, Timer::Election);
+    let arrived = cluster.deliver(|sent| sent.1 != 0 && !matches!(sent.2, Message::Prepare { after: 1, .. }));
+    assert!(arrived.iter().any(|sent| matches!(sent, (1, 2, Message::Accepted { accepted: 2, .. }))));
+    assert_eq!(cluster.nodes[2].applied, ["-"]);
 }

@@ -108,8 +108,42 @@ fn a_transfer_completes_open_commands_or_ends() {
     assert!(matches!(cluster.nodes[0].replies[..], [Reply::NotLeader { leader: Some(NodeId(2)), .. }]));
     cluster.pass_time(&[0, 1], 1);
     cluster.propose(0, "a");
+    let late = Message::TakeOver(cluster.nodes[0].server.log().promised());
     cluster.request(0, Request::Transfer(NodeId(1)));
+    cluster.deliver(|_| true);
+    cluster.receive((0, 2, late));
     cluster.deliver(|_| true);
     assert_eq!(cluster.leaders(), [1]);
     assert_eq!(cluster.nodes[0].applied, ["a"]);
+}
+
+#[test]
+fn a_late_confirmation_answers_no_later_read() {
+    let mut cluster = Cluster::led(3, 3, eager);
+    cluster.request(0, Request::Read(vec![1]));
+    let asked = cluster.network.pop_front().unwrap();
+    cluster.receive(asked);
+    let confirmed = cluster.network.pop_back().unwrap();
+    cluster.request(0, Request::Read(vec![2]));
+    cluster.receive(confirmed);
+    assert_eq!(cluster.nodes[0].replies, [Reply::Readable(vec![1])]);
+}
+
+#[test]
+fn a_leader_whose_disk_stalls_steps_down() {
+    let mut cluster = Cluster::led(3, 3, |_| {});
+    cluster.nodes[0].stalls = true;
+    for command in ["a", "b"] {
+        cluster.propose(0, command);
+        cluster.deliver(|_| true);
+        cluster.fire(0, Timer::Election);
+    }
+    assert_eq!((cluster.leaders().len(), cluster.nodes[0].applied.len()), (0, 2));
+}
+
+#[test]
+fn no_ballot_begins_without_an_accept_quorum() {
+    let mut cluster = Cluster::new(5, 5, |config| config.members = config.members.clone().with_accept_quorum(4));
+    cluster.pass_time(&[0, 1, 2], 3);
+    assert_eq!(cluster.nodes[0].server.log().promised().round(), 0);
 }

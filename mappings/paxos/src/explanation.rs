@@ -65,9 +65,7 @@ impl Explanation<'_> {
     fn receive(&mut self, message: &Message<u8>, window: u64) {
         let promised = self.server().memory.promised;
         match *message {
-            Message::Prepare { ballot, after } if after >= u64::from(self.server().memory.trimmed) => {
-                self.attempt(Step::Promise(view::ballot(ballot)));
-            }
+            Message::Prepare { ballot, .. } => _ = self.attempt(Step::Promise(view::ballot(ballot))),
             Message::Rejected(ballot) | Message::Accept { ballot, .. } | Message::Snapshot { ballot, .. } => {
                 if view::ballot(ballot) > promised {
                     self.attempt(Step::Promise(view::ballot(ballot)));
@@ -75,7 +73,7 @@ impl Explanation<'_> {
                 self.follow(message, window);
             }
             // It may reject these, or ask for more votes.
-            Message::Prepare { .. } | Message::PreVote { .. } | Message::Promise { .. } => {}
+            Message::PreVote { .. } | Message::Promise { .. } => {}
             _ => return,
         }
         self.attempt(Step::Answer);

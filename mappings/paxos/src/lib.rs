@@ -247,6 +247,9 @@ impl Protocol for Paxos {
             Temporal::always("servers agree on chosen values", |_, state| agree(state)),
             can("can choose a value", |server| server.log().chosen() > 0),
         ];
+        if self.clients.reads > 0 {
+            properties.push(Temporal::step(READS_WAIT, |_, before, event, after| reads_wait(before, event, after)));
+        }
         if self.clients.changes {
             properties.push(can("new members can choose a value", |server| {
                 server.log().stop().is_some_and(|stop| stop.slot < server.log().chosen())
@@ -261,10 +264,24 @@ fn agree(state: &State<Server>) -> bool {
     let logs = || state.nodes().filter_map(Node::core).map(Server::log).filter(|log| log.chosen() > 0);
     logs().enumerate().all(|(before, one)| {
         logs().take(before).all(|other| {
-            let mut both = one.start().max(other.start())..one.chosen().min(other.chosen());
-            both.all(|slot| one.after(slot)[0].value == other.after(slot)[0].value)
+            let start = one.start().max(other.start());
+            let count = one.chosen().min(other.chosen()).saturating_sub(start) as usize;
+            one.after(start)
+                .into_iter()
+                .zip(other.after(start))
+                .take(count)
+                .all(|(one, other)| one.value == other.value)
         })
     })
+}
+
+/// The model has rounds, and no single reads. Until a new round begins, all that were asked for must wait.
+fn reads_wait(before: &State<Server>, event: &Event<Server>, after: &State<Server>) -> bool {
+    let [Some(before), Some(after)] = [before, after].map(|state| state.node(event.node()).core()) else { return true };
+    let (Role::Leader(old), Role::Leader(new)) = (before.role(), after.role()) else { return true };
+    let asked = if let Event::Request(_, Request::Read(reads)) = event { &reads[..] } else { &[] };
+    (before.log().promised(), old.reads().rounds()) != (after.log().promised(), new.reads().rounds())
+        || old.reads().waiting().iter().chain(asked).eq(new.reads().waiting())
 }
 
 /// A voter of settled members leads, and all members know that all of its proposals are chosen.
@@ -280,3 +297,5 @@ fn has_recovered(servers: &[&Server]) -> bool {
 pub fn row() -> SystemRow {
     SystemRow::of_protocol::<Paxos>()
 }
+
+const READS_WAIT: &str = "a read waits for a round that begins after it";

@@ -1,5 +1,6 @@
 //! The bugs of the code, with the evidence that must catch each.
 
+use super::READS_WAIT;
 use proofmark_conform::links::{CodeMutant, Link};
 use proofmark_conform::steps::{REFINES, TAKES_ALL};
 use proofmark_impl::paxos::Bug;
@@ -158,6 +159,13 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         bound: "reads",
         expected: &[EXPLORED, SIMULATED, (Link::L3, "BeginRead")],
         lesson: "a confirmation must follow the read",
+    },
+    CodeMutant {
+        name: "read-joins-round",
+        bug: Bug::ReadJoinsRound,
+        bound: "reads",
+        expected: &[(Link::L1, READS_WAIT)],
+        lesson: "the confirmations of a round that has begun may be older than the read",
     },
     CodeMutant {
         name: "proposes-after-stop",
