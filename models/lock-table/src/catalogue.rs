@@ -75,6 +75,14 @@ pub enum Bug {
     HealsTooSoon,
     /// An upgrader that has waited is told that it has the stronger mode, and keeps the weaker one.
     UpgradeInName,
+    /// A request overtakes a waiter whose time is up.
+    OvertakesWithoutBound,
+    /// A request overtakes a waiting upgrade.
+    OvertakesUpgrader,
+    /// A request overtakes waiters that the policy would not let wait for it.
+    OvertakesAtAnyAge,
+    /// A woken waiter that leaves does not pass the wakeup on.
+    LeaveKeepsWakeup,
 }
 
 impl Catalogued for LockTable {

@@ -8,11 +8,15 @@
 //! together; a try or a request that is refused, since it changes nothing. Time is not modelled: who waits may time out
 //! at any moment. What an owner knows is kept apart from what the table holds, or no grant could ever be lost.
 //!
+//! [`LockTable`] has the rules, and is the model of strict order. [`FairTable`] adds the choice of eventual fairness
+//! and its two actions; it is the model that [`row`] registers.
+//!
 //! It refines [`mutual_exclusion`](proofmark_model_problems::mutual_exclusion), key by key.
 
 #![forbid(unsafe_code)]
 
 mod catalogue;
+mod fair;
 mod mode;
 mod properties;
 mod refinement;
@@ -22,6 +26,7 @@ mod waiters;
 mod waits;
 
 pub use catalogue::Bug;
+pub use fair::{FairTable, Step};
 pub use mode::Mode;
 pub use waiters::{Grant, Waiters};
 
@@ -170,7 +175,7 @@ impl LockTable {
         self.require(s.mode(o, k).is_none(), Guard::NotHeld)?;
         // What was seen before the last release is that the key is held.
         let stale = self.bug == Some(Bug::DecidesOnStale) && self.others(s, o, k).next().is_none();
-        if self.is_grantable(s, k, mode) && !stale {
+        if self.is_grantable(s, o, k, mode) && !stale {
             return Ok(self.granted_at_once(s, o, k, mode));
         }
         self.wait(s, o, k, mode, s.waiters[k].len())
@@ -180,10 +185,10 @@ impl LockTable {
     fn try_lock(&self, s: &State, o: usize, k: usize, mode: Mode) -> Result<State, Guard> {
         self.require_may_ask(s, o)?;
         self.require(s.mode(o, k).is_none(), Guard::NotHeld)?;
-        if self.bug == Some(Bug::TryStays) && !self.is_grantable(s, k, mode) {
+        if self.bug == Some(Bug::TryStays) && !self.is_grantable(s, o, k, mode) {
             return Ok(Self::joined(s, k, s.waiters[k].len(), o, mode));
         }
-        self.require(self.is_grantable(s, k, mode), Guard::Grantable)?;
+        self.require(self.is_grantable(s, o, k, mode), Guard::Grantable)?;
         Ok(self.granted_at_once(s, o, k, mode))
     }
 
@@ -308,10 +313,25 @@ impl LockTable {
 
 /// What the table does.
 impl LockTable {
-    /// Rule 1: there is no waiter, and the mode is compatible with every holder's.
-    fn is_grantable(&self, s: &State, k: usize, mode: Mode) -> bool {
+    /// Rule 1: there is no waiter, or rule 11 allows overtaking, and the mode is compatible with every holder's.
+    fn is_grantable(&self, s: &State, o: usize, k: usize, mode: Mode) -> bool {
         let barges = self.bug == Some(Bug::Barges);
-        (s.waiters[k].is_empty() || barges) && self.holders(s, k).all(|(_, held)| mode.is_compatible(held))
+        (s.waiters[k].is_empty() || barges || self.may_overtake(s, o, k))
+            && self.holders(s, k).all(|(_, held)| mode.is_compatible(held))
+    }
+
+    /// Rule 11: the first waiter is no upgrader, its time is not up, and the policy lets all waiters wait for `o`.
+    fn may_overtake(&self, s: &State, o: usize, k: usize) -> bool {
+        let waiters = s.waiters[k];
+        let Some(head) = waiters.head() else { return false };
+        let may_wait = |(waiter, _)| match self.policy {
+            Policy::Detect => true,
+            Policy::WaitDie => waiter < o,
+            Policy::WoundWait => waiter > o,
+        };
+        (waiters.place_of(head) == Some(0) || self.bug == Some(Bug::OvertakesUpgrader))
+            && (!waiters.is_due() || self.bug == Some(Bug::OvertakesWithoutBound))
+            && (waiters.iter().all(may_wait) || self.bug == Some(Bug::OvertakesAtAnyAge))
     }
 
     /// The mode is compatible with every other holder's.
@@ -349,10 +369,19 @@ impl LockTable {
         after
     }
 
-    /// Rule 6.
+    /// Rules 6 and 10: a waiter that retries is woken instead of being granted the key.
     fn serve(&self, s: &State, k: usize) -> State {
+        let mut after = self.grant_while(s, k, |o| !s.waiters[k].retries(o));
+        if self.next_to_serve(&after, k).is_some_and(|(o, _)| after.waiters[k].retries(o)) {
+            after.waiters[k] = after.waiters[k].with_woken(true);
+        }
+        after
+    }
+
+    /// Grants the key to the first waiter for as long as that is compatible and eligible.
+    fn grant_while(&self, s: &State, k: usize, is_eligible: impl Fn(usize) -> bool) -> State {
         let mut after = *s;
-        while let Some((o, mode)) = self.next_to_serve(&after, k) {
+        while let Some((o, mode)) = self.next_to_serve(&after, k).filter(|&(o, _)| is_eligible(o)) {
             let before = after.mode(o, k);
             if before.is_none() || self.bug != Some(Bug::UpgradeInName) {
                 after = self.begun(&after, o, k, mode);
@@ -386,7 +415,8 @@ impl LockTable {
             return after;
         }
         after.waiters[k] = after.waiters[k].without(o);
-        if self.bug == Some(Bug::LeavesQuietly) { after } else { self.serve(&after, k) }
+        let keeps_wakeup = self.bug == Some(Bug::LeaveKeepsWakeup) && s.waiters[k].is_woken();
+        if self.bug == Some(Bug::LeavesQuietly) || keeps_wakeup { after } else { self.serve(&after, k) }
     }
 
     /// A holding begins, and a conversion ends the one before in the same moment. Rule 9 gives its sequencer.
@@ -460,6 +490,31 @@ impl State {
 }
 
 impl LockTable {
+    /// Passes each candidate for an action to `add`.
+    fn list_actions(&self, s: &State, mut add: impl FnMut(Action)) {
+        for k in 0..self.keys {
+            let (once, twice) = (self.has_room(s, k, 1), self.has_room(s, k, 2));
+            for o in 0..self.owners {
+                add(Action::Release(o, k));
+                if once {
+                    let asks = [Action::Request, Action::Try, Action::Downgrade];
+                    asks.iter().flat_map(|ask| self.modes.iter().map(move |&mode| ask(o, k, mode))).for_each(&mut add);
+                }
+                if twice {
+                    self.modes.iter().map(|&mode| Action::Upgrade(o, k, mode)).for_each(&mut add);
+                }
+            }
+        }
+        for o in 0..self.owners {
+            [Action::Learn(o), Action::Cancel(o), Action::TimeOut(o)].into_iter().for_each(&mut add);
+            match self.policy {
+                Policy::Detect => add(Action::Victim(o)),
+                Policy::WaitDie => {}
+                Policy::WoundWait => add(Action::Die(o)),
+            }
+        }
+    }
+
     /// Whether there is room in the budget for what an ask may come to, and all that others have asked for: a grant is
     /// one more generation at most, and that of an upgrade another one, for it may be taken back. So the budget
     /// cuts what is asked for and never what the table does.
@@ -480,27 +535,7 @@ impl Model for LockTable {
     }
 
     fn actions(&self, s: &State, actions: &mut Vec<Action>) {
-        for k in 0..self.keys {
-            let (once, twice) = (self.has_room(s, k, 1), self.has_room(s, k, 2));
-            for o in 0..self.owners {
-                actions.push(Action::Release(o, k));
-                if once {
-                    let asks = [Action::Request, Action::Try, Action::Downgrade];
-                    actions.extend(asks.iter().flat_map(|ask| self.modes.iter().map(move |&mode| ask(o, k, mode))));
-                }
-                if twice {
-                    actions.extend(self.modes.iter().map(|&mode| Action::Upgrade(o, k, mode)));
-                }
-            }
-        }
-        for o in 0..self.owners {
-            actions.extend([Action::Learn(o), Action::Cancel(o), Action::TimeOut(o)]);
-            match self.policy {
-                Policy::Detect => actions.push(Action::Victim(o)),
-                Policy::WaitDie => {}
-                Policy::WoundWait => actions.push(Action::Die(o)),
-            }
-        }
+        self.list_actions(s, |action| actions.push(action));
     }
 
     #[inline]
@@ -515,5 +550,5 @@ impl Model for LockTable {
 
 /// Returns the model as a row of a registry.
 pub fn row() -> Row {
-    Row::of::<LockTable>()
+    Row::of::<FairTable>()
 }

@@ -2,50 +2,77 @@
 
 use super::refinement::ExcludesMutually;
 use super::{
-    Action, Grant, Guard, LockTable, MOST_KEYS, MOST_OWNERS, Mode, Policy, State, Waiters, of_mode, place, scene,
+    Action, Grant, Guard, LockTable, MOST_KEYS, MOST_OWNERS, Mode, Policy, State, Step, Waiters, of_mode, place, scene,
 };
 use proofmark_model_parts::{drawn, guarded};
 use proofmark_vocabulary::{Describe, Fairness, Property, Temporal, Value};
 
-pub(super) fn of_states(m: &LockTable) -> Vec<Property<LockTable>> {
-    let mut properties: Vec<Property<LockTable>> = vec![
-        Property::always("compatible modes only", compatible_modes),
-        Property::always("the head of the queue is incompatible", head_incompatible),
-        Property::always("upgraders come first", upgraders_first),
-        Property::always("a grant is never lost", grant_kept),
-        Property::always("who knows of a holding has it", known_is_held),
-        Property::always("no lost wakeup", no_lost_wakeup),
+/// A model with the rules of the lock table. The properties are stated once for both such models.
+pub(super) trait Table: Describe<State = State, Action: Copy + Into<Step>> {
+    fn rules(&self) -> &LockTable;
+
+    fn is_eventual(&self) -> bool;
+}
+
+impl Table for LockTable {
+    fn rules(&self) -> &LockTable {
+        self
+    }
+
+    fn is_eventual(&self) -> bool {
+        false
+    }
+}
+
+/// States a property of the rules for the model `M`. A function cannot do this, since conditions capture nothing.
+macro_rules! property {
+    ($kind:ident, $name:literal, $holds:expr) => {
+        Property::$kind($name, |m: &M, s| {
+            let holds: fn(&LockTable, &State) -> bool = $holds;
+            holds(m.rules(), s)
+        })
+    };
+}
+
+pub(super) fn of_states<M: Table>(m: &LockTable) -> Vec<Property<M>> {
+    let mut properties: Vec<Property<M>> = vec![
+        property!(always, "compatible modes only", compatible_modes),
+        property!(always, "the head of the queue is incompatible", head_incompatible),
+        property!(always, "upgraders come first", upgraders_first),
+        property!(always, "a grant is never lost", grant_kept),
+        property!(always, "who knows of a holding has it", known_is_held),
+        property!(always, "no lost wakeup", no_lost_wakeup),
     ];
     properties.push(match m.policy {
-        Policy::Detect => Property::always("a cycle of waits has a victim", cycle_has_victim),
-        Policy::WaitDie => Property::always("no cycle of waits", |m, s| !m.has_cycle(s)),
-        Policy::WoundWait => Property::always("a cycle of waits has a wounded waiter", cycle_has_wounded),
+        Policy::Detect => property!(always, "a cycle of waits has a victim", cycle_has_victim),
+        Policy::WaitDie => property!(always, "no cycle of waits", |m, s| !m.has_cycle(s)),
+        Policy::WoundWait => property!(always, "a cycle of waits has a wounded waiter", cycle_has_wounded),
     });
     if m.policy == Policy::WoundWait {
-        properties.push(Property::always("who is through is healed", through_is_healed));
+        properties.push(property!(always, "who is through is healed", through_is_healed));
     }
-    properties.push(Property::sometimes("can hold", |m, s| m.every_holding(s).next().is_some()));
+    properties.push(property!(sometimes, "can hold", |m, s| m.every_holding(s).next().is_some()));
     properties.extend(m.what_can_be());
     properties
 }
 
 impl LockTable {
     /// What can happen where the constants allow it.
-    fn what_can_be(&self) -> Vec<Property<Self>> {
+    fn what_can_be<M: Table>(&self) -> Vec<Property<M>> {
         let has = |mode| self.modes.contains(&mode);
         let (many, shared) = (self.owners > 1, has(Mode::Shared));
         let waits_in_cycles = self.cycles() && self.policy != Policy::WaitDie;
-        let candidates: [(bool, Property<Self>); 8] = [
-            (many, Property::sometimes("can be granted after a wait", |m, s| m.is_granted(s, false))),
-            (many && shared, Property::sometimes("can share", |m, s| m.shares(s, |_, _| true))),
-            (many && shared, Property::sometimes("can be granted an upgrade", |m, s| m.is_granted(s, true))),
-            (self.owners > 2 && shared, Property::sometimes("can block a writer by a group", group_blocks)),
-            (self.owners > 2 && shared, Property::sometimes("can serve the writer next", writer_served_next)),
-            (waits_in_cycles, Property::sometimes("can wait in a cycle", Self::has_cycle)),
-            (many && has(Mode::IntentionExclusive), Property::sometimes("can intend to write together", intend)),
+        let candidates: [(bool, Property<M>); 8] = [
+            (many, property!(sometimes, "can be granted after a wait", |m, s| m.is_granted(s, false))),
+            (many && shared, property!(sometimes, "can share", |m, s| m.shares(s, |_, _| true))),
+            (many && shared, property!(sometimes, "can be granted an upgrade", |m, s| m.is_granted(s, true))),
+            (self.owners > 2 && shared, property!(sometimes, "can block a writer by a group", group_blocks)),
+            (self.owners > 2 && shared, property!(sometimes, "can serve the writer next", writer_served_next)),
+            (waits_in_cycles, property!(sometimes, "can wait in a cycle", Self::has_cycle)),
+            (many && has(Mode::IntentionExclusive), property!(sometimes, "can intend to write together", intend)),
             (
                 many && has(Mode::Update) && self.generations > 2,
-                Property::sometimes("can join with a new generation", joined_by_new_generation),
+                property!(sometimes, "can join with a new generation", joined_by_new_generation),
             ),
         ];
         candidates.into_iter().filter(|(possible, _)| *possible).map(|(_, property)| property).collect()
@@ -79,6 +106,14 @@ impl LockTable {
         self.grants(s).any(|(_, grant)| grant.before.is_some() == upgrade)
     }
 
+    /// The first waiter conflicts with a holder, or has been woken to take the key.
+    pub(super) fn first_has_reason_to_wait(&self, s: &State, k: usize) -> bool {
+        let waiters = s.waiters[k];
+        waiters.first().is_none_or(|(o, mode)| {
+            waiters.is_woken() && waiters.retries(o) || self.others(s, o, k).any(|(_, held)| !mode.is_compatible(held))
+        })
+    }
+
     fn lines(&self, s: &State) -> impl Iterator<Item = (usize, Waiters)> {
         s.waiters.into_iter().enumerate().take(self.keys)
     }
@@ -88,12 +123,8 @@ fn compatible_modes(m: &LockTable, s: &State) -> bool {
     !m.shares(s, |mode, other| !mode.is_compatible(other))
 }
 
-/// The first waiter is never one that could be granted.
 fn head_incompatible(m: &LockTable, s: &State) -> bool {
-    m.lines(s).all(|(k, waiters)| {
-        let conflicts = |(o, mode): (usize, Mode)| m.others(s, o, k).any(|(_, held)| !mode.is_compatible(held));
-        waiters.first().is_none_or(conflicts)
-    })
+    (0..m.keys).all(|k| m.first_has_reason_to_wait(s, k))
 }
 
 /// Or an upgrader would wait for one that waits for it.
@@ -165,7 +196,7 @@ fn joined_by_new_generation(m: &LockTable, s: &State) -> bool {
 }
 
 /// A holding that begins has a greater sequencer than every earlier one that it conflicts with.
-fn sequencers_grow(m: &LockTable, before: &State, _: &Action, after: &State) -> bool {
+fn sequencers_grow(m: &LockTable, before: &State, _: Option<Action>, after: &State) -> bool {
     m.every_holding(after).all(|(o, k, mode)| {
         let at = place(o, k);
         let lasts = before.mode(o, k) == Some(mode) && before.sequencer.get(at) == after.sequencer.get(at);
@@ -176,33 +207,33 @@ fn sequencers_grow(m: &LockTable, before: &State, _: &Action, after: &State) -> 
 }
 
 /// A holding ends by its owner's release, or by its owner's not wanting it any more before it knows of it.
-fn only_the_owner(m: &LockTable, before: &State, action: &Action, after: &State) -> bool {
+fn only_the_owner(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
     let ended = |&(o, k, _): &(usize, usize, Mode)| after.mode(o, k).is_none();
-    m.every_holding(before).filter(ended).all(|(o, k, _)| match *action {
-        Action::Release(owner, key) => (owner, key) == (o, k),
-        Action::Cancel(owner) => owner == o && before.grant.get(o) == Some(Grant { key: k, before: None }),
+    m.every_holding(before).filter(ended).all(|(o, k, _)| match action {
+        Some(Action::Release(owner, key)) => (owner, key) == (o, k),
+        Some(Action::Cancel(owner)) => owner == o && before.grant.get(o) == Some(Grant { key: k, before: None }),
         _ => false,
     })
 }
 
 /// A holding changes its mode when its owner converts it, is served an upgrade or takes one back.
-fn conversion_alone(m: &LockTable, before: &State, action: &Action, after: &State) -> bool {
+fn conversion_alone(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
     let unlike = |o, k| {
         after.mode(o, k).is_some_and(|mode| Some(mode) != before.mode(o, k))
             || before.sequencer.get(place(o, k)) != after.sequencer.get(place(o, k))
     };
     let changed = |&(o, k, _): &(usize, usize, Mode)| after.mode(o, k).is_some() && unlike(o, k);
-    m.every_holding(before).filter(changed).all(|(o, k, _)| match *action {
-        Action::Upgrade(owner, key, _) | Action::Downgrade(owner, key, _) if (owner, key) == (o, k) => true,
-        Action::Cancel(owner) if owner == o => true,
+    m.every_holding(before).filter(changed).all(|(o, k, _)| match action {
+        Some(Action::Upgrade(owner, key, _) | Action::Downgrade(owner, key, _)) if (owner, key) == (o, k) => true,
+        Some(Action::Cancel(owner)) if owner == o => true,
         _ => before.waiters[k].place_of(o).is_some() && after.waiters[k].place_of(o).is_none(),
     })
 }
 
 /// Who upgrades keeps its holding until it has the stronger one, and nobody comes to hold the key meanwhile.
-fn upgrade_is_atomic(m: &LockTable, before: &State, action: &Action, after: &State) -> bool {
-    let begins = match *action {
-        Action::Upgrade(o, k, _) => before.mode(o, k).is_none() || after.mode(o, k).is_some(),
+fn upgrade_is_atomic(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
+    let begins = match action {
+        Some(Action::Upgrade(o, k, _)) => before.mode(o, k).is_none() || after.mode(o, k).is_some(),
         _ => true,
     };
     let kept = |(o, k, mode): (usize, usize, Mode)| {
@@ -217,12 +248,13 @@ fn upgrade_is_atomic(m: &LockTable, before: &State, action: &Action, after: &Sta
 }
 
 /// To release what one does not hold changes nothing.
-fn release_is_idempotent(_: &LockTable, before: &State, action: &Action, after: &State) -> bool {
-    !matches!(*action, Action::Release(o, k) if before.mode(o, k).is_none()) || before == after
+fn release_is_idempotent(_: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
+    !matches!(action, Some(Action::Release(o, k)) if before.mode(o, k).is_none()) || before == after
 }
 
-/// Whoever gains something was ahead of all who wait on.
-fn no_barging(m: &LockTable, before: &State, _: &Action, after: &State) -> bool {
+/// An owner that gains a lock was ahead of all that still wait. The only exception is a new request under eventual
+/// fairness, while no upgrader waits and the time of the queue's head is not up.
+fn no_barging(m: &LockTable, before: &State, _: Option<Action>, after: &State) -> bool {
     let gained = |&(o, k, mode): &(usize, usize, Mode)| before.mode(o, k).is_none_or(|old| mode.is_stronger(old));
     before.held == after.held
         || m.every_holding(after).filter(gained).all(|(o, k, _)| {
@@ -231,21 +263,22 @@ fn no_barging(m: &LockTable, before: &State, _: &Action, after: &State) -> bool 
                 Some(_) => LockTable::upgraders(before, k).count(),
                 None => waiters.len(),
             });
-            waiters.iter().take(ahead).all(|(other, _)| after.waiters[k].place_of(other).is_none())
+            let overtakes = |other| waiters.place_of(o).is_none() && waiters.retries(other) && !waiters.is_due();
+            waiters.iter().take(ahead).all(|(other, _)| overtakes(other) || after.waiters[k].place_of(other).is_none())
         })
 }
 
 /// A try is granted, and known, and changes nothing else; or it changes nothing.
-fn try_leaves_no_trace(_: &LockTable, before: &State, action: &Action, after: &State) -> bool {
-    let Action::Try(o, k, mode) = *action else { return true };
+fn try_leaves_no_trace(_: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
+    let Some(Action::Try(o, k, mode)) = action else { return true };
     let granted = after.mode(o, k) == Some(mode) && after.known.contains(place(o, k));
     let quiet = (before.waiters, before.asking, before.wounded) == (after.waiters, after.asking, after.wounded);
     before == after || granted && quiet
 }
 
 /// Who leaves waits nowhere, and holds what it held before it asked.
-fn cancel_leaves_no_trace(m: &LockTable, before: &State, action: &Action, after: &State) -> bool {
-    let (Action::Cancel(o) | Action::TimeOut(o) | Action::Victim(o) | Action::Die(o)) = *action else { return true };
+fn cancel_leaves_no_trace(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
+    let Some(Action::Cancel(o) | Action::TimeOut(o) | Action::Victim(o) | Action::Die(o)) = action else { return true };
     let had = |k| match before.grant.get(o) {
         Some(grant) if grant.key == k => grant.before,
         _ => before.mode(o, k),
@@ -256,13 +289,13 @@ fn cancel_leaves_no_trace(m: &LockTable, before: &State, action: &Action, after:
 
 /// An owner that is told that it holds a key in some mode does, whether it is told at once or by a grant; and one that
 /// has released does not.
-fn answers_are_true(m: &LockTable, before: &State, action: &Action, after: &State) -> bool {
-    let at_once = match *action {
-        Action::Request(o, k, mode) | Action::Upgrade(o, k, mode) => {
+fn answers_are_true(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
+    let at_once = match action {
+        Some(Action::Request(o, k, mode) | Action::Upgrade(o, k, mode)) => {
             after.asking.contains(o) || after.mode(o, k) == Some(mode)
         }
-        Action::Downgrade(o, k, mode) => after.mode(o, k) == Some(mode),
-        Action::Release(o, k) => after.mode(o, k).is_none(),
+        Some(Action::Downgrade(o, k, mode)) => after.mode(o, k) == Some(mode),
+        Some(Action::Release(o, k)) => after.mode(o, k).is_none(),
         _ => true,
     };
     let is_sent = |&(o, _): &(usize, Grant)| before.grant.get(o) != after.grant.get(o);
@@ -273,18 +306,18 @@ fn answers_are_true(m: &LockTable, before: &State, action: &Action, after: &Stat
         })
 }
 
-fn victim_on_a_cycle(m: &LockTable, before: &State, action: &Action, _: &State) -> bool {
-    !matches!(*action, Action::Victim(o) if !m.is_youngest_on_cycle(before, o))
+fn victim_on_a_cycle(m: &LockTable, before: &State, action: Option<Action>, _: &State) -> bool {
+    !matches!(action, Some(Action::Victim(o)) if !m.is_youngest_on_cycle(before, o))
 }
 
-fn victim_was_wounded(_: &LockTable, before: &State, action: &Action, _: &State) -> bool {
-    !matches!(*action, Action::Die(o) if !before.wounded.contains(o))
+fn victim_was_wounded(_: &LockTable, before: &State, action: Option<Action>, _: &State) -> bool {
+    !matches!(action, Some(Action::Die(o)) if !before.wounded.contains(o))
 }
 
 /// A wounded owner gets nothing that it had not asked for before, and stays wounded until it is through.
-fn wounds_last(m: &LockTable, before: &State, action: &Action, after: &State) -> bool {
-    let refused = match *action {
-        Action::Request(o, ..) | Action::Try(o, ..) | Action::Upgrade(o, ..) => !before.wounded.contains(o),
+fn wounds_last(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
+    let refused = match action {
+        Some(Action::Request(o, ..) | Action::Try(o, ..) | Action::Upgrade(o, ..)) => !before.wounded.contains(o),
         _ => true,
     };
     let party = |&o: &usize| (0..m.keys).any(|k| m.parties(after, k).contains(o));
@@ -293,13 +326,16 @@ fn wounds_last(m: &LockTable, before: &State, action: &Action, after: &State) ->
 
 impl LockTable {
     /// Grants arrive, and victims leave. Holders come to release what they may release again and again: strongly,
-    /// for a holder that upgrades for ever may not release meanwhile.
-    fn fair(&self) -> Vec<Fairness<Self>> {
+    /// for a holder that upgrades for ever may not release meanwhile. Woken waiters retry, and time passes.
+    fn fair<M: Table>(&self, eventual: bool) -> Vec<Fairness<M>> {
         let mut fairness = self.leaves();
         for o in 0..self.owners {
-            fairness.push(Fairness::weak(format!("Learn({o})"), move |a| *a == Action::Learn(o)));
+            fairness.push(weakly_fair(Action::Learn(o).into()));
+            if eventual {
+                fairness.extend([Step::Retry(o), Step::Expire(o)].map(weakly_fair));
+            }
             let release = |k| {
-                let includes = move |action: &Action| *action == Action::Release(o, k);
+                let includes = move |&action: &M::Action| action.into() == Step::Table(Action::Release(o, k));
                 Fairness::strong(format!("Release({o}, {k})"), includes)
             };
             fairness.extend((0..self.keys).map(release));
@@ -308,37 +344,76 @@ impl LockTable {
     }
 
     /// Victims leave.
-    fn leaves(&self) -> Vec<Fairness<Self>> {
+    fn leaves<M: Table>(&self) -> Vec<Fairness<M>> {
         let of_one = |o| match self.policy {
-            Policy::Detect => Some(Fairness::weak(format!("Victim({o})"), move |a| *a == Action::Victim(o))),
+            Policy::Detect => Some(weakly_fair(Action::Victim(o).into())),
             Policy::WaitDie => None,
-            Policy::WoundWait => Some(Fairness::weak(format!("Die({o})"), move |a| *a == Action::Die(o))),
+            Policy::WoundWait => Some(weakly_fair(Action::Die(o).into())),
         };
         (0..self.owners).filter_map(of_one).collect()
     }
 
     /// Ages differ, so each owner has a claim of its own. To be granted in the end nobody need time out or cancel.
-    fn of_behaviours(&self) -> Vec<Temporal<Self>> {
+    fn of_behaviours<M: Table>(&self, eventual: bool) -> Vec<Temporal<M>> {
         let mut claims = Vec::new();
         for o in 0..self.owners {
             let (asks, holds) =
-                (move |_: &Self, s: &State| s.asking.contains(o), move |_: &Self, s: &State| s.mode(o, 0).is_some());
-            let cycle = move |m: &Self, s: &State| m.is_youngest_on_cycle(s, o);
+                (move |_: &M, s: &State| s.asking.contains(o), move |_: &M, s: &State| s.mode(o, 0).is_some());
+            let cycle = move |m: &M, s: &State| m.rules().is_youngest_on_cycle(s, o);
             // Under wait-die the youngest never waits.
             if self.owners > 1 && (self.policy != Policy::WaitDie || o + 1 < self.owners) {
-                claims.push(Temporal::leads_to(WAITER_ENDS[o], asks, move |m, s| !asks(m, s), self.fair()));
+                claims.push(Temporal::leads_to(WAITER_ENDS[o], asks, move |m, s| !asks(m, s), self.fair(eventual)));
             }
-            claims.push(Temporal::leads_to(FREED[o], holds, move |m, s| !holds(m, s), self.fair()));
+            claims.push(Temporal::leads_to(FREED[o], holds, move |m, s| !holds(m, s), self.fair(eventual)));
             if o > 0 && self.policy != Policy::WaitDie {
                 let gone = Temporal::leads_to(CYCLE_GONE[o - 1], cycle, move |m, s| !cycle(m, s), self.leaves());
                 claims.push(gone);
             }
         }
-        let gives_up = |action: &Action| matches!(action, Action::Cancel(_) | Action::TimeOut(_));
-        let rests = |_: &Self, s: &State| s.held == State::default().held && s.asking.is_empty();
+        let gives_up =
+            |&action: &M::Action| matches!(action.into(), Step::Table(Action::Cancel(_) | Action::TimeOut(_)));
+        let rests = |_: &M, s: &State| s.held == State::default().held && s.asking.is_empty();
         claims.push(Temporal::always_can(RESTS, rests, Some(Box::new(gives_up))));
         claims
     }
+}
+
+fn weakly_fair<M: Table>(step: Step) -> Fairness<M> {
+    Fairness::weak(format!("{step:?}"), move |&action: &M::Action| action.into() == step)
+}
+
+/// States a property of steps for the model `M`. The action is `None` for the steps of eventual fairness.
+fn of_step<M: Table>(name: &'static str, holds: fn(&LockTable, &State, Option<Action>, &State) -> bool) -> Temporal<M> {
+    Temporal::step(name, move |m: &M, before, &action, after| holds(m.rules(), before, action.into().action(), after))
+}
+
+/// Returns the properties of steps and behaviours.
+pub(super) fn temporal<M: Table>(model: &M) -> Vec<Temporal<M>> {
+    let m = model.rules();
+    let mut claims = vec![
+        of_step("an answer is true when it is given", answers_are_true),
+        of_step("only the owner releases", only_the_owner),
+        of_step("a holding changes by conversion alone", conversion_alone),
+        of_step("upgrade is atomic", upgrade_is_atomic),
+        of_step("release is idempotent", release_is_idempotent),
+        of_step("no one barges past the queue", no_barging),
+        of_step("try leaves no trace", try_leaves_no_trace),
+        of_step("cancel leaves no trace", cancel_leaves_no_trace),
+    ];
+    match m.policy {
+        Policy::Detect => claims.push(of_step("a victim was on a cycle", victim_on_a_cycle)),
+        Policy::WaitDie => {}
+        Policy::WoundWait => {
+            claims.extend([of_step("a victim was wounded", victim_was_wounded), of_step("a wound lasts", wounds_last)])
+        }
+    }
+    if m.generations > 0 {
+        claims.push(of_step("sequencers grow between conflicting holdings", sequencers_grow));
+        let of_key = |k| Temporal::refinement(REFINES[k], ExcludesMutually::new(m, k));
+        claims.extend((0..m.keys).map(of_key));
+    }
+    claims.extend(m.of_behaviours(model.is_eventual()));
+    claims
 }
 
 impl Describe for LockTable {
@@ -427,31 +502,7 @@ impl Describe for LockTable {
     drawn!();
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
-        let mut claims = vec![
-            Temporal::step("an answer is true when it is given", answers_are_true),
-            Temporal::step("only the owner releases", only_the_owner),
-            Temporal::step("a holding changes by conversion alone", conversion_alone),
-            Temporal::step("upgrade is atomic", upgrade_is_atomic),
-            Temporal::step("release is idempotent", release_is_idempotent),
-            Temporal::step("no one barges past the queue", no_barging),
-            Temporal::step("try leaves no trace", try_leaves_no_trace),
-            Temporal::step("cancel leaves no trace", cancel_leaves_no_trace),
-        ];
-        match self.policy {
-            Policy::Detect => claims.push(Temporal::step("a victim was on a cycle", victim_on_a_cycle)),
-            Policy::WaitDie => {}
-            Policy::WoundWait => claims.extend([
-                Temporal::step("a victim was wounded", victim_was_wounded),
-                Temporal::step("a wound lasts", wounds_last),
-            ]),
-        }
-        if self.generations > 0 {
-            claims.push(Temporal::step("sequencers grow between conflicting holdings", sequencers_grow));
-            let of_key = |k| Temporal::refinement(REFINES[k], ExcludesMutually::new(self, k));
-            claims.extend((0..self.keys).map(of_key));
-        }
-        claims.extend(self.of_behaviours());
-        claims
+        temporal(self)
     }
 }
 

@@ -1,21 +1,23 @@
 //! The lock table, seen key by key, refines mutual exclusion.
 
-use super::{Action, LockTable, Mode, State, of_generation, of_mode, place};
+use super::{LockTable, Mode, State, of_generation, of_mode, place};
 use proofmark_model_problems::mutual_exclusion::{self, MutualExclusion};
 use proofmark_vocabulary::Refinement;
+use std::marker::PhantomData;
 
 /// What the table says of one key. X is exclusive, and every other mode is shared: that some shared ones conflict is
 /// more than the problem asks for. So is a generation that begins while the key is held, and the problem's sequencer is
 /// how many began before that did not.
-pub(super) struct ExcludesMutually {
+pub(super) struct ExcludesMutually<A> {
     problem: MutualExclusion,
     key: usize,
+    actions: PhantomData<A>,
 }
 
-impl ExcludesMutually {
+impl<A> ExcludesMutually<A> {
     pub(super) fn new(m: &LockTable, key: usize) -> Self {
         let problem = MutualExclusion { clients: m.owners, generations: m.generations, bug: None };
-        Self { problem, key }
+        Self { problem, key, actions: PhantomData }
     }
 
     fn acquire(client: usize, mode: Mode) -> mutual_exclusion::Action {
@@ -42,9 +44,9 @@ impl State {
     }
 }
 
-impl Refinement for ExcludesMutually {
+impl<A> Refinement for ExcludesMutually<A> {
     type Concrete = State;
-    type Event = Action;
+    type Event = A;
     type Spec = MutualExclusion;
 
     fn spec(&self) -> &MutualExclusion {
@@ -69,7 +71,7 @@ impl Refinement for ExcludesMutually {
 
     /// What ended comes first, then the conversions, each a release and a new holding, and then what began: the actor's
     /// before those that it was served for, and these as they waited.
-    fn witness(&self, before: &State, _: &Action, after: &State) -> Vec<mutual_exclusion::Action> {
+    fn witness(&self, before: &State, _: &A, after: &State) -> Vec<mutual_exclusion::Action> {
         let k = self.key;
         let waiters = before.waiters[k];
         let queued = |o: &usize| waiters.place_of(*o).is_some();

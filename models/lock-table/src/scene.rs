@@ -1,7 +1,7 @@
 //! Who is granted what by whose step, and the parts of what must be true.
 
 use super::properties::RESTS;
-use super::{Action, LockTable, Mode, State, place};
+use super::{Action, LockTable, State, place};
 use proofmark_model_parts::{each, each_two};
 use proofmark_vocabulary::{Clause, Message, Scene};
 
@@ -24,9 +24,13 @@ pub(super) fn of(m: &LockTable, before: &State, action: Action, after: &State) -
         | Action::Victim(o)
         | Action::Die(o) => (o, None),
     };
+    Scene { sent: grants(m, before, after), received: told.into_iter().collect(), ..Scene::at(owner) }
+}
+
+/// Returns the grants that a step sends.
+pub(super) fn grants(m: &LockTable, before: &State, after: &State) -> Vec<Message> {
     let was_on_its_way = |o, message: &Message| grant(m, before, o).as_ref() == Some(message);
-    let sent = (0..m.owners).filter_map(|o| grant(m, after, o).filter(|message| !was_on_its_way(o, message))).collect();
-    Scene { sent, received: told.into_iter().collect(), ..Scene::at(owner) }
+    (0..m.owners).filter_map(|o| grant(m, after, o).filter(|message| !was_on_its_way(o, message))).collect()
 }
 
 /// The grant that is on its way to an owner. The holding is the owner's already; only a mutant changes it meanwhile,
@@ -54,8 +58,7 @@ pub(super) fn clauses(m: &LockTable, claim: &str, s: &State) -> Vec<Clause> {
             (0..m.keys).flat_map(|k| each_two(m.owners, |o, p| part(o, p, k))).collect()
         }
         "the head of the queue is incompatible" => each(m.keys, |k| {
-            let conflicts = |(o, mode): (usize, Mode)| m.others(s, o, k).any(|(_, held)| !mode.is_compatible(held));
-            (format!("who waits first for key {k} cannot have it yet"), s.waiters[k].first().is_none_or(conflicts))
+            (format!("the first waiter of key {k} cannot have it yet, or is woken"), m.first_has_reason_to_wait(s, k))
         }),
         "upgraders come first" => each(m.keys, |k| {
             let behind = s.waiters[k].iter().skip_while(|&(o, _)| holds(o, k)).all(|(o, _)| !holds(o, k));

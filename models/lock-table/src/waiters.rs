@@ -6,7 +6,8 @@ use proofmark_model_parts::{Optional, Small};
 /// The waiters of a key, each with the mode that it waits for: its upgraders and then its queue, each in the order of
 /// their coming.
 ///
-/// A waiter is six bits, the first one's the lowest.
+/// A waiter is six bits, the first one's the lowest: its mode, its owner, and whether it [retries](Self::retries).
+/// The two highest bits describe the first waiter that retries. In strict order, none does.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Waiters(u32);
 
@@ -17,10 +18,10 @@ impl Waiters {
     /// The waiters from the first.
     #[inline]
     pub fn iter(self) -> impl Iterator<Item = (usize, Mode)> {
-        let mut rest = self.0;
+        let mut rest = self.0 & !FLAGS;
         std::iter::from_fn(move || {
             let mode = Option::<Mode>::of((rest & 0b111).into())?;
-            let owner = rest >> 3 & 0b111;
+            let owner = rest >> 3 & 0b11;
             rest >>= BITS;
             Some((owner as usize, mode))
         })
@@ -41,7 +42,7 @@ impl Waiters {
     /// How many wait.
     #[inline]
     pub const fn len(self) -> usize {
-        ((u32::BITS - self.0.leading_zeros()).div_ceil(BITS)) as usize
+        ((u32::BITS - (self.0 & !FLAGS).leading_zeros()).div_ceil(BITS)) as usize
     }
 
     /// Where the owner is, from the front; `None` if it does not wait here.
@@ -65,15 +66,62 @@ impl Waiters {
         let shift = place as u32 * BITS;
         let ahead = self.0 & ((1 << shift) - 1);
         let entry = (owner as u32) << 3 | mode as u32;
-        Self(ahead | entry << shift | (self.0 >> shift) << (shift + BITS))
+        Self(ahead | entry << shift | ((self.0 & !FLAGS) >> shift) << (shift + BITS) | self.0 & FLAGS)
     }
 
     /// Without the owner, wherever it waits here.
     #[inline]
     pub(super) fn without(self, owner: usize) -> Self {
-        self.iter()
-            .filter(|(other, _)| *other != owner)
-            .fold(Self::default(), |rest, (o, mode)| rest.with(rest.len(), o, mode))
+        let Some(place) = self.place_of(owner) else { return self };
+        let shift = place as u32 * BITS;
+        let (ahead, behind) = (self.0 & ((1 << shift) - 1), (self.0 & !FLAGS) >> (shift + BITS));
+        let flags = if self.head() == Some(owner) { 0 } else { self.0 & FLAGS };
+        Self(ahead | behind << shift | flags).without(owner)
+    }
+}
+
+/// Eventual fairness.
+impl Waiters {
+    /// Returns whether the owner is woken to take the key itself, instead of being handed it.
+    #[inline]
+    pub fn retries(self, owner: usize) -> bool {
+        self.place_of(owner).is_some_and(|place| self.0 >> (place as u32 * BITS) & RETRIES != 0)
+    }
+
+    /// Returns the first waiter that retries. Only upgraders are ahead of it.
+    #[inline]
+    pub fn head(self) -> Option<usize> {
+        self.iter().map(|(owner, _)| owner).find(|&owner| self.retries(owner))
+    }
+
+    /// Returns whether the head was woken and has not retried yet.
+    #[inline]
+    pub const fn is_woken(self) -> bool {
+        self.0 & WOKEN != 0
+    }
+
+    /// Returns whether the head's time is up.
+    #[inline]
+    pub const fn is_due(self) -> bool {
+        self.0 & DUE != 0
+    }
+
+    /// Marks the owner as a waiter that retries, if it waits here.
+    #[must_use]
+    pub fn with_retries(self, owner: usize) -> Self {
+        self.place_of(owner).map_or(self, |place| Self(self.0 | RETRIES << (place as u32 * BITS)))
+    }
+
+    /// Sets whether the head is woken.
+    #[must_use]
+    pub const fn with_woken(self, woken: bool) -> Self {
+        Self(if woken { self.0 | WOKEN } else { self.0 & !WOKEN })
+    }
+
+    /// Sets whether the head's time is up.
+    #[must_use]
+    pub const fn with_due(self, due: bool) -> Self {
+        Self(if due { self.0 | DUE } else { self.0 & !DUE })
     }
 }
 
@@ -108,8 +156,12 @@ impl Optional for Grant {
     }
 }
 
-/// A waiter's owner above its mode, in octal.
+/// Bits of one waiter.
 const BITS: u32 = 6;
+const RETRIES: u32 = 1 << 5;
+const WOKEN: u32 = 1 << 30;
+const DUE: u32 = 1 << 31;
+const FLAGS: u32 = WOKEN | DUE;
 
 #[cfg(test)]
 mod tests {
