@@ -1,14 +1,14 @@
-//! The cases.
+//! The cases of strict order.
 
 use super::Case;
 use super::stage::{Actor, Alone, Stage};
-use super::table::{Mode, Policy, Refused};
+use super::table::{Fairness, Mode, Policy, Refused};
 use crate::explorer::thread;
 use crate::sync::Deadline;
 use Mode::{IS, IX, S, U, X};
 
-const fn case(name: &'static str, about: &'static str, threads: usize, body: fn(&Stage)) -> Case {
-    Case { name, about, threads, keys: 2, policy: Policy::Detect, looks: 0, body }
+pub(super) const fn case(name: &'static str, about: &'static str, threads: usize, body: fn(&Stage)) -> Case {
+    Case { name, about, threads, keys: 2, policy: Policy::Detect, fairness: Fairness::Strict, looks: 0, body }
 }
 
 pub(super) const CASES: &[Case] = &[
@@ -82,7 +82,7 @@ fn acquire_release(stage: &Stage) {
 }
 
 /// Somebody who locks the key once.
-fn once(actor: Actor, mode: Mode) -> thread::JoinHandle<()> {
+pub(super) fn once(actor: Actor, mode: Mode) -> thread::JoinHandle<()> {
     actor.spawn(move |mut actor| {
         let lock = actor.acquire(0, mode);
         actor.use_up(0, lock);
@@ -102,11 +102,11 @@ fn held_while_two_ask(stage: &Stage, held: Mode, modes: [Mode; 2]) {
     }
 }
 
-fn hand_over(stage: &Stage) {
+pub(super) fn hand_over(stage: &Stage) {
     held_while_two_ask(stage, X, [X, X]);
 }
 
-fn shared_group(stage: &Stage) {
+pub(super) fn shared_group(stage: &Stage) {
     held_while_two_ask(stage, X, [S, S]);
 }
 
@@ -170,7 +170,7 @@ fn drop_on_another_thread(stage: &Stage) {
     dropper.join().unwrap();
 }
 
-fn cancel_against_grant(stage: &Stage) {
+pub(super) fn cancel_against_grant(stage: &Stage) {
     let (mut main, cancels, waits) = (stage.actor(), stage.actor(), stage.actor());
     let lock = main.acquire(0, X).unwrap();
     let cancels = cancels.spawn(|mut actor| {
@@ -197,7 +197,7 @@ fn cancelled_head(stage: &Stage) {
     main.release(0, lock);
 }
 
-fn timeout_against_grant(stage: &Stage) {
+pub(super) fn timeout_against_grant(stage: &Stage) {
     let (mut main, times_out, rings) = (stage.actor(), stage.actor(), stage.actor());
     let deadline = Deadline::after(std::time::Duration::MAX);
     let alarm = deadline.alarm();
@@ -254,7 +254,7 @@ fn block_and_await(stage: &Stage) {
     blocks.join().unwrap();
 }
 
-fn upgrade_against_writer(stage: &Stage) {
+pub(super) fn upgrade_against_writer(stage: &Stage) {
     let (mut main, reader, writer) = (stage.actor(), stage.actor(), stage.actor());
     let mut lock = main.acquire(0, U).unwrap();
     let reader = once(reader, S);
@@ -310,7 +310,7 @@ fn cancelled_upgrade(stage: &Stage) {
     }
 }
 
-fn downgrade(stage: &Stage) {
+pub(super) fn downgrade(stage: &Stage) {
     let (mut main, reader) = (stage.actor(), stage.actor());
     let mut lock = main.acquire(0, X).unwrap();
     let reader = once(reader, S);
@@ -321,7 +321,7 @@ fn downgrade(stage: &Stage) {
 }
 
 /// Locks two keys, one after the other, and releases whatever it has.
-fn both(actor: &mut Actor, [one, other]: [u8; 2]) -> Result<(), Refused> {
+pub(super) fn both(actor: &mut Actor, [one, other]: [u8; 2]) -> Result<(), Refused> {
     let first = actor.acquire(one, X)?;
     let second = actor.acquire(other, X);
     let refused = second.as_ref().err().copied();

@@ -1,12 +1,17 @@
 //! Cases of many threads, which draw what they do: too large for loom.
 
 use super::Case;
+use super::eventual::OVERTAKEN_ONCE;
 use super::stage::{Actor, Alone, Lock, Stage};
-use super::table::{Mode, Policy, Refused};
+use super::table::{Fairness, Mode, Policy, Refused};
 use Mode::{IS, IX, S, U, X};
 
 const fn crowd(name: &'static str, about: &'static str, keys: usize, policy: Policy) -> Case {
-    Case { name, about, threads: THREADS + 1, keys, policy, looks: 1, body: meet }
+    Case { name, about, threads: THREADS + 1, keys, policy, fairness: Fairness::Strict, looks: 1, body: meet }
+}
+
+const fn overtaking(name: &'static str, about: &'static str, policy: Policy) -> Case {
+    Case { fairness: OVERTAKEN_ONCE, ..crowd(name, about, 3, policy) }
 }
 
 pub(super) const CROWDS: &[Case] = &[
@@ -14,6 +19,9 @@ pub(super) const CROWDS: &[Case] = &[
     crowd("crowd-of-three-keys", "eight threads lock and wait on three keys", 3, Policy::Detect),
     crowd("crowd-wait-die", "eight threads on three keys, where only the oldest wait", 3, Policy::WaitDie),
     crowd("crowd-wound-wait", "eight threads on three keys, where the older wound the younger", 3, Policy::WoundWait),
+    overtaking("crowd-eventual", "eight threads overtake each other on three keys", Policy::Detect),
+    overtaking("crowd-eventual-wait-die", "eight threads, where the younger overtake", Policy::WaitDie),
+    overtaking("crowd-eventual-wound-wait", "eight threads, where the older overtake", Policy::WoundWait),
 ];
 
 fn meet(stage: &Stage) {

@@ -7,6 +7,7 @@
 
 mod bodies;
 mod crowds;
+mod eventual;
 mod history;
 mod stage;
 
@@ -15,7 +16,7 @@ pub use history::{Answer, History, Moment, Operation, Recorder, called};
 
 use stage::Stage;
 use std::sync::Arc;
-use table::Policy;
+use table::{Fairness, Policy};
 
 /// A program of some threads.
 #[derive(Clone, Copy)]
@@ -30,6 +31,8 @@ pub struct Case {
     pub keys: usize,
     /// What the table does about deadlocks.
     pub policy: Policy,
+    /// The order of grants.
+    pub fairness: Fairness,
     /// How often it looks again at a key that is taken before somebody waits.
     pub looks: u32,
     body: fn(&Stage),
@@ -38,7 +41,7 @@ pub struct Case {
 impl Case {
     /// Those of a few threads, whose interleavings can all be explored, and whose histories a model can judge.
     pub fn all() -> impl Iterator<Item = &'static Self> {
-        bodies::CASES.iter()
+        bodies::CASES.iter().chain(eventual::CASES)
     }
 
     /// Those of many threads, which draw what they do.
@@ -51,7 +54,7 @@ impl Case {
     /// # Panics
     /// When something is wrong that a history does not tell.
     pub fn run(&self, bug: Option<Bug>, begins: impl FnOnce(&Arc<Recorder>)) -> History {
-        let stage = Stage::new(self.policy, self.keys, self.looks, bug);
+        let stage = Stage::new(self, bug);
         begins(stage.recorder());
         (self.body)(&stage);
         stage.is_over();

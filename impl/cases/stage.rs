@@ -1,7 +1,8 @@
 //! What cases are written with: a table, and actors whose calls are recorded.
 
+use super::Case;
 use super::history::{Answer, Operation, Recorder, call};
-use super::table::{Bug, Config, Guard, HolderView, LockTable, Mode, Owner, Policy, Refused};
+use super::table::{Bug, Config, Guard, HolderView, LockTable, Mode, Owner, Refused};
 use crate::explorer::sync::atomic::AtomicUsize;
 use crate::explorer::thread::{self, JoinHandle};
 use crate::planted::Planted;
@@ -34,11 +35,11 @@ pub(super) struct Stage {
 }
 
 impl Stage {
-    pub(super) fn new(policy: Policy, keys: usize, looks: u32, bug: Option<Bug>) -> Self {
+    pub(super) fn new(&Case { policy, fairness, keys, looks, .. }: &Case, bug: Option<Bug>) -> Self {
         let planted = bug.map_or_else(Planted::none, Planted::some);
         let config = Config { shards: 2, policy, looks, planted };
         Self {
-            table: Arc::new(LockTable::with(config, BuildHasherDefault::default())),
+            table: Arc::new(LockTable::with_fairness(config, fairness, BuildHasherDefault::default())),
             recorder: Arc::default(),
             protected: (0..keys).map(|_| AtomicUsize::new(0)).collect(),
             counted: (0..keys).map(|_| std::sync::atomic::AtomicUsize::new(0)).collect(),
@@ -124,6 +125,20 @@ impl Actor {
         self.acquire_by(Operation::Acquire(key, mode), |owner| {
             Some(block_on(pin!(call!(Owner::acquire_async(owner, key, mode)))))
         })
+    }
+
+    /// Awaits a key that is taken, and calls `meanwhile` once the request is in the queue.
+    pub(super) fn acquire_meanwhile<T>(
+        &mut self,
+        key: u8,
+        mode: Mode,
+        meanwhile: impl FnOnce() -> T,
+    ) -> (Result<Lock, Refused>, T) {
+        let mut output = None;
+        let acquired = self.acquire_by(Operation::Acquire(key, mode), |owner| {
+            Some(block_after(owner.acquire_async(key, mode), || output = Some(meanwhile())))
+        });
+        (acquired, output.expect("the request has waited"))
     }
 
     /// Polls a request once, and drops it if it has to wait.
@@ -221,6 +236,21 @@ impl Actor {
         self.upgrade_by(Operation::Upgrade(key, mode), lock, |owner, lock| {
             Some(block_on(pin!(call!(Owner::upgrade_async(owner, lock, mode)))))
         })
+    }
+
+    /// Awaits an upgrade that has to wait, and calls `meanwhile` once it does.
+    pub(super) fn upgrade_meanwhile<T>(
+        &mut self,
+        key: u8,
+        lock: &mut Lock,
+        mode: Mode,
+        meanwhile: impl FnOnce() -> T,
+    ) -> (Result<(), Refused>, T) {
+        let mut output = None;
+        let upgraded = self.upgrade_by(Operation::Upgrade(key, mode), lock, |owner, lock| {
+            Some(block_after(owner.upgrade_async(lock, mode), || output = Some(meanwhile())))
+        });
+        (upgraded, output.expect("the upgrade has waited"))
     }
 
     /// Polls an upgrade once, and drops it if it has to wait.
@@ -350,6 +380,14 @@ fn poll_once<F: Future>(future: std::pin::Pin<&mut F>) -> Option<F::Output> {
         Poll::Ready(output) => Some(output),
         Poll::Pending => None,
     }
+}
+
+/// Polls a future that has to wait, calls `meanwhile`, and then blocks on the future.
+fn block_after<F: Future>(future: F, meanwhile: impl FnOnce()) -> F::Output {
+    let mut future = pin!(future);
+    assert!(poll_once(future.as_mut()).is_none(), "a request for a taken key does not wait");
+    meanwhile();
+    block_on(future)
 }
 
 /// Blocks the thread on a future.

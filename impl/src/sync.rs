@@ -5,8 +5,12 @@
 
 pub(crate) use std::sync::atomic::Ordering;
 pub(crate) use threads::{
-    AtomicBool, AtomicU8, AtomicU32, AtomicU64, Deadline, Mutex, MutexGuard, Parker, Patience, millis, spin,
+    AtomicBool, AtomicU8, AtomicU32, AtomicU64, Deadline, Expiry, Mutex, MutexGuard, Parker, Patience, millis, spin,
+    step_aside,
 };
+
+/// A number that affects only timing. An update may be lost, and explorers do not see it.
+pub(crate) type Hint = std::sync::atomic::AtomicU32;
 
 #[cfg(not(threads))]
 mod threads {
@@ -67,50 +71,79 @@ mod threads {
         }
     }
 
-    /// How long a thread that waits goes on to look before it parks: about as long as to park it and to unpark it takes,
-    /// so at most twice as long is lost as by whoever knows beforehand which is better (Karlin, Li, Manasse and Owicki,
-    /// SOSP 1991).
+    /// The end of a period that other threads test and none sleeps for.
+    #[derive(Debug)]
+    pub(crate) struct Expiry(Deadline);
+
+    impl Expiry {
+        pub(crate) fn after(duration: Duration) -> Self {
+            Self(Deadline::after(duration))
+        }
+
+        #[inline]
+        pub(crate) fn has_passed(&self) -> bool {
+            self.0.has_come(Instant::now())
+        }
+    }
+
+    /// The spinning of a waiter before it parks. The first of a queue spins about as long as parking and unparking
+    /// take, which costs at most twice the optimum (Karlin, Li, Manasse and Owicki, SOSP 1991). Others spin briefly.
+    ///
+    /// A waiter never yields. On a busy machine it would lose a time slice, which `unpark` cannot cut short, and the
+    /// whole queue would wait for it.
     #[derive(Debug)]
     pub(crate) struct Patience<'a> {
         looks: u32,
+        is_next: bool,
         ends: Option<Instant>,
         deadline: Option<&'a Deadline>,
     }
 
     impl<'a> Patience<'a> {
-        pub(crate) fn new(deadline: Option<&'a Deadline>) -> Self {
-            Self { looks: 0, ends: None, deadline }
+        pub(crate) fn new(deadline: Option<&'a Deadline>, is_next: bool) -> Self {
+            Self { looks: 0, is_next, ends: None, deadline }
         }
 
-        /// Lets some time go by until the next look: first a moment, then longer, then as long as other threads want to
-        /// run. Whether it is worth while to look again.
+        /// Spins until the next look. Returns false when it is time to park.
         pub(crate) fn pause(&mut self) -> bool {
-            if self.looks < SPINS {
-                spin(self.looks);
+            spin(self.looks.min(POLL_EXPONENT));
+            if self.looks < BRIEF_LOOKS {
                 self.looks += 1;
                 return true;
             }
             let now = Instant::now();
             let ends = *self.ends.get_or_insert(now + PATIENCE);
-            let goes_on = now < ends && !self.deadline.is_some_and(|deadline| deadline.has_come(now));
-            if goes_on {
-                thread::yield_now();
-            }
-            goes_on
+            self.is_next && now < ends && !self.deadline.is_some_and(|deadline| deadline.has_come(now))
         }
     }
 
-    /// Lets a moment go by, each time twice as long.
+    /// Spins for 2 to the power of `exponent` pause instructions, up to a limit.
     #[inline]
-    pub(crate) fn spin(times: u32) {
-        for _ in 0..1 << times.min(SPINS) {
+    pub(crate) fn spin(exponent: u32) {
+        for _ in 0..1 << exponent.min(MOST_EXPONENT) {
             std::hint::spin_loop();
         }
     }
 
-    /// How often a thread spins before it gives way to others.
-    const SPINS: u32 = 6;
-    const PATIENCE: Duration = Duration::from_micros(50);
+    /// Yields the processor up to `yields` times. Stops early once other threads have had it for long enough.
+    #[cold]
+    pub(crate) fn step_aside(yields: u32) {
+        let began = Instant::now();
+        for _ in 0..yields {
+            thread::yield_now();
+            if began.elapsed() > LONG_ENOUGH {
+                break;
+            }
+        }
+    }
+
+    /// Number of looks that every waiter takes before it parks.
+    const BRIEF_LOOKS: u32 = 8;
+    /// A waiter polls only its own memory, so it can look often.
+    const POLL_EXPONENT: u32 = 3;
+    const MOST_EXPONENT: u32 = 9;
+    const PATIENCE: Duration = Duration::from_micros(20);
+    const LONG_ENOUGH: Duration = Duration::from_micros(200);
 }
 
 #[cfg(threads)]
@@ -230,6 +263,24 @@ mod threads {
         }
     }
 
+    /// The end of a period. Each test of it takes one nanosecond, so that a case can count how often a waiter is
+    /// overtaken. It is tested under a latch, so explorers need not see this mutex.
+    #[derive(Debug)]
+    pub(crate) struct Expiry(std::sync::Mutex<Duration>);
+
+    impl Expiry {
+        pub(crate) fn after(duration: Duration) -> Self {
+            Self(std::sync::Mutex::new(duration))
+        }
+
+        pub(crate) fn has_passed(&self) -> bool {
+            let mut left = self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+            let has_passed = left.is_zero();
+            *left = left.saturating_sub(Duration::from_nanos(1));
+            has_passed
+        }
+    }
+
     /// No time goes by.
     pub(crate) fn millis() -> u32 {
         0
@@ -240,7 +291,7 @@ mod threads {
     pub(crate) struct Patience;
 
     impl Patience {
-        pub(crate) fn new(_: Option<&Deadline>) -> Self {
+        pub(crate) fn new(_: Option<&Deadline>, _: bool) -> Self {
             Self
         }
 
@@ -251,4 +302,6 @@ mod threads {
     }
 
     pub(crate) fn spin(_: u32) {}
+
+    pub(crate) fn step_aside(_: u32) {}
 }

@@ -1,10 +1,10 @@
 //! The lock table under real threads and hand-polled futures. Every interleaving is explored by `impl/loom`.
 
 use proofmark_impl::locks::table::entry::{Answer, Entry, Ledger};
-use proofmark_impl::locks::table::{Config, LockTable, Mode, Owner, OwnerId, Policy, Refused};
+use proofmark_impl::locks::table::{Config, Fairness, LockTable, Mode, Owner, OwnerId, Policy, Refused};
 use std::collections::BTreeMap;
 use std::future::Future;
-use std::hash::RandomState;
+use std::hash::{Hash, RandomState};
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -33,6 +33,10 @@ impl Counter {
     }
 }
 
+fn eventual<K: Hash + Eq>(limit: Duration) -> LockTable<K> {
+    LockTable::with_fairness(Config::default(), Fairness::Eventual(limit), RandomState::new())
+}
+
 fn modes_of(table: &LockTable<&str>, key: &str) -> (Vec<Mode>, Vec<Mode>) {
     let entry = table.iter().find(|entry| entry.key == key);
     entry.map_or_else(Default::default, |entry| {
@@ -42,13 +46,11 @@ fn modes_of(table: &LockTable<&str>, key: &str) -> (Vec<Mode>, Vec<Mode>) {
 }
 
 /// Writers count up what the lock protects by reading and writing it apart; readers see it hold still.
-#[test]
-fn threads_never_meet_in_modes_that_conflict() {
-    let table = LockTable::new();
+fn threads_exclude_each_other(table: &LockTable<u64>) {
     let counts: Vec<AtomicU64> = (0..4).map(|_| AtomicU64::new(0)).collect();
     thread::scope(|scope| {
         for thread in 0..4_u64 {
-            let (table, counts) = (&table, &counts);
+            let counts = &counts;
             scope.spawn(move || {
                 for round in 0..5_000_u64 {
                     let key = (round * 7 + thread) % 4;
@@ -74,9 +76,15 @@ fn threads_never_meet_in_modes_that_conflict() {
     assert!(table.is_empty());
 }
 
+#[test]
+fn threads_never_meet_in_modes_that_conflict() {
+    threads_exclude_each_other(&LockTable::new());
+    threads_exclude_each_other(&eventual(Duration::from_micros(500)));
+}
+
 /// Owners that lock two keys in any order are refused now and then, retry, and all come to an end.
-fn transfers_end(policy: Policy) {
-    let table = LockTable::with(Config { policy, ..Config::default() }, RandomState::new());
+fn transfers_end(policy: Policy, fairness: Fairness) {
+    let table = LockTable::with_fairness(Config { policy, ..Config::default() }, fairness, RandomState::new());
     let refused = AtomicUsize::new(0);
     thread::scope(|scope| {
         for thread in 0..4_u64 {
@@ -116,7 +124,8 @@ fn transfers_end(policy: Policy) {
 #[test]
 fn deadlocks_are_broken_under_every_policy() {
     for policy in [Policy::Detect, Policy::WaitDie, Policy::WoundWait] {
-        transfers_end(policy);
+        transfers_end(policy, Fairness::Strict);
+        transfers_end(policy, Fairness::EVENTUAL);
     }
 }
 
@@ -440,4 +449,73 @@ fn a_waiter_waits_for_all_before_it() {
     }
     let blockers = entry.blockers(|waiting| waiting.owner == OwnerId::new(3), &ledger);
     assert_eq!(blockers, Some([0, 2, 1].map(OwnerId::new).to_vec()));
+}
+
+#[test]
+fn an_overtaken_waiter_is_woken_once_for_each_retry() {
+    let table = eventual(Duration::MAX);
+    let (counter, waker) = Counter::new();
+    let mut context = Context::from_waker(&waker);
+    let mut held = table.acquire("k", Mode::X);
+    let mut waiter = pin!(table.acquire_async("k", Mode::X));
+    for retries in 1..=3 {
+        assert!(waiter.as_mut().poll(&mut context).is_pending());
+        for _ in 0..5 {
+            drop(held);
+            held = table.try_acquire("k", Mode::X).expect("the waiter's time is not up");
+        }
+        assert_eq!(counter.woken(), retries);
+    }
+    drop(held);
+    assert_eq!(modes_of(&table, "k"), (vec![], vec![Mode::X]));
+    assert!(waiter.poll(&mut context).is_ready());
+    assert!(table.is_empty());
+}
+
+/// The limit holds although the waiters never run, and also for one that was not first when its time ran out.
+#[test]
+fn no_request_overtakes_a_waiter_whose_time_is_up() {
+    let limit = Duration::from_millis(1);
+    let table = eventual(limit);
+    let mut context = Context::from_waker(Waker::noop());
+    let held = table.acquire("k", Mode::X);
+    let mut waiters = [(); 2].map(|()| Box::pin(table.acquire_async("k", Mode::X)));
+    assert!(waiters.iter_mut().all(|waiter| waiter.as_mut().poll(&mut context).is_pending()));
+    drop(held);
+    thread::sleep(limit);
+    for mut waiter in waiters {
+        assert!(Mode::ALL.into_iter().all(|mode| table.try_acquire("k", mode).is_none()));
+        assert!(table.acquire_timeout("k", Mode::X, Duration::ZERO).is_none());
+        assert!(waiter.as_mut().poll(&mut context).is_ready());
+    }
+    assert!(table.is_empty());
+}
+
+#[test]
+fn the_key_of_an_overtaking_request_is_dropped_without_the_latch() {
+    static TABLE: std::sync::LazyLock<LockTable<Key>> = std::sync::LazyLock::new(|| eventual(Duration::MAX));
+    #[derive(PartialEq, Eq, Hash)]
+    struct Key;
+    impl Drop for Key {
+        fn drop(&mut self) {
+            assert!(TABLE.len() <= 1);
+        }
+    }
+    let _reader = TABLE.acquire(Key, Mode::S);
+    let mut writer = pin!(TABLE.acquire_async(Key, Mode::X));
+    assert!(writer.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
+    assert!(TABLE.try_acquire(Key, Mode::S).is_some());
+}
+
+/// The first key of a shard is stored apart from the others.
+#[test]
+fn a_key_stays_locked_when_others_of_its_shard_come_and_go() {
+    let table = LockTable::with(Config { shards: 1, ..Config::default() }, RandomState::new());
+    let [first, second] = [1, 2].map(|key| table.acquire(key, Mode::X));
+    drop(first);
+    assert!(table.try_acquire(2, Mode::X).is_none());
+    let _third = table.acquire(3, Mode::X);
+    assert_eq!((table.len(), table.iter().count()), (2, 2));
+    drop(second);
+    assert_eq!([1, 2, 3].map(|key| table.try_acquire(key, Mode::X).is_some()), [true, true, false]);
 }

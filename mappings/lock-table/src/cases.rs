@@ -7,7 +7,7 @@ use proofmark_conform::beside::{Beside, BesideVerdict, of_history, of_moments};
 use proofmark_conform::explain::explain;
 use proofmark_conform::interleave::{Case, Counter, Explorer, Interleavings, undecided, unexplained};
 use proofmark_impl::locks::table::Bug;
-use proofmark_model_lock_table::{LockTable, MOST_OWNERS, Mode, Policy};
+use proofmark_model_lock_table::{FairTable, LockTable, MOST_OWNERS, Mode, Policy};
 use proofmark_vocabulary::Profile;
 use serde::Deserialize;
 use std::sync::LazyLock;
@@ -68,6 +68,19 @@ const LOOM: &[Explored] = &[
     all("wait-die", 520),
     all("wound-wait", 12_571),
     bounded("wound-against-grant", 3, 8_421),
+    all("overtake-thread", 719),
+    all("overtake-task", 2_204),
+    bounded("overtake-after-spin", 3, 2_126),
+    bounded("time-is-up", 3, 597),
+    all("upgrader-stays-first", 84),
+    bounded("retry-for-group", 3, 1_419),
+    all("retry-after-downgrade", 15),
+    bounded("retry-against-upgrade", 3, 2_256),
+    bounded("cancel-against-wakeup", 3, 846),
+    bounded("timeout-against-wakeup", 3, 1_696),
+    bounded("overtaker-closes-cycle", 3, 560),
+    bounded("overtake-wait-die", 3, 46),
+    bounded("overtake-wound-wait", 3, 46),
 ];
 
 /// What it explores beyond that where there is time: everything that ends within a minute, and else more preemptions.
@@ -89,7 +102,10 @@ const LOOM_DEEP: &[(&str, Explored)] = &[
 macro_rules! package {
     ($module:ident: $package:ident) => {
         mod $module {
-            use super::{Answer, Bug, Counter, Mode, Moment, Operation, Policy, as_json, judge};
+            use super::{
+                Answer, Bug, Counter, FairTable, LockTable, MOST_OWNERS, Mode, Moment, Operation, Policy, as_json,
+                judge,
+            };
             use std::sync::Arc;
             use $package::cases::{self, Case, History, Recorder};
             use $package::table;
@@ -104,7 +120,7 @@ macro_rules! package {
                 count: &Counter,
             ) -> (impl Fn(&Arc<Recorder>) + use<>, impl Fn(&History) + use<>) {
                 let (before, after) = (count.clone(), count.clone());
-                let policy = policy(case);
+                let model = model(case);
                 (
                     move |recorder: &Arc<Recorder>| {
                         before.interleaving();
@@ -113,18 +129,22 @@ macro_rules! package {
                     },
                     move |history: &History| {
                         if after.history(history) {
-                            judge(policy, case.threads, history.moments.iter().map(moment));
+                            judge(&model, case.threads, history.moments.iter().map(moment));
                         }
                     },
                 )
             }
 
-            pub(super) fn policy(case: &Case) -> Policy {
-                match case.policy {
+            /// Returns the model that judges a case.
+            pub(super) fn model(case: &Case) -> FairTable {
+                let policy = match case.policy {
                     table::Policy::Detect => Policy::Detect,
                     table::Policy::WaitDie => Policy::WaitDie,
                     table::Policy::WoundWait => Policy::WoundWait,
-                }
+                };
+                let rules =
+                    LockTable { owners: MOST_OWNERS, keys: 2, policy, modes: Mode::ALL, generations: 0, bug: None };
+                FairTable::of(rules, case.fairness != table::Fairness::Strict)
             }
 
             pub(super) fn planted(bug: Option<Bug>) -> Option<table::Bug> {
@@ -173,7 +193,7 @@ package!(stress: proofmark_stress);
 
 /// Ends the case when the model does not explain what its threads saw. Of a crowd, which is too large for that, some
 /// order must explain what it was granted.
-fn judge(policy: Policy, threads: usize, history: impl Iterator<Item = Moment>) {
+fn judge(model: &FairTable, threads: usize, history: impl Iterator<Item = Moment>) {
     let moments: Vec<_> = history.collect();
     if threads > MOST_OWNERS {
         return in_some_order(&moments).unwrap_or_else(|none| match none {
@@ -181,17 +201,12 @@ fn judge(policy: Policy, threads: usize, history: impl Iterator<Item = Moment>) 
             NoOrder::Unknown(why) => undecided(&why),
         });
     }
-    let calls = calls(&moments);
-    if let Err(stuck) = explain(&model(policy), &calls) {
+    let calls = calls(&moments, model.eventual);
+    if let Err(stuck) = explain(model, &calls) {
         let told = in_words(&moments);
         let stuck = &told[stuck.call];
         unexplained(&format!("{}, and the model does not allow this response: {stuck}", told.join("; ")));
     }
-}
-
-/// What judges the cases of a policy.
-fn model(policy: Policy) -> LockTable {
-    LockTable { owners: MOST_OWNERS, keys: 2, policy, modes: Mode::ALL, generations: 0, bug: None }
 }
 
 /// A history as a child process tells it.
@@ -275,7 +290,7 @@ impl Interleavings for Cases {
     fn beside(&self, name: &str, history: &serde_json::Value) -> Result<Beside, String> {
         let moments =
             Vec::<Moment>::deserialize(history).map_err(|error| format!("{name} told no history: {error}"))?;
-        let (threads, policy) = rules_of(name).ok_or(format!("there is no case {name}"))?;
+        let (threads, model) = rules_of(name).ok_or(format!("there is no case {name}"))?;
         let (callers, told) = told(&moments);
         if threads > MOST_OWNERS {
             let verdict = match in_some_order(&moments) {
@@ -285,16 +300,18 @@ impl Interleavings for Cases {
             };
             return Ok(of_moments(callers, told, verdict));
         }
-        Ok(of_history(&model(policy), callers, told, &calls(&moments), |call| instead(&moments, call)))
+        Ok(of_history(&model, callers, told, &calls(&moments, model.eventual), |call| {
+            instead(&moments, call, model.eventual)
+        }))
     }
 }
 
-/// How many threads a case has, and what its table does about deadlocks.
-fn rules_of(name: &str) -> Option<(usize, Policy)> {
+/// Returns the number of threads of a case, and the model that judges it.
+fn rules_of(name: &str) -> Option<(usize, FairTable)> {
     let of_loom = loom_cases().find(|(other, ..)| *other == name).map(|(_, explored, _)| explored.case);
     let of_stress = || STRESSED.iter().find(|(other, _)| *other == name).map(|(_, case)| case.name);
     let case = of_loom.or_else(of_stress).unwrap_or(name);
-    shuttle::cases().find(|other| other.name == case).map(|case| (case.threads, shuttle::policy(case)))
+    shuttle::cases().find(|other| other.name == case).map(|case| (case.threads, shuttle::model(case)))
 }
 
 /// The cases that notice a mutant soonest.
@@ -329,6 +346,15 @@ const LIKELY: &[(&str, &[&str])] = &[
     ("tried-upgrade-stays-queued", &["try-upgrade"]),
     ("shared-anonymous-name", &["without-owner"]),
     ("relaxed-withdrawal", &["timeout-against-grant", "timeout-against-grant-stress"]),
+    ("unbounded-overtaking", &["time-is-up"]),
+    ("overtakes-upgrader", &["upgrader-stays-first"]),
+    ("removes-awaited-entry", &["overtake-thread"]),
+    ("leave-keeps-wakeup", &["cancel-against-wakeup"]),
+    ("retry-keeps-wakeup", &["overtake-thread"]),
+    ("overtakes-at-any-age", &["overtake-wait-die"]),
+    ("wakes-before-retry-flag", &["overtake-thread"]),
+    ("clears-retry-flag-late", &["overtake-thread"]),
+    ("reads-retry-flag-early", &["overtake-task"]),
 ];
 
 /// How many random interleavings of each crowd there are.

@@ -43,7 +43,10 @@ impl Sequential for Locks {
                 (converts && held.begin(owner, of_model(mode), sequencer)).then_some(after)
             }
             (Operation::Release(key), Outcome::Done) => after.get_mut(&key)?.by.remove(&owner).map(|_| after),
-            (Operation::Cancel | Operation::TimeOut | Operation::Search, Outcome::Done)
+            (
+                Operation::Cancel | Operation::TimeOut | Operation::Search | Operation::Retry | Operation::Expire,
+                Outcome::Done,
+            )
             | (Operation::Request(..) | Operation::Upgrade(..), Outcome::Left) => Some(after),
             _ => None,
         }

@@ -6,8 +6,8 @@
 
 use proofmark_core::{Core, Effects, Input, Never, Time};
 use proofmark_impl::Planted;
-use proofmark_impl::locks::table::entry::{Answer, Entry, Holding, Ledger};
-use proofmark_impl::locks::table::{Bug, Mode, OwnerId, cycle_through, victim_of};
+use proofmark_impl::locks::table::entry::{Answer, Entry, Holding, Ledger, Waiting};
+use proofmark_impl::locks::table::{Bug, Mode, OwnerId, Policy, cycle_through, victim_of};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -27,6 +27,9 @@ pub(crate) struct Key {
     /// Its entry, if somebody holds it or waits for it. Behind a waiter stands what it has asked for.
     pub(crate) entry: Option<Entry<Operation>>,
     ledger: Ledger,
+    eventual: bool,
+    /// The head of the queue, if its time is up. This replaces the clock.
+    pub(crate) due: Option<OwnerId>,
     /// The greatest sequencer that was given in each mode, by its place among all modes: a history variable.
     pub(crate) given: [u64; Mode::ALL.len()],
     /// The sequencers that were given while nobody else held the key: another one.
@@ -38,6 +41,7 @@ pub(crate) struct Key {
 pub(crate) struct Config {
     pub(crate) keys: usize,
     pub(crate) generations: u64,
+    pub(crate) eventual: bool,
     pub(crate) planted: Planted<Bug>,
 }
 
@@ -60,6 +64,10 @@ pub(crate) enum Operation {
     TimeOut,
     /// To look for a circle of waits through the owner, and to break it.
     Search,
+    /// The owner was woken, and tries to take its key.
+    Retry,
+    /// The time is up in which the owner may be overtaken.
+    Expire,
 }
 
 /// What an owner is told of what it has asked.
@@ -110,6 +118,8 @@ impl Entries {
             Operation::Release(key) => settled(key) && holding(key).is_some(),
             Operation::Cancel | Operation::TimeOut => waits.is_some(),
             Operation::Search => self.cycle(owner).is_some(),
+            Operation::Retry => waits.is_some_and(|key| self.keys[key].woken() == Some(id(owner))),
+            Operation::Expire => self.keys.iter().any(|key| key.head() == Some(id(owner)) && key.due.is_none()),
         }
     }
 
@@ -151,12 +161,30 @@ impl Key {
         self.entry.as_ref()?.holding_of(id(owner))
     }
 
+    /// Returns the waiters that retry: with eventual fairness, all but upgraders.
+    pub(crate) fn retrying(&self) -> impl Iterator<Item = OwnerId> {
+        let waiters = self.entry.iter().flat_map(Entry::waiters);
+        waiters.filter(|waiting| self.eventual && !waiting.upgrades).map(|waiting| waiting.owner)
+    }
+
+    pub(crate) fn head(&self) -> Option<OwnerId> {
+        self.retrying().next()
+    }
+
+    pub(crate) fn woken(&self) -> Option<OwnerId> {
+        self.entry.as_ref()?.woken()
+    }
+
     /// A request, or an upgrade.
     fn ask(&mut self, owner: usize, mode: Mode, upgrades: bool) -> Answer {
         let (others, ledger) = (self.holders(), &mut self.ledger);
         let answer = match &mut self.entry {
             Some(entry) if upgrades => entry.upgrade(id(owner), mode, ledger),
-            Some(entry) => entry.request(id(owner), mode, ledger),
+            Some(entry) => {
+                let is_due = |first: &Waiting<Operation>| self.due == Some(first.owner);
+                let overtook = entry.overtake(id(owner), mode, Policy::Detect, ledger, is_due);
+                overtook.map_or_else(|| entry.request(id(owner), mode, ledger), Answer::Granted)
+            }
             None => {
                 let (entry, sequencer) = Entry::of(id(owner), mode, ledger);
                 self.entry = Some(entry);
@@ -172,6 +200,9 @@ impl Key {
     fn wait(&mut self, owner: usize, mode: Mode, operation: Operation) {
         if let Some(entry) = &mut self.entry {
             entry.wait(id(owner), mode, operation, &self.ledger);
+            if self.eventual {
+                entry.allow_overtaking();
+            }
         }
     }
 
@@ -179,6 +210,7 @@ impl Key {
         let (others, mut served) = (self.holders(), Vec::new());
         let Some(entry) = &mut self.entry else { return (None, served) };
         let sequencer = entry.downgrade(id(owner), mode, &mut self.ledger, accept(&mut served));
+        entry.wake_next();
         let weaker = sequencer.map(|sequencer| Holding { owner: id(owner), sequencer, mode, since: 0 });
         self.note(others, weaker.into_iter().chain(served.iter().map(|(_, holding)| *holding)));
         (sequencer, served)
@@ -202,9 +234,21 @@ impl Key {
         (asked, self.settle(others, served))
     }
 
-    /// What comes after somebody has left.
+    fn retry(&mut self) -> Served {
+        let (others, mut served) = (self.holders(), Vec::new());
+        if let Some(entry) = &mut self.entry {
+            entry.retry(&mut self.ledger, accept(&mut served));
+        }
+        self.settle(others, served)
+    }
+
+    /// Completes a release, leave or retry: records the grants, wakes the next waiter, and removes an unused entry.
     fn settle(&mut self, others: Vec<OwnerId>, served: Served) -> Served {
         self.note(others, served.iter().map(|(_, holding)| *holding));
+        if let Some(entry) = &mut self.entry {
+            entry.wake_next();
+        }
+        self.due = self.due.filter(|&due| self.head() == Some(due));
         self.entry = self.entry.take().filter(|entry| !entry.is_unused(self.ledger.planted));
         served
     }
@@ -241,6 +285,11 @@ impl fmt::Debug for Key {
         f.debug_map().entries(held).finish()?;
         f.write_str(", then ")?;
         f.debug_list().entries(waits).finish()?;
+        for (flag, owner) in [("woken", self.woken()), ("due", self.due)] {
+            if let Some(owner) = owner {
+                write!(f, ", {} is {flag}", number(owner))?;
+            }
+        }
         write!(f, ", generation {}", self.ledger.generation)
     }
 }
@@ -279,9 +328,9 @@ impl Core for Entries {
     type Reply = Reply;
     type Timer = Never;
 
-    fn recover(&Config { keys, generations, planted }: &Config, _: &[Never]) -> (Self, Effects<Self>) {
+    fn recover(&Config { keys, generations, eventual, planted }: &Config, _: &[Never]) -> (Self, Effects<Self>) {
         let ledger = Ledger { planted, ..Ledger::default() };
-        let key = Key { entry: None, ledger, given: [0; Mode::ALL.len()], fresh: BTreeSet::new() };
+        let key = Key { entry: None, ledger, eventual, due: None, given: [0; Mode::ALL.len()], fresh: BTreeSet::new() };
         (Self { keys: vec![key; keys], generations, planted }, Effects::none())
     }
 
@@ -310,6 +359,15 @@ impl Core for Entries {
             }
             Operation::Release(key) => done.then(tell(self.keys[key].release(owner))),
             Operation::Cancel | Operation::TimeOut => done.then(self.leave(id(owner))),
+            Operation::Retry => {
+                done.then(tell(self.waits(owner).map(|key| self.keys[key].retry()).unwrap_or_default()))
+            }
+            Operation::Expire => {
+                if let Some(key) = self.waits(owner) {
+                    self.keys[key].due = Some(id(owner));
+                }
+                done
+            }
             Operation::Search => {
                 let victim = self.cycle(owner).and_then(|cycle| victim_of(&cycle, self.planted));
                 done.then(victim.map(|victim| self.leave(victim)).unwrap_or_default())

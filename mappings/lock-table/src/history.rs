@@ -2,7 +2,7 @@
 
 use proofmark_conform::beside::Told;
 use proofmark_conform::explain::{Call, Step};
-use proofmark_model_lock_table::{Action, LockTable, MOST_OWNERS, Mode, Policy, State};
+use proofmark_model_lock_table::{self as model, Action, FairTable, LockTable, MOST_OWNERS, Mode, Policy, State};
 use proofmark_vocabulary::{Model, Value};
 use serde::{Deserialize, Serialize};
 use std::fmt::Write as _;
@@ -83,19 +83,19 @@ impl Answer {
 }
 
 /// The calls of a history, with the ways in which the model may come to their answers.
-pub(super) fn calls(history: &[Moment]) -> Vec<Call<LockTable>> {
+pub(super) fn calls(history: &[Moment], eventual: bool) -> Vec<Call<FairTable>> {
     let (mut calls, mut asked) = (Vec::new(), Vec::new());
     for (moment, happened) in history.iter().copied().enumerate() {
         match happened {
             Moment::Invoked { call, owner, operation } => {
                 debug_assert_eq!(call, asked.len(), "calls are numbered by their invocations");
                 asked.push((owner, operation));
-                calls.push(Call { invoked: moment, responded: None, ways: ways(owner, operation, None) });
+                calls.push(Call { invoked: moment, responded: None, ways: ways(owner, operation, None, eventual) });
             }
             Moment::Responded { call, answer } => {
                 let (owner, operation) = asked[call];
                 calls[call].responded = Some(moment);
-                calls[call].ways = ways(owner, operation, Some(answer));
+                calls[call].ways = ways(owner, operation, Some(answer), eventual);
             }
         }
     }
@@ -144,7 +144,7 @@ pub(super) fn told(history: &[Moment]) -> (Vec<String>, Vec<Told>) {
 }
 
 /// The answers that there may be instead of that of a call, each with the calls of a history that ends with it.
-pub(super) fn instead(history: &[Moment], call: usize) -> Vec<(Value, Vec<Call<LockTable>>)> {
+pub(super) fn instead(history: &[Moment], call: usize, eventual: bool) -> Vec<(Value, Vec<Call<FairTable>>)> {
     let is_it = |moment: &Moment| matches!(moment, Moment::Responded { call: other, .. } if *other == call);
     let Some(place) = history.iter().position(is_it) else { return Vec::new() };
     let releases = history.iter().any(|moment| {
@@ -160,10 +160,10 @@ pub(super) fn instead(history: &[Moment], call: usize) -> Vec<(Value, Vec<Call<L
     ];
     let ends_so = |(answer, says): (Answer, &str)| {
         let until = [&history[..place], &[Moment::Responded { call, answer }]].concat();
-        (says.into(), calls(&until))
+        (says.into(), calls(&until, eventual))
     };
     // To wait on is the nearest, since nothing else has to happen.
-    let none = ("no answer yet".into(), calls(&history[..place]));
+    let none = ("no answer yet".into(), calls(&history[..place], eventual));
     std::iter::once(none).chain(answers.into_iter().map(ends_so)).collect()
 }
 
@@ -192,8 +192,9 @@ mod mode {
 
 /// The ways of the model to come to an answer. A request that is granted later is learned of, and one that is granted
 /// at once is known.
-fn ways(owner: usize, operation: Operation, answer: Option<Answer>) -> Vec<Vec<Step<LockTable>>> {
-    let takes = Step::Takes;
+fn ways(owner: usize, operation: Operation, answer: Option<Answer>, eventual: bool) -> Vec<Vec<Step<FairTable>>> {
+    let takes = |action: Action| Step::Takes(action.into());
+    let refuses = |action: Action| Step::Refuses(action.into());
     let waits = |ask: Action| match answer {
         Some(Answer::Done | Answer::Granted(_)) => {
             let knows = Step::Finds(Box::new(move |s: &State| !s.asking.contains(owner)));
@@ -207,8 +208,8 @@ fn ways(owner: usize, operation: Operation, answer: Option<Answer>) -> Vec<Vec<S
         Some(Answer::TimedOut) => vec![vec![takes(ask), takes(Action::TimeOut(owner))]],
         Some(Answer::Cancelled) => vec![vec![takes(ask), takes(Action::Cancel(owner))]],
         Some(Answer::Deadlock) => vec![vec![takes(ask), takes(Action::Victim(owner))]],
-        Some(Answer::Wounded) => vec![vec![takes(ask), takes(Action::Die(owner))], vec![Step::Refuses(ask)]],
-        Some(Answer::Refused) => vec![vec![Step::Refuses(ask)]],
+        Some(Answer::Wounded) => vec![vec![takes(ask), takes(Action::Die(owner))], vec![refuses(ask)]],
+        Some(Answer::Refused) => vec![vec![refuses(ask)]],
     };
     let upgrades = |key, mode| match answer {
         Some(Answer::Done | Answer::Granted(_)) | None => {
@@ -221,14 +222,15 @@ fn ways(owner: usize, operation: Operation, answer: Option<Answer>) -> Vec<Vec<S
                 let after = any_owner_may_wait().next_state(s, Action::Upgrade(owner, key, mode));
                 after.is_some_and(|after| after.asking.contains(owner))
             };
-            vec![vec![Step::Refuses(Action::Upgrade(owner, key, mode))], vec![Step::Finds(Box::new(would_wait))]]
+            vec![vec![refuses(Action::Upgrade(owner, key, mode))], vec![Step::Finds(Box::new(would_wait))]]
         }
     };
     let at_once = |action: Action| match answer {
         Some(Answer::Done | Answer::Granted(_)) | None => vec![vec![takes(action)]],
-        Some(_) => vec![vec![Step::Refuses(action)]],
+        Some(_) => vec![vec![refuses(action)]],
     };
     match operation {
+        Operation::Acquire(key, mode) if eventual => with_retry(owner, || waits(Action::Request(owner, key, mode))),
         Operation::Acquire(key, mode) => waits(Action::Request(owner, key, mode)),
         Operation::TryAcquire(key, mode) => at_once(Action::Try(owner, key, mode)),
         Operation::Upgrade(key, mode) => waits(Action::Upgrade(owner, key, mode)),
@@ -236,4 +238,20 @@ fn ways(owner: usize, operation: Operation, answer: Option<Answer>) -> Vec<Vec<S
         Operation::Downgrade(key, mode) => at_once(Action::Downgrade(owner, key, mode)),
         Operation::Release(key) => at_once(Action::Release(owner, key)),
     }
+}
+
+/// Returns the ways of a request under eventual fairness: while it waits, its time may be up, and it may retry. One
+/// retry is enough, because no caller can observe one that fails.
+fn with_retry(owner: usize, strict: impl Fn() -> Vec<Vec<Step<FairTable>>>) -> Vec<Vec<Step<FairTable>>> {
+    let (expire, retry) = (model::Step::Expire(owner), model::Step::Retry(owner));
+    let mut ways = Vec::new();
+    // The last way is tried first, so the shortest come last.
+    for between in [&[expire, retry][..], &[expire], &[retry]] {
+        for mut way in strict().into_iter().filter(|way| way.len() > 1) {
+            way.splice(1..1, between.iter().copied().map(Step::Takes));
+            ways.push(way);
+        }
+    }
+    ways.extend(strict());
+    ways
 }

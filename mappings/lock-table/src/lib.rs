@@ -7,6 +7,7 @@
 //! |-----------------------|-----------------------------------------------------------------------------------|
 //! | `held`, `sequencer`   | the entries' holdings; the model's generations are a key's own, and begin with 0   |
 //! | `waiters`             | the entries' waiters                                                              |
+//! | `woken`, `due`        | the entries' woken waiter; the waiter whose time is up, which their driver keeps  |
 //! | `known`               | what is held                                                                      |
 //! | `asking`              | who waits                                                                         |
 //! | `grant`, `wounded`    | nothing                                                                           |
@@ -33,7 +34,7 @@ use proofmark_impl::Planted;
 use proofmark_impl::locks::table::entry::Entry;
 use proofmark_impl::locks::table::{Bug, Mode};
 use proofmark_model_lock_table::{
-    self as model, Action, Guard, MOST_GENERATIONS, Policy, of_generation, of_mode, place,
+    self as model, Action, FairTable, Guard, MOST_GENERATIONS, Policy, Step, of_generation, of_mode, place,
 };
 use proofmark_registry::SystemRow;
 use proofmark_vocabulary::{
@@ -50,6 +51,7 @@ pub(crate) struct LockTable {
     /// The same, as the model has them.
     of_model: &'static [model::Mode],
     generations: u8,
+    eventual: bool,
     simulated: bool,
     bug: Option<Bug>,
     model_bug: Option<model::Bug>,
@@ -86,7 +88,7 @@ impl LockTable {
     fn finds_its_circle<'a>(&'a self, s: &'a State<Entries>) -> impl Iterator<Item = (usize, bool)> {
         let refines = Refines::instance(LockTable { model_bug: None, ..self.clone() }.mapping(), 0);
         let waits = refines.abstraction(s);
-        let on_circle = move |owner| refines.spec().next_state(&waits, Action::Victim(owner)).is_some();
+        let on_circle = move |owner| refines.spec().rules.next_state(&waits, Action::Victim(owner)).is_some();
         let found = move |owner| self.searchers(s).any(|searcher| searcher == owner);
         (0..self.owners).map(move |owner| (owner, !on_circle(owner) || found(owner)))
     }
@@ -111,6 +113,7 @@ impl System for LockTable {
             number("keys", Domain::Integer(1, 3), "how many keys there are"),
             number("modes", modes, "the modes that are asked for"),
             number("generations", Domain::Integer(0, MOST_GENERATIONS.into()), generations),
+            number("fairness", Domain::Choice(&["strict", "eventual"]), "whether a request may overtake waiters"),
             number("simulated", Domain::Boolean, "whether this is a run of the simulator"),
         ]
     }
@@ -125,6 +128,7 @@ impl System for LockTable {
                 ("keys", keys.into()),
                 ("modes", modes.into()),
                 ("generations", generations.into()),
+                ("fairness", if name.starts_with("eventual") { "eventual" } else { "strict" }.into()),
                 ("simulated", false.into()),
             ],
             properties: PropertySet::All,
@@ -135,6 +139,8 @@ impl System for LockTable {
             bound("ci", "three owners, who share, wait and upgrade", "S-U-X", [3, 1, 5], [102_241, 20_323, 15]),
             bound("modes", "all modes", "all", [3, 1, 3], [96_319, 19_142, 12]),
             bound("two-keys", "owners that wait for each other", "X", [3, 2, 4], [18_601, 2_941, 17]),
+            bound("eventual", "bounded overtaking", "S-U-X", [3, 1, 5], [376_669, 62_905, 16]),
+            bound("eventual-two-keys", "overtaking and deadlocks", "X", [3, 2, 4], [131_839, 16_177, 17]),
             bound("deep", "all modes", "all", [3, 1, 5], [4_137_937, 748_182, 17]),
             bound(
                 "deep-two-keys",
@@ -155,17 +161,21 @@ impl System for LockTable {
         };
         let [owners, keys, generations] = ["owners", "keys", "generations"].map(|name| constants.number(name));
         let simulated = constants.is("simulated");
-        Ok(Self { owners, keys, modes, of_model, generations: generations as u8, simulated, bug, model_bug: None })
+        let (generations, eventual) = (generations as u8, constants.choice("fairness") == "eventual");
+        Ok(Self { owners, keys, modes, of_model, generations, eventual, simulated, bug, model_bug: None })
     }
 
     fn configs(&self) -> Vec<Config> {
         let planted = self.bug.map_or_else(Planted::none, Planted::some);
-        vec![Config { keys: self.keys, generations: self.generations.into(), planted }]
+        vec![Config { keys: self.keys, generations: self.generations.into(), eventual: self.eventual, planted }]
     }
 
     fn requests(&self) -> Vec<(NodeId, Request)> {
         let in_modes = [Operation::Request, Operation::Try, Operation::Upgrade, Operation::Downgrade];
         let mut operations = vec![Operation::Cancel, Operation::TimeOut, Operation::Search];
+        if self.eventual {
+            operations.extend([Operation::Retry, Operation::Expire]);
+        }
         for key in 0..self.keys {
             operations.push(Operation::Release(key));
             operations.extend(in_modes.iter().flat_map(|ask| self.modes.iter().map(move |&mode| ask(key, mode))));
@@ -187,6 +197,7 @@ impl System for LockTable {
     }
 
     /// Every other run is a long one without sequencers in the model; the others end when generations are used up.
+    /// Half of each kind have eventual fairness.
     fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
         let mut dice = Dice::of(seed, "lock table");
         let generations = if seed.is_multiple_of(2) { 0 } else { MOST_GENERATIONS };
@@ -196,6 +207,7 @@ impl System for LockTable {
             ("keys", (1 + dice.below(3)).cast_signed().into()),
             ("modes", modes.into()),
             ("generations", i64::from(generations).into()),
+            ("fairness", if seed % 16 < 8 { "strict" } else { "eventual" }.into()),
             ("simulated", true.into()),
         ]
     }
@@ -265,7 +277,8 @@ impl Linked for LockTable {
 
     fn mapping(&self) -> AsModel {
         let Self { owners, keys, of_model: modes, generations, model_bug: bug, .. } = *self;
-        AsModel(model::LockTable { owners, keys, policy: Policy::Detect, modes, generations, bug })
+        let rules = model::LockTable { owners, keys, policy: Policy::Detect, modes, generations, bug };
+        AsModel(FairTable::of(rules, self.eventual))
     }
 
     fn with_model_bug(self, bug: model::Bug) -> Self {
@@ -301,7 +314,7 @@ impl Linked for LockTable {
 }
 
 /// The whole table is one instance of the model, and its only node decides all of it.
-pub(crate) struct AsModel(model::LockTable);
+pub(crate) struct AsModel(FairTable);
 
 const fn of_model(mode: Mode) -> model::Mode {
     match mode {
@@ -320,14 +333,18 @@ impl AsModel {
             let at = place(number(holding.owner), k);
             state.held = state.held.with(at, Some(of_model(holding.mode)));
             state.known.insert(at);
-            if self.0.generations > 0 {
+            if self.0.rules.generations > 0 {
                 state.sequencer = state.sequencer.with(at, generation(holding.sequencer));
             }
         }
         let waiters = || key.entry.iter().flat_map(Entry::waiters);
         state.waiters[k] = waiters().map(|waiting| (number(waiting.owner), of_model(waiting.mode))).collect();
+        if let Some(head) = key.head() {
+            let retrying = key.retrying().map(number).fold(state.waiters[k], model::Waiters::with_retries);
+            state.waiters[k] = retrying.with_woken(key.woken() == Some(head)).with_due(key.due == Some(head));
+        }
         waiters().for_each(|waiting| state.asking.insert(number(waiting.owner)));
-        if self.0.generations > 0 {
+        if self.0.rules.generations > 0 {
             for (mode, given) in Mode::ALL.into_iter().zip(key.given) {
                 state.last = state.last.with(of_mode(k, of_model(mode)), generation(given));
             }
@@ -337,10 +354,11 @@ impl AsModel {
     }
 
     /// An action, and then some owners that learn of their grants: the event does not tell who is granted.
-    fn and_learn(&self, action: Action) -> impl Iterator<Item = Vec<Action>> {
-        let owners = self.0.owners;
+    fn and_learn(&self, action: impl Into<Step>) -> impl Iterator<Item = Vec<Step>> {
+        let action = action.into();
+        let owners = self.0.rules.owners;
         let learn = move |who: usize| (0..owners).filter(move |o| who >> o & 1 == 1).map(Action::Learn);
-        (0..1 << owners).map(move |who| std::iter::once(action).chain(learn(who)).collect())
+        (0..1 << owners).map(move |who| std::iter::once(action).chain(learn(who).map(Step::Table)).collect())
     }
 }
 
@@ -352,10 +370,10 @@ fn generation(sequencer: u64) -> Option<u8> {
 
 impl Mapping for AsModel {
     type Core = Entries;
-    type Spec = model::LockTable;
+    type Spec = FairTable;
     type Instance = Whole;
 
-    fn spec(&self) -> &model::LockTable {
+    fn spec(&self) -> &FairTable {
         &self.0
     }
 
@@ -374,37 +392,45 @@ impl Mapping for AsModel {
     }
 
     fn fields(&self, _: NodeId) -> Vec<Field> {
-        ["holders", "waiters", "grants", "asking", "wounded", "last", "fresh"].map(Field::Whole).to_vec()
+        let mut fields = vec!["holders", "waiters", "grants", "asking", "wounded", "last", "fresh"];
+        if self.0.eventual {
+            fields.extend(["woken", "due"]);
+        }
+        fields.into_iter().map(Field::Whole).collect()
     }
 
-    fn explanations(&self, event: &Event<Entries>) -> Vec<Vec<Action>> {
+    fn explanations(&self, event: &Event<Entries>) -> Vec<Vec<Step>> {
         let Event::Request(_, Request { owner, operation }) = *event else { return Vec::new() };
         match operation {
-            Operation::Request(key, mode) => vec![vec![Action::Request(owner, key, of_model(mode))]],
-            Operation::Try(key, mode) => vec![vec![Action::Try(owner, key, of_model(mode))]],
-            Operation::Upgrade(key, mode) => vec![vec![Action::Upgrade(owner, key, of_model(mode))]],
+            Operation::Request(key, mode) => vec![vec![Action::Request(owner, key, of_model(mode)).into()]],
+            Operation::Try(key, mode) => vec![vec![Action::Try(owner, key, of_model(mode)).into()]],
+            Operation::Upgrade(key, mode) => vec![vec![Action::Upgrade(owner, key, of_model(mode)).into()]],
             Operation::Downgrade(key, mode) => self.and_learn(Action::Downgrade(owner, key, of_model(mode))).collect(),
             Operation::Release(key) => self.and_learn(Action::Release(owner, key)).collect(),
             Operation::Cancel => self.and_learn(Action::Cancel(owner)).collect(),
             Operation::TimeOut => self.and_learn(Action::TimeOut(owner)).collect(),
-            Operation::Search => (0..self.0.owners).flat_map(|victim| self.and_learn(Action::Victim(victim))).collect(),
+            Operation::Retry => self.and_learn(Step::Retry(owner)).collect(),
+            Operation::Expire => vec![vec![Step::Expire(owner)]],
+            Operation::Search => {
+                (0..self.0.rules.owners).flat_map(|victim| self.and_learn(Action::Victim(victim))).collect()
+            }
         }
     }
 
-    fn actor(&self, _: &Action) -> NodeId {
+    fn actor(&self, _: &Step) -> NodeId {
         TABLE
     }
 
-    fn leaves_out(&self, state: &model::State, action: &Action) -> Option<&'static str> {
-        let granted = (0..self.0.owners).find(|&owner| state.grant.get(owner).is_some())?;
-        (*action != Action::Learn(granted)).then_some("a grant is learnt of in the step that brings it")
+    fn leaves_out(&self, state: &model::State, action: &Step) -> Option<&'static str> {
+        let granted = (0..self.0.rules.owners).find(|&owner| state.grant.get(owner).is_some())?;
+        (*action != Action::Learn(granted).into()).then_some("a grant is learnt of in the step that brings it")
     }
 
-    fn leaves_open(&self, state: &model::State, action: &Action) -> Option<&'static str> {
-        let Action::Victim(victim) = *action else { return None };
-        let sound = model::LockTable { bug: None, ..self.0 };
+    fn leaves_open(&self, state: &model::State, action: &Step) -> Option<&'static str> {
+        let Action::Victim(victim) = action.action()? else { return None };
+        let sound = model::LockTable { bug: None, ..self.0.rules };
         let leaves = |owner| sound.next_state(state, Action::Victim(owner)).is_some();
-        let others = (0..self.0.owners).any(|other| other != victim && leaves(other));
+        let others = (0..self.0.rules.owners).any(|other| other != victim && leaves(other));
         others.then_some("of several circles the search finds one first, by the order in which holders came")
     }
 }

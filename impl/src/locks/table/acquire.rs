@@ -12,7 +12,7 @@ use crate::sync::{Deadline, Parker};
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll, Waker, ready};
 
 /// Who wants something of a table: an owner, or somebody without a name.
 #[derive(Clone)]
@@ -30,7 +30,7 @@ impl<'a, T: Table> Want<'a, T> {
     #[inline]
     pub(super) fn attempt(self, key: T::Key, mode: Mode) -> Result<Guard<T>, Refused> {
         // Without a sleeper nothing waits.
-        let (held, _) = self.table.ask(key, mode, self.standing, None::<fn() -> Option<Sleeper>>)?;
+        let (held, _) = self.table.ask(key, mode, self.standing, None::<fn() -> Option<Sleeper>>, false)?;
         Ok(self.guard(held, mode))
     }
 
@@ -38,7 +38,8 @@ impl<'a, T: Table> Want<'a, T> {
     #[inline(always)]
     pub(super) fn block(self, key: T::Key, mode: Mode, deadline: Option<&Deadline>) -> Result<Guard<T>, Refused> {
         let mut parker = None;
-        let (mut held, waiter) = self.table.ask(key, mode, self.standing, Some(|| Some(this_thread(&mut parker))))?;
+        let (mut held, waiter) =
+            self.table.ask(key, mode, self.standing, Some(|| Some(this_thread(&mut parker))), true)?;
         if let Some(waiter) = waiter {
             held.sequencer = Pending::new(self.clone(), held, waiter, None).block(parker, deadline)?;
         }
@@ -104,7 +105,7 @@ impl<'a, T: Table> Pending<'a, T> {
     #[cold]
     fn block(mut self, parker: Option<Parker>, deadline: Option<&Deadline>) -> Result<u64, Refused> {
         let parker = parker.expect("who blocks has said how it sleeps");
-        let fate = self.waiter.park(&parker, deadline);
+        let fate = self.waiter.park(&parker, deadline, || self.retry());
         if fate != Fate::Waiting {
             return self.settle(fate);
         }
@@ -114,6 +115,22 @@ impl<'a, T: Table> Pending<'a, T> {
         }
         let fate = self.waiter.withdraw();
         self.settle(fate)
+    }
+
+    /// Returns the fate of a first request. If it still waits, the waker will be woken when that may have changed.
+    fn poll(&self, waker: &Waker) -> Fate {
+        let read_early = self.want.table.planted.is(Bug::ReadsRetryFlagEarly).then(|| self.waiter.must_retry());
+        // The waker is registered first, so a wakeup either finds it or has set the flag already.
+        let fate = self.waiter.look_or_register(waker);
+        if fate == Fate::Waiting && read_early.unwrap_or_else(|| self.waiter.must_retry()) {
+            self.retry();
+            return self.waiter.look();
+        }
+        fate
+    }
+
+    fn retry(&self) {
+        self.want.table.retry(self.held.hash, &self.waiter);
     }
 
     /// Ends the wait, as its fate says; the sequencer of what was granted.
@@ -179,7 +196,7 @@ impl<'a, T: Table> Acquire<'a, T> {
     #[cold]
     fn poll_again(&mut self, context: &Context<'_>) -> Poll<Result<u64, Refused>> {
         let pending = self.pending.as_mut().expect("a future is not polled after it was ready");
-        match pending.waiter.look_or_register(context.waker()) {
+        match pending.poll(context.waker()) {
             Fate::Waiting => Poll::Pending,
             fate => Poll::Ready(pending.settle(fate)),
         }
@@ -197,7 +214,7 @@ impl<T: Table> Future for Acquire<'_, T> {
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let mode = self.mode;
         if let Some((want, key)) = self.asks.take() {
-            match want.table.ask(key, mode, want.standing, Some(|| None)) {
+            match want.table.ask(key, mode, want.standing, Some(|| None), false) {
                 Ok((held, None)) => return Poll::Ready(Ok(want.guard(held, mode))),
                 Ok((held, Some(waiter))) => self.pending = Some(Pending::new(want, held, waiter, None)),
                 Err(refused) => return Poll::Ready(Err(refused)),

@@ -6,9 +6,8 @@ use super::mode::Mode;
 use super::owner::{OwnerId, Standing, Wait};
 use super::refused::Refused;
 use super::waiter::{Fate, Sleeper, Waiter};
-use super::{Held, LockTable, Policy, Shard, Slot};
+use super::{Fairness, Held, LockTable, Policy, Shard, Slot};
 use crate::sync::{MutexGuard, millis, spin};
-use hashbrown::hash_table::Entry as Place;
 use std::hash::{BuildHasher, Hash};
 use std::sync::Arc;
 
@@ -35,7 +34,8 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         if standing.is_some_and(is_refused) { Err(Refused::Wounded) } else { Ok(()) }
     }
 
-    /// Asks for a key; what is granted, or who waits for it. Without a sleeper, what would wait is refused.
+    /// Asks for a key, and returns the holding or its waiter. Without a sleeper, a request that would wait is refused.
+    /// `blocks` tells that the caller is a thread, which may spin longer than a task.
     #[expect(clippy::inline_always, reason = "what it returns is a guard's, which is best built where it is used")]
     #[inline(always)]
     pub(super) fn ask(
@@ -44,6 +44,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         mode: Mode,
         standing: Option<&Arc<Standing>>,
         sleeper: Option<impl FnOnce() -> Option<Sleeper>>,
+        blocks: bool,
     ) -> Result<(Held, Option<Arc<Waiter>>), Refused> {
         self.must_be_allowed_to_ask(standing)?;
         let hash = self.hasher.hash_one(&key);
@@ -57,15 +58,16 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             },
             |standing| standing.id,
         );
-        let asked = match entries.entry(hash, |slot| slot.key == key, |slot| self.hasher.hash_one(&slot.key)) {
-            Place::Vacant(place) if !self.planted.is(Bug::InsertsBlindly) => {
-                let (entry, sequencer) = Entry::of(owner, mode, ledger);
-                place.insert(Slot { key, entry });
-                Asked::Granted(sequencer)
-            }
-            _ => {
+        let inserted = if self.planted.is(Bug::InsertsBlindly) {
+            Err(key)
+        } else {
+            entries.try_insert(hash, key, &self.hasher, || Entry::of(owner, mode, ledger).0)
+        };
+        let asked = match inserted {
+            Ok(()) => Asked::Granted(ledger.generation),
+            Err(key) => {
                 let question = Question { hash, owner, mode, upgrades: false, standing };
-                self.ask_taken(latch, key, &question, sleeper)?
+                self.ask_taken(latch, key, &question, sleeper, blocks)?
             }
         };
         match asked {
@@ -74,10 +76,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         }
     }
 
-    /// Asks for a key that is there; apart from [`Self::ask`], so that the way to a key that nobody has stays short.
-    ///
-    /// Who has a key alone often releases it sooner than a wait would have begun, so it is looked at again a few times.
-    /// Nobody is passed by: where somebody waits, there is no second look.
+    /// Asks for a key that has an entry. It is separate from [`Self::ask`] to keep the inlined path short.
     #[inline(never)]
     fn ask_taken<'a>(
         &'a self,
@@ -85,24 +84,27 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         key: K,
         question: &Question<'_>,
         sleeper: Option<impl FnOnce() -> Option<Sleeper>>,
+        blocks: bool,
     ) -> Result<Asked, Refused> {
         let &Question { hash, owner, mode, .. } = question;
         let is_it = |slot: &Slot<K>| slot.key == key;
-        let must_wait = |latch: &Shard<K>| {
-            let entry = latch.entries.find(hash, is_it).map(|slot| &slot.entry);
-            matches!(entry, Some(Entry::Sole(other)) if other.owner != owner && !other.mode.is_compatible_with(mode))
-        };
-        for looks in 0..self.looks {
-            if sleeper.is_none() || !must_wait(&latch) {
-                break;
+        let mut look = 0;
+        loop {
+            let Shard { entries, ledger, .. } = &mut *latch;
+            let Some(Slot { entry, .. }) = entries.find_mut(hash, is_it) else { break };
+            if let Some(sequencer) = entry.overtake(owner, mode, self.policy, ledger, |first| first.waiter.is_due()) {
+                // The key is dropped after the latch, because its destructor may use the table.
+                drop(latch);
+                return Ok(Asked::Granted(sequencer));
+            }
+            if sleeper.is_none() || !self.looks_again(entry, question, blocks, look) {
+                return self.ask_entry(latch, is_it, question, sleeper);
             }
             drop(latch);
-            spin(looks);
+            spin(if blocks { look + THREAD_BACKOFF } else { look });
+            look += 1;
             self.must_be_allowed_to_ask(question.standing)?;
             latch = self.shard(hash).lock();
-        }
-        if latch.entries.find(hash, is_it).is_some() {
-            return self.ask_entry(latch, is_it, question, sleeper);
         }
         if self.planted.is(Bug::InsertsBlindly) {
             drop(latch);
@@ -111,8 +113,20 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         let Shard { entries, ledger, .. } = &mut *latch;
         ledger.now = millis();
         let (entry, sequencer) = Entry::of(owner, mode, ledger);
-        entries.insert_unique(hash, Slot { key, entry }, |slot| self.hasher.hash_one(&slot.key));
+        entries.insert(hash, Slot { key, entry }, &self.hasher);
         Ok(Asked::Granted(sequencer))
+    }
+
+    /// Returns whether a request should spin and test the key again instead of joining the queue. A single holder
+    /// often releases sooner than a wait could begin. In strict order, a request joins an existing queue at once.
+    fn looks_again(&self, entry: &Entry<Arc<Waiter>>, question: &Question<'_>, blocks: bool, look: u32) -> bool {
+        let [holder] = entry.holdings() else { return false };
+        let conflicts = holder.owner != question.owner && !holder.mode.is_compatible_with(question.mode);
+        if blocks && self.fairness != Fairness::Strict {
+            conflicts && look < 2 * self.looks
+        } else {
+            conflicts && look < self.looks && matches!(entry, Entry::Sole(_))
+        }
     }
 
     /// Asks for a stronger mode. Without a sleeper, what would wait is refused.
@@ -134,7 +148,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     fn ask_entry(
         &self,
         mut latch: MutexGuard<'_, Shard<K>>,
-        is_it: impl FnMut(&Slot<K>) -> bool,
+        is_it: impl Fn(&Slot<K>) -> bool,
         question: &Question<'_>,
         sleeper: Option<impl FnOnce() -> Option<Sleeper>>,
     ) -> Result<Asked, Refused> {
@@ -148,9 +162,11 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             Answer::Improper => Err(Refused::AlreadyHeld),
             Answer::MustWait => {
                 if sleeper.is_none() && upgrades && self.planted.is(Bug::TriedUpgradeStaysQueued) {
-                    entry.wait(owner, mode, Arc::new(Waiter::new(None, self.planted)), ledger);
+                    entry.wait(owner, mode, Arc::new(Waiter::new(None, false, self.fairness, self.planted)), ledger);
                 }
-                let waiter = Arc::new(Waiter::new(sleeper.ok_or(Refused::WouldWait)?(), self.planted));
+                let sleeper = sleeper.ok_or(Refused::WouldWait)?();
+                let is_next = upgrades || entry.waiters().next().is_none();
+                let waiter = Arc::new(Waiter::new(sleeper, is_next, self.fairness, self.planted));
                 let wounded = self.enqueue(entry, ledger, question, &waiter)?;
                 drop(latch);
                 self.has_begun_to_wait(question, &waiter, wounded);
@@ -191,6 +207,9 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             }
         }
         entry.wait(owner, mode, Arc::clone(waiter), ledger);
+        if self.fairness != Fairness::Strict {
+            entry.allow_overtaking();
+        }
         Ok(wounded)
     }
 
@@ -210,3 +229,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         }
     }
 }
+
+/// Exponent of a thread's first spin. Each look takes the latch's cache line from the holder, so looks that come
+/// sooner slow it down. Tasks start at 0, because the holder may be a task that needs this thread.
+const THREAD_BACKOFF: u32 = 4;

@@ -81,6 +81,26 @@ pub enum Bug {
     RelaxedLook,
     /// Who gives up and was granted reads that without what was published with it.
     RelaxedWithdrawal,
+
+    // Of eventual fairness.
+    /// A request overtakes a waiter whose time is up.
+    OvertakesWithoutBound,
+    /// A request overtakes a waiting upgrade.
+    OvertakesUpgrader,
+    /// A request overtakes waiters that wait-die or wound-wait would not let wait for it.
+    OvertakesAtAnyAge,
+    /// An entry without holders is removed although it has waiters.
+    RemovesAwaitedEntry,
+    /// A woken waiter that leaves does not pass the wakeup on.
+    LeaveKeepsWakeup,
+    /// A waiter whose retry fails still counts as woken.
+    RetryKeepsWakeup,
+    /// A waiter is woken before its retry flag is set.
+    WakesBeforeRetryFlag,
+    /// A waiter clears its retry flag after it has dropped the latch.
+    ClearsRetryFlagLate,
+    /// A future reads its retry flag before it registers its waker.
+    ReadsRetryFlagEarly,
 }
 
 impl Bug {
@@ -123,5 +143,14 @@ impl Bug {
         Bug::RelaxedGrant,
         Bug::RelaxedLook,
         Bug::RelaxedWithdrawal,
+        Bug::OvertakesWithoutBound,
+        Bug::OvertakesUpgrader,
+        Bug::OvertakesAtAnyAge,
+        Bug::RemovesAwaitedEntry,
+        Bug::LeaveKeepsWakeup,
+        Bug::RetryKeepsWakeup,
+        Bug::WakesBeforeRetryFlag,
+        Bug::ClearsRetryFlagLate,
+        Bug::ReadsRetryFlagEarly,
     ];
 }

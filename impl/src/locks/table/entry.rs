@@ -3,14 +3,19 @@
 //! This is all of the table that decides anything, and it is a plain value: no thread, no clock and no hash is here.
 //! The rules are those of Gray and Reuter, *Transaction Processing*, sections 7.8.1 to 7.8.4: first come, first served;
 //! a conversion goes before first requests. What stands behind a waiter (`W`) is its driver's affair.
+//!
+//! With eventual fairness ([`Entry::allow_overtaking`]), a release does not grant the key to the queue. The first waiter
+//! is woken ([`Entry::wake_next`]) and takes the key itself ([`Entry::retry`]), unless a later request was faster
+//! ([`Entry::overtake`]).
 
+use super::Policy;
 use super::bug::Bug;
 use super::mode::{Mode, Modes};
 use super::owner::OwnerId;
 use crate::planted::Planted;
 use std::collections::VecDeque;
 
-/// The entry of a key that somebody holds.
+/// The entry of a key that is held or waited for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Entry<W> {
     /// One owner holds the key, nobody waits, and nobody else has held it in this generation. Most entries are so, and
@@ -57,6 +62,10 @@ pub struct Crowd<W> {
     generation: u64,
     /// The modes in which a holding of this generation was ever granted.
     granted: Modes,
+    /// Whether the queue has eventual fairness.
+    eventual: bool,
+    /// The waiter that was woken and has not retried yet. Only upgraders can be ahead of it.
+    woken: Option<OwnerId>,
 }
 
 /// What entries share: the generations, which go on when an entry vanishes, and the time.
@@ -183,6 +192,9 @@ impl<W> Entry<W> {
     ) -> bool {
         let crowd = self.crowd();
         let Some(place) = crowd.waiters.iter().position(who) else { return false };
+        if crowd.woken == Some(crowd.waiters[place].owner) && !ledger.planted.is(Bug::LeaveKeepsWakeup) {
+            crowd.woken = None;
+        }
         if let Some(left) = crowd.waiters.remove(place)
             && ledger.planted.is(Bug::LeaveForgetsHolding)
         {
@@ -199,7 +211,7 @@ impl<W> Entry<W> {
     /// owner are not searched further, so the holders that block them are named as well. `None` when there is no such
     /// waiter.
     pub fn blockers(&self, who: impl Fn(&Waiting<W>) -> bool, ledger: &Ledger) -> Option<Vec<OwnerId>> {
-        let waiters = self.waiters().count();
+        let waiters = self.waiter_count();
         let place = self.waiters().position(who)?;
         let waiting = self.waiters().nth(place)?;
         let mut blockers: Vec<_> = self.opponents(waiting).collect();
@@ -240,10 +252,17 @@ impl<W> Entry<W> {
         crowd.into_iter().flat_map(|crowd| &crowd.waiters)
     }
 
-    /// Whether nobody holds the key, so that its entry can go. Then nobody waits for it either: the first waiter would
-    /// have been granted.
+    pub(super) fn waiter_count(&self) -> usize {
+        match self {
+            Entry::Sole(_) => 0,
+            Entry::Crowd(crowd) => crowd.waiters.len(),
+        }
+    }
+
+    /// Returns whether the key has neither holders nor waiters, so that its entry can be removed.
     pub fn is_unused(&self, planted: Planted<Bug>) -> bool {
-        self.holdings().is_empty() && !planted.is(Bug::KeepsUnused)
+        let is_awaited = self.waiter_count() > 0 && !planted.is(Bug::RemovesAwaitedEntry);
+        self.holdings().is_empty() && !is_awaited && !planted.is(Bug::KeepsUnused)
     }
 
     /// An owner's holding.
@@ -269,7 +288,8 @@ impl<W> Entry<W> {
         if let Entry::Sole(holding) = *self {
             let (generation, granted) = (holding.sequencer, Modes::of(holding.mode));
             let (holdings, waiters) = (vec![holding], VecDeque::new());
-            *self = Entry::Crowd(Box::new(Crowd { holdings, waiters, generation, granted }));
+            *self =
+                Entry::Crowd(Box::new(Crowd { holdings, waiters, generation, granted, eventual: false, woken: None }));
         }
         match self {
             Entry::Crowd(crowd) => crowd,
@@ -278,15 +298,104 @@ impl<W> Entry<W> {
     }
 }
 
+/// Eventual fairness.
+impl<W> Entry<W> {
+    /// Switches the entry to eventual fairness. From now on, the driver must call [`Self::wake_next`] after every
+    /// release, downgrade and leave.
+    pub fn allow_overtaking(&mut self) {
+        self.crowd().eventual = true;
+    }
+
+    /// Grants a first request ahead of the queue, if that is allowed, and returns its sequencer.
+    ///
+    /// `is_due` tells whether a waiter's time is up. It is called last, because it reads a clock, and only for the
+    /// first waiter, which has waited longest.
+    #[inline]
+    pub fn overtake(
+        &mut self,
+        owner: OwnerId,
+        mode: Mode,
+        policy: Policy,
+        ledger: &mut Ledger,
+        is_due: impl FnOnce(&Waiting<W>) -> bool,
+    ) -> Option<u64> {
+        let Entry::Crowd(crowd) = self else { return None };
+        let (first, planted) = (crowd.waiters.front()?, ledger.planted);
+        let allowed = crowd.eventual
+            && crowd.holdings.iter().all(|holding| holding.owner != owner && holding.mode.is_compatible_with(mode))
+            && (!first.upgrades || planted.is(Bug::OvertakesUpgrader))
+            && (crowd.may_wait_for(owner, policy) || planted.is(Bug::OvertakesAtAnyAge))
+            && (!is_due(first) || planted.is(Bug::OvertakesWithoutBound));
+        allowed.then(|| crowd.grant(owner, mode, ledger))
+    }
+
+    /// Returns the first waiter if it could take the key now and has not been woken yet. The driver must wake it, and
+    /// the waiter must then [retry](Self::retry) or [leave](Self::leave).
+    #[inline]
+    pub fn wake_next(&mut self) -> Option<&W> {
+        let Entry::Crowd(crowd) = self else { return None };
+        if !crowd.eventual || crowd.woken.is_some() {
+            return None;
+        }
+        let first = crowd.waiters.front().filter(|first| crowd.admits(first))?;
+        crowd.woken = Some(first.owner);
+        Some(&first.waiter)
+    }
+
+    /// Returns the waiter that was woken and has not retried yet.
+    pub fn woken(&self) -> Option<OwnerId> {
+        match self {
+            Entry::Sole(_) => None,
+            Entry::Crowd(crowd) => crowd.woken,
+        }
+    }
+
+    /// Lets the woken waiter take the key, together with the compatible waiters right behind it. Each is passed to
+    /// `accept`. If the key is taken, the waiter keeps its place and will be woken again.
+    pub fn retry(&mut self, ledger: &mut Ledger, accept: impl FnMut(&W, &Holding) -> bool) {
+        let crowd = self.crowd();
+        let woken = crowd.woken.take();
+        crowd.grant_while(|_| true, ledger, accept);
+        if ledger.planted.is(Bug::RetryKeepsWakeup) {
+            crowd.woken = woken.filter(|&owner| crowd.waiters.iter().any(|waiting| waiting.owner == owner));
+        }
+    }
+}
+
 impl<W> Crowd<W> {
-    /// Grants waiters in their order, as long as the first is compatible with what all others hold.
-    fn serve(&mut self, ledger: &mut Ledger, mut accept: impl FnMut(&W, &Holding) -> bool) {
-        while let Some(first) = self.waiters.front() {
-            let conflicts =
-                |holding: &&Holding| holding.owner != first.owner && !holding.mode.is_compatible_with(first.mode);
-            if self.holdings.iter().any(|holding| conflicts(&holding)) {
-                break;
+    /// Returns whether the policy lets every waiter wait for `owner`. Wait-die and wound-wait prevent cycles by
+    /// allowing waits in one direction of age only, and overtaking must not add a wait in the other.
+    fn may_wait_for(&self, owner: OwnerId, policy: Policy) -> bool {
+        let mut waiters = self.waiters.iter().map(|waiting| waiting.owner).filter(|waiter| !waiter.is_anonymous());
+        owner.is_anonymous()
+            || match policy {
+                Policy::Detect => true,
+                Policy::WaitDie => waiters.all(|waiter| waiter < owner),
+                Policy::WoundWait => waiters.all(|waiter| waiter > owner),
             }
+    }
+
+    /// Returns whether a waiter's mode is compatible with what all others hold.
+    fn admits(&self, waiting: &Waiting<W>) -> bool {
+        self.holdings.iter().all(|held| held.owner == waiting.owner || held.mode.is_compatible_with(waiting.mode))
+    }
+
+    /// Hands the key over: in strict order to any waiter, with eventual fairness only to upgraders.
+    #[inline]
+    fn serve(&mut self, ledger: &mut Ledger, accept: impl FnMut(&W, &Holding) -> bool) {
+        let strict = !self.eventual;
+        self.grant_while(|first| strict || first.upgrades, ledger, accept);
+    }
+
+    /// Grants waiters in their order, as long as the first is eligible and compatible with what all others hold.
+    #[inline]
+    fn grant_while(
+        &mut self,
+        is_eligible: impl Fn(&Waiting<W>) -> bool,
+        ledger: &mut Ledger,
+        mut accept: impl FnMut(&W, &Holding) -> bool,
+    ) {
+        while let Some(first) = self.waiters.front().filter(|first| is_eligible(first) && self.admits(first)) {
             let (generation, granted) = self.present(first.owner, first.mode, ledger);
             let holding = Holding { owner: first.owner, sequencer: generation, mode: first.mode, since: ledger.now };
             let accepted = accept(&first.waiter, &holding);

@@ -4,10 +4,12 @@ use super::mode::Mode;
 use super::owner::{OwnerId, Standing};
 use super::refused::Refused;
 use super::{Held, Table};
+use crate::sync::step_aside;
 use std::fmt;
 use std::sync::Arc;
 
-/// A lock that is held. To drop it releases the key, on whatever thread that is.
+/// A lock that is held. Dropping it releases the key, on any thread. If that wakes a blocked thread, the dropping
+/// thread yields the processor; for an [`Owner`](super::Owner), only when its last guard is dropped.
 ///
 /// ```
 /// use proofmark_impl::locks::table::{LockTable, Mode};
@@ -89,9 +91,12 @@ impl<T: Table> Guard<T> {
 impl<T: Table> Drop for Guard<T> {
     #[inline]
     fn drop(&mut self) {
-        self.table.release(self.held);
+        let mut yields = self.table.release(self.held);
         if let Some(standing) = &self.standing {
-            standing.has_lost();
+            yields = standing.has_lost(yields);
+        }
+        if yields > 0 {
+            step_aside(yields);
         }
     }
 }

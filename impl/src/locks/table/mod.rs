@@ -1,4 +1,4 @@
-//! A concurrent lock table: keys locked in five modes, first come, first served.
+//! A concurrent lock table: keys locked in five modes, in strict order or with eventual fairness.
 //!
 //! A [`LockTable`] locks keys of any type that can be hashed. A lock is a [`Guard`], which releases its key when it is
 //! dropped. Whoever needs one key asks the table; whoever needs several is an [`Owner`], which makes deadlocks
@@ -18,24 +18,28 @@
 //!
 //! What is decided is decided in [`entry`], a plain value that knows no threads. Around it are latches, a mutex for each
 //! shard of the keys, held for some instructions and never two at a time; waiters, whose fate is one compare-and-swap;
-//! and wakings, which come after the latch is dropped. A grant is handed over: whoever releases gives the key to the
-//! first waiter, and nobody barges in between.
+//! and wakings, which come after the latch is dropped. [`Fairness`] decides whether a release hands the key to the
+//! first waiter or only wakes it.
 
 mod acquire;
 mod ask;
 mod bug;
 mod deadlock;
 pub mod entry;
+mod fairness;
 mod guard;
 mod mode;
 mod owner;
 mod refused;
+mod slots;
 mod view;
 mod waiter;
+mod wakeups;
 
 pub use acquire::{Acquire, Upgrade};
 pub use bug::Bug;
 pub use deadlock::{cycle_through, victim_of};
+pub use fairness::Fairness;
 pub use guard::Guard;
 pub use mode::Mode;
 pub use owner::{Owner, OwnerId};
@@ -47,15 +51,15 @@ use crate::sync::{Deadline, Mutex, MutexGuard, millis};
 use acquire::{AcquireAlone, Want, named_alone};
 use crossbeam_utils::CachePadded;
 use entry::{Entry, Holding, Ledger};
-use hashbrown::HashTable;
-use hashbrown::hash_table::OccupiedEntry;
 use owner::{Owners, Wait};
+use slots::{Place, Slot, Slots};
 use std::fmt;
 use std::hash::{BuildHasher, Hash, RandomState};
 use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 use waiter::{Fate, Waiter};
+use wakeups::Wakeups;
 
 /// A table of locks; see the [module](self).
 pub struct LockTable<K, S = RandomState> {
@@ -64,20 +68,20 @@ pub struct LockTable<K, S = RandomState> {
     shift: u32,
     hasher: S,
     policy: Policy,
+    fairness: Fairness,
     looks: u32,
     owners: Owners,
     planted: Planted<Bug>,
 }
 
-/// How a table is built.
+/// Options of a table. [`LockTable::with_fairness`] also takes the order of grants.
 #[derive(Clone, Copy, Debug)]
 pub struct Config {
     /// How many shards the keys are in; rounded up to a power of two. Each is a mutex of its own.
     pub shards: usize,
     /// What is done about deadlocks of owners.
     pub policy: Policy,
-    /// How often a key that somebody has alone is looked at again before a wait for it begins: so soon it is often free.
-    /// At most six times.
+    /// Spin attempts before a request joins the queue, at most six. Threads make twice as many with eventual fairness.
     pub looks: u32,
     /// The bug that is planted, if any.
     pub planted: Planted<Bug>,
@@ -122,17 +126,13 @@ mod sealed {
     impl<K, S> Sealed for std::sync::Arc<super::LockTable<K, S>> {}
 }
 
-/// The entries of some keys, and what they share.
+/// The entries of some keys, and what they share. The fields that every lock writes come first, next to the latch.
+#[repr(C)]
 struct Shard<K> {
-    entries: HashTable<Slot<K>>,
     ledger: Ledger,
-    /// How many have asked without a name.
+    /// Number of requests without an owner so far.
     anonymous: u64,
-}
-
-struct Slot<K> {
-    key: K,
-    entry: Entry<Arc<Waiter>>,
+    entries: Slots<K>,
 }
 
 /// What a holding is found by again, without its key: no other has this owner and sequencer in one shard.
@@ -166,7 +166,7 @@ impl<K: Hash + Eq> Default for LockTable<K> {
 }
 
 impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
-    /// An empty table, built so.
+    /// Creates an empty table with these options and strict order.
     ///
     /// ```
     /// use proofmark_impl::locks::table::{Config, LockTable, Mode, Policy};
@@ -177,16 +177,29 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     /// let _guard = table.acquire(42, Mode::S);
     /// ```
     pub fn with(config: Config, hasher: S) -> Self {
+        Self::with_fairness(config, Fairness::Strict, hasher)
+    }
+
+    /// Creates an empty table with these options and this order of grants.
+    ///
+    /// ```
+    /// use proofmark_impl::locks::table::{Config, Fairness, LockTable, Mode};
+    /// use std::hash::RandomState;
+    ///
+    /// let table = LockTable::with_fairness(Config::default(), Fairness::EVENTUAL, RandomState::new());
+    /// let _guard = table.acquire(42, Mode::X);
+    /// ```
+    pub fn with_fairness(config: Config, fairness: Fairness, hasher: S) -> Self {
         let Config { shards, policy, looks, planted } = config;
         let shards = shards.clamp(1, 1 << 16).next_power_of_two();
-        let shard =
-            || Shard { entries: HashTable::new(), ledger: Ledger { planted, ..Ledger::default() }, anonymous: 0 };
+        let shard = || Shard { entries: Slots::new(), ledger: Ledger { planted, ..Ledger::default() }, anonymous: 0 };
         Self {
             shards: (0..shards).map(|_| CachePadded::new(Mutex::new(shard()))).collect(),
             // The top seven bits tell the entries of a shard apart.
             shift: 57 - shards.ilog2(),
             hasher,
             policy,
+            fairness,
             looks: looks.min(MOST_LOOKS),
             owners: Owners::default(),
             planted,
@@ -256,35 +269,41 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         &self.shards[(hash >> self.shift) as usize & (self.shards.len() - 1)]
     }
 
-    /// Ends a holding, and hands the key over.
+    /// Ends a holding and serves the queue. Returns how often the caller should yield; see [`Self::release_in_crowd`].
     #[inline]
-    fn release(&self, held: Held) {
+    fn release(&self, held: Held) -> u32 {
         let mut latch = self.shard(held.hash).lock();
         let entries = &mut latch.entries;
-        let Ok(place) = entries.find_entry(held.hash, |slot| held.is_in(&slot.entry)) else { return };
-        if matches!(place.get().entry, Entry::Sole(_)) && !self.planted.is(Bug::KeepsUnused) {
-            let (unused, _) = place.remove();
-            self.shrink(entries);
+        let Some(mut place) = entries.find_place(held.hash, |slot| held.is_in(&slot.entry)) else { return 0 };
+        if matches!(place.entry(), Entry::Sole(_)) && !self.planted.is(Bug::KeepsUnused) {
+            let unused = place.remove();
+            entries.shrink(&self.hasher);
             // To drop a key may run code that comes back here.
             drop(latch);
             drop(unused);
+            0
         } else {
-            self.release_in_crowd(latch, held);
+            self.release_in_crowd(latch, held)
         }
     }
 
+    /// A thread that wakes another and asks for the key again joins the end of the queue. If all do so, the queue
+    /// never empties and every grant costs a context switch: a lock convoy. So the caller should yield instead, once
+    /// for the woken thread and twice for each waiter left. The queue then drains while the caller is outside it.
     #[cold]
-    fn release_in_crowd(&self, mut latch: MutexGuard<'_, Shard<K>>, held: Held) {
+    fn release_in_crowd(&self, mut latch: MutexGuard<'_, Shard<K>>, held: Held) -> u32 {
         let Shard { entries, ledger, .. } = &mut *latch;
-        let Ok(mut place) = entries.find_entry(held.hash, |slot| held.is_in(&slot.entry)) else { return };
+        let Some(mut place) = entries.find_place(held.hash, |slot| held.is_in(&slot.entry)) else { return 0 };
         ledger.now = millis();
-        let mut granted = Granted::none(self.planted);
-        place.get_mut().entry.release(held.owner, ledger, |waiter, holding| granted.grant(waiter, holding));
+        let mut wakeups = Wakeups::none(self.planted);
+        place.entry().release(held.owner, ledger, |waiter, holding| wakeups.grant(waiter, holding));
+        wakeups.add_next(place.entry());
+        let waiting = place.entry().waiter_count();
         let unused = self.remove_unused(place);
-        self.shrink(entries);
+        entries.shrink(&self.hasher);
         drop(latch);
         drop(unused);
-        granted.wake();
+        if wakeups.wake() { (1 + 2 * waiting).min(MOST_YIELDS) as u32 } else { 0 }
     }
 
     /// Makes a holding weaker; its new sequencer.
@@ -293,11 +312,12 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         let Shard { entries, ledger, .. } = &mut *latch;
         ledger.now = millis();
         let slot = entries.find_mut(held.hash, |slot| held.is_in(&slot.entry))?;
-        let mut granted = Granted::none(self.planted);
+        let mut wakeups = Wakeups::none(self.planted);
         let sequencer =
-            slot.entry.downgrade(held.owner, mode, ledger, |waiter, holding| granted.grant(waiter, holding));
+            slot.entry.downgrade(held.owner, mode, ledger, |waiter, holding| wakeups.grant(waiter, holding));
+        wakeups.add_next(&mut slot.entry);
         drop(latch);
-        granted.wake();
+        wakeups.wake();
         sequencer
     }
 
@@ -306,16 +326,42 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         let mut latch = self.shard(hash).lock();
         let Shard { entries, ledger, .. } = &mut *latch;
         ledger.now = millis();
-        let has_waiter = |slot: &Slot<K>| slot.entry.waiters().any(|waiting| Arc::ptr_eq(&waiting.waiter, waiter));
-        let Ok(mut place) = entries.find_entry(hash, has_waiter) else { return };
-        let mut granted = Granted::none(self.planted);
+        let Some(mut place) = entries.find_place(hash, |slot| slot.has_waiter(waiter)) else { return };
+        let mut wakeups = Wakeups::none(self.planted);
         let is_it = |waiting: &entry::Waiting<Arc<Waiter>>| Arc::ptr_eq(&waiting.waiter, waiter);
-        place.get_mut().entry.leave(is_it, ledger, |waiter, holding| granted.grant(waiter, holding));
+        place.entry().leave(is_it, ledger, |waiter, holding| wakeups.grant(waiter, holding));
+        wakeups.add_next(place.entry());
         let unused = self.remove_unused(place);
-        self.shrink(entries);
+        entries.shrink(&self.hasher);
         drop(latch);
         drop(unused);
-        granted.wake();
+        wakeups.wake();
+    }
+
+    /// Lets a woken waiter take its key. If the key is taken again, the waiter stays in the queue.
+    fn retry(&self, hash: u64, waiter: &Arc<Waiter>) {
+        let clears_late = self.planted.is(Bug::ClearsRetryFlagLate);
+        let mut latch = self.shard(hash).lock();
+        if !clears_late {
+            waiter.set_must_retry(false);
+        }
+        let Shard { entries, ledger, .. } = &mut *latch;
+        ledger.now = millis();
+        // Another thread may have removed the waiter as a victim.
+        let Some(mut place) = entries.find_place(hash, |slot| slot.has_waiter(waiter)) else { return };
+        let mut wakeups = Wakeups::none(self.planted);
+        place.entry().retry(ledger, |next, holding| {
+            let is_awake = Arc::ptr_eq(next, waiter);
+            if is_awake { next.grant(holding.sequencer) } else { wakeups.grant(next, holding) }
+        });
+        let unused = self.remove_unused(place);
+        entries.shrink(&self.hasher);
+        drop(latch);
+        drop(unused);
+        if clears_late {
+            waiter.set_must_retry(false);
+        }
+        wakeups.wake();
     }
 
     /// Ends the wait of a victim, if it is waiting still.
@@ -327,21 +373,8 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     }
 
     /// An entry that is not used any more, to be dropped when the latch is not held.
-    fn remove_unused(&self, place: OccupiedEntry<'_, Slot<K>>) -> Option<Slot<K>> {
-        place.get().entry.is_unused(self.planted).then(|| place.remove().0)
-    }
-
-    /// Gives memory back when little of it is used, seldom enough that it costs nothing in the long run.
-    #[inline]
-    fn shrink(&self, entries: &mut HashTable<Slot<K>>) {
-        if entries.capacity() > LEAST_CAPACITY && entries.len() < entries.capacity() / 8 {
-            self.shrink_now(entries);
-        }
-    }
-
-    #[cold]
-    fn shrink_now(&self, entries: &mut HashTable<Slot<K>>) {
-        entries.shrink_to(2 * entries.len(), |slot| self.hasher.hash_one(&slot.key));
+    fn remove_unused(&self, mut place: Place<'_, K>) -> Option<Slot<K>> {
+        place.entry().is_unused(self.planted).then(|| place.remove())
     }
 }
 
@@ -369,8 +402,12 @@ impl<K: Hash + Eq + Clone, S: BuildHasher> LockTable<K, S> {
 
 impl<K, S> fmt::Debug for LockTable<K, S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { shards, policy, .. } = self;
-        f.debug_struct("LockTable").field("shards", &shards.len()).field("policy", policy).finish_non_exhaustive()
+        let Self { shards, policy, fairness, .. } = self;
+        f.debug_struct("LockTable")
+            .field("shards", &shards.len())
+            .field("policy", policy)
+            .field("fairness", fairness)
+            .finish_non_exhaustive()
     }
 }
 
@@ -385,40 +422,11 @@ impl Held {
     }
 }
 
-/// Who was granted while the latch was held, and is woken after.
-struct Granted {
-    waiters: Vec<Arc<Waiter>>,
-    planted: Planted<Bug>,
-}
-
-impl Granted {
-    const fn none(planted: Planted<Bug>) -> Self {
-        Self { waiters: Vec::new(), planted }
-    }
-
-    fn grant(&mut self, waiter: &Arc<Waiter>, holding: &Holding) -> bool {
-        if self.planted.is(Bug::WakesBeforeGrant) {
-            waiter.wake();
-        }
-        let granted = waiter.grant(holding.sequencer);
-        if granted {
-            self.waiters.push(Arc::clone(waiter));
-        }
-        granted
-    }
-
-    fn wake(self) {
-        for waiter in self.waiters {
-            waiter.wake();
-        }
-    }
-}
-
 /// Each look takes twice as long as the one before.
 const MOST_LOOKS: u32 = 6;
 
-/// A shard that is smaller gives nothing back.
-const LEAST_CAPACITY: usize = 64;
+/// Limit of the yields after one release, whatever the length of the queue.
+const MOST_YIELDS: usize = 64;
 
 /// The guide's examples are tests.
 #[cfg(all(doctest, not(threads)))]

@@ -7,7 +7,7 @@ use super::guard::Guard;
 use super::mode::Mode;
 use super::refused::Refused;
 use super::waiter::Waiter;
-use crate::sync::{AtomicBool, AtomicU32, Deadline, Mutex, Ordering};
+use crate::sync::{AtomicBool, AtomicU32, Deadline, Hint, Mutex, Ordering};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -76,6 +76,8 @@ pub struct Owner<T: Table> {
 pub(super) struct Standing {
     pub(super) id: OwnerId,
     held: AtomicU32,
+    /// Yields that are put off until the owner holds nothing, so that they delay no other waiter.
+    yields: Hint,
     /// Written with `wait` locked.
     wounded: AtomicBool,
     wait: Mutex<Option<Wait>>,
@@ -115,8 +117,13 @@ impl Standing {
         self.held.fetch_add(1, Ordering::Relaxed);
     }
 
-    pub(super) fn has_lost(&self) {
-        self.held.fetch_sub(1, Ordering::Relaxed);
+    /// Counts a release that asks for `yields`. Returns how often to yield now.
+    pub(super) fn has_lost(&self, yields: u32) -> u32 {
+        let was_last = self.held.fetch_sub(1, Ordering::Relaxed) == 1;
+        let yields = yields.max(self.yields.load(Ordering::Relaxed));
+        let (now, later) = if was_last { (yields, 0) } else { (0, yields) };
+        self.yields.store(later, Ordering::Relaxed);
+        now
     }
 
     /// Tells others what it waits for; whether it may wait.
@@ -163,7 +170,7 @@ impl Owners {
         let id = OwnerId(known.next);
         known.next += 1;
         let (held, wounded, wait) = (AtomicU32::new(0), AtomicBool::new(false), Mutex::new(None));
-        let standing = Arc::new(Standing { id, held, wounded, wait });
+        let standing = Arc::new(Standing { id, held, yields: Hint::new(0), wounded, wait });
         known.living.insert(id, Arc::clone(&standing));
         standing
     }

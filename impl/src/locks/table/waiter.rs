@@ -1,8 +1,9 @@
 //! What stands behind an owner that waits: its fate, and how it is woken.
 
 use super::bug::Bug;
+use super::fairness::Fairness;
 use crate::planted::Planted;
-use crate::sync::{AtomicU8, AtomicU64, Deadline, Mutex, Ordering, Parker, Patience};
+use crate::sync::{AtomicBool, AtomicU8, AtomicU64, Deadline, Expiry, Mutex, Ordering, Parker, Patience};
 use std::mem;
 use std::panic::{self, AssertUnwindSafe};
 use std::task::Waker;
@@ -14,7 +15,23 @@ pub(super) struct Waiter {
     fate: AtomicU8,
     sequencer: AtomicU64,
     sleeper: Mutex<Option<Sleeper>>,
+    /// Whether the waiter joined at the front. Only then is a long spin likely to end with a grant.
+    is_next: bool,
+    /// `None` in strict order.
+    eventual: Option<Eventual>,
     planted: Planted<Bug>,
+}
+
+/// A waiter's state under eventual fairness.
+#[derive(Debug)]
+struct Eventual {
+    /// The end of the time in which the waiter may be overtaken.
+    due: Expiry,
+    /// The retry flag: a copy of `Entry::woken` that the waiter can read without the latch.
+    ///
+    /// Relaxed accesses suffice. The latch orders all writes. The flag publishes no data, since a retry takes the
+    /// latch. And it is set before the wakeup, so `unpark` or the mutex of the sleeper makes it visible.
+    must_retry: AtomicBool,
 }
 
 /// What became of somebody who waits.
@@ -39,8 +56,38 @@ pub(super) enum Sleeper {
 }
 
 impl Waiter {
-    pub(super) fn new(sleeper: Option<Sleeper>, planted: Planted<Bug>) -> Self {
-        Self { fate: AtomicU8::new(WAITING), sequencer: AtomicU64::new(0), sleeper: Mutex::new(sleeper), planted }
+    pub(super) fn new(sleeper: Option<Sleeper>, is_next: bool, fairness: Fairness, planted: Planted<Bug>) -> Self {
+        let eventual = match fairness {
+            Fairness::Strict => None,
+            Fairness::Eventual(limit) => {
+                Some(Eventual { due: Expiry::after(limit), must_retry: AtomicBool::new(false) })
+            }
+        };
+        Self {
+            fate: AtomicU8::new(WAITING),
+            sequencer: AtomicU64::new(0),
+            sleeper: Mutex::new(sleeper),
+            is_next,
+            eventual,
+            planted,
+        }
+    }
+
+    /// Returns whether later requests must stay behind this waiter. Reads the clock.
+    #[inline]
+    pub(super) fn is_due(&self) -> bool {
+        self.eventual.as_ref().is_none_or(|eventual| eventual.due.has_passed())
+    }
+
+    /// Returns whether the waiter was woken to take the key itself.
+    pub(super) fn must_retry(&self) -> bool {
+        self.eventual.as_ref().is_some_and(|eventual| eventual.must_retry.load(Ordering::Relaxed))
+    }
+
+    /// Sets or clears the retry flag. The caller holds the latch of the key.
+    pub(super) fn set_must_retry(&self, must_retry: bool) {
+        let eventual = self.eventual.as_ref().expect("waiters retry only with eventual fairness");
+        eventual.must_retry.store(must_retry, Ordering::Relaxed);
     }
 
     /// Grants what is waited for; whether it was waited for still. What happened before this happens before whatever
@@ -101,10 +148,14 @@ impl Waiter {
     }
 
     /// Waits as a thread, with the parker that is its sleeper, until the fate is decided or the deadline has come.
-    pub(super) fn park(&self, parker: &Parker, deadline: Option<&Deadline>) -> Fate {
-        let mut patience = Patience::new(deadline);
-        while patience.pause() && self.look() == Fate::Waiting {}
+    /// Calls `retry` whenever it is woken for that.
+    pub(super) fn park(&self, parker: &Parker, deadline: Option<&Deadline>, retry: impl Fn()) -> Fate {
+        let mut patience = Patience::new(deadline, self.is_next);
+        while patience.pause() && self.look() == Fate::Waiting && !self.must_retry() {}
         loop {
+            if self.must_retry() {
+                retry();
+            }
             let fate = self.look();
             if fate != Fate::Waiting {
                 return fate;
@@ -120,15 +171,20 @@ impl Waiter {
         }
     }
 
-    /// Wakes who waits. Its fate is decided before. A waker that panics harms nobody else: the hook has told of it.
-    pub(super) fn wake(&self) {
+    /// Wakes the waiter, and returns whether it is a thread.
+    pub(super) fn wake(&self) -> bool {
         // The sleeper is taken out first: to wake a task may run code that comes back here.
         let sleeper = self.sleeper.lock().take();
-        match sleeper {
-            Some(Sleeper::Thread(parker)) => parker.unpark(),
-            Some(Sleeper::Task(waker)) => drop(panic::catch_unwind(AssertUnwindSafe(|| waker.wake()))),
-            None => {}
-        }
+        sleeper.is_some_and(Sleeper::wake)
+    }
+
+    /// As [`Self::wake`], but a thread stays registered, because it may park again. A task registers with every poll.
+    pub(super) fn wake_to_retry(&self) -> bool {
+        let sleeper = match &mut *self.sleeper.lock() {
+            Some(Sleeper::Thread(parker)) => Some(Sleeper::Thread(parker.clone())),
+            task => task.take(),
+        };
+        sleeper.is_some_and(Sleeper::wake)
     }
 
     fn fate_of(&self, fate: u8) -> Fate {
@@ -139,6 +195,19 @@ impl Waiter {
             WOUNDED => Fate::Wounded,
             _ => Fate::Cancelled,
         }
+    }
+}
+
+impl Sleeper {
+    /// Returns whether it is a thread. A waker's panic is caught, so that other waiters are still woken; the panic
+    /// hook has reported it.
+    fn wake(self) -> bool {
+        let is_thread = matches!(self, Sleeper::Thread(_));
+        match self {
+            Sleeper::Thread(parker) => parker.unpark(),
+            Sleeper::Task(waker) => drop(panic::catch_unwind(AssertUnwindSafe(|| waker.wake()))),
+        }
+        is_thread
     }
 }
 
