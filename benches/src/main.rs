@@ -5,6 +5,7 @@ mod runner {
     pub(crate) mod bars;
     pub(crate) mod chart;
     pub(crate) mod checks;
+    pub(crate) mod contention;
     pub(crate) mod histories;
     pub(crate) mod locks;
     pub(crate) mod measurement;
@@ -17,7 +18,7 @@ use proofmark_benches::histories::Subject as History;
 use proofmark_benches::subjects::{Allocator, Subject};
 use runner::bars::Figures;
 use runner::measurement::Measurement;
-use runner::{bars, chart, checks, histories, locks, programs, small};
+use runner::{bars, chart, checks, contention, histories, locks, programs, small};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::{fmt, fs};
@@ -119,6 +120,9 @@ fn all(arguments: &Arguments) -> Result<(), String> {
     }
     if suites.contains(&locks::Suite::Memory) {
         programs.push(locks::HOLDS);
+    }
+    if suites.contains(&locks::Suite::Contention(contention::Load::Busy)) {
+        programs.push(contention::BUSY);
     }
     programs::build(&programs)?;
     let runs = arguments.runs.unwrap_or(3);

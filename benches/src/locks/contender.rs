@@ -2,7 +2,7 @@
 
 use super::crowd::{Crowd, Locks, Pass, Tasks, Threads};
 use super::keys::Keys;
-use super::tables::{Kept, Removed, Sharded, dash, ours};
+use super::tables::{Kept, Removed, Sharded, dash, eventual, ours};
 use super::version;
 use lockable::LockPool;
 use std::sync::Arc;
@@ -30,8 +30,11 @@ pub struct Contender {
     make: fn() -> Box<dyn Locks>,
 }
 
-/// Our table in every output.
+/// Our table in strict order.
 pub const OURS: &str = "proofmark";
+
+/// Our table with eventual fairness.
+pub const EVENTUAL: &str = "proofmark, eventual fairness";
 
 /// Maps of taken keys behind mutexes: the least that a lock table does.
 pub const SHARDED: &str = concat!("64 x ", version!("parking_lot"), " Mutex<HashMap>");
@@ -50,15 +53,17 @@ pub const REMOVED: &str = concat!(version!("tokio"), " Mutex per key, removed");
 
 impl Contender {
     /// All of them.
-    pub fn all() -> [Self; 8] {
+    pub fn all() -> [Self; 10] {
         use Calls::{Async, Blocking};
         let of = |name, calls, queues, make| Self { name, calls, queues, make };
         [
             of(OURS, Blocking, true, || Box::new(Threads(ours()))),
+            of(EVENTUAL, Blocking, true, || Box::new(Threads(eventual()))),
             of(SHARDED, Blocking, false, || Box::new(Threads(Sharded::<()>::default()))),
             of(DASHMAP, Blocking, false, || Box::new(Threads(dash()))),
             of(LOCKABLE, Blocking, true, || Box::new(Threads(LockPool::<u64>::new()))),
             of(OURS, Async, true, || Box::new(Tasks(Arc::new(ours())))),
+            of(EVENTUAL, Async, true, || Box::new(Tasks(Arc::new(eventual())))),
             of(LOCKABLE, Async, true, || Box::new(Tasks(Arc::new(LockPool::<u64>::new())))),
             of(KEPT, Async, true, || Box::new(Tasks(Arc::new(Kept::default())))),
             of(REMOVED, Async, true, || Box::new(Tasks(Arc::new(Removed::default())))),

@@ -49,6 +49,12 @@ impl Done {
         self.cycles.iter().sum::<u64>() as f64 / self.seconds
     }
 
+    /// Returns the cycles of the least lucky worker divided by the mean: 1 if all had equally many, 0 if one starved.
+    pub fn least_share(&self) -> f64 {
+        let least = self.cycles.iter().min().copied().unwrap_or(0);
+        least as f64 * self.cycles.len() as f64 / self.cycles.iter().sum::<u64>().max(1) as f64
+    }
+
     /// How many times as often the luckiest worker had its turn as the unluckiest. Who never had one counts as one
     /// turn.
     pub fn spread(&self) -> f64 {
@@ -160,14 +166,15 @@ impl<'a> Notes<'a> {
 
     #[inline]
     fn end(&mut self) {
-        let counts = self.crowd.phase.load(Ordering::Relaxed) == COUNTS;
+        let phase = self.crowd.phase.load(Ordering::Relaxed);
+        // A cycle that outlasts the run is timed too, or the wait of a starved worker would be missed.
         if let Some(asked) = self.asked
-            && counts
+            && phase != WARMS_UP
         {
             let nanoseconds = u64::try_from(asked.elapsed().as_nanos()).unwrap_or(u64::MAX);
             self.worked.latencies.saturating_record(nanoseconds);
         }
-        self.worked.cycles += u64::from(counts || self.pass == Pass::Check);
+        self.worked.cycles += u64::from(phase == COUNTS || self.pass == Pass::Check);
         if self.all == 0 {
             self.crowd.begun.fetch_add(1, Ordering::Relaxed);
         }

@@ -7,7 +7,7 @@ use dashmap::DashMap;
 use foldhash::fast::FixedState;
 use lockable::LockPool;
 use parking_lot::Mutex;
-use proofmark_impl::locks::table::{Config, LockTable, Mode};
+use proofmark_impl::locks::table::{Config, Fairness, LockTable, Mode};
 use std::collections::HashMap;
 use std::future::Future;
 use std::hash::BuildHasher;
@@ -31,6 +31,11 @@ pub type Ours = LockTable<u64, FixedState>;
 /// Our table with its shards and with the hasher of the others.
 pub fn ours() -> Ours {
     LockTable::with(Config { shards: SHARDS, ..Config::default() }, FixedState::default())
+}
+
+/// As [`ours`], with eventual fairness.
+pub fn eventual() -> Ours {
+    LockTable::with_fairness(Config { shards: SHARDS, ..Config::default() }, Fairness::EVENTUAL, FixedState::default())
 }
 
 impl Blocking for Ours {

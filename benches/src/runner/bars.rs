@@ -1,8 +1,9 @@
 //! What we set out for, and what came of it; and the ratios that the documentation quotes.
 
+use super::contention::{self, LEAST_SHARE, LONGEST_WAIT, Load, RATE, SUBJECTS};
 use super::locks::{Suite, THREADS};
 use super::measurement::Measurement;
-use proofmark_benches::locks::contender::{Calls, Contender, KEPT, LOCKABLE, OURS, REMOVED, SHARDED};
+use proofmark_benches::locks::contender::{Calls, Contender, EVENTUAL, KEPT, LOCKABLE, OURS, REMOVED, SHARDED};
 use proofmark_benches::locks::hand_over::BARE;
 use proofmark_benches::locks::keys::Keys;
 use std::fmt::{self, Write as _};
@@ -30,6 +31,22 @@ impl Figures<'_> {
     /// The throughput of a subject.
     pub(crate) fn rate(&self, keys: Keys, calls: Calls, threads: usize, subject: &str) -> Option<f64> {
         self.crowd(keys.suite(), calls, threads, subject, "cycles/s").map(|it| it.median)
+    }
+
+    /// Returns the median of a figure of a contention suite.
+    fn contended(&self, load: Load, (keys, threads): (Keys, usize), subject: &str, metric: &str) -> Option<f64> {
+        let params = contention::params(keys, threads);
+        let mut of_case = self.0.iter().filter(|it| it.bench == load.suite() && it.params == params);
+        of_case.find(|it| it.subject == subject && it.metric == metric).map(|it| it.median)
+    }
+
+    /// Returns the lowest ratio of two subjects' rates in a contention suite, and its case.
+    fn least_contended(&self, load: Load, ours: &str, peer: &str) -> Option<(f64, String)> {
+        let ratios = contention::cases().filter_map(|case| {
+            let ratio = self.contended(load, case, ours, RATE)? / self.contended(load, case, peer, RATE)?;
+            Some((ratio, format!("{}, {}, {peer}", case.0.words(), threads(case.1))))
+        });
+        ratios.min_by(|(one, _), (other, _)| one.total_cmp(other))
     }
 
     /// How many times as fast as a peer we are, and where; the least of all that were measured.
@@ -116,6 +133,10 @@ fn bars(figures: &Figures<'_>) -> Vec<Bar> {
             1.0,
             figures.least(&Keys::ALL, Calls::Async, &[LOCKABLE, KEPT, REMOVED]),
         ),
+        of_ratio("eventual fairness, idle", 0.7, figures.least_contended(Load::Idle, EVENTUAL, SHARDED)),
+        of_ratio("eventual fairness, busy", 0.7, figures.least_contended(Load::Busy, EVENTUAL, SHARDED)),
+        of_ratio("strict order, idle", 2.0, figures.least_contended(Load::Idle, OURS, LOCKABLE)),
+        of_ratio("strict order, busy", 1.0, figures.least_contended(Load::Busy, OURS, LOCKABLE)),
         hand_over(OURS).zip(hand_over(BARE)).map(|(ours, bare)| Bar {
             what: "hand-over to a parked thread",
             bound: AtMost(1.3),
@@ -153,6 +174,9 @@ pub(crate) fn markdown(figures: &Figures<'_>) -> String {
     }
     for keys in Keys::ALL {
         latencies(&mut text, figures, keys);
+    }
+    for load in [Load::Idle, Load::Busy] {
+        contended(&mut text, figures, load);
     }
     for suite in [Suite::HandOver, Suite::Fairness, Suite::Memory] {
         others(&mut text, figures, suite);
@@ -196,6 +220,22 @@ fn latencies(text: &mut String, figures: &Figures<'_>, keys: Keys) {
     }
     if !rows.is_empty() {
         table(text, &format!("{}, p50, p99, p99.9", keys.words()), &THREADS.map(threads), &rows);
+    }
+}
+
+/// Writes the rate, the longest wait and the least share of each subject in a contention suite.
+fn contended(text: &mut String, figures: &Figures<'_>, load: Load) {
+    let mut rows = String::new();
+    for case @ (keys, number) in contention::cases() {
+        let cells = SUBJECTS.map(|subject| {
+            let of = |metric| figures.contended(load, case, subject, metric);
+            Some(format!("{:.2}, {}, {:.2}", of(RATE)? / 1e6, time(of(LONGEST_WAIT)?), of(LEAST_SHARE)?))
+        });
+        row(&mut rows, &format!("{}, {}", keys.words(), threads(number)), Calls::Blocking, cells);
+    }
+    if !rows.is_empty() {
+        let title = format!("{}: M cycles/s, longest wait, least share", load.suite());
+        table(text, &title, &SUBJECTS.map(literal), &rows);
     }
 }
 

@@ -7,7 +7,9 @@ use crate::cannot;
 use plotters::coord::Shift;
 use plotters::prelude::*;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
-use proofmark_benches::locks::contender::{Calls, Contender, DASHMAP, KEPT, LOCKABLE, OURS, REMOVED, SHARDED};
+use proofmark_benches::locks::contender::{
+    Calls, Contender, DASHMAP, EVENTUAL, KEPT, LOCKABLE, OURS, REMOVED, SHARDED,
+};
 use proofmark_benches::locks::keys::Keys;
 use std::fs;
 use std::path::Path;
@@ -131,8 +133,9 @@ const LEGEND: u32 = 320;
 const MARGIN: i32 = 16;
 
 /// Of middling brightness, so that they are seen on white and on black.
-const COLOURS: [(&str, RGBColor); 6] = [
+const COLOURS: [(&str, RGBColor); 7] = [
     (OURS, RGBColor(224, 82, 6)),
+    (EVENTUAL, RGBColor(200, 160, 0)),
     (SHARDED, RGBColor(38, 128, 235)),
     (DASHMAP, RGBColor(30, 158, 96)),
     (LOCKABLE, RGBColor(160, 96, 214)),

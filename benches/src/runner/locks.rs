@@ -1,5 +1,6 @@
 //! The suites of the lock table.
 
+use super::contention::{self, Load};
 use super::measurement::Measurement;
 use super::programs;
 use proofmark_benches::locks::contender::{Calls, Contender};
@@ -22,6 +23,8 @@ pub(crate) enum Suite {
     Cycle,
     /// Throughput and latencies of crowds that lock keys chosen so.
     Crowds(Keys),
+    /// Throughput, longest wait and least share of threads that contend for few keys.
+    Contention(Load),
     /// How soon a parked thread has a key.
     HandOver,
     /// How evenly one key goes round.
@@ -32,11 +35,13 @@ pub(crate) enum Suite {
 
 impl Suite {
     /// All of them.
-    pub(crate) const ALL: [Self; 7] = [
+    pub(crate) const ALL: [Self; 9] = [
         Self::Cycle,
         Self::Crowds(Keys::Uniform),
         Self::Crowds(Keys::Zipf16),
         Self::Crowds(Keys::One),
+        Self::Contention(Load::Idle),
+        Self::Contention(Load::Busy),
         Self::HandOver,
         Self::Fairness,
         Self::Memory,
@@ -47,6 +52,7 @@ impl Suite {
         match self {
             Suite::Cycle => CYCLE,
             Suite::Crowds(keys) => keys.suite(),
+            Suite::Contention(load) => load.suite(),
             Suite::HandOver => "lock-table/hand-over",
             Suite::Fairness => "lock-table/fairness",
             Suite::Memory => "lock-table/memory",
@@ -76,6 +82,7 @@ pub(crate) fn measure(suites: &[Suite], effort: Effort) -> Result<Vec<Measuremen
             // Criterion's come later, with its others.
             Suite::Cycle => Vec::new(),
             Suite::Crowds(keys) => crowds(keys, effort),
+            Suite::Contention(load) => contention::measure(load, effort)?,
             Suite::HandOver => hand_overs(effort),
             Suite::Fairness => fairness(effort),
             Suite::Memory => memory()?,
@@ -87,17 +94,17 @@ pub(crate) fn measure(suites: &[Suite], effort: Effort) -> Result<Vec<Measuremen
 }
 
 /// A contender and its table, which it keeps for all its runs.
-struct Entrant {
-    contender: Contender,
+pub(crate) struct Entrant {
+    pub(crate) contender: Contender,
     table: Box<dyn Locks>,
 }
 
 impl Entrant {
-    fn all() -> Vec<Self> {
+    pub(crate) fn all() -> Vec<Self> {
         Contender::all().into_iter().map(|contender| Self { contender, table: contender.table() }).collect()
     }
 
-    fn run(&self, crowd: &Arc<Crowd>, pass: Pass, duration: Duration) -> Done {
+    pub(crate) fn run(&self, crowd: &Arc<Crowd>, pass: Pass, duration: Duration) -> Done {
         watched(self.contender, || self.table.run(crowd, pass, duration))
     }
 }
@@ -227,7 +234,7 @@ const PATIENCE: Duration = Duration::from_secs(90);
 const QUANTILES: [(&str, f64); 3] = [("p50 nanoseconds", 0.5), ("p99 nanoseconds", 0.99), ("p99.9 nanoseconds", 0.999)];
 
 /// How often latencies are measured.
-const TIMED_RUNS: usize = 3;
+pub(crate) const TIMED_RUNS: usize = 3;
 
 /// How often a key is handed over in a run.
 const HAND_OVERS: u64 = 200;

@@ -4,8 +4,25 @@ use crate::cannot;
 use serde::de::DeserializeOwned;
 use std::env;
 use std::io::Write;
-use std::path::Path;
-use std::process::{Command, Stdio};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+
+/// A program that runs until this is dropped. It must end when its standard input is closed.
+pub(crate) struct Background(Child);
+
+impl Background {
+    pub(crate) fn start(program: &str) -> Result<Self, String> {
+        let child = Command::new(path_of(program)?).stdin(Stdio::piped()).spawn();
+        child.map(Self).map_err(|error| cannot("start", program, error))
+    }
+}
+
+impl Drop for Background {
+    fn drop(&mut self) {
+        // `wait` closes the standard input first.
+        let _ = self.0.wait();
+    }
+}
 
 /// Builds programs, beside this one.
 pub(crate) fn build(programs: &[&str]) -> Result<(), String> {
@@ -21,8 +38,7 @@ pub(crate) fn build(programs: &[&str]) -> Result<(), String> {
 
 /// Runs one of them on an input; what it says, a line of JSON.
 pub(crate) fn run<T: DeserializeOwned>(program: &str, arguments: &[String], input: &[u8]) -> Result<T, String> {
-    let here = env::current_exe().map_err(|error| cannot("find", "this program", error))?;
-    let program = here.with_file_name(program).with_extension(env::consts::EXE_EXTENSION);
+    let program = path_of(program)?;
     let mut child = Command::new(&program)
         .args(arguments)
         .stdin(Stdio::piped())
@@ -45,4 +61,9 @@ pub(crate) fn cargo(command: &str) -> Command {
     let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("Cargo.toml");
     cargo.args([command, "--quiet", "--manifest-path"]).arg(manifest).stdout(Stdio::null());
     cargo
+}
+
+fn path_of(program: &str) -> Result<PathBuf, String> {
+    let here = env::current_exe().map_err(|error| cannot("find", "this program", error))?;
+    Ok(here.with_file_name(program).with_extension(env::consts::EXE_EXTENSION))
 }
