@@ -127,9 +127,9 @@ fn font(size: u32) -> FontDesc<'static> {
 const TITLE: &str =
     "Cycles of lock and unlock, millions a second (both scales logarithmic; hollow points: no queue, spins)";
 
-const SIZE: (u32, u32) = (1_300, 720);
+const SIZE: (u32, u32) = (1_330, 720);
 const HEAD: u32 = 40;
-const LEGEND: u32 = 320;
+const LEGEND: u32 = 350;
 const MARGIN: i32 = 16;
 
 /// Of middling brightness, so that they are seen on white and on black.
