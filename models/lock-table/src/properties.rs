@@ -404,7 +404,7 @@ pub(super) fn temporal<M: Table>(model: &M) -> Vec<Temporal<M>> {
         Policy::Detect => claims.push(of_step("a victim was on a cycle", victim_on_a_cycle)),
         Policy::WaitDie => {}
         Policy::WoundWait => {
-            claims.extend([of_step("a victim was wounded", victim_was_wounded), of_step("a wound lasts", wounds_last)])
+            claims.extend([of_step("a victim was wounded", victim_was_wounded), of_step("a wound lasts", wounds_last)]);
         }
     }
     if m.generations > 0 {

@@ -4,9 +4,9 @@
 //! The rules are those of Gray and Reuter, *Transaction Processing*, sections 7.8.1 to 7.8.4: first come, first served;
 //! a conversion goes before first requests. What stands behind a waiter (`W`) is its driver's affair.
 //!
-//! With eventual fairness ([`Entry::allow_overtaking`]), a release does not grant the key to the queue. The first waiter
-//! is woken ([`Entry::wake_next`]) and takes the key itself ([`Entry::retry`]), unless a later request was faster
-//! ([`Entry::overtake`]).
+//! With eventual fairness ([`Entry::allow_overtaking`]), a release does not grant the key to the queue. The first
+//! waiter is woken ([`Entry::wake_next`]) and takes the key itself ([`Entry::retry`]), unless a later request was
+//! faster ([`Entry::overtake`]).
 
 use super::Policy;
 use super::bug::Bug;
