@@ -11,6 +11,7 @@ use proofmark_impl::locks::table::{Bug, Mode, OwnerId, Policy, cycle_through, vi
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
+use std::hash::{Hash, Hasher};
 
 /// A table of some keys.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -22,7 +23,7 @@ pub(crate) struct Entries {
 }
 
 /// A key, and what there was of it.
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Key {
     /// Its entry, if somebody holds it or waits for it. Behind a waiter stands what it has asked for.
     pub(crate) entry: Option<Entry<Operation>>,
@@ -153,6 +154,17 @@ impl Entries {
         let (left, served) = self.keys[key].leave(owner);
         let left = left.map(|operation| told(number(owner), operation, Outcome::Left)).unwrap_or_default();
         left.then(tell(served))
+    }
+}
+
+/// Strict order omits the fields of eventual fairness, so that saved links to the explorer stay valid.
+impl Hash for Key {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let Self { entry, ledger, eventual, due, given, fresh } = self;
+        (entry, ledger, given, fresh).hash(state);
+        if *eventual {
+            due.hash(state);
+        }
     }
 }
 

@@ -14,6 +14,7 @@ use super::mode::{Mode, Modes};
 use super::owner::OwnerId;
 use crate::planted::Planted;
 use std::collections::VecDeque;
+use std::hash::{Hash, Hasher};
 
 /// The entry of a key that is held or waited for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -54,7 +55,7 @@ pub struct Waiting<W> {
 }
 
 /// An entry with several holders, or with waiters.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Crowd<W> {
     holdings: Vec<Holding>,
     /// In the order in which they are served: upgraders come first.
@@ -358,6 +359,17 @@ impl<W> Entry<W> {
         crowd.grant_while(|_| true, ledger, accept);
         if ledger.planted.is(Bug::RetryKeepsWakeup) {
             crowd.woken = woken.filter(|&owner| crowd.waiters.iter().any(|waiting| waiting.owner == owner));
+        }
+    }
+}
+
+/// Saved links to the explorer name states by their hash, so strict order omits the fields of eventual fairness.
+impl<W: Hash> Hash for Crowd<W> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let Self { holdings, waiters, generation, granted, eventual, woken } = self;
+        (holdings, waiters, generation, granted).hash(state);
+        if *eventual {
+            woken.hash(state);
         }
     }
 }
