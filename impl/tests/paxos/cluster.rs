@@ -94,10 +94,10 @@ impl Cluster {
     }
 
     /// Delivers or loses messages until there are none. Returns those that arrived.
-    pub(crate) fn deliver(&mut self, mut arrives: impl FnMut(&Sent) -> bool) -> Vec<Sent> {
+    pub(crate) fn deliver(&mut self, mut passes: impl FnMut(&Sent) -> bool) -> Vec<Sent> {
         let mut arrived = Vec::new();
         while let Some(sent) = self.network.pop_front() {
-            if arrives(&sent) {
+            if passes(&sent) {
                 arrived.push(sent.clone());
                 self.receive(sent);
             }

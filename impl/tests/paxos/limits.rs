@@ -96,7 +96,7 @@ fn a_long_promise_arrives_in_parts() {
     cluster.among(&[0, 1]);
     cluster.fire(2, Timer::Election);
     let votes = |sent: Sent| if let Message::Promise { votes, .. } = sent.2 { Some(votes.len()) } else { None };
-    assert_eq!(Vec::from_iter(cluster.among(&[1, 2]).into_iter().filter_map(votes)), [4, 4, 2]);
+    assert_eq!(cluster.among(&[1, 2]).into_iter().filter_map(votes).collect::<Vec<_>>(), [4, 4, 2]);
     assert_eq!(cluster.nodes[2].applied, cluster.nodes[0].applied);
 }
 
@@ -119,7 +119,7 @@ fn no_voter_times_out_while_a_long_promise_arrives() {
     cluster.among(&[0, 1]);
     cluster.fire(2, Timer::Election);
     let mut armed = [0; 5];
-    while !cluster.nodes[2].server.leads() {
+    while !cluster.leaders().contains(&2) {
         let sent @ (_, to @ 1..=3, _) = cluster.network.pop_front().unwrap() else { continue };
         cluster.nodes[to].timers.clear();
         cluster.receive(sent);

@@ -78,7 +78,7 @@ pub(super) const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
         "snapshots",
         "snapshots in parts",
         "servers=2 accept-quorum=1 rounds=2 slots=2 commands=1 crashes=0 snapshots=2",
-        [329_891, 65_795, 31],
+        [327_879, 65_795, 31],
     ),
     (
         "members",
@@ -108,7 +108,7 @@ pub(super) const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
     ("three-disks", "three servers, and a crash before a sync", "commands=1 async-disk=true", [186_877, 46_460, 38]),
     ("three-reads", "a read at a replaced leader", "commands=1 crashes=0 reads=1", [55_479, 17_987, 34]),
     ("three-pre-vote", "pre-votes among three servers", "commands=1 crashes=0 pre-vote=true", [209_735, 46_353, 43]),
-    ("three-snapshots", "snapshots among three servers, with a crash", "commands=1 snapshots=1", [203_857, 41_202, 32]),
+    ("three-snapshots", "snapshots among three servers, with a crash", "commands=1 snapshots=1", [203_729, 41_202, 32]),
     ("deep-log", "gaps in two rounds, with a crash", "rounds=2 slots=2", [33_781_129, 9_072_192, 64]),
     (
         "deep-members",

@@ -168,7 +168,9 @@ impl Protocol for Paxos {
     }
 
     fn sends(&self, state: &mut model::State, sent: &Envelope<Message<u8>>) {
-        view::messages(sent, self.model().first()).into_iter().for_each(|message| state.network.insert(message));
+        for message in view::messages(sent, self.model().first()) {
+            state.network.insert(message);
+        }
     }
 
     fn brings(&self, state: &mut model::State, event: &Event<Server>) {
@@ -220,15 +222,22 @@ impl Protocol for Paxos {
     }
 
     fn driven() -> Vec<(&'static str, Value)> {
-        let numbers =
-            [("servers", 2_i64), ("messages", 1), ("commands", 1), ("crashes", 0), ("reads", 1), ("snapshots", 1)];
+        let numbers = [
+            ("servers", 2_i64),
+            ("rounds", 2),
+            ("messages", 1),
+            ("commands", 1),
+            ("crashes", 0),
+            ("reads", 1),
+            ("snapshots", 1),
+        ];
         numbers.map(|(name, value)| (name, value.into())).into_iter().chain([("async-disk", true.into())]).collect()
     }
 
     fn wrong_guards(&self) -> Vec<(&'static str, [MultiPaxos; 2])> {
         let wrong = |bug| MultiPaxos { bug: Some(bug), ..self.model() };
         let both = |&guard: &Guard| (guard.name(), [model::Bug::Drop(guard), model::Bug::Never(guard)].map(wrong));
-        Guard::ALL.iter().map(both).collect()
+        GUARDS.iter().map(both).collect()
     }
 
     fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
@@ -299,3 +308,13 @@ pub fn row() -> SystemRow {
 }
 
 const READS_WAIT: &str = "a read waits for a round that begins after it";
+
+/// The guards that L3 reaches. The others need a message or other constants; the model's own mutants drop them.
+const GUARDS: &[Guard] = &[
+    Guard::QuorumPromised,
+    Guard::QuorumAccepted,
+    Guard::Announced,
+    Guard::KnownChosen,
+    Guard::QuorumConfirmed,
+    Guard::RecoveredChosen,
+];

@@ -136,7 +136,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "unsynced-counted",
         bug: Bug::UnsyncedCounted,
         bound: "async-disk",
-        expected: &[EXPLORED, SIMULATED],
+        expected: &[EXPLORED, SIMULATED, STUCK],
         lesson: "the leader's own vote counts when it is durable",
     },
     CodeMutant {

@@ -55,7 +55,7 @@ impl MultiPaxos {
             Step::Promise(ballot) => at.promise(ballot),
             Step::BecomeLeader(quorum) => at.become_leader(quorum),
             Step::Propose(value) => at.propose(value),
-            Step::Heartbeat => need(server.leads(), ROLE).map(|()| at.then(|e| e.announce())),
+            Step::Heartbeat => need(server.leads(), ROLE).map(|()| at.then(announce)),
             Step::Accept(slot, value) => at.accept(slot, value),
             Step::Answer => need(at.ballot.round > 0, PENDING).map(|()| at.then(|e| at.answer(e))),
             Step::Choose => at.choose(),
@@ -131,7 +131,7 @@ impl At<'_> {
                 e.server.memory.accept(recovered + 1, Value::NoOp);
             }
             e.server.role = Role::Leader { recovered, rounds: 0, reading: false };
-            e.announce();
+            announce(e);
         }))
     }
 }
@@ -155,7 +155,7 @@ impl At<'_> {
         Ok(self.then(|e| {
             *e.spent = spent;
             e.server.memory.accept(last + 1, value);
-            e.announce();
+            announce(e);
         }))
     }
 
@@ -186,7 +186,7 @@ impl At<'_> {
         self.require(self.is_quorum(is_durable, Count::Accepted, slot), Guard::QuorumAccepted)?;
         Ok(self.then(|e| {
             self.learn_next(e);
-            e.announce();
+            announce(e);
             if self.server.memory.vote(slot).value.stop().is_some() && !self.has(Bug::KeepsBallotAfterStop) {
                 e.server.role = Role::Follower;
             }
@@ -227,7 +227,7 @@ impl At<'_> {
             if self.has(Bug::SnapshotDropsVotes) && !self.server.leads() {
                 e.server.memory.votes.truncate((e.server.chosen - slot).into());
             }
-            e.announce();
+            announce(e);
         }))
     }
 
@@ -257,7 +257,7 @@ impl At<'_> {
             e.server.role = Role::Leader { recovered, rounds: rounds + 1, reading: true };
             e.spent.reads += 1;
             e.history.due[usize::from(self.i)] = e.history.learned.iter().map(Prefix::len).fold(0, usize::max) as u8;
-            e.announce();
+            announce(e);
         }))
     }
 
@@ -348,18 +348,16 @@ impl At<'_> {
     }
 }
 
-impl Effect<'_> {
-    /// A leader sends all that it may. That includes the chosen slots, by which others catch up.
-    fn announce(&mut self) {
-        let Role::Leader { rounds, .. } = self.server.role else { return };
-        let (record, last) = (&self.server.memory, self.server.accepted());
-        let proposals =
-            record.slots().take_while(|(slot, _)| *slot <= last).map(|(slot, vote)| Body::Proposal(slot, vote.value));
-        let snapshot = (record.trimmed > 0).then_some(Body::Snapshot(record.trimmed, record.base));
-        let others = [Body::Prepare, Body::UpTo(Count::Chosen, self.server.chosen), Body::UpTo(Count::Reads, rounds)];
-        for body in proposals.chain(snapshot).chain(others) {
-            self.network.insert(Message::of_proposer(record.promised, body));
-        }
+/// A leader sends all that it may. That includes the chosen slots, by which others catch up.
+fn announce(e: &mut Effect<'_>) {
+    let Role::Leader { rounds, .. } = e.server.role else { return };
+    let (record, last) = (&e.server.memory, e.server.accepted());
+    let proposals =
+        record.slots().take_while(|(slot, _)| *slot <= last).map(|(slot, vote)| Body::Proposal(slot, vote.value));
+    let snapshot = (record.trimmed > 0).then_some(Body::Snapshot(record.trimmed, record.base));
+    let others = [Body::Prepare, Body::UpTo(Count::Chosen, e.server.chosen), Body::UpTo(Count::Reads, rounds)];
+    for body in proposals.chain(snapshot).chain(others) {
+        e.network.insert(Message::of_proposer(record.promised, body));
     }
 }
 
