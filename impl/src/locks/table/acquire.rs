@@ -1,6 +1,6 @@
 //! A request under way: attempted, blocked upon, or awaited.
 
-use super::ask::Asked;
+use super::ask::{Asked, Backoff};
 use super::bug::Bug;
 use super::guard::Guard;
 use super::mode::Mode;
@@ -30,7 +30,7 @@ impl<'a, T: Table> Want<'a, T> {
     #[inline]
     pub(super) fn attempt(self, key: T::Key, mode: Mode) -> Result<Guard<T>, Refused> {
         // Without a sleeper nothing waits.
-        let (held, _) = self.table.ask(key, mode, self.standing, None::<fn() -> Option<Sleeper>>, false)?;
+        let (held, _) = self.table.ask(key, mode, self.standing, None::<fn() -> Option<Sleeper>>, Backoff::Brief)?;
         Ok(self.guard(held, mode))
     }
 
@@ -38,8 +38,9 @@ impl<'a, T: Table> Want<'a, T> {
     #[inline(always)]
     pub(super) fn block(self, key: T::Key, mode: Mode, deadline: Option<&Deadline>) -> Result<Guard<T>, Refused> {
         let mut parker = None;
+        let backoff = if deadline.is_some() { Backoff::Spin } else { Backoff::Yield };
         let (mut held, waiter) =
-            self.table.ask(key, mode, self.standing, Some(|| Some(this_thread(&mut parker))), true)?;
+            self.table.ask(key, mode, self.standing, Some(|| Some(this_thread(&mut parker))), backoff)?;
         if let Some(waiter) = waiter {
             held.sequencer = Pending::new(self.clone(), held, waiter, None).block(parker, deadline)?;
         }
@@ -214,7 +215,7 @@ impl<T: Table> Future for Acquire<'_, T> {
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let mode = self.mode;
         if let Some((want, key)) = self.asks.take() {
-            match want.table.ask(key, mode, want.standing, Some(|| None), false) {
+            match want.table.ask(key, mode, want.standing, Some(|| None), Backoff::Brief) {
                 Ok((held, None)) => return Poll::Ready(Ok(want.guard(held, mode))),
                 Ok((held, Some(waiter))) => self.pending = Some(Pending::new(want, held, waiter, None)),
                 Err(refused) => return Poll::Ready(Err(refused)),

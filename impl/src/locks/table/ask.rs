@@ -7,7 +7,7 @@ use super::owner::{OwnerId, Standing, Wait};
 use super::refused::Refused;
 use super::waiter::{Fate, Sleeper, Waiter};
 use super::{Fairness, Held, LockTable, Policy, Shard, Slot};
-use crate::sync::{MutexGuard, millis, spin};
+use crate::sync::{MutexGuard, millis, spin, step_aside};
 use std::hash::{BuildHasher, Hash};
 use std::sync::Arc;
 
@@ -27,6 +27,17 @@ pub(super) enum Asked {
     Waits(Arc<Waiter>),
 }
 
+/// The pause between the looks of a request before it joins the queue.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Backoff {
+    /// Short spins, for tasks.
+    Brief,
+    /// Longer spins, for threads with a deadline, which a yield could miss.
+    Spin,
+    /// The same, and with eventual fairness then yields.
+    Yield,
+}
+
 impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     #[inline]
     fn must_be_allowed_to_ask(&self, standing: Option<&Arc<Standing>>) -> Result<(), Refused> {
@@ -35,7 +46,6 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     }
 
     /// Asks for a key, and returns the holding or its waiter. Without a sleeper, a request that would wait is refused.
-    /// `blocks` tells that the caller is a thread, which may spin longer than a task.
     #[expect(clippy::inline_always, reason = "what it returns is a guard's, which is best built where it is used")]
     #[inline(always)]
     pub(super) fn ask(
@@ -44,7 +54,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         mode: Mode,
         standing: Option<&Arc<Standing>>,
         sleeper: Option<impl FnOnce() -> Option<Sleeper>>,
-        blocks: bool,
+        backoff: Backoff,
     ) -> Result<(Held, Option<Arc<Waiter>>), Refused> {
         self.must_be_allowed_to_ask(standing)?;
         let hash = self.hasher.hash_one(&key);
@@ -67,7 +77,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             Ok(()) => Asked::Granted(ledger.generation),
             Err(key) => {
                 let question = Question { hash, owner, mode, upgrades: false, standing };
-                self.ask_taken(latch, key, &question, sleeper, blocks)?
+                self.ask_taken(latch, key, &question, sleeper, backoff)?
             }
         };
         match asked {
@@ -84,7 +94,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         key: K,
         question: &Question<'_>,
         sleeper: Option<impl FnOnce() -> Option<Sleeper>>,
-        blocks: bool,
+        backoff: Backoff,
     ) -> Result<Asked, Refused> {
         let &Question { hash, owner, mode, .. } = question;
         let is_it = |slot: &Slot<K>| slot.key == key;
@@ -97,11 +107,16 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
                 drop(latch);
                 return Ok(Asked::Granted(sequencer));
             }
-            if sleeper.is_none() || !self.looks_again(entry, question, blocks, look) {
+            if sleeper.is_none() || !self.looks_again(entry, question, backoff, look) {
                 return self.ask_entry(latch, is_it, question, sleeper);
             }
             drop(latch);
-            spin(if blocks { look + THREAD_BACKOFF } else { look });
+            match backoff {
+                Backoff::Brief => spin(look),
+                // The holder has probably lost its core. A request outside the queue stalls nobody while it yields.
+                Backoff::Yield if look >= SPINS_BEFORE_YIELD && self.fairness != Fairness::Strict => step_aside(1),
+                Backoff::Spin | Backoff::Yield => spin(look + THREAD_BACKOFF),
+            }
             look += 1;
             self.must_be_allowed_to_ask(question.standing)?;
             latch = self.shard(hash).lock();
@@ -119,10 +134,10 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
 
     /// Returns whether a request should spin and test the key again instead of joining the queue. A single holder
     /// often releases sooner than a wait could begin. In strict order, a request joins an existing queue at once.
-    fn looks_again(&self, entry: &Entry<Arc<Waiter>>, question: &Question<'_>, blocks: bool, look: u32) -> bool {
+    fn looks_again(&self, entry: &Entry<Arc<Waiter>>, question: &Question<'_>, backoff: Backoff, look: u32) -> bool {
         let [holder] = entry.holdings() else { return false };
         let conflicts = holder.owner != question.owner && !holder.mode.is_compatible_with(question.mode);
-        if blocks && self.fairness != Fairness::Strict {
+        if backoff != Backoff::Brief && self.fairness != Fairness::Strict {
             conflicts && look < 2 * self.looks
         } else {
             conflicts && look < self.looks && matches!(entry, Entry::Sole(_))
@@ -233,3 +248,4 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
 /// Exponent of a thread's first spin. Each look takes the latch's cache line from the holder, so looks that come
 /// sooner slow it down. Tasks start at 0, because the holder may be a task that needs this thread.
 const THREAD_BACKOFF: u32 = 4;
+const SPINS_BEFORE_YIELD: u32 = 2;
