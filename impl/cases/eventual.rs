@@ -21,7 +21,7 @@ pub(super) const CASES: &[Case] = &[
     case("time-is-up", "a waiter is not overtaken after its time is up", 2, time_is_up),
     case("upgrader-stays-first", "a waiting upgrade is not overtaken", 2, upgrader_stays_first),
     case("retry-for-group", "a woken reader takes the key for the reader behind it too", 3, bodies::shared_group),
-    case("retry-after-downgrade", "a downgrade wakes a reader", 2, bodies::downgrade),
+    case("grant-by-downgrade", "a downgrade grants the key without a retry", 2, bodies::downgrade),
     case("retry-against-upgrade", "an upgrade meets waiters that retry", 3, bodies::upgrade_against_writer),
     case("cancel-against-wakeup", "a future is dropped while it is being woken", 3, bodies::cancel_against_grant),
     case("timeout-against-wakeup", "a waiter times out while it is being woken", 3, bodies::timeout_against_grant),

@@ -492,6 +492,18 @@ fn no_request_overtakes_a_waiter_whose_time_is_up() {
 }
 
 #[test]
+fn downgrading_and_upgrading_again_starves_no_reader() {
+    let table = eventual(Duration::ZERO);
+    let mut context = Context::from_waker(Waker::noop());
+    let mut held = table.acquire("k", Mode::X);
+    let mut reader = pin!(table.acquire_async("k", Mode::S));
+    assert!(reader.as_mut().poll(&mut context).is_pending());
+    held.downgrade(Mode::U).unwrap();
+    assert_eq!(modes_of(&table, "k"), (vec![Mode::U, Mode::S], vec![]));
+    assert!(reader.poll(&mut context).is_ready());
+}
+
+#[test]
 fn the_key_of_an_overtaking_request_is_dropped_without_the_latch() {
     static TABLE: std::sync::LazyLock<LockTable<Key>> = std::sync::LazyLock::new(|| eventual(Duration::MAX));
     #[derive(PartialEq, Eq, Hash)]

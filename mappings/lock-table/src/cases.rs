@@ -74,7 +74,7 @@ const LOOM: &[Explored] = &[
     bounded("time-is-up", 3, 597),
     all("upgrader-stays-first", 84),
     bounded("retry-for-group", 3, 1_419),
-    all("retry-after-downgrade", 15),
+    all("grant-by-downgrade", 15),
     bounded("retry-against-upgrade", 3, 2_256),
     bounded("cancel-against-wakeup", 3, 846),
     bounded("timeout-against-wakeup", 3, 1_696),

@@ -222,7 +222,7 @@ impl Key {
         let (others, mut served) = (self.holders(), Vec::new());
         let Some(entry) = &mut self.entry else { return (None, served) };
         let sequencer = entry.downgrade(id(owner), mode, &mut self.ledger, accept(&mut served));
-        entry.wake_next();
+        self.due = self.due.filter(|&due| self.head() == Some(due));
         let weaker = sequencer.map(|sequencer| Holding { owner: id(owner), sequencer, mode, since: 0 });
         self.note(others, weaker.into_iter().chain(served.iter().map(|(_, holding)| *holding)));
         (sequencer, served)

@@ -214,7 +214,7 @@ impl LockTable {
         self.require(s.mode(o, k).is_none_or(|held| held.is_stronger(mode)), Guard::Weaker)?;
         self.require(s.is_settled(o, k), Guard::SettledToDowngrade)?;
         let weaker = self.begun(s, o, k, mode);
-        Ok(if self.bug == Some(Bug::DowngradeKeepsQuiet) { weaker } else { self.serve(&weaker, k) })
+        Ok(if self.bug == Some(Bug::DowngradeKeepsQuiet) { weaker } else { self.grant_while(&weaker, k, |_| true) })
     }
 
     /// To give back what one does not hold changes nothing, so that to hold it is no guard.

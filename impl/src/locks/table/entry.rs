@@ -167,7 +167,9 @@ impl<W> Entry<W> {
         let crowd = self.crowd();
         let sequencer = crowd.grant(owner, mode, ledger);
         if !ledger.planted.is(Bug::DowngradeServesNobody) {
-            crowd.serve(ledger, accept);
+            // In both orders: waiters that were only woken could lose to the owner's next upgrade for ever.
+            crowd.grant_while(|_| true, ledger, accept);
+            crowd.woken = crowd.woken.filter(|&woken| crowd.waiters.iter().any(|waiting| waiting.owner == woken));
         }
         Some(sequencer)
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// The order in which requests for a key are granted. No waiter starves with either.
+/// The order in which requests for a key are granted. No waiter starves, unless the limit is never reached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Fairness {

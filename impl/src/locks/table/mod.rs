@@ -315,7 +315,6 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         let mut wakeups = Wakeups::none(self.planted);
         let sequencer =
             slot.entry.downgrade(held.owner, mode, ledger, |waiter, holding| wakeups.grant(waiter, holding));
-        wakeups.add_next(&mut slot.entry);
         drop(latch);
         wakeups.wake();
         sequencer
@@ -347,7 +346,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         }
         let Shard { entries, ledger, .. } = &mut *latch;
         ledger.now = millis();
-        // Another thread may have removed the waiter as a victim.
+        // The waiter may have been removed as a victim, or granted the key by a downgrade.
         let Some(mut place) = entries.find_place(hash, |slot| slot.has_waiter(waiter)) else { return };
         let mut wakeups = Wakeups::none(self.planted);
         place.entry().retry(ledger, |next, holding| {
