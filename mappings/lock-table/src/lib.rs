@@ -139,7 +139,7 @@ impl System for LockTable {
             bound("ci", "three owners, who share, wait and upgrade", "S-U-X", [3, 1, 5], [102_241, 20_323, 15]),
             bound("modes", "all modes", "all", [3, 1, 3], [96_319, 19_142, 12]),
             bound("two-keys", "owners that wait for each other", "X", [3, 2, 4], [18_601, 2_941, 17]),
-            bound("eventual", "bounded overtaking", "S-U-X", [3, 1, 5], [376_669, 62_905, 16]),
+            bound("eventual", "bounded overtaking", "S-U-X", [3, 1, 5], [376_141, 62_809, 17]),
             bound("eventual-two-keys", "overtaking and deadlocks", "X", [3, 2, 4], [131_839, 16_177, 17]),
             bound("deep", "all modes", "all", [3, 1, 5], [4_137_937, 748_182, 17]),
             bound(

@@ -53,7 +53,7 @@ impl Catalogued for FairTable {
             bound.constants.push(("fairness", "strict".into()));
         }
         bounds.extend([
-            bound("eventual", "bounded overtaking", "detect", "S-X", [3, 2, 0], all, [1_185_170, 69_245, 14]),
+            bound("eventual", "bounded overtaking", "detect", "S-X", [3, 2, 0], all, [1_178_414, 68_801, 15]),
             bound("eventual-modes", "overtaking in all modes", "detect", "all", [3, 1, 0], all, [397_978, 28_468, 11]),
             bound(
                 "eventual-four",
@@ -62,9 +62,9 @@ impl Catalogued for FairTable {
                 "S-X",
                 [4, 1, 0],
                 safety,
-                [160_709, 9_101, 12],
+                [160_709, 9_101, 11],
             ),
-            bound("eventual-wait-die", "the younger overtake", "wait-die", "S-X", [3, 2, 0], all, [94_494, 5_255, 12]),
+            bound("eventual-wait-die", "the younger overtake", "wait-die", "S-X", [3, 2, 0], all, [94_230, 5_239, 12]),
             bound(
                 "eventual-wound-wait",
                 "the older overtake",
@@ -72,7 +72,7 @@ impl Catalogued for FairTable {
                 "S-X",
                 [3, 2, 0],
                 all,
-                [1_639_046, 92_949, 16],
+                [1_611_794, 91_293, 16],
             ),
             bound("eventual-generations", "sequencers", "detect", "S-U-X", [3, 1, 5], safety, [1_119_877, 85_039, 20]),
         ]);
