@@ -116,3 +116,16 @@ test("a run that takes long can be cancelled", async ({ page }) => {
   await expect(page.getByRole("button", { name: "run", exact: true })).toBeEnabled();
   await expect(page.getByRole("alert")).toHaveCount(0);
 });
+
+test("a run of the Paxos code is shown next to multi-paxos", async ({ page }) => {
+  await open(page, "model=multi-paxos&bound=ci");
+  await tab(page, "code");
+  await page.getByRole("combobox", { name: "system" }).selectOption("paxos");
+  await page.getByRole("button", { name: "run", exact: true }).click();
+  const code = page.getByRole("region", { name: "events of the code" });
+  await expect(page.getByText("the model explains all 400 events")).toBeVisible();
+  await code.getByRole("listbox").focus();
+  await page.keyboard.press("End");
+  const beside = page.getByRole("region", { name: "code and model after the event" });
+  await expect(beside.getByRole("tree", { name: "the model's state", exact: true }).first()).toContainText("chosen");
+});
