@@ -105,11 +105,12 @@ fn a_server_continues_after_the_loss_of_a_quorum() {
 
 #[test]
 fn an_acceptor_may_know_slots_beyond_the_leaders_stop_sign() {
-    let mut cluster = overtaken(|_| {});
-    cluster.set_voters(1, [1]);
-    cluster.deliver(|sent| matches!(sent, (1, 2, Message::Accept { chosen: 0, .. }) | (2, 1, _)));
-    cluster.fire(2, Timer::Election);
-    let arrived = cluster.deliver(|sent| sent.1 != 0 && !matches!(sent.2, Message::Prepare { after: 1, .. }));
-    assert!(arrived.iter().any(|sent| matches!(sent, (1, 2, Message::Accepted { accepted: 2, .. }))));
-    assert_eq!(cluster.nodes[2].applied, ["-"]);
+    let mut cluster = Cluster::led(5, 5, |_| {});
+    cluster.set_voters(0, [1]);
+    let ballot = cluster.nodes[0].server.log().promised();
+    for from in [1, 2] {
+        cluster.receive((from, 0, Message::Accepted { ballot, accepted: 9, gap: false, round: 0 }));
+        cluster.fire(0, Timer::Heartbeat);
+    }
+    assert_eq!(cluster.nodes[0].applied, ["-"]);
 }
