@@ -20,7 +20,9 @@ fn a_walk_meets_exactly_the_states_and_steps_of_the_check() {
             let (looked_at, exhaustive) = walk.look_around(usize::MAX);
             assert!(exhaustive && looked_at == walk.met(), "{place}: it ends");
             assert_eq!(walk.met() as u64, counts.distinct, "{place}");
-            let stutters_and_steps: usize = (0..walk.met()).map(|id| walk.edges(id).len()).sum();
+            // A walk also shows the steps that leave the boundary, which a check does not count.
+            let within = |id| walk.edges(id).iter().filter(|edge| edge.to().is_some()).count();
+            let stutters_and_steps: usize = (0..looked_at).map(within).sum();
             assert_eq!((walk.initial().len() + stutters_and_steps) as u64, counts.generated, "{place}");
         }
     }

@@ -80,7 +80,7 @@ fn cutting_the_logs_of_raft_changes_no_verdict() {
 #[test]
 fn a_run_is_shown_beside_the_model() {
     is_shown_beside("raft", "raft-vote-reset-same-term", "voted_for");
-    is_shown_beside("paxos", "paxos-ballot-not-persisted", "disk");
+    is_shown_beside("paxos", "paxos-ballot-not-persisted", "network");
 }
 
 /// With the mutant, the first run ends with a difference in the field.

@@ -131,7 +131,7 @@ impl Model for FairTable {
     fn properties(&self) -> Vec<Property<Self>> {
         let mut properties = properties::of_states(&self.rules);
         if self.can_overtake() {
-            properties.push(Property::sometimes("can take the key from a woken waiter", woken_in_vain));
+            properties.push(properties::of_overtaking());
         }
         properties
     }
@@ -226,7 +226,7 @@ fn key_headed_by(s: &State, o: usize) -> Option<usize> {
 }
 
 /// A writer is woken only when the key has no holder, so a holder next to it has overtaken it.
-fn woken_in_vain(m: &FairTable, s: &State) -> bool {
+pub(super) fn woken_in_vain(m: &FairTable, s: &State) -> bool {
     s.waiters.iter().enumerate().any(|(k, waiters)| {
         let writes = waiters.head().and_then(|o| waiters.mode_of(o)) == Some(Mode::Exclusive);
         writes && waiters.is_woken() && m.rules.holders(s, k).next().is_some()

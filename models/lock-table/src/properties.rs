@@ -1,5 +1,6 @@
 //! What must be true of the lock table, and how its steps and states are told.
 
+use super::fair::{FairTable, woken_in_vain};
 use super::refinement::ExcludesMutually;
 use super::{
     Action, Grant, Guard, LockTable, MOST_KEYS, MOST_OWNERS, Mode, Policy, State, Step, Waiters, of_mode, place, scene,
@@ -54,6 +55,11 @@ pub(super) fn of_states<M: Table>(m: &LockTable) -> Vec<Property<M>> {
     properties.push(property!(sometimes, "can hold", |m, s| m.every_holding(s).next().is_some()));
     properties.extend(m.what_can_be());
     properties
+}
+
+/// Returns the property that only eventual fairness has. Reports look for all properties in this file.
+pub(super) fn of_overtaking() -> Property<FairTable> {
+    Property::sometimes("can take the key from a woken waiter", woken_in_vain)
 }
 
 impl LockTable {
