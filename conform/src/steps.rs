@@ -107,6 +107,18 @@ pub trait Protocol: Clone + Send + Sync + 'static {
         None
     }
 
+    /// Returns whether a request can reach a node at all. Simulated runs and L3 try all that can, also those that the
+    /// scenario does not accept. Override it if requests stand for events of the environment.
+    fn is_possible(node: &Self::Core, request: &<Self::Core as Core>::Request) -> bool {
+        let _ = (node, request);
+        true
+    }
+
+    /// Returns whether a node takes the steps of a process of the model. By default, each runs the one with its number.
+    fn runs(node: NodeId, process: usize) -> bool {
+        node.index() == process
+    }
+
     /// The constants of the cluster in which the code must take every step of the model (L3), as changes to those of
     /// the first bound.
     fn driven() -> Vec<(&'static str, Value)> {

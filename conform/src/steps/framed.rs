@@ -3,6 +3,7 @@
 use super::{Event, Node, Protocol};
 use crate::cluster::{Cluster, Envelope, Possible, System};
 use crate::links::CodeMutant;
+use crate::sim::Fault;
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal};
 use serde::{Deserialize, Serialize};
@@ -131,11 +132,12 @@ impl<P: Protocol> System for Simulated<P> {
 
     /// Clients also ask nodes that refuse.
     fn at_any_time(&self) -> Option<Possible<Self::Core>> {
-        Some(|_, _| true)
+        Some(|framed, request| framed.node.core().is_none_or(|core| P::is_possible(core, request)))
     }
 
+    /// `Framed` has records even if the protocol has none.
     fn crashes(&self) -> u32 {
-        u32::MAX
+        if Fault::of::<P::Core>().any(|fault| fault == Fault::Crash) { u32::MAX } else { 0 }
     }
 
     fn is_simulated(&self) -> bool {

@@ -35,9 +35,7 @@ impl<P: Protocol> Judge<P> {
     /// Each message that a node receives is an event of its own. So only steps that need no message are compared. A node
     /// that is down can only restart.
     pub(super) fn options_of(&self, id: NodeId, node: &SharedNode<P::Core>) -> Options {
-        if node.core().is_none() {
-            return Options::default();
-        }
+        let Some(core) = node.core() else { return Options::default() };
         let protocol = &self.code.protocol;
         let mut state = self.initial.clone();
         protocol.holds(&mut state, id, node);
@@ -46,6 +44,7 @@ impl<P: Protocol> Judge<P> {
         allowed.retain(|action| self.is_step_of(id, &state, action));
 
         let mut events: Vec<Event<P::Core>> = self.code.requests(id).collect();
+        events.retain(|event| matches!(event, Event::Request(_, request) if P::is_possible(core, request)));
         node.own_events(id, true, &mut events);
         let mut options = Options { events: events.len() as u64, ..Options::default() };
         let mut taken = Vec::new();
@@ -91,7 +90,9 @@ impl<P: Protocol> Judge<P> {
     /// Whether an action is a step of this node that changes something.
     fn is_step_of(&self, id: NodeId, state: &ModelState<P>, action: &ModelAction<P>) -> bool {
         let after = self.model.next_state(state, action.clone()).filter(|after| after != state);
-        after.is_some_and(|after| self.model.scene(state, action, &after).process == Some(id.index()))
+        after
+            .and_then(|after| self.model.scene(state, action, &after).process)
+            .is_some_and(|process| P::runs(id, process))
     }
 }
 
