@@ -40,7 +40,9 @@ pub fn registry() -> Registry {
         .system_row(proofmark_mapping_lock_table::row())
         .system_row(proofmark_mapping_raft::row())
         .system_row(proofmark_mapping_paxos::row())
+        .system_row(proofmark_mapping_lock_service::row())
         .service_row(proofmark_mapping_kv::row())
+        .service_row(proofmark_mapping_kv::lock_row())
         .traces("raft", RaftTraces)
         .traces("raft-rules", RaftTraces)
 }

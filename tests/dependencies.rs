@@ -92,6 +92,7 @@ const RULE: &[Row] = &[
             "proofmark-conform",
             "proofmark-registry",
             "proofmark-model-*",
+            "proofmark-mapping-lock-service",
             "proofmark-mapping-raft-traces",
             "proofmark-mapping-replicated-log",
         ],

@@ -37,6 +37,14 @@ const WHOLE: &[(&str, &[&str])] = &[
     ),
     ("multi-paxos", &["a server's voters are those of its last stop sign"]),
     ("paxos.cluster", &["servers agree on chosen values"]),
+    (
+        "lock-service.cluster",
+        &[
+            "a grant answers the waiting call at once",
+            "conflicting guards never both report held",
+            "two holders never both write through the fence",
+        ],
+    ),
     ("failure-detector", &["a suspicion ends"]),
     ("distributed-transactions", &["an ended transaction holds no lock", "non-blocking"]),
     ("naive-lock", &["every waiter is granted, times out or is cancelled"]),
@@ -82,6 +90,7 @@ const WHOLE: &[(&str, &[&str])] = &[
 const NEVER: &[(&str, &[&str])] = &[
     ("raft", &["AnswerReadIndex", "HandleReadIndex", "HandleReadIndexResponse", "LeaseRead", "ServeRead"]),
     ("lock-table.cluster", &["Crash", "Fire", "Receive", "Restart", "Torn"]),
+    ("lock-service.cluster", &["Crash", "Fire", "Lose", "Receive", "Restart", "Sync"]),
 ];
 
 /// The claims whose parts are false behind more states than are looked at.

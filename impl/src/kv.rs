@@ -2,7 +2,8 @@
 //! manual.
 //!
 //! [`Store`] is the state machine, and [`Node`] a core without I/O that runs it on any replicated log. [`serve`] runs
-//! such a node with a [`Protocol`], a disk and a network. [`Client`] talks to a cluster of them.
+//! such a node with a [`Protocol`], a disk and a network. [`Client`] talks to a cluster of them. The same cluster runs the
+//! [lock service](crate::locks::service).
 
 mod api;
 mod backup;
@@ -18,12 +19,14 @@ mod protocol;
 mod salvage;
 mod serve;
 mod store;
+mod tail;
 mod validate;
 mod watches;
 
 pub use api::*;
 pub use backup::Backup;
 pub use bug::Bug;
+pub(crate) use client::wrong_response;
 pub use client::{Client, ClientError, ClientOptions, Watcher};
 pub use node::{Config, Entry, Node, Timer};
 pub use protocol::{Consensus, LogSettings, Protocol};

@@ -1,3 +1,8 @@
-//! Locks.
+//! Locks: a [`table`] for the threads of one process, and a replicated [`service`] for the processes of a cluster.
 
+#[cfg(feature = "kv")]
+pub mod client;
+#[cfg(feature = "fence")]
+pub mod fence;
+pub mod service;
 pub mod table;

@@ -7,7 +7,7 @@ use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{Args, Subcommand};
 use humantime::parse_duration;
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Compare, KeyRange, RequestOp, check_address};
+use proofmark_impl::kv::{ClientOptions, Compare, KeyRange, RequestOp, check_address};
 use proofmark_impl::replicated::Bytes;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -18,6 +18,13 @@ use std::time::Duration;
 pub(crate) struct Kv {
     #[command(subcommand)]
     pub(crate) command: Command,
+    #[command(flatten)]
+    pub(crate) connection: Connection,
+}
+
+/// The options of all clients.
+#[derive(Args)]
+pub(crate) struct Connection {
     /// Addresses of some nodes, separated by commas
     #[arg(long, global = true, env = "PROOFMARK_ENDPOINTS", value_name = "HOST:PORT", default_value = ENDPOINTS)]
     #[arg(value_delimiter = ',', value_parser = address, help_heading = "Client")]
@@ -25,12 +32,12 @@ pub(crate) struct Kv {
     /// Time after which a request fails
     #[arg(long, global = true, value_name = "DUR", default_value = "10s", value_parser = parse_duration)]
     #[arg(help_heading = "Client")]
-    pub(crate) timeout: Duration,
+    timeout: Duration,
     /// Output format
     #[arg(long, global = true, value_enum, default_value_t, help_heading = "Client")]
     pub(crate) format: Format,
     #[command(flatten)]
-    pub(crate) certificates: Certificates,
+    certificates: Certificates,
 }
 
 #[derive(Subcommand)]
@@ -199,7 +206,7 @@ pub(crate) enum Member {
 
 #[derive(Subcommand)]
 pub(crate) enum Snapshot {
-    /// Save all keys and leases
+    /// Save all keys and leases, and the data of the locks
     Save {
         /// File, which must not exist
         file: PathBuf,
@@ -212,6 +219,15 @@ pub(crate) enum Snapshot {
         /// File
         file: PathBuf,
     },
+}
+
+impl Connection {
+    pub(crate) fn options(&self) -> crate::Result<ClientOptions> {
+        let mut options = ClientOptions::default();
+        (options.tls, options.timeout) = (self.certificates.read()?, self.timeout);
+        options.attempt_timeout = (self.timeout / 5).max(Duration::from_millis(500));
+        Ok(options)
+    }
 }
 
 impl From<Range> for KeyRange {
@@ -228,7 +244,7 @@ pub(crate) fn node(text: &str) -> Result<NodeId, &'static str> {
     text.trim().parse().map(NodeId).map_err(|_| "the ID of a node is a number from 0 to 65535")
 }
 
-fn bytes() -> impl TypedValueParser<Value = Bytes> {
+pub(crate) fn bytes() -> impl TypedValueParser<Value = Bytes> {
     OsStringValueParser::new().map(|text| Bytes::from(text.into_encoded_bytes()))
 }
 

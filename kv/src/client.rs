@@ -5,19 +5,16 @@ use crate::output::{Format, escape, json_of, keys, pair};
 use crate::{Exit, Failure, Result, admin, note, usage};
 use proofmark_impl::drive::{COMMAND_BYTES, Refusal};
 use proofmark_impl::kv::{
-    Client, ClientError, ClientOptions, Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange,
-    LeaseResponse, PutRequest, RangeRequest, RequestOp, ResponseOp, TxnRequest, TxnResponse,
+    Client, ClientError, Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange, LeaseResponse,
+    PutRequest, RangeRequest, RequestOp, ResponseOp, TxnRequest, TxnResponse,
 };
 use proofmark_impl::replicated::Bytes;
 use serde_json::json;
 use std::io::{self, Read, Write};
 use std::time::Duration;
 
-pub(crate) async fn run(Kv { command, endpoints, timeout, format, certificates }: Kv) -> Result {
-    let mut options = ClientOptions::default();
-    (options.tls, options.timeout) = (certificates.read()?, timeout);
-    options.attempt_timeout = (timeout / 5).max(Duration::from_millis(500));
-    let client = Client::new(endpoints, options);
+pub(crate) async fn run(Kv { command, connection }: Kv) -> Result {
+    let (client, format) = (Client::new(&connection.endpoints, connection.options()?), connection.format);
     let result = match command {
         Command::Put(arguments) => put(&client, arguments, format).await,
         Command::Get(arguments) => get(&client, arguments, format).await,

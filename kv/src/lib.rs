@@ -1,10 +1,15 @@
-//! The command line of the key-value store: `serve` runs nodes, and `kv` is their client.
+//! The command line of the key-value store and the lock service. `serve` runs nodes, `kv` and `lock` are their clients,
+//! and `fence` protects a resource from former holders of a lock.
 
 mod admin;
 mod args;
 mod client;
+#[cfg(unix)]
+mod fence;
 mod files;
 mod local;
+#[cfg(unix)]
+mod lock;
 mod output;
 mod serve;
 mod txn;
@@ -15,12 +20,16 @@ use proofmark_impl::kv::{ClientError, ServeError};
 use std::io::{self, Write};
 use std::process::ExitCode;
 
-/// A replicated key-value store
+/// A replicated key-value store and lock service
 #[derive(Parser)]
 #[command(version, disable_help_subcommand = true)]
 enum Cli {
     Serve(serve::Serve),
     Kv(args::Kv),
+    #[cfg(unix)]
+    Lock(lock::Lock),
+    #[cfg(unix)]
+    Fence(fence::Fence),
 }
 
 /// The exit code of a command that has failed, and its message.
@@ -38,11 +47,18 @@ enum Exit {
     Unknown = 5,
     /// A file, the disk or the system has failed.
     Io = 74,
+    /// The codes of `lock` and `fence` keep clear of those that commands usually have.
+    NoCluster = 69,
+    Taken = 75,
+    Lost = 76,
+    Stale = 77,
+    CannotRun = 126,
+    NotFound = 127,
 }
 
 type Result<T = ()> = std::result::Result<T, Failure>;
 
-/// Returns the definitions of `serve` and `kv`, for the help of a program that includes them.
+/// Returns the definitions of the commands, for the help of a program that includes them.
 pub fn commands() -> Vec<clap::Command> {
     Cli::command().get_subcommands().cloned().collect()
 }
@@ -53,14 +69,21 @@ pub fn main() -> ExitCode {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::from);
     let result = runtime.and_then(|runtime| {
         let result = match cli {
-            Cli::Serve(serve) => runtime.block_on(serve.run()),
-            Cli::Kv(kv) => runtime.block_on(client::run(kv)),
+            Cli::Serve(serve) => runtime.block_on(serve.run()).map(|()| ExitCode::SUCCESS),
+            Cli::Kv(kv) => runtime.block_on(client::run(kv)).map(|()| ExitCode::SUCCESS),
+            #[cfg(unix)]
+            Cli::Lock(lock) => runtime.block_on(lock.run()),
+            #[cfg(unix)]
+            Cli::Fence(fence) => Err(fence.run()),
         };
         // A name lookup or a read of standard input may still block.
         runtime.shutdown_background();
         result
     });
-    let Err(Failure(exit, message)) = result else { return ExitCode::SUCCESS };
+    let Failure(exit, message) = match result {
+        Ok(code) => return code,
+        Err(failure) => failure,
+    };
     match exit {
         Exit::Closed => {}
         Exit::No => note(&message),
@@ -82,6 +105,13 @@ fn program() -> String {
 /// Quotes a word for a shell.
 fn quote(word: &str) -> String {
     shlex::try_quote(word).unwrap_or_default().into_owned()
+}
+
+/// Returns the failure to start a command, with the exit code of a shell.
+#[cfg(unix)]
+fn cannot_run(program: &std::ffi::OsStr, error: &io::Error) -> Failure {
+    let exit = if error.kind() == io::ErrorKind::NotFound { Exit::NotFound } else { Exit::CannotRun };
+    Failure(exit, format!("cannot run {}: {error}", output::escape(program.as_encoded_bytes())))
 }
 
 fn usage(message: impl Into<String>) -> Failure {

@@ -1,4 +1,4 @@
-//! The store without the checker: `proofmark-kv serve` and `proofmark-kv kv`.
+//! The store and the lock service without the checker: `proofmark-kv serve`, `kv`, `lock` and `fence`.
 
 use std::process::ExitCode;
 

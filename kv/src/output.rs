@@ -38,12 +38,17 @@ pub(crate) fn json_of(kv: &KeyValue) -> Value {
         "lease": kv.lease,
     });
     for (name, bytes) in [("key", &kv.key), ("value", &kv.value)] {
-        match str::from_utf8(bytes) {
-            Ok(text) => json[name] = text.into(),
-            Err(_) => json[format!("{name}_base64")] = BASE64_STANDARD.encode(bytes).into(),
-        }
+        set_bytes(&mut json, name, bytes);
     }
     json
+}
+
+/// Sets a field to a text. Other bytes go into the field `NAME_base64`.
+pub(crate) fn set_bytes(json: &mut Value, name: &str, bytes: &[u8]) {
+    match str::from_utf8(bytes) {
+        Ok(text) => json[name] = text.into(),
+        Err(_) => json[format!("{name}_base64")] = BASE64_STANDARD.encode(bytes).into(),
+    }
 }
 
 /// Returns bytes as one line of text that cannot control a terminal.

@@ -17,7 +17,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 use tracing_subscriber::filter::LevelFilter;
 
-/// Run a node of the key-value store, or a local cluster
+/// Run a node of the key-value store and lock service, or a local cluster
 #[derive(clap::Args)]
 #[command(arg_required_else_help = true, group = clap::ArgGroup::new("nodes").required(true))]
 pub(crate) struct Serve {

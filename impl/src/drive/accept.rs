@@ -15,7 +15,8 @@ use tracing::Instrument;
 
 /// The other side of a connection.
 enum Guest {
-    Peer(Peer),
+    /// A peer, with the version that both sides speak.
+    Peer(Peer, u16),
     /// A client, with its place among the connections.
     Client(OwnedSemaphorePermit),
 }
@@ -43,7 +44,7 @@ pub(super) async fn run<S: Service>(listener: TcpListener, shared: Arc<Shared>, 
 
 async fn serve<S: Service>(stream: TcpStream, shared: Arc<Shared>, handle: Handle<S>, clients: Arc<Semaphore>) {
     let result = match in_time("no handshake", Box::pin(greet(stream, &shared, clients))).await {
-        Ok((wire, Guest::Peer(peer))) => serve_peer(wire, &peer, &shared, &handle).await,
+        Ok((wire, Guest::Peer(peer, version))) => serve_peer(wire, &peer, version, &shared, &handle).await,
         Ok((wire, Guest::Client(_place))) => serve_client(wire, &handle).await,
         Err(error) => Err(error),
     };
@@ -68,7 +69,7 @@ async fn greet(stream: TcpStream, shared: &Shared, clients: Arc<Semaphore>) -> i
         let guest = if let Some(peer) = hello.peer {
             certificate.map_or(Ok(()), |certificate| certificate.check_node(peer.from))?;
             shared.check_incarnation(peer.from, peer.incarnation)?;
-            Guest::Peer(peer)
+            Guest::Peer(peer, version)
         } else {
             let busy = |_| format!("the node is busy: it has {} clients", shared.options.max_clients);
             Guest::Client(clients.try_acquire_owned().map_err(busy)?)
@@ -80,7 +81,13 @@ async fn greet(stream: TcpStream, shared: &Shared, clients: Arc<Semaphore>) -> i
     Ok((wire, admitted.map_err(invalid)?.1))
 }
 
-async fn serve_peer<S: Service>(mut wire: Wire, peer: &Peer, shared: &Shared, handle: &Handle<S>) -> io::Result<()> {
+async fn serve_peer<S: Service>(
+    mut wire: Wire,
+    peer: &Peer,
+    version: u16,
+    shared: &Shared,
+    handle: &Handle<S>,
+) -> io::Result<()> {
     while let Some(frame) = wire.reader.read(PEER_FRAME_BYTES).await? {
         match frame {
             Frame::Message(message) => handle.messages.send((peer.from, message)).await.map_err(io::Error::other)?,
@@ -89,7 +96,7 @@ async fn serve_peer<S: Service>(mut wire: Wire, peer: &Peer, shared: &Shared, ha
                 shared
                     .heard
                     .lock()
-                    .insert(peer.from, Heard { at: Instant::now(), address: peer.address.clone(), ping });
+                    .insert(peer.from, Heard { at: Instant::now(), address: peer.address.clone(), ping, version });
             }
         }
     }

@@ -328,6 +328,7 @@ impl<S: Service> Driver<S> {
         self.timers.arm(Timer::Tick, self.now, Wait::of(TICK));
         let addresses = self.node.addresses();
         network.update(&addresses, Ping { is_full: self.space.is_full, incarnation: self.node.incarnation() });
+        self.node.set_version(network.version());
         // After a restart, the node needs the addresses before it can learn which entries are committed.
         self.checkpoints.is_due |= addresses != self.addresses;
         self.addresses = addresses;

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind};
 use std::ops::RangeInclusive;
 
-/// The versions of the protocol that this program speaks.
-pub const VERSIONS: RangeInclusive<u16> = 1..=1;
+/// The versions of the protocol that this program speaks. Commit `9568bec` has only version 1; version 2 adds locks.
+pub const VERSIONS: RangeInclusive<u16> = 1..=2;
 
 /// The first frame of the side that connects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

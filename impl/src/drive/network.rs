@@ -1,6 +1,6 @@
 //! The network, as a driver sees it.
 
-use super::Handle;
+use super::{Handle, VERSIONS};
 use crate::replicated::Service;
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
@@ -26,6 +26,11 @@ pub trait Network<S: Service>: Send {
     fn ping(&self, node: NodeId) -> Option<Ping> {
         let _ = node;
         Some(Ping::default())
+    }
+
+    /// Returns the latest version of the protocol that this node shares with all peers that it has heard from lately.
+    fn version(&self) -> u16 {
+        *VERSIONS.end()
     }
 }
 

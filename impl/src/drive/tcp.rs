@@ -1,7 +1,7 @@
 //! Connections to peers. Each node sends on those that it has made, and receives on those that it has accepted.
 
 use super::wire::Wire;
-use super::{Backoff, Bug, ClusterId, Handle, Hello, Identity, Network, Peer, Ping, Tls, accept};
+use super::{Backoff, Bug, ClusterId, Handle, Hello, Identity, Network, Peer, Ping, Tls, VERSIONS, accept};
 use crate::Planted;
 use crate::replicated::Service;
 use parking_lot::Mutex;
@@ -55,6 +55,8 @@ pub(super) struct Heard {
     pub(super) at: Instant,
     pub(super) address: String,
     pub(super) ping: Ping,
+    /// The version of its connection.
+    pub(super) version: u16,
 }
 
 /// A frame between peers.
@@ -127,6 +129,10 @@ impl<S: Service> Network<S> for Tcp<S> {
 
     fn ping(&self, node: NodeId) -> Option<Ping> {
         self.shared.heard.lock().get(&node).filter(|heard| heard.at.elapsed() < DOWN).map(|heard| heard.ping)
+    }
+
+    fn version(&self) -> u16 {
+        self.shared.heard.lock().values().map(|heard| heard.version).fold(*VERSIONS.end(), u16::min)
     }
 }
 

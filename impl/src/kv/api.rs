@@ -1,5 +1,6 @@
-//! Version 1 of the API. The order of fields and variants is part of the wire format and of the log's format.
+//! The API. The order of fields and variants is part of the wire format and of the log's format.
 
+use crate::locks::service;
 use crate::replicated::{Bytes, Status};
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
@@ -75,6 +76,8 @@ pub enum Request {
     SessionOpen,
     /// Close a session.
     SessionClose(u64),
+    /// A request to the lock service, since version 2. It needs no session of the store.
+    Lock(service::Request),
 }
 
 /// The answer to a request.
@@ -106,6 +109,8 @@ pub enum Response {
     Snapshot(SnapshotResponse),
     /// Answers `SessionOpen`.
     Session(u64),
+    /// Answers `Lock`.
+    Lock(service::Response),
 }
 
 /// The reason why the store rejects a request. The request has changed nothing.
@@ -388,6 +393,7 @@ impl Request {
     pub fn writes(&self) -> bool {
         match self {
             Self::Txn(txn) => txn.success.iter().chain(&txn.failure).any(|op| !matches!(op, RequestOp::Range(_))),
+            Self::Lock(request) => request.writes(),
             Self::Range(_)
             | Self::Watch(_)
             | Self::LeaseTimeToLive(_)
@@ -444,3 +450,6 @@ impl Event {
         kv
     }
 }
+
+/// The first version of the protocol that has the lock service.
+pub(super) const LOCKS_VERSION: u16 = 2;

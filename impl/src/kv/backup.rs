@@ -2,12 +2,13 @@
 
 use super::history::History;
 use super::{Outcome, Rejection, Response, SnapshotResponse, Store};
+use crate::locks::service::Locks;
 use crate::replicated::Bytes;
 use proofmark_core::Time;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The keys and leases of a store at one revision, read from a snapshot file.
+/// The keys, leases and locks' data of a store at one revision, read from a snapshot file.
 #[derive(Clone, Debug)]
 pub struct Backup {
     pub(super) store: Box<Store>,
@@ -30,17 +31,20 @@ impl Backup {
         let damaged = || "the snapshot is damaged or incomplete".to_owned();
         let rest = file.strip_prefix(MAGIC).ok_or("this is not a snapshot of the store")?;
         let (&version, rest) = rest.split_first().ok_or_else(damaged)?;
-        if version != VERSION {
-            return Err(format!("the snapshot has version {version}, but this program reads version {VERSION}"));
+        if ![VERSION, VERSION_WITH_LOCKS].contains(&version) {
+            return Err(format!("the snapshot has version {version}, but this program reads versions 1 and 2"));
         }
         let (body, checksum) = rest.split_last_chunk().ok_or_else(damaged)?;
         let checksum = u32::from_le_bytes(*checksum);
         if checksum != crc32fast::hash(&file[..file.len() - 4]) {
             return Err(damaged());
         }
-        let (changes, keys, leases) = postcard::from_bytes(body).map_err(|_| damaged())?;
+        let ((changes, keys, leases), rest) = postcard::take_from_bytes(body).map_err(|_| damaged())?;
         let mut store = Box::new(Store { changes, keys, leases, ..Store::default() });
         store.history = History::after(store.revision());
+        if version == VERSION_WITH_LOCKS {
+            store.tail.locks = Locks::restore(postcard::from_bytes(rest).map_err(|_| damaged())?);
+        }
         Ok(Self { store, checksum })
     }
 
@@ -85,14 +89,20 @@ impl Downloads {
 
 /// Returns the contents of a snapshot file.
 pub(super) fn encode(store: &Store) -> Vec<u8> {
-    let contents = (MAGIC, VERSION, store.changes, &store.keys, &store.leases);
+    let version = if store.locks().is_unused() { VERSION } else { VERSION_WITH_LOCKS };
+    let contents = (MAGIC, version, store.changes, &store.keys, &store.leases);
     let mut file = postcard::to_allocvec(&contents).expect("postcard can write the store");
+    if version == VERSION_WITH_LOCKS {
+        file = postcard::to_extend(&store.locks().save(), file).expect("postcard can write the locks");
+    }
     file.extend(crc32fast::hash(&file).to_le_bytes());
     file
 }
 
 const MAGIC: &[u8; 8] = b"PMKVSNAP";
+/// Commit `9568bec` reads and writes only this version.
 const VERSION: u8 = 1;
+const VERSION_WITH_LOCKS: u8 = 2;
 const DOWNLOADS: usize = 2;
 const PART_BYTES: usize = 1 << 20;
 const IDLE: Duration = Duration::from_secs(5);

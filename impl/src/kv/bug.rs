@@ -20,4 +20,6 @@ pub enum Bug {
     WatchSkipsEvents,
     /// A watch from a compacted revision begins at the oldest one that is left.
     WatchIgnoresCompaction,
+    /// The leader grants a lock when it appends the request, before a quorum has it.
+    GrantsBeforeQuorum,
 }

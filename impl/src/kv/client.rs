@@ -194,7 +194,7 @@ impl Client {
     pub async fn call(&self, request: Request) -> Result<Response> {
         validate(&request).map_err(Refusal::Invalid)?;
         let deadline = after(self.router.options.timeout);
-        if !request.writes() {
+        if !request.writes() || matches!(request, Request::Lock(_)) {
             return self.router.send(request.into(), deadline).await;
         }
         let request = Arc::new(request);
@@ -242,6 +242,6 @@ fn after(timeout: Duration) -> Instant {
     Instant::now() + timeout.min(Duration::from_hours(365 * 24))
 }
 
-fn wrong_response() -> ClientError {
+pub(crate) fn wrong_response() -> ClientError {
     ClientError::Unknown("the node's answer does not fit the request".to_owned())
 }

@@ -1,5 +1,7 @@
 //! A node of the store, without I/O: a replicated [`Store`], and all that needs a clock or belongs to one node.
 
+mod locks;
+
 use super::backup::Downloads;
 use super::expiry::Expiry;
 use super::validate::validate;
@@ -8,6 +10,8 @@ use super::{
     Bug, Call, Command, Limits, Outcome, Rejection, Request, Response, StatusResponse, Store, TxnRequest, WatchRequest,
 };
 use crate::Planted;
+use crate::drive::VERSIONS;
+use crate::locks::service::{self, Master};
 use crate::replicated::{
     self, Operation, Proposal, ReplicatedLog, Server, Service, SessionCommand, SessionOutput, Sessions, Status, nested,
 };
@@ -34,7 +38,14 @@ pub struct Node<L> {
     watches: Watches,
     expiry: Expiry,
     downloads: Downloads,
+    /// The master of the lock service, while the node leads.
+    master: Option<Master>,
+    /// The time at which the master last ran, or would have.
+    master_ran: Time,
+    /// The latest version of the protocol that it shares with its peers.
+    version: u16,
     planted: Planted<Bug>,
+    planted_in_locks: Planted<service::Bug>,
 }
 
 /// The configuration of a node.
@@ -48,6 +59,8 @@ pub struct Config<L> {
     pub limits: Limits,
     /// The planted bug.
     pub planted: Planted<Bug>,
+    /// The bug that is planted in the master of the lock service.
+    pub planted_in_locks: Planted<service::Bug>,
 }
 
 /// A timer of a node.
@@ -57,6 +70,8 @@ pub enum Timer<T> {
     Log(T),
     /// The node looks after leases, watches and members, ten times a second.
     Tick,
+    /// A countdown of the lock service is due before the next tick.
+    Locks,
 }
 
 /// The type of the commands in a node's log.
@@ -87,7 +102,11 @@ impl<L: ReplicatedLog<Entry>> Core for Node<L> {
             watches: Watches::default(),
             expiry: Expiry::default(),
             downloads: Downloads::default(),
+            master: None,
+            master_ran: Time::default(),
+            version: *VERSIONS.end(),
             planted: config.planted,
+            planted_in_locks: config.planted_in_locks,
         };
         let mut effects = Effects::none().arm(Timer::Tick, TICK);
         node.react(Time::default(), recovered, &mut effects);
@@ -104,6 +123,7 @@ impl<L: ReplicatedLog<Entry>> Core for Node<L> {
         let input = match input {
             Input::Request(operation) => return self.submit(now, [operation], effects),
             Input::Fired(Timer::Tick) => return self.tick(now, effects),
+            Input::Fired(Timer::Locks) => return self.run_master(now, effects),
             Input::Fired(Timer::Log(timer)) => Input::Fired(timer),
             Input::Receive { from, message } => Input::Receive { from, message },
         };
@@ -144,8 +164,12 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
         self.is_disk_full = is_full;
     }
 
+    fn set_version(&mut self, version: u16) {
+        self.version = version;
+    }
+
     fn incarnation(&self) -> Option<u64> {
-        self.store().incarnation
+        self.store().tail.incarnation
     }
 
     fn validate(call: &Call) -> Result<(), String> {
@@ -192,6 +216,13 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             Request::Put(_) if self.leads && self.planted.is(Bug::AckBeforeQuorum) => {
                 effects.push_early_reply(done(Ok(Response::Put { revision: self.revision + 1 })));
                 return Some(Operation { id: NO_CLIENT, command: self.command(call) });
+            }
+            Request::Lock(request) if self.leads && self.is_too_early_for(request) => {
+                let problem = "a member runs a version without locks; upgrade all members first";
+                done(Err(Rejection::Members(problem.to_owned())))
+            }
+            Request::Lock(request) if self.planted.is(Bug::GrantsBeforeQuorum) => {
+                return Some(Operation { id: self.grant_early(id, request, effects), command: self.command(call) });
             }
             _ => return Some(Operation { id, command: self.command(call) }),
         };
@@ -253,6 +284,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         effects.push(Output::Arm { timer: Timer::Tick, wait: TICK });
         self.end_watches(now, effects);
         self.downloads.expire(now);
+        self.run_master(now, effects);
         let leases = &self.server.machine().machine().leases;
         self.expiry.update(now, leases);
         if self.leads {
@@ -316,6 +348,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     fn react(&mut self, now: Time, inner: Effects<Inner<L>>, effects: &mut Effects<Self>) {
         nested::pass_on(inner, effects, Timer::Log, |reply, effects| {
             let (id, reply) = match reply {
+                Reply::Done { id, output: SessionOutput::Done(Ok(Response::Lock(response))) } if id != NO_CLIENT => {
+                    return self.answer_lock_request(now, id, response, effects);
+                }
                 Reply::Done { id, output } => (id, self.complete(now, id, output)),
                 Reply::Busy { id } => (id, Reply::Busy { id }),
                 Reply::Unknown { id } => (id, Reply::Unknown { id }),
@@ -325,6 +360,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
                 effects.push_early_reply(reply);
             }
         });
+        self.update_master(now, effects);
         if self.revision != self.store().revision() {
             self.revision = self.store().revision();
             let answer = |id, output| effects.push_early_reply(Reply::Done { id, output });

@@ -301,6 +301,7 @@ impl ServeOptions {
             limits: replicated::Limits { keep_bytes, keep_entries: 1_000_000, ..replicated::Limits::default() },
         });
         let server = replicated::Config { id: self.id, log, snapshot_every: u64::MAX };
-        Config { server, founders: identity.founders.clone(), limits: self.limits, planted: self.planted }
+        let founders = identity.founders.clone();
+        Config { server, founders, limits: self.limits, planted: self.planted, planted_in_locks: Planted::none() }
     }
 }

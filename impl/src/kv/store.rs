@@ -4,11 +4,13 @@ use super::history::History;
 use super::keyspace::{ITEM_BYTES, Keyspace, Page, size, size_of_pair};
 use super::leases::Leases;
 use super::members::Members;
+use super::tail::Tail;
 use super::{
     DeleteRangeResponse, Event, KeyRange, KeyValue, Outcome, PutRequest, RangeRequest, RangeResponse, Rejection,
     Request, RequestOp, Response, ResponseOp, Role, SnapshotResponse, TxnRequest, TxnResponse, WatchRequest,
     WatchResponse,
 };
+use crate::locks::service::{self, Locks};
 use crate::replicated::{Bytes, StateMachine};
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
@@ -25,7 +27,7 @@ pub struct Store {
     pub(super) history: History,
     pub(super) members: Members,
     pub(super) limits: Limits,
-    pub(super) incarnation: Option<u64>,
+    pub(super) tail: Tail,
 }
 
 /// The limits of the store. They decide the results of commands, so the leader puts them into the log.
@@ -58,6 +60,8 @@ pub enum Command {
     Expire(u64),
     /// A member has acknowledged entries.
     Started(NodeId),
+    /// A command of the lock service's master.
+    Lock(service::Command),
 }
 
 impl Default for Limits {
@@ -74,7 +78,7 @@ impl StateMachine for Store {
         match command {
             Command::Client(request) => return self.execute(request),
             Command::Configure { founders, incarnation, limits } => {
-                self.incarnation.get_or_insert(*incarnation);
+                self.tail.incarnation.get_or_insert(*incarnation);
                 self.limits = *limits;
                 if self.members.0.is_empty() {
                     founders.iter().for_each(|(id, address)| self.members.insert(*id, address, Role::Voter));
@@ -82,19 +86,25 @@ impl StateMachine for Store {
             }
             Command::Expire(renewal) => self.leases.renewed_by(*renewal).map_or(Ok(()), |lease| self.revoke(lease))?,
             Command::Started(id) => drop(self.members.0.entry(*id).and_modify(|member| member.has_started = true)),
+            Command::Lock(command) => drop(self.tail.locks.apply(command)),
         }
         Ok(Response::Done)
     }
 
     fn query(&self, command: &Command) -> Option<Outcome> {
-        match command {
-            Command::Client(request) if !request.writes() => Some(self.read(request)),
-            _ => None,
+        let Command::Client(request) = command else { return None };
+        match &**request {
+            Request::Lock(request) => self.locks().answer(request).map(|response| Ok(Response::Lock(response))),
+            request => (!request.writes()).then(|| self.read(request)),
         }
     }
 
     fn is_query(&self, command: &Command) -> bool {
-        matches!(command, Command::Client(request) if !request.writes())
+        let Command::Client(request) = command else { return false };
+        match &**request {
+            Request::Lock(request) => self.locks().answer(request).is_some(),
+            request => !request.writes(),
+        }
     }
 }
 
@@ -107,6 +117,11 @@ impl Store {
     /// Returns the bytes that count against the quota.
     pub fn size(&self) -> u64 {
         self.keys.bytes() + self.leases.len() as u64 * ITEM_BYTES
+    }
+
+    /// Returns the state of the lock service.
+    pub fn locks(&self) -> &Locks {
+        &self.tail.locks
     }
 
     pub(super) fn watch(&self, watch: &WatchRequest) -> Result<WatchResponse, Rejection> {
@@ -156,6 +171,7 @@ impl Store {
             }
             Request::MemberPromote(id) => self.members.set_role(*id, Role::Voter).map(done),
             Request::MemberRemove(id) => self.members.set_role(*id, Role::Removed).map(done),
+            Request::Lock(request) => Ok(Response::Lock(self.tail.locks.execute(request))),
             _ => self.read(request),
         }
     }

@@ -14,6 +14,7 @@ pub(super) fn validate(request: &Request) -> Result<(), String> {
             Err("the time to live must be between 1 millisecond and 3,650 days".to_owned())
         }
         Request::MemberAdd { address, .. } => check_address(address),
+        Request::Lock(request) => request.validate(),
         _ => Ok(()),
     }
 }

@@ -89,6 +89,11 @@ pub struct Proposal<C> {
 }
 
 impl<C> Proposal<C> {
+    /// Returns the command.
+    pub fn command(&self) -> &C {
+        &self.operation.command
+    }
+
     fn id(&self) -> u64 {
         self.operation.id
     }

@@ -35,6 +35,12 @@ pub trait Service:
         let _ = is_full;
     }
 
+    /// Learns the latest version of the protocol that it shares with all peers that are up. It must not begin to use
+    /// features of later ones.
+    fn set_version(&mut self, version: u16) {
+        let _ = version;
+    }
+
     /// Returns a random number that the cluster has committed when it began, once the node knows it. It keeps apart two
     /// clusters that were started with the same settings.
     fn incarnation(&self) -> Option<u64> {

@@ -1,9 +1,10 @@
-//! The frozen formats. Never change the files in `tests/version-1` or `tests/paxos-1` to make a test pass.
+//! The frozen formats. Never change the files in `tests/version-*` or `tests/paxos-1` to make a test pass.
 
-use crate::cluster::{Node, address, patient};
+use crate::cluster::{Cluster, Node, address, patient};
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Answer, ClusterId, Hello, Peer, Refusal};
 use proofmark_impl::kv::*;
+use proofmark_impl::locks::service as locks;
 use proofmark_impl::paxos;
 use proofmark_impl::raft::{self, Message, Payload, Stamp};
 use proofmark_impl::replicated::StateMachine;
@@ -48,6 +49,28 @@ pub(crate) fn requests() -> Vec<Request> {
     ]
 }
 
+/// Returns a request of each kind for the lock service. Afterwards, one client holds a lock and another waits.
+pub(crate) fn lock_requests() -> Vec<Request> {
+    use locks::{Acquire, Mode, Request, SessionId, Ticket};
+    let ticket = |number, handle| Ticket { session: SessionId { number, nonce: 5 }, handle, attempt: 4 };
+    let acquire = |mode| Acquire { name: "lock".into(), mode, waits: true, lock_delay_ms: 6 };
+    let open = Request::Open { nonce: 5, lease_ms: 3_600_000 };
+    let requests = [
+        open.clone(),
+        open.clone(),
+        open,
+        Request::KeepAlive(ticket(1, 0).session),
+        Request::Acquire(ticket(1, 0), acquire(Mode::Exclusive)),
+        Request::Acquire(ticket(2, 3), acquire(Mode::Shared)),
+        Request::Write { ticket: ticket(1, 0), number: 2, data: "data".into() },
+        Request::Release(ticket(2, 1)),
+        Request::Close(ticket(3, 0).session),
+        Request::Read("lock".into()),
+        Request::Watch(locks::Locks::default().view(&"other".into())),
+    ];
+    requests.map(proofmark_impl::kv::Request::Lock).into()
+}
+
 fn messages() -> Vec<Message<u8>> {
     let (term, index, last, last_term, offset, stamp) = (1, 2, 3, 4, 5, Stamp { round: 6, sent: None });
     let entries = [raft::Entry { term, payload: Payload::Command(7) }].into();
@@ -90,6 +113,31 @@ fn requests_answers_and_messages_keep_their_bytes() {
 }
 
 #[test]
+fn requests_commands_and_the_state_of_locks_keep_their_bytes() {
+    let (mut store, mut values) = (Store::default(), Vec::new());
+    for request in lock_requests() {
+        let outcome = store.apply(&Command::Client(request.clone().into()));
+        values.extend([postcard::to_allocvec(&request), postcard::to_allocvec(&outcome)]);
+    }
+    for command in [locks::Command::Checkpoint { countdown: 2, left_ms: 7 }, locks::Command::Expire(4)] {
+        let command = Command::Lock(command);
+        store.apply(&command).unwrap();
+        values.extend([postcard::to_allocvec(&command), postcard::to_allocvec(&store)]);
+    }
+    assert_eq!(postcard::from_bytes(values.last().unwrap().as_ref().unwrap()), Ok(store));
+    let lines: Vec<_> = values.into_iter().map(|bytes| format!("{:02x?}", bytes.unwrap())).collect();
+    let frozen = fs::read_to_string(frozen(Protocol::Raft, "../version-2/wire.txt")).unwrap();
+    assert_eq!(lines, frozen.lines().collect::<Vec<_>>());
+}
+
+#[tokio::test]
+async fn a_snapshot_with_locks_still_opens() {
+    let backup = Backup::read(&fs::read(frozen(Protocol::Raft, "../version-2/snapshot")).unwrap()).unwrap();
+    let cluster = Cluster::start(Protocol::Raft, 1, |options| options.start = Start::Restore(backup.clone()));
+    assert_eq!(crate::locks::view_with(&cluster, "lock", |_| true).await.data, "data");
+}
+
+#[test]
 fn messages_and_records_of_paxos_keep_their_bytes() {
     use paxos::{Ballot, Members, Message, Record, Snapshot, StopSign, Value, Values, Vote};
     let (ballot, after, chosen, round, slot, offset) = (Ballot::new(1, NodeId(2)), 3, 4, 5, 6, 7);
@@ -127,7 +175,8 @@ fn messages_and_records_of_paxos_keep_their_bytes() {
 #[test]
 fn the_handshakes_of_peers_keep_their_bytes() {
     let peer = Peer { from: NodeId(2), to: NodeId(3), address: "a:1".to_owned(), incarnation: Some(4) };
-    let hello = Hello::new(Some(ClusterId(7)), Some(peer));
+    let mut hello = Hello::new(Some(ClusterId(7)), Some(peer));
+    hello.versions = 1..=1;
     let bytes = |protocol: Protocol| postcard::to_allocvec(&hello.clone().with_protocol(protocol.name())).unwrap();
     assert_eq!(bytes(Protocol::Raft), b"PMRK\x01\x01\x01\x07\x01\x02\x03\x03a:1\x01\x04");
     assert_eq!(bytes(Protocol::Paxos), b"PMRP\x01\x01\x01\x07\x01\x02\x03\x03a:1\x01\x04\x05paxos");

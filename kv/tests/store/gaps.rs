@@ -25,7 +25,13 @@ impl Leader {
         let log = paxos::Config::new(ID, Members::new([ID], []));
         let server = replicated::Config { id: ID, log, snapshot_every: u64::MAX };
         let founders = [(ID, "127.0.0.1:1".to_owned())].into();
-        let config = Config { server, founders, limits: Limits::default(), planted: Planted::none() };
+        let config = Config {
+            server,
+            founders,
+            limits: Limits::default(),
+            planted: Planted::none(),
+            planted_in_locks: Planted::none(),
+        };
         let (node, (messages, now)) = (Node::recover(&config, records).0, Default::default());
         let mut leader = Self { node, disk: MemoryLog::new(), messages, now, answer: None, calls: 0 };
         leader.step(Input::Fired(Timer::Log(paxos::Timer::Election)));

@@ -24,9 +24,12 @@ macro_rules! with_each_protocol {
 mod api;
 mod cluster;
 mod commands;
+mod examples;
 mod faults;
 mod formats;
 mod gaps;
+mod lock_command;
+mod locks;
 mod operations;
 mod process;
 mod protocols;

@@ -50,6 +50,10 @@ impl Shell {
 }
 
 impl Process {
+    pub(crate) fn id(&self) -> i32 {
+        self.child.id().unwrap().cast_signed()
+    }
+
     pub(crate) fn output(&self) -> String {
         fs::read_to_string(&self.log).unwrap()
     }
@@ -64,7 +68,7 @@ impl Process {
     }
 
     pub(crate) async fn stop(&mut self, signal: Signal) -> Option<i32> {
-        send(self.child.id().unwrap().cast_signed(), signal);
+        send(self.id(), signal);
         self.exit().await
     }
 }

@@ -1,11 +1,12 @@
 //! Bad handshakes and frames close only their own connection, and are logged.
 
 use crate::cluster::{Cluster, address, assert_has, in_time, patient, wait_for};
-use crate::formats::requests;
+use crate::formats::{lock_requests, requests};
 use crate::process::Shell;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Answer, ClusterId, Connection, Hello, Peer, Refusal};
-use proofmark_impl::kv::{Call, Client, KeyRange, Outcome, Protocol, Request};
+use proofmark_impl::kv::{Call, Client, KeyRange, Outcome, Protocol, Request, WatchRequest};
+use proofmark_impl::locks::client::{self as locks, Options};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -40,7 +41,7 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
         (frame(b"PM"), "malformed handshake"),
         (frame(b"PMRP\x01\x01\0\0\x01\n"), "has a control character"),
         (frame(b"ETCD\x01\x01\0\0"), "not the protocol of proofmark"),
-        (frame(b"PMRK\x02\x03\0\0"), "speaks only versions 1 to 1"),
+        (frame(b"PMRK\x03\x04\0\0"), "speaks only versions 1 to 2"),
         (hello(protocol, Some(ClusterId(7)), peer(1)), "not to cluster 00000007"),
         (hello(protocol, None, peer(1)), "must name its cluster"),
         (hello(protocol, cluster, peer(3)), "this is node 1, not node 3"),
@@ -54,8 +55,9 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
         node.prints(cause).await;
         assert!(matches!(good.call(Request::Status.into()).await, Ok(Ok(Ok(_)))), "{cause}");
     }
-    // A later program offers more versions and appends fields. It is accepted with version 1.
-    assert_eq!(exchange(&at, &frame(b"PMRK\x01\x05\0\0more")).await[4..6], [0, 1]);
+    // A later program offers more versions and appends fields. It is accepted with version 2.
+    assert_eq!(exchange(&at, &frame(b"PMRK\x01\x05\0\0more")).await[4..6], [0, 2]);
+    assert_eq!(exchange(&at, &frame(b"PMRK\x01\x01\0\0")).await[4..6], [0, 1]);
     Client::new([&at], patient()).put("a", "").await.unwrap();
     let (mut stream, mut page) = (TcpStream::connect(&metrics).await.unwrap(), String::new());
     stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await.unwrap();
@@ -74,7 +76,7 @@ async fn damaged_requests_do_not_stop_a_node(protocol: Protocol) {
         postcard::from_bytes::<(u64, Call)>(body)
             .is_ok_and(|(_, call)| matches!(*call.request, Request::MemberAdd { .. }))
     };
-    for request in requests().into_iter().cycle().take(1_000) {
+    for request in requests().into_iter().chain(lock_requests()).cycle().take(1_500) {
         let mut body = postcard::to_allocvec(&(1, Call::from(request))).unwrap();
         let at = random.usize(..body.len());
         let greatest_number = [&[0xff; 9][..], &[1]].concat();
@@ -85,6 +87,24 @@ async fn damaged_requests_do_not_stop_a_node(protocol: Protocol) {
     }
     assert!(cluster.client.put("a", "").await.unwrap() > 2, "some requests should still be valid");
     cluster.node(1).stop().await;
+}
+
+#[tokio::test]
+async fn locks_stay_unused_while_a_peer_has_only_version_1() {
+    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    cluster.leader().await;
+    let at = cluster.nodes[&1].address();
+    let peer = Peer { from: NodeId(2), to: NodeId(1), address: address(), incarnation: None };
+    let (mut hello, ping) = (Hello::new(cluster.client.cluster_id(), Some(peer)), frame(&[1, 0, 0]));
+    for (versions, is_refused) in [(1..=1, true), (1..=2, false)] {
+        hello.versions = versions;
+        exchange(at, &[frame(&postcard::to_allocvec(&hello).unwrap()), ping.clone()].concat()).await;
+        // The node looks at its peers with each tick, and answers an idle watch after several.
+        let idle = WatchRequest { range: KeyRange::key("a"), start_revision: 2 };
+        cluster.client.call(Request::Watch(idle)).await.unwrap();
+        let refusal = locks::Client::connect([at], Options::default()).await.err().map(|error| error.to_string());
+        assert_eq!(refusal.is_some_and(|text| text.contains("upgrade all members")), is_refused);
+    }
 }
 
 with_each_protocol!(answers_that_a_client_cannot_read_in_time_are_dropped);

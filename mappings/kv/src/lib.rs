@@ -3,10 +3,13 @@
 //! The `simulator` and the cluster of `processes` run the same `workload`, and produce a `recording`. L2 checks its
 //! `trace` against the rules of Raft, and L5 its `history` against the sequential `specification`. Both run on
 //! each protocol, but only Raft has a trace.
+//!
+//! The same clusters and faults also test the lock service, with the clients and the checks in `locks`.
 
 #![forbid(unsafe_code)]
 
 mod history;
+mod locks;
 mod mutants;
 #[cfg(unix)]
 mod processes;
@@ -23,6 +26,13 @@ pub use processes::run_if_child;
 
 use proofmark_registry::service::ServiceRow;
 
+/// The clients that a cluster serves, besides one that changes its members.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+enum Load {
+    Store,
+    Locks,
+}
+
 /// Returns the row of the store. A program that registers it must begin with [`run_if_child`].
 pub fn row() -> ServiceRow {
     ServiceRow::new(
@@ -30,9 +40,22 @@ pub fn row() -> ServiceRow {
         "The replicated key-value store, with its driver and its write-ahead log.",
         vec![
             Box::new(wal::CrashPoints),
-            Box::new(simulator::Simulator),
+            Box::new(simulator::Simulator(Load::Store)),
             #[cfg(unix)]
-            Box::new(processes::Processes),
+            Box::new(processes::Processes(Load::Store)),
+        ],
+    )
+}
+
+/// Returns the row of the lock service on a cluster. A program that registers it must begin with [`run_if_child`].
+pub fn lock_row() -> ServiceRow {
+    ServiceRow::new(
+        "lock-cluster",
+        "The lock service and its clients, on the nodes of the store.",
+        vec![
+            Box::new(simulator::Simulator(Load::Locks)),
+            #[cfg(unix)]
+            Box::new(processes::Processes(Load::Locks)),
         ],
     )
 }

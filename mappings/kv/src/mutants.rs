@@ -1,9 +1,11 @@
 //! The planted bugs, each with the link that must report it and the evidence. Any other failure does not kill it.
 
 use crate::history::{LEASES_LAST, LINEARIZABLE, WATCHES};
+use crate::locks::history::{EXCLUSION, FENCED};
 use crate::trace::RECOVERY;
 use crate::workload::{LEASES_END, PROGRESS};
 use proofmark_conform::links::Link;
+use proofmark_impl::locks::service;
 use proofmark_impl::{Planted, drive, kv, wal};
 use proofmark_registry::MutantRow;
 
@@ -164,3 +166,41 @@ pub(crate) const OF_DRIVER: &[Mutant<drive::Bug>] = &[
         lesson: "Raft repeats lost messages, but needs a connection to send them on.",
     },
 ];
+
+/// Bugs of the node that runs the lock service.
+pub(crate) const OF_LOCK_HOST: &[Mutant<kv::Bug>] = &[Mutant {
+    name: "lock-async-failover-loses-lock",
+    bug: kv::Bug::GrantsBeforeQuorum,
+    expected: (Link::L5, EXCLUSION),
+    lesson: "A grant that no quorum has is lost with its leader, and the next one grants the lock again.",
+}];
+
+/// Bugs of the lock service that need a real log or clocks that drift. `mutants lock-service` plants the others.
+pub(crate) const OF_LOCKS: &[Mutant<service::Bug>] = &[
+    Mutant {
+        name: "no-drift-margin",
+        bug: service::Bug::NoDriftMargin,
+        expected: (Link::L5, EXCLUSION),
+        lesson: "A client whose clock is slow outlasts its lease, as when a server's clock jumps in Redlock.",
+    },
+    Mutant {
+        name: "failover-gives-no-lease",
+        bug: service::Bug::FailoverGivesNoLease,
+        expected: (Link::L5, EXCLUSION),
+        lesson: "A new leader must assume that each lease was renewed just before.",
+    },
+    Mutant {
+        name: "lock-lease-expiry-no-fencing",
+        bug: service::Bug::FenceAdmitsAll,
+        expected: (Link::L5, FENCED),
+        lesson: "A holder can be paused between its look at the guard and its write.",
+    },
+];
+
+/// Bugs of the async client.
+pub(crate) const OF_LOCK_CLIENT: &[Mutant<service::Bug>] = &[Mutant {
+    name: "consul-lock-partitioned-holder",
+    bug: service::Bug::WaitsToBeTold,
+    expected: (Link::L5, EXCLUSION),
+    lesson: "A holder that is cut off or paused is never told, so it must stop by its own clock.",
+}];

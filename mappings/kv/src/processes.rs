@@ -2,15 +2,16 @@
 
 mod child;
 mod cluster;
+mod lockers;
 mod nemesis;
 mod proxy;
 mod round;
 
 pub use child::run_if_child;
 
-use crate::mutants;
 use crate::recording::{PAUSE, POWER_LOSS, REPLACEMENT};
 use crate::tally::{Checked, Part, Tally};
+use crate::{Load, mutants};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::Conformance;
 use proofmark_conform::sim::Fault;
@@ -21,11 +22,11 @@ use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-pub(crate) struct Processes;
+pub(crate) struct Processes(pub(crate) Load);
 
 impl Suite for Processes {
     fn name(&self) -> &'static str {
-        "kv.processes"
+        if self.0 == Load::Store { "kv.processes" } else { "lock-cluster.processes" }
     }
 
     fn about(&self) -> &'static str {
@@ -37,7 +38,10 @@ impl Suite for Processes {
     }
 
     fn mutants(&self) -> Vec<MutantRow> {
-        mutants::rows(mutants::OF_DRIVER, "the time limit")
+        match self.0 {
+            Load::Store => mutants::rows(mutants::OF_DRIVER, "the time limit"),
+            Load::Locks => mutants::rows(mutants::OF_LOCK_CLIENT, "the time limit"),
+        }
     }
 
     fn is_timed(&self) -> bool {
@@ -46,7 +50,7 @@ impl Suite for Processes {
 
     /// A round mostly waits, so the protocols run at the same time.
     fn run(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, String> {
-        let (parts, has_failed) = (Part::all(self.name(), plan), AtomicBool::new(false));
+        let (parts, has_failed) = (Part::all(self.name(), self.0, plan), AtomicBool::new(false));
         let run = |part| run_part(part, watch, &has_failed).inspect_err(|_| has_failed.store(true, Ordering::Relaxed));
         std::thread::scope(|scope| {
             let threads: Vec<_> = parts.iter().map(|part| scope.spawn(move || run(part))).collect();
@@ -61,17 +65,16 @@ impl Suite for Processes {
 
 /// Runs rounds until the time is over, or any part has failed.
 fn run_part(part: &Part<'_>, watch: &dyn Watch, has_failed: &AtomicBool) -> Result<Vec<Conformance>, String> {
-    let Part { name, protocol, plan } = part;
+    let Part { protocol, plan, .. } = part;
     let duration = plan.duration.unwrap_or(if plan.mutant.is_some() { MUTANT_DURATION } else { DURATION });
     let faults = [Fault::Crash, Fault::Partition, Fault::OneWayPartition];
     let disruptions = [PAUSE, POWER_LOSS, REPLACEMENT, nemesis::RESET, nemesis::SHUTDOWN];
-    let (started, mut tally) = (Instant::now(), Tally::new(name, plan, &faults, &disruptions));
+    let (started, mut tally) = (Instant::now(), Tally::new(part, &faults, &disruptions));
     let (mut seed, needs_coverage) = (plan.seeds.start, plan.mutant.is_none());
     loop {
         let round_started = Instant::now();
-        let recording =
-            round::run(seed, *protocol, plan, watch).map_err(|error| format!("seed {seed} on {protocol}: {error}"))?;
-        tally.add(Checked::new(seed, recording, &plan.links)?);
+        let recording = round::run(seed, part, watch).map_err(|error| format!("seed {seed} on {protocol}: {error}"))?;
+        tally.add(Checked::new(seed, recording, part)?);
         let overtime = if needs_coverage && tally.is_vacuous() { OVERTIME } else { Duration::ZERO };
         has_failed.fetch_or(tally.has_failed(), Ordering::Relaxed);
         let is_cut_short = has_failed.load(Ordering::Relaxed) || watch.interrupted();

@@ -1,5 +1,6 @@
 //! The observations of one run.
 
+use crate::locks::history::History;
 use proofmark_conform::outcome::FoundDivergence;
 use proofmark_conform::sim::Fired;
 use proofmark_impl::kv::{Outcome, Request, Response};
@@ -12,9 +13,10 @@ use std::time::Duration;
 /// The observations of one run.
 #[derive(Default)]
 pub(crate) struct Recording {
-    /// The Raft events of all nodes, as JSON lines. It is empty with other protocols.
+    /// The Raft events or the lock commands of all nodes, as JSON lines. It is empty with other protocols.
     pub(crate) trace: String,
     pub(crate) operations: Vec<Operation>,
+    pub(crate) locks: History,
     /// The injected faults and the output of the nodes, for people.
     pub(crate) log: String,
     pub(crate) fired: Fired,
@@ -62,7 +64,9 @@ impl Recording {
     }
 
     pub(crate) fn save(&self, directory: &Path) -> Result<(), WriteError> {
-        let history: String = self.operations.iter().map(|operation| operation.to_string() + "\n").collect();
+        let lines =
+            self.operations.iter().map(ToString::to_string).chain(self.locks.holdings.iter().map(ToString::to_string));
+        let history: String = lines.map(|line| line + "\n").collect();
         let files = [(TRACE_FILE, &self.trace), ("history.txt", &history), ("log.txt", &self.log)];
         let mut files = files.into_iter().filter(|(name, text)| *name != TRACE_FILE || !text.is_empty());
         files.try_for_each(|(name, text)| write_atomically(&directory.join(name), text))

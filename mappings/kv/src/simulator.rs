@@ -6,12 +6,13 @@
 mod clients;
 mod faults;
 mod hosts;
+mod lockers;
 mod world;
 
-use crate::mutants;
 use crate::recording::{PAUSE, POWER_LOSS, REPLACEMENT, Recording};
 use crate::tally::{Checked, Part, Tally};
 use crate::trace::Recorder;
+use crate::{Load, locks, mutants};
 use proofmark_conform::links::{Link, judge_seeds};
 use proofmark_conform::outcome::Conformance;
 use proofmark_conform::sim::Fault;
@@ -24,11 +25,11 @@ use std::ops::ControlFlow;
 use std::panic::{catch_unwind, resume_unwind};
 use world::{NewRecorder, World};
 
-pub(crate) struct Simulator;
+pub(crate) struct Simulator(pub(crate) Load);
 
 impl Suite for Simulator {
     fn name(&self) -> &'static str {
-        "kv.simulator"
+        if self.0 == Load::Store { "kv.simulator" } else { "lock-cluster.simulator" }
     }
 
     fn about(&self) -> &'static str {
@@ -40,12 +41,18 @@ impl Suite for Simulator {
     }
 
     fn mutants(&self) -> Vec<MutantRow> {
-        mutants::rows(mutants::OF_STORE, "all seeds")
+        match self.0 {
+            Load::Store => mutants::rows(mutants::OF_STORE, SEEDS),
+            Load::Locks => {
+                let of_node = mutants::rows(mutants::OF_LOCK_HOST, SEEDS);
+                of_node.into_iter().chain(mutants::rows(mutants::OF_LOCKS, SEEDS)).collect()
+            }
+        }
     }
 
     fn run(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, String> {
         let mut results = Vec::new();
-        for part in Part::all(self.name(), plan) {
+        for part in Part::all(self.name(), self.0, plan) {
             results.extend(run_part(&part, watch)?);
         }
         Ok(results)
@@ -53,15 +60,15 @@ impl Suite for Simulator {
 }
 
 fn run_part(part: &Part<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, String> {
-    let Part { name, protocol, plan } = part;
+    let Part { protocol, plan, .. } = part;
     let simulate = |seed| {
         let recording = catch_unwind(|| run_seed(seed, part)).unwrap_or_else(|panic| {
             let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
             resume_unwind(Box::new(format!("seed {seed} on {protocol}: {}", text.unwrap_or_default())))
         });
-        Checked::new(seed, recording, &plan.links).map_err(InputError::new)
+        Checked::new(seed, recording, part).map_err(InputError::new)
     };
-    let mut tally = Tally::new(name, plan, &FAULTS, &[PAUSE, POWER_LOSS, REPLACEMENT]);
+    let mut tally = Tally::new(part, &FAULTS, &[PAUSE, POWER_LOSS, REPLACEMENT]);
     let (seeds, mut done) = (plan.seeds.end - plan.seeds.start, 0);
     let take = |runs: Vec<Checked>| {
         for run in runs {
@@ -77,19 +84,23 @@ fn run_part(part: &Part<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, Stri
     Ok(tally.finish(done < seeds, seeds > 1))
 }
 
-fn run_seed(seed: u64, Part { protocol, plan, .. }: &Part<'_>) -> Recording {
-    let planted = mutants::planted(mutants::OF_STORE, plan.mutant);
+fn run_seed(seed: u64, Part { protocol, load, plan, .. }: &Part<'_>) -> Recording {
+    let of_node = if *load == Load::Store { mutants::OF_STORE } else { mutants::OF_LOCK_HOST };
+    let planted = (mutants::planted(of_node, plan.mutant), mutants::planted(mutants::OF_LOCKS, plan.mutant));
     match protocol {
         Protocol::Raft => {
-            let new: NewRecorder<Raft<Entry>> =
-                |id, trace| Box::new(Recorder::new(id, move |line| drop(trace.send(line))));
+            let new: NewRecorder<Raft<Entry>> = match load {
+                Load::Store => |id, trace| Box::new(Recorder::new(id, move |line| drop(trace.send(line)))),
+                Load::Locks => |_, trace| Box::new(locks::trace::Recorder::new(move |line| drop(trace.send(line)))),
+            };
             let needs_trace = plan.keeps_recordings || plan.links.contains(&Link::L2);
-            World::new(seed, planted, needs_trace.then_some(new)).run()
+            World::new(seed, *load, planted, needs_trace.then_some(new)).run()
         }
-        Protocol::Paxos => World::<Paxos<Entry>>::new(seed, planted, None).run(),
+        Protocol::Paxos => World::<Paxos<Entry>>::new(seed, *load, planted, None).run(),
     }
 }
 
+const SEEDS: &str = "all seeds";
 const FAULTS: [Fault; 7] = [
     Fault::Loss,
     Fault::Duplication,

@@ -1,11 +1,12 @@
 //! The verdicts of the links over many runs.
 
 use crate::recording::{Counts, Recording};
-use crate::{history, trace};
+use crate::{Load, history, locks, trace};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::sim::Fault;
 use proofmark_impl::kv::Protocol;
+use proofmark_mapping_lock_service::LogJudge;
 use proofmark_registry::service::Plan;
 use std::path::Path;
 use std::time::Instant;
@@ -29,44 +30,57 @@ pub(crate) struct Part<'a> {
     /// The name in results and recordings.
     pub(crate) name: String,
     pub(crate) protocol: Protocol,
+    pub(crate) load: Load,
     pub(crate) plan: Plan<'a>,
 }
 
 impl<'a> Part<'a> {
     /// Returns the parts of a plan. Only Raft has L2 and planted bugs.
-    pub(crate) fn all(suite: &str, plan: &Plan<'a>) -> Vec<Self> {
+    pub(crate) fn all(suite: &str, load: Load, plan: &Plan<'a>) -> Vec<Self> {
         let part = |&protocol: &Protocol| {
             let (mut name, mut plan) = (suite.to_owned(), plan.clone());
             if protocol != Protocol::Raft {
                 name = format!("{suite} on {protocol}");
                 plan.links.retain(|&link| link == Link::L5 && plan.mutant.is_none());
             }
-            Self { name, protocol, plan }
+            Self { name, protocol, load, plan }
         };
         Protocol::ALL.iter().map(part).filter(|part| !part.plan.links.is_empty()).collect()
     }
 }
 
 impl Checked {
-    pub(crate) fn new(seed: u64, recording: Recording, links: &[Link]) -> Result<Self, String> {
-        let check = |link: &Link| match link {
-            Link::L2 => trace::check(&recording.trace).map_err(|error| format!("seed {seed}: {error}")),
-            _ => Ok(history::check(&recording)),
+    pub(crate) fn new(seed: u64, recording: Recording, part: &Part<'_>) -> Result<Self, String> {
+        let check = |link: &Link| match (link, part.load) {
+            (Link::L2, Load::Store) => trace::check(&recording.trace),
+            (Link::L2, Load::Locks) => locks::trace::check(&recording.trace),
+            (_, Load::Store) => Ok(history::check(&recording)),
+            (_, Load::Locks) => Ok(locks::history::check(&recording)),
         };
-        Ok(Self { seed, results: links.iter().map(check).collect::<Result<_, _>>()?, recording })
+        let results = part.plan.links.iter().map(check).collect::<Result<_, _>>();
+        Ok(Self { seed, results: results.map_err(|error| format!("seed {seed}: {error}"))?, recording })
     }
 }
 
 impl Tally {
     /// Returns an empty tally. It is vacuous until these faults and disruptions have occurred.
-    pub(crate) fn new(suite: &str, plan: &Plan<'_>, faults: &[Fault], disruptions: &[&'static str]) -> Self {
+    pub(crate) fn new(
+        Part { name, load, plan, .. }: &Part<'_>,
+        faults: &[Fault],
+        disruptions: &[&'static str],
+    ) -> Self {
         let begin = |&link: &Link| {
-            let kinds = if link == Link::L2 { trace::KINDS } else { history::KINDS };
+            let kinds = match (link, load) {
+                (Link::L2, Load::Store) => trace::KINDS,
+                (Link::L2, Load::Locks) => LogJudge::KINDS,
+                (_, Load::Store) => history::KINDS,
+                (_, Load::Locks) => locks::history::KINDS,
+            };
             Conformance {
                 mutant: plan.mutant.map(ToOwned::to_owned),
                 witnessed: kinds.iter().chain(disruptions).map(|&kind| (kind, 0)).collect(),
                 fired: faults.iter().map(|&fault| (fault, 0)).collect(),
-                ..Conformance::begun(suite, link, 0, 0)
+                ..Conformance::begun(name, link, 0, 0)
             }
         };
         let results = plan.links.iter().map(begin).collect();
@@ -79,6 +93,7 @@ impl Tally {
             add_counts(&mut sum.witnessed, &run.witnessed);
             add_counts(&mut sum.witnessed, &recording.disruptions);
             add_counts(&mut sum.compared, &run.compared);
+            add_counts(&mut sum.left_out, &run.left_out);
             sum.fired.iter_mut().for_each(|(&fault, times)| *times += recording.fired.of(fault));
             if run.verdict != ConformVerdict::Ok {
                 let mut at = vec![format!("seed {seed}")];
@@ -148,7 +163,8 @@ mod tests {
     use super::*;
 
     fn verdict(has_crash: bool, kinds: &[&'static str], steps: u64, is_cut_short: bool) -> ConformVerdict {
-        let mut tally = Tally::new("kv", &Plan::new(vec![Link::L5], 0..1), &[Fault::Crash], &[]);
+        let parts = Part::all("kv", Load::Store, &Plan::new(vec![Link::L5], 0..1));
+        let mut tally = Tally::new(&parts[0], &[Fault::Crash], &[]);
         let (mut recording, mut run) = (Recording::default(), Conformance::begun("kv", Link::L5, 1, steps));
         recording.fired.count(if has_crash { Fault::Crash } else { Fault::Loss });
         run.witnessed = kinds.iter().map(|&kind| (kind, 1)).collect();

@@ -4,6 +4,7 @@ mod keys;
 mod leases;
 mod members;
 
+use crate::Load;
 use crate::recording::{Operation, violation};
 use proofmark_conform::outcome::FoundDivergence;
 use proofmark_conform::sim::Dice;
@@ -35,7 +36,12 @@ pub(crate) trait Workload {
 
 /// Returns the clients of a run. The last of the nodes is not a member yet, and will replace one of the others. `pace`
 /// is the longest pause between two reads or writes of a client.
-pub(crate) fn clients(seed: u64, addresses: &BTreeMap<NodeId, String>, pace: Duration) -> Vec<Box<dyn Workload>> {
+pub(crate) fn clients(
+    seed: u64,
+    load: Load,
+    addresses: &BTreeMap<NodeId, String>,
+    pace: Duration,
+) -> Vec<Box<dyn Workload>> {
     let client = |number: usize| -> Box<dyn Workload> {
         let dice = Dice::of(seed, &format!("client {number}"));
         match number {
@@ -45,7 +51,7 @@ pub(crate) fn clients(seed: u64, addresses: &BTreeMap<NodeId, String>, pace: Dur
             _ => Box::new(members::Operator::new(dice, addresses)),
         }
     };
-    (0..9).map(client).collect()
+    if load == Load::Store { 0..9 } else { 8..9 }.map(client).collect()
 }
 
 /// Returns the violation of a run that has not ended in time, given the clients that have not finished.
@@ -61,6 +67,11 @@ pub(crate) fn stalled(unfinished: &[(usize, &dyn Workload)], limit: Duration) ->
     violation(property, format_args!("{observed}, {limit:?} after the last fault"))
 }
 
+/// Returns the violation of a run in which some clients of the lock service have not got each lock in time.
+pub(crate) fn starved(clients: usize, limit: Duration) -> FoundDivergence {
+    violation(LOCKS_FREED, format_args!("{clients} of the clients still wait, {limit:?} after the last fault"))
+}
+
 /// Returns a random time below a limit.
 pub(crate) fn below(dice: &mut Dice, limit: Duration) -> Duration {
     Duration::from_nanos(dice.below(limit.as_nanos() as u64))
@@ -72,6 +83,7 @@ pub(crate) fn pick<T: Clone>(dice: &mut Dice, items: &[T]) -> T {
 }
 
 pub(crate) const PROGRESS: &str = "the cluster recovers after faults";
+const LOCKS_FREED: &str = "every client gets each lock after faults";
 pub(crate) const LEASES_END: &str = "leases end";
 
 /// Limits with room for all keys and leases of the workload, and for the last 30 events.

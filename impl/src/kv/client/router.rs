@@ -2,7 +2,8 @@
 
 use super::{ClientError, ClientOptions, Result, after};
 use crate::drive::{Backoff, ClusterId, Connection, Refusal};
-use crate::kv::{Call, Outcome, Rejection, Request, Response, watches};
+use crate::kv::{Call, LOCKS_VERSION, Outcome, Rejection, Request, Response, watches};
+use crate::locks::service;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -56,8 +57,12 @@ impl Router {
 
     /// Repeats a call until it has a result. It must have a session, or be harmless to repeat.
     pub(super) async fn send(&self, call: Call, deadline: Instant) -> Result<Response> {
-        // A node holds a watch back on purpose.
-        let held = if matches!(*call.request, Request::Watch(_)) { 2 * watches::WAIT } else { Duration::ZERO };
+        // A node holds some answers back on purpose.
+        let held = match &*call.request {
+            Request::Watch(_) => 2 * watches::WAIT,
+            Request::Lock(request) if request.waits() => 2 * Duration::from_millis(service::WAIT_MS),
+            _ => Duration::ZERO,
+        };
         let (deadline, mut attempts, mut backoff) = (deadline + held, Attempts::default(), Backoff::default());
         let error = loop {
             let route = self.route()?;
@@ -95,6 +100,9 @@ impl Router {
             let connection = route.connection.get_or_init(|| Box::pin(self.connect(&route.address))).await.as_ref()?;
             if connection.is_closed() {
                 return Err("the connection has ended".to_owned());
+            }
+            if matches!(*call.request, Request::Lock(_)) && connection.welcome().version < LOCKS_VERSION {
+                return Err("the node runs a version without locks".to_owned());
             }
             *in_doubt += 1;
             let answer = connection.call(call.clone()).await.map_err(|error| error.to_string())?;

@@ -7,17 +7,20 @@
 //! With eventual fairness ([`Entry::allow_overtaking`]), a release does not grant the key to the queue. The first
 //! waiter is woken ([`Entry::wake_next`]) and takes the key itself ([`Entry::retry`]), unless a later request was
 //! faster ([`Entry::overtake`]).
+//!
+//! The lock service keeps entries in its snapshots, so their fields are part of a stored format.
 
 use super::Policy;
 use super::bug::Bug;
 use super::mode::{Mode, Modes};
 use super::owner::OwnerId;
 use crate::planted::Planted;
+use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
 /// The entry of a key that is held or waited for.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Entry<W> {
     /// One owner holds the key, nobody waits, and nobody else has held it in this generation. Most entries are so, and
     /// it takes no memory of its own.
@@ -27,7 +30,7 @@ pub enum Entry<W> {
 }
 
 /// An owner's hold of a key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Holding {
     /// Whose it is.
     pub owner: OwnerId,
@@ -40,7 +43,7 @@ pub struct Holding {
 }
 
 /// An owner that waits for a key.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Waiting<W> {
     /// Who waits.
     pub owner: OwnerId,
@@ -55,7 +58,7 @@ pub struct Waiting<W> {
 }
 
 /// An entry with several holders, or with waiters.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Crowd<W> {
     holdings: Vec<Holding>,
     /// In the order in which they are served: upgraders come first.
@@ -255,7 +258,8 @@ impl<W> Entry<W> {
         crowd.into_iter().flat_map(|crowd| &crowd.waiters)
     }
 
-    pub(super) fn waiter_count(&self) -> usize {
+    /// Returns the length of the queue.
+    pub fn waiter_count(&self) -> usize {
         match self {
             Entry::Sole(_) => 0,
             Entry::Crowd(crowd) => crowd.waiters.len(),
@@ -298,6 +302,30 @@ impl<W> Entry<W> {
             Entry::Crowd(crowd) => crowd,
             Entry::Sole(_) => unreachable!("it was made a crowd above"),
         }
+    }
+}
+
+/// Separate steps, for a driver that delays grants.
+impl<W> Entry<W> {
+    /// Returns an entry without holders or waiters.
+    pub fn unused() -> Self {
+        let (holdings, waiters, granted) = Default::default();
+        Entry::Crowd(Box::new(Crowd { holdings, waiters, generation: 0, granted, eventual: false, woken: None }))
+    }
+
+    /// Ends the holding or else the wait of an owner, and grants nothing. The driver must call [`Self::serve`] later.
+    pub fn remove(&mut self, owner: OwnerId) {
+        let Crowd { holdings, waiters, .. } = self.crowd();
+        if let Some(place) = holdings.iter().position(|holding| holding.owner == owner) {
+            holdings.remove(place);
+        } else if let Some(place) = waiters.iter().position(|waiting| waiting.owner == owner) {
+            waiters.remove(place);
+        }
+    }
+
+    /// Grants the key to the first waiters, as far as their modes allow it.
+    pub fn serve(&mut self, ledger: &mut Ledger) {
+        self.crowd().serve(ledger, |_, _| true);
     }
 }
 

@@ -56,7 +56,7 @@ impl fmt::Display for Mode {
 }
 
 /// A set of modes, a bit each.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) struct Modes(u8);
 
 impl Modes {

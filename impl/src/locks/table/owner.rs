@@ -8,13 +8,14 @@ use super::mode::Mode;
 use super::refused::Refused;
 use super::waiter::Waiter;
 use crate::sync::{AtomicBool, AtomicU32, Deadline, Hint, Mutex, Ordering};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// The name of an owner in its table. Of two, the older has the smaller.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct OwnerId(u64);
 
 impl OwnerId {

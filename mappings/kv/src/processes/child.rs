@@ -1,9 +1,9 @@
 //! A node as a child process: this program, with a hidden command.
 
-use crate::mutants;
 use crate::recording::TRACE_FILE;
 use crate::trace::Recorder;
 use crate::workload::LIMITS;
+use crate::{Load, locks, mutants};
 use proofmark_core::NodeId;
 use proofmark_impl::drive::ClusterId;
 use proofmark_impl::kv::{ServeOptions, Start, serve};
@@ -30,6 +30,7 @@ pub(super) struct Settings {
     /// The cluster, unless the node is a founder.
     pub(super) join: Option<ClusterId>,
     pub(super) protocol: String,
+    pub(super) load: Load,
     pub(super) mutant: Option<String>,
 }
 
@@ -72,7 +73,10 @@ impl Settings {
         options.wal.file_system = Arc::new(VolatileDisk::default());
         options.wal.segment_bytes = 16 << 10;
         options.driver.checkpoint_bytes = 4 << 10;
-        options.raft_observer = Some(Arc::new(Recorder::new(self.id, append)));
+        options.raft_observer = Some(match self.load {
+            Load::Store => Arc::new(Recorder::new(self.id, append)),
+            Load::Locks => Arc::new(locks::trace::Recorder::new(append)),
+        });
         options.driver.planted = mutants::planted(mutants::OF_DRIVER, self.mutant.as_deref());
         options.network.planted = options.driver.planted;
         Ok(options)

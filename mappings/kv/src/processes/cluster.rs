@@ -2,7 +2,9 @@
 
 use super::child::{LOG_FILE, Settings};
 use super::proxy::Network;
+use crate::Load;
 use crate::recording::{Recording, TRACE_FILE};
+use crate::tally::Part;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::ClusterId;
 use proofmark_impl::kv::Protocol;
@@ -32,13 +34,14 @@ pub(super) struct Cluster {
     /// The first node that has ended by itself.
     failed: Option<(NodeId, ExitStatus)>,
     protocol: Protocol,
+    load: Load,
     mutant: Option<String>,
-    directory: TempDir,
+    pub(super) directory: TempDir,
 }
 
 impl Cluster {
     /// Reserves the ports and starts the proxies.
-    pub(super) async fn new(network: &Rc<Network>, protocol: Protocol, mutant: Option<&str>) -> io::Result<Self> {
+    pub(super) async fn new(network: &Rc<Network>, Part { protocol, load, plan, .. }: &Part<'_>) -> io::Result<Self> {
         let any_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
         let nodes: Vec<_> = FOUNDERS.into_iter().chain([SPARE]).collect();
         let (mut addresses, mut ports) = (BTreeMap::new(), BTreeMap::new());
@@ -52,8 +55,9 @@ impl Cluster {
         }
         let directory = TempDir::with_prefix("proofmark-kv-")?;
         [TRACE_FILE, LOG_FILE].into_iter().try_for_each(|file| fs::write(directory.path().join(file), ""))?;
-        let (running, mutant) = (BTreeMap::new(), mutant.map(ToOwned::to_owned));
-        Ok(Self { addresses, id: None, nodes, ports, running, failed: None, protocol, mutant, directory })
+        let (running, mutant) = (BTreeMap::new(), plan.mutant.map(ToOwned::to_owned));
+        let (protocol, load) = (*protocol, *load);
+        Ok(Self { addresses, id: None, nodes, ports, running, failed: None, protocol, load, mutant, directory })
     }
 
     /// Starts the nodes that are down. The spare one needs the identifier of the cluster.
@@ -64,8 +68,9 @@ impl Cluster {
             }
             let (mut addresses, join) = (self.addresses.clone(), self.id.filter(|_| id == SPARE));
             addresses.retain(|&peer, _| peer != SPARE || id == SPARE);
-            let (protocol, mutant) = (self.protocol.to_string(), self.mutant.clone());
-            let settings = Settings { id, listen: self.ports[&id].local_addr()?, addresses, join, protocol, mutant };
+            let (protocol, load, mutant) = (self.protocol.to_string(), self.load, self.mutant.clone());
+            let settings =
+                Settings { id, listen: self.ports[&id].local_addr()?, addresses, join, protocol, load, mutant };
             self.running.insert(id, settings.spawn(self.directory.path())?);
         }
         Ok(())

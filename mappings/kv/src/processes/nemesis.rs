@@ -31,7 +31,11 @@ pub(super) async fn run(round: &Round, seed: u64, mutant: Option<&str>) -> io::R
         sleep(SHORTEST + below(&mut dice, CALM)).await;
         let (any, wants_leader) = (pick(&mut dice, &round.cluster.borrow().nodes), dice.per_mille(650));
         let view = round.client(SHORTEST).member_list().await.ok();
-        let victim = view.and_then(|view| view.log.leader).filter(|_| wants_leader).unwrap_or(any);
+        let leader = view.and_then(|view| view.log.leader);
+        let victim = leader.filter(|_| wants_leader).unwrap_or(any);
+        if matches!(action, Action::KillAll) || matches!(action, Action::Kill) && leader == Some(victim) {
+            round.recording.borrow_mut().locks.failovers.push(round.started.elapsed());
+        }
         let length = SHORTEST + below(&mut dice, LENGTH);
         round.note(format_args!("{action:?}, aimed at node {victim}, for {length:?}"));
         begin(round, action, victim, &mut dice);

@@ -1,14 +1,17 @@
 //! One round: a new cluster starts, serves clients during faults, and must then recover.
 
 use super::cluster::Cluster;
+use super::lockers::Lockers;
 use super::nemesis;
 use super::proxy::Network;
 use crate::recording::{Completion, REPLACEMENT, Recording, violation};
+use crate::tally::Part;
 use crate::workload::{self, PROGRESS, Workload};
+use crate::{Load, mutants};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::FoundDivergence;
-use proofmark_impl::kv::{Client, ClientError, ClientOptions, Protocol, Request, StatusResponse};
-use proofmark_registry::service::{Plan, Watch};
+use proofmark_impl::kv::{Client, ClientError, ClientOptions, Request, StatusResponse};
+use proofmark_registry::service::Watch;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -26,28 +29,36 @@ pub(super) struct Round {
     /// The clients that have not finished.
     workloads: RefCell<BTreeMap<usize, Box<dyn Workload>>>,
     faults_are_over: Cell<bool>,
-    started: Instant,
+    /// The clients of the lock service, once they run.
+    lockers: RefCell<Option<Lockers>>,
+    pub(super) started: Instant,
 }
 
 /// Runs a round, or the part of it before an interruption.
-pub(super) fn run(seed: u64, protocol: Protocol, plan: &Plan<'_>, watch: &dyn Watch) -> io::Result<Recording> {
+pub(super) fn run(seed: u64, part: &Part<'_>, watch: &dyn Watch) -> io::Result<Recording> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     LocalSet::new().block_on(&runtime, async {
         let network = Rc::default();
-        let cluster = Cluster::new(&network, protocol, plan.mutant).await?;
+        let cluster = Cluster::new(&network, part).await?;
         let round = Rc::new(Round {
-            workloads: RefCell::new((0..).zip(workload::clients(seed, &cluster.addresses, PACE)).collect()),
+            workloads: RefCell::new((0..).zip(workload::clients(seed, part.load, &cluster.addresses, PACE)).collect()),
             cluster: RefCell::new(cluster),
             network,
             recording: RefCell::default(),
             faults_are_over: Cell::new(false),
+            lockers: RefCell::default(),
             started: Instant::now(),
         });
         let stall = tokio::select! {
-            stall = round.exercise(seed, plan) => stall?,
+            stall = round.exercise(seed, part) => stall?,
             () = round.supervise(watch) => None,
         };
         let (mut recording, mut cluster) = (round.recording.take(), round.cluster.borrow_mut());
+        if let Some(lockers) = round.lockers.take() {
+            let failovers = std::mem::take(&mut recording.locks.failovers);
+            recording.locks = lockers.finish()?;
+            recording.locks.failovers = failovers;
+        }
         cluster.collect(&mut recording)?;
         let exit = cluster.reap().map(|(id, status)| {
             let error = recording.log.lines().find(|line| line.starts_with("error: ")).unwrap_or("no message");
@@ -80,7 +91,11 @@ impl Round {
     }
 
     /// Runs the clients and the faults, and returns a lack of progress.
-    async fn exercise(self: &Rc<Self>, seed: u64, plan: &Plan<'_>) -> io::Result<Option<FoundDivergence>> {
+    async fn exercise(
+        self: &Rc<Self>,
+        seed: u64,
+        Part { load, plan, .. }: &Part<'_>,
+    ) -> io::Result<Option<FoundDivergence>> {
         self.cluster.borrow_mut().start()?;
         let monitor = self.client(Duration::MAX);
         if !in_time(converge(&monitor)).await {
@@ -92,20 +107,40 @@ impl Round {
         for (&number, workload) in self.workloads.borrow().iter() {
             clients.spawn_local(self.clone().work(number, self.client(workload.timeout().unwrap_or(Duration::MAX))));
         }
+        if *load == Load::Locks {
+            self.start_lockers(seed, plan.mutant);
+        }
         nemesis::run(self, seed, plan.mutant).await?;
+        self.lockers.borrow().iter().for_each(Lockers::end_faults);
         self.faults_are_over.set(true);
         self.note("the faults are over");
         let settle = async {
             clients.join_all().await;
+            while self.waiting_lockers() > 0 {
+                sleep(POLL).await;
+            }
             converge(&monitor).await;
         };
         // A broken cluster may never recover, and only L5 would report that.
         if plan.mutant.is_some() && !plan.links.contains(&Link::L5) || in_time(settle).await {
             return Ok(None);
         }
+        if self.waiting_lockers() > 0 {
+            return Ok(Some(workload::starved(self.waiting_lockers(), RECOVERY_LIMIT)));
+        }
         let workloads = self.workloads.borrow();
         let unfinished: Vec<_> = workloads.iter().map(|(&number, workload)| (number, &**workload)).collect();
         Ok(Some(workload::stalled(&unfinished, RECOVERY_LIMIT)))
+    }
+
+    fn start_lockers(&self, seed: u64, mutant: Option<&str>) {
+        let (cluster, planted) = (self.cluster.borrow(), mutants::planted(mutants::OF_LOCK_CLIENT, mutant));
+        let (endpoints, directory) = (cluster.addresses.values().cloned().collect(), cluster.directory.path().into());
+        self.lockers.replace(Some(Lockers::start(seed, endpoints, directory, planted, self.started)));
+    }
+
+    fn waiting_lockers(&self) -> usize {
+        self.lockers.borrow().as_ref().map_or(0, Lockers::unfinished)
     }
 
     async fn work(self: Rc<Self>, number: usize, client: Client) {

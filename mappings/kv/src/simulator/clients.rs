@@ -1,7 +1,7 @@
 //! Simulated clients. Each has a session, and repeats a call at other nodes until it gets the answer.
 
 use super::hosts::HostEvent;
-use super::world::{Event, World};
+use super::world::{Caller, Event, World};
 use crate::recording::{Completion, REPLACEMENT};
 use crate::workload::Workload;
 use proofmark_core::NodeId;
@@ -91,7 +91,7 @@ impl<L: Consensus> World<L> {
         let node = self.clients[index].node.take().unwrap_or_else(|| self.any_node());
         // A connection to a node that is down fails at once.
         let timeout = if self.hosts[node.index()].node().is_some() { ATTEMPT_TIMEOUT } else { BACKOFF };
-        self.transmit(&Event::Host(node, HostEvent::Call(index, self.clients[index].number, call)));
+        self.transmit(&Event::Host(node, HostEvent::Call(Caller::Client(index), self.clients[index].number, call)));
         self.clients[index].retry = self.schedule(timeout, Event::Client(index, ClientEvent::Retry));
     }
 

@@ -1,13 +1,13 @@
 //! Simulated machines. As with the real driver, a node takes steps while its disk syncs, and they share the next write.
 
 use super::clients::ClientEvent;
-use super::world::{Event, World};
+use super::lockers::LockerEvent;
+use super::world::{Bugs, Caller, Event, World};
 use crate::workload::{LIMITS, below};
 use proofmark_conform::sim::Fault;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time, Wait};
-use proofmark_impl::Planted;
 use proofmark_impl::drive::Observer;
-use proofmark_impl::kv::{Bug, Call, Config, Consensus, LogSettings, Node, Timer};
+use proofmark_impl::kv::{Call, Config, Consensus, LogSettings, Node, Timer};
 use proofmark_impl::replicated::{self, Operation, Response, Service};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -25,7 +25,7 @@ pub(super) struct Host<L: Consensus> {
 pub(super) enum HostEvent<L: Consensus> {
     Message(NodeId, L::Message),
     /// A call with its client and its number there.
-    Call(usize, u64, Call),
+    Call(Caller, u64, Call),
     Timer(Timer<L::Timer>),
     Synced,
     /// The end of a batch of messages.
@@ -44,7 +44,7 @@ struct Process<L: Consensus> {
     /// The serial number of the event of each armed timer.
     timers: BTreeMap<Timer<L::Timer>, u64>,
     /// The client and the number of each unanswered call.
-    callers: BTreeMap<u64, (usize, u64)>,
+    callers: BTreeMap<u64, (Caller, u64)>,
 }
 
 /// A write that is not synced yet.
@@ -57,7 +57,7 @@ struct Write<L: Consensus> {
 }
 
 impl<L: Consensus> Host<L> {
-    pub(super) fn new(id: NodeId, founders: BTreeMap<NodeId, String>, planted: Planted<Bug>) -> Self {
+    pub(super) fn new(id: NodeId, founders: BTreeMap<NodeId, String>, (planted, planted_in_locks): Bugs) -> Self {
         let mut limits = replicated::Limits::default();
         // A node that was down for a moment needs a snapshot, in several parts.
         (limits.keep_entries, limits.snapshot_part_bytes) = (8, 512);
@@ -66,7 +66,7 @@ impl<L: Consensus> Host<L> {
         let log =
             L::configure(LogSettings { id, founders: founders.keys().copied().collect(), election, heartbeat, limits });
         let server = replicated::Config { id, log, snapshot_every: u64::MAX };
-        let config = Config { server, founders, limits: LIMITS, planted };
+        let config = Config { server, founders, limits: LIMITS, planted, planted_in_locks };
         Self { paused_until: Duration::ZERO, is_retired: false, config, disk: Vec::new(), process: None }
     }
 
@@ -95,6 +95,9 @@ impl<L: Consensus> World<L> {
     pub(super) fn crash(&mut self, id: NodeId) -> bool {
         let host = &mut self.hosts[id.index()];
         let Some(process) = host.process.take() else { return false };
+        if process.node.log().leads() {
+            self.recording.locks.failovers.push(self.now);
+        }
         if let Some(write) = process.writing {
             self.recording.fired.count(Fault::TornWrite);
             if self.dice.per_mille(500) {
@@ -209,7 +212,10 @@ impl<L: Consensus> Process<L> {
                     | Response::NotLeader { id, .. }
                     | Response::Unknown { id }) = reply;
                     let (client, number) = self.callers.remove(&id).expect("a node answers each call only once");
-                    world.transmit(&Event::Client(client, ClientEvent::Reply(number, reply)));
+                    world.transmit(&match client {
+                        Caller::Client(client) => Event::Client(client, ClientEvent::Reply(number, reply)),
+                        Caller::Locker(locker) => Event::Locker(locker, LockerEvent::Reply(self.id, number, reply)),
+                    });
                 }
                 Output::Arm { timer, wait } => {
                     let time = Duration::from_nanos(world.dice.wait(wait));

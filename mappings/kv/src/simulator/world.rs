@@ -3,13 +3,17 @@
 use super::clients::{Client, ClientEvent};
 use super::faults::{self, FaultEvent};
 use super::hosts::{Host, HostEvent};
+use super::lockers::{Locker, LockerEvent};
 use crate::recording::Recording;
-use crate::workload;
+use crate::{Load, locks, workload};
+use proofmark_conform::outcome::FoundDivergence;
 use proofmark_conform::sim::{Dice, Faults, Network};
 use proofmark_core::{NodeId, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::drive::Observer;
 use proofmark_impl::kv::{Bug, Consensus, Node};
+use proofmark_impl::locks::fence::Mark;
+use proofmark_impl::locks::service;
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
@@ -19,6 +23,10 @@ pub(super) struct World<L: Consensus> {
     pub(super) dice: Dice,
     pub(super) hosts: Vec<Host<L>>,
     pub(super) clients: Vec<Client>,
+    pub(super) lockers: Vec<Locker>,
+    /// The fence of each lock's resource.
+    pub(super) fences: BTreeMap<&'static str, Mark>,
+    pub(super) planted_in_locks: Planted<service::Bug>,
     pub(super) network: Network,
     /// The rates at which messages are lost, duplicated and delayed.
     pub(super) faults: Faults,
@@ -37,15 +45,26 @@ pub(super) type NewRecorder<L> = fn(NodeId, Sender<String>) -> Box<dyn Observer<
 pub(super) enum Event<L: Consensus> {
     Host(NodeId, HostEvent<L>),
     Client(usize, ClientEvent),
+    Locker(usize, LockerEvent),
     Fault(FaultEvent),
 }
 
+/// The sender of a call.
+#[derive(Clone, Copy)]
+pub(super) enum Caller {
+    Client(usize),
+    Locker(usize),
+}
+
+/// The bugs of the node and of the lock service.
+pub(super) type Bugs = (Planted<Bug>, Planted<service::Bug>);
+
 impl<L: Consensus> World<L> {
-    pub(super) fn new(seed: u64, planted: Planted<Bug>, new_recorder: Option<NewRecorder<L>>) -> Self {
+    pub(super) fn new(seed: u64, load: Load, planted: Bugs, new_recorder: Option<NewRecorder<L>>) -> Self {
         let mut dice = Dice::of(seed, "world");
         let spare = NodeId(workload::pick(&mut dice, &[3, 3, 3, 5]));
         let mut addresses: BTreeMap<_, _> = (0..=spare.0).map(|id| (NodeId(id), format!("node{id}:1"))).collect();
-        let clients = workload::clients(seed, &addresses, PACE).into_iter().map(Client::new).collect();
+        let clients = workload::clients(seed, load, &addresses, PACE).into_iter().map(Client::new).collect();
         addresses.remove(&spare);
         let mut hosts: Vec<_> = addresses.keys().map(|&id| Host::new(id, addresses.clone(), planted)).collect();
         hosts.push(Host::new(spare, BTreeMap::new(), planted));
@@ -55,6 +74,12 @@ impl<L: Consensus> World<L> {
             dice,
             hosts,
             clients,
+            lockers: (0..locks::CLIENTS)
+                .filter(|_| load == Load::Locks)
+                .map(|number| Locker::new(seed, number))
+                .collect(),
+            fences: locks::LOCKS.map(|lock| (lock, Mark::default().with_planted(planted.1))).into(),
+            planted_in_locks: planted.1,
             network: Network::default(),
             recording: Recording::default(),
             trace: channel(),
@@ -67,13 +92,12 @@ impl<L: Consensus> World<L> {
     pub(super) fn run(mut self) -> Recording {
         self.ids().for_each(|id| self.start(id));
         (0..self.clients.len()).for_each(|client| self.open_session(client));
+        (0..self.lockers.len()).for_each(|locker| self.locker_event(locker, LockerEvent::Step));
         self.plan_faults();
         while !self.has_settled() {
             let next = self.queue.pop_first().filter(|((at, _), _)| *at < faults::PERIOD + RECOVERY_LIMIT);
             let Some(((at, serial), event)) = next else {
-                let clients = self.clients.iter().enumerate().filter(|(_, client)| !client.has_finished);
-                let unfinished: Vec<_> = clients.map(|(number, client)| (number, &*client.workload)).collect();
-                self.recording.failure = Some(workload::stalled(&unfinished, RECOVERY_LIMIT));
+                self.recording.failure = Some(self.stall());
                 break;
             };
             self.now = at;
@@ -84,6 +108,7 @@ impl<L: Consensus> World<L> {
                 }
                 Event::Host(id, event) => self.host_event(id, serial, event),
                 Event::Client(client, event) => self.client_event(client, serial, event),
+                Event::Locker(locker, event) => self.locker_event(locker, event),
                 Event::Fault(event) => self.fault_event(event),
             }
         }
@@ -113,11 +138,23 @@ impl<L: Consensus> World<L> {
         NodeId(self.dice.below(self.hosts.len() as u64) as u16)
     }
 
+    /// Returns the violation of a run that has not settled.
+    fn stall(&self) -> FoundDivergence {
+        let clients = self.clients.iter().enumerate().filter(|(_, client)| !client.has_finished);
+        let unfinished: Vec<_> = clients.map(|(number, client)| (number, &*client.workload)).collect();
+        match self.lockers.iter().filter(|locker| !locker.has_finished()).count() {
+            0 => workload::stalled(&unfinished, RECOVERY_LIMIT),
+            lockers => workload::starved(lockers, RECOVERY_LIMIT),
+        }
+    }
+
     /// Returns whether all clients have finished, and all members have the same revision.
     fn has_settled(&self) -> bool {
         let members = self.hosts.iter().filter(|host| !host.is_retired);
         let revisions = members.map(|host| host.node().map(|node| node.store().revision()));
-        self.clients.iter().all(|client| client.has_finished) && revisions.clone().min() == revisions.max()
+        self.clients.iter().all(|client| client.has_finished)
+            && self.lockers.iter().all(Locker::has_finished)
+            && revisions.clone().min() == revisions.max()
     }
 }
 

@@ -1,0 +1,76 @@
+//! Hosts the lock service. Its state is part of the store's, and its master runs while the node leads.
+
+use super::{Entry, NO_CLIENT, Node, Reply, TICK, Timer};
+use crate::kv::{Command, LOCKS_VERSION, Response};
+use crate::locks::service::{self, Master, Request};
+use crate::replicated::ReplicatedLog;
+use proofmark_core::{Effects, Output, Time, Wait};
+use std::time::Duration;
+
+impl<L: ReplicatedLog<Entry>> Node<L> {
+    /// Returns whether a request would be the first to use locks, while a peer could not read it.
+    pub(super) fn is_too_early_for(&self, request: &Request) -> bool {
+        self.version < LOCKS_VERSION && self.store().locks().is_unused() && request.writes()
+    }
+
+    /// The planted bug. Returns the identifier under which the request goes to the log.
+    pub(super) fn grant_early(&self, id: u64, request: &Request, effects: &mut Effects<Self>) -> u64 {
+        match self.store().locks().clone().execute(request) {
+            granted @ service::Response::Granted { .. } if self.leads => effects.push_early_reply(reply((id, granted))),
+            _ => return id,
+        }
+        NO_CLIENT
+    }
+
+    /// Sends the state machine's answer, unless the master holds it back.
+    pub(super) fn answer_lock_request(
+        &mut self,
+        now: Time,
+        id: u64,
+        response: service::Response,
+        effects: &mut Effects<Self>,
+    ) {
+        let answer = match &mut self.master {
+            Some(master) => master.answer(now, id, response, self.server.machine().machine().locks()),
+            None => Some((id, response)),
+        };
+        if let Some(answer) = answer {
+            effects.push_early_reply(reply(answer));
+        }
+    }
+
+    /// Tells the master of a step, and starts or ends it with the leadership.
+    pub(super) fn update_master(&mut self, now: Time, effects: &mut Effects<Self>) {
+        let locks = self.server.machine().machine().locks();
+        if self.server.log().leads() {
+            let master = self.master.get_or_insert_with(|| Master::new(now, locks, self.planted_in_locks));
+            master.observe(now, locks).into_iter().for_each(|answer| effects.push_early_reply(reply(answer)));
+        } else if let Some(master) = self.master.take() {
+            master.resign().for_each(|id| effects.push_early_reply(Reply::Unknown { id }));
+        }
+    }
+
+    /// Ends the waits and the countdowns whose time is over.
+    pub(super) fn run_master(&mut self, now: Time, effects: &mut Effects<Self>) {
+        let pause = now - std::mem::replace(&mut self.master_ran, now);
+        let (Some(master), locks) = (&mut self.master, self.server.machine().machine().locks()) else { return };
+        if pause > 2 * TICK.most {
+            master.postpone(pause);
+        }
+        master.end_waits(now, locks).into_iter().for_each(|answer| effects.push_early_reply(reply(answer)));
+        let commands: Vec<_> = master.due(now, locks).into_iter().map(Command::Lock).collect();
+        if let Some(wait) = master.next_deadline().map(|next| next - now).filter(|wait| *wait < TICK.least) {
+            effects.push(Output::Arm { timer: Timer::Locks, wait: Wait::of(wait.max(SHORTEST_WAIT)) });
+        }
+        if !commands.is_empty() {
+            self.propose(now, commands, effects);
+        }
+    }
+}
+
+fn reply((id, response): (u64, service::Response)) -> Reply {
+    Reply::Done { id, output: Ok(Response::Lock(response)) }
+}
+
+/// The shortest time between two runs of the master. With many sessions, some deadline is always near.
+const SHORTEST_WAIT: Duration = Duration::from_millis(2);

@@ -1,0 +1,28 @@
+//! A clock that nobody can set, and that keeps running while the machine is suspended.
+
+use proofmark_core::Time;
+use std::time::Duration;
+
+/// On Linux, the clock of `std::time::Instant` stops in a suspend. On macOS it does too, but `CLOCK_MONOTONIC` does not.
+#[cfg(unix)]
+pub(super) fn now() -> Time {
+    use rustix::time::{ClockId, clock_gettime};
+    #[cfg(any(target_os = "linux", target_os = "android"))]
+    let time = clock_gettime(ClockId::Boottime);
+    #[cfg(not(any(target_os = "linux", target_os = "android")))]
+    let time = clock_gettime(ClockId::Monotonic);
+    Time::default() + Duration::new(time.tv_sec.cast_unsigned(), time.tv_nsec.unsigned_abs() as u32)
+}
+
+#[cfg(not(unix))]
+pub(super) fn now() -> Time {
+    static START: std::sync::LazyLock<std::time::Instant> = std::sync::LazyLock::new(std::time::Instant::now);
+    Time::default() + START.elapsed()
+}
+
+/// Sleeps until a time, or for a tenth of a second if that is shorter: tokio's timers may stop in a suspend.
+pub(super) async fn nap(until: Time) {
+    tokio::time::sleep((until - now()).min(NAP)).await;
+}
+
+pub(super) const NAP: Duration = Duration::from_millis(100);

@@ -1,0 +1,165 @@
+//! Protects a resource from former holders of a lock (Burrows, *Chubby*, section 2.4).
+//!
+//! A holder can be paused between its last look at the lock and its write, for longer than any lease. So the resource
+//! itself must reject a sequencer that is less than one that it has seen, and do so atomically with the write.
+//!
+//! ```
+//! use proofmark_impl::locks::fence::{Fence, FenceError};
+//!
+//! # let directory = tempfile::tempdir()?;
+//! # let (fence_file, data_file) = (directory.path().join("report.fence"), directory.path().join("report"));
+//! let fence = Fence::new(fence_file);
+//! let write = |sequencer, text| -> Result<(), Box<dyn std::error::Error>> {
+//!     let _inside = fence.enter(sequencer)?;
+//!     Ok(std::fs::write(&data_file, text)?)
+//! };
+//! write(8, "by the new holder")?;
+//! assert!(write(7, "by the old holder").is_err());
+//! assert_eq!(std::fs::read_to_string(&data_file)?, "by the new holder");
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+
+use super::service::Bug;
+use crate::Planted;
+use std::fs::File;
+use std::io::{self, Read, Seek, Write};
+use std::path::{Path, PathBuf};
+
+/// A fence in a file, which any number of threads and processes can share. Use one for each resource, and always with
+/// the same lock.
+#[derive(Clone, Debug)]
+pub struct Fence {
+    path: PathBuf,
+}
+
+/// Permission to use the resource. Until it is dropped, all other callers of [`Fence::enter`] wait.
+#[derive(Debug)]
+#[must_use = "the resource is protected only until this is dropped"]
+pub struct Inside(File);
+
+/// The rule of a fence, without a file: the greatest sequencer so far. Store it with the resource's own data.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Mark {
+    greatest: u64,
+    planted: Planted<Bug>,
+}
+
+/// A sequencer that is less than one that the fence has admitted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("sequencer {sequencer} is stale: the fence has admitted {greatest}")]
+pub struct Stale {
+    /// The rejected sequencer.
+    pub sequencer: u64,
+    /// The greatest admitted one.
+    pub greatest: u64,
+}
+
+/// The reason why a caller must not use the resource.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum FenceError {
+    /// The lock has passed to another holder.
+    #[error(transparent)]
+    Stale(#[from] Stale),
+    /// The file is not a fence, or is damaged. It was not changed.
+    #[error("{0} is not the file of a fence, or is damaged; for a new fence, name a new file")]
+    Format(PathBuf),
+    /// The file cannot be read or written.
+    #[error("{0}: {1}")]
+    Io(PathBuf, #[source] io::Error),
+}
+
+impl Fence {
+    /// Returns the fence in a file, which the first caller creates.
+    pub fn new(path: impl Into<PathBuf>) -> Self {
+        Self { path: path.into() }
+    }
+
+    /// Waits until nobody is inside, and admits a sequencer unless it is stale. It is durable before this returns.
+    ///
+    /// # Errors
+    /// If the sequencer is stale, or the file is damaged or cannot be used.
+    pub fn enter(&self, sequencer: u64) -> Result<Inside, FenceError> {
+        let failed = |error| FenceError::Io(self.path.clone(), error);
+        let (mut file, text) = self.lock().map_err(failed)?;
+        let greatest = parse(&text).filter(|_| file.metadata().is_ok_and(|metadata| metadata.is_file()));
+        Mark::new(greatest.ok_or_else(|| FenceError::Format(self.path.clone()))?).admit(sequencer)?;
+        // An earlier caller may have been killed between its write and its sync, so each caller syncs.
+        if text.is_empty() {
+            sync_directory(&self.path).map_err(failed)?;
+        }
+        if greatest != Some(sequencer) || text.is_empty() {
+            file.rewind().and_then(|()| file.write_all(line(sequencer).as_bytes())).map_err(failed)?;
+        }
+        file.sync_data().map_err(failed)?;
+        Ok(Inside(file))
+    }
+
+    /// Returns the locked file and its first bytes.
+    fn lock(&self) -> io::Result<(File, Vec<u8>)> {
+        let file = File::options().read(true).write(true).create(true).truncate(false).open(&self.path)?;
+        file.lock()?;
+        let mut text = Vec::new();
+        // A pipe or a terminal would block.
+        (&file).take(file.metadata()?.len().min(64)).read_to_end(&mut text)?;
+        Ok((file, text))
+    }
+}
+
+impl Inside {
+    /// Returns the locked file. A child process that inherits it is inside the fence until it exits.
+    pub fn file(&self) -> &File {
+        &self.0
+    }
+}
+
+impl Mark {
+    /// Returns the mark of a resource that has admitted this sequencer, or none if it is 0.
+    pub fn new(greatest: u64) -> Self {
+        Self { greatest, planted: Planted::none() }
+    }
+
+    /// Returns the same with a planted bug.
+    #[must_use]
+    pub fn with_planted(self, planted: Planted<Bug>) -> Self {
+        Self { planted, ..self }
+    }
+
+    /// Returns the greatest admitted sequencer, or 0.
+    pub fn greatest(&self) -> u64 {
+        self.greatest
+    }
+
+    /// Admits a sequencer. Readers must pass here too, or a former writer could change the data under them.
+    ///
+    /// # Errors
+    /// If a greater one was admitted.
+    pub fn admit(&mut self, sequencer: u64) -> Result<(), Stale> {
+        if sequencer < self.greatest && !self.planted.is(Bug::FenceAdmitsAll) {
+            return Err(Stale { sequencer, greatest: self.greatest });
+        }
+        self.greatest = self.greatest.max(sequencer);
+        Ok(())
+    }
+}
+
+/// Returns the contents of a fence's file. They have a fixed length, and are overwritten within one sector.
+fn line(sequencer: u64) -> String {
+    format!("{MAGIC}{sequencer:020} {:08x}\n", crc32fast::hash(&sequencer.to_le_bytes()))
+}
+
+fn parse(text: &[u8]) -> Option<u64> {
+    if text.is_empty() {
+        return Some(0);
+    }
+    let sequencer = str::from_utf8(text).ok()?.strip_prefix(MAGIC)?.get(..20)?.parse().ok()?;
+    (line(sequencer).as_bytes() == text).then_some(sequencer)
+}
+
+/// Makes the name of a new file durable. Windows can neither do that nor needs it.
+fn sync_directory(file: &Path) -> io::Result<()> {
+    let file = file.canonicalize()?;
+    file.parent().filter(|_| cfg!(unix)).map_or(Ok(()), |directory| File::open(directory)?.sync_all())
+}
+
+const MAGIC: &str = "proofmark-fence-1 ";

@@ -1,0 +1,137 @@
+//! The examples of fences that are no Rust programs.
+
+use crate::cluster::{Cluster, assert_has, in_time, wait_until};
+use proofmark_impl::kv::Protocol;
+use rustix::process::{Signal, geteuid};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::{env, fs};
+use tempfile::TempDir;
+use tokio::io::AsyncWriteExt;
+use tokio::process::Command;
+
+fn example(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("examples").join(name)
+}
+
+/// Reports a program that is missing, and fails in CI.
+fn report_missing(program: &str) {
+    let missing = format!("{program} is missing; .ci/install-tools installs it");
+    assert!(env::var_os("CI").is_none(), "{missing}");
+    // Tests that pass do not show what they print.
+    io::stderr().write_all(format!("not tested: {missing}\n").as_bytes()).unwrap();
+}
+
+#[tokio::test]
+async fn the_last_step_of_the_guide_works_as_written() {
+    if Command::new("setsid").args(["pkill", "-V"]).output().await.ok().is_none_or(|output| !output.status.success()) {
+        return report_missing("setsid or pkill");
+    }
+    let guide = fs::read_to_string(example("../../docs/guides/locks.md")).unwrap();
+    let (cluster, programs) = (Cluster::start(Protocol::Raft, 1, |_| {}), TempDir::new().unwrap());
+    cluster.leader().await;
+    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_proofmark-kv"), programs.path().join("proofmark")).unwrap();
+    for name in ["unsafe.sh", "safe.sh"] {
+        let script = example("counter").join(name);
+        assert_has(&guide, fs::read_to_string(&script).unwrap().split_once('\n').unwrap().1);
+        let mut pause = Command::new(example("counter/pause.sh"));
+        pause.arg(script).env("PROOFMARK_ENDPOINTS", cluster.nodes[&1].address());
+        pause.env("PATH", format!("{}:{}", programs.path().display(), env::var("PATH").unwrap()));
+        let output = in_time(pause.output()).await.unwrap();
+        assert!(output.status.success(), "{output:?}");
+        assert_has(&guide, &format!("/{name}\n{}```", String::from_utf8_lossy(&output.stdout)));
+    }
+}
+
+/// A server that listens only on a socket in its directory.
+struct Postgres {
+    programs: PathBuf,
+    directory: TempDir,
+    server: Option<tokio::process::Child>,
+}
+
+impl Postgres {
+    async fn start(programs: PathBuf) -> Self {
+        let mut postgres = Self { programs, directory: TempDir::new().unwrap(), server: None };
+        if geteuid().is_root() {
+            std::os::unix::fs::chown(&postgres.directory, Some(NOBODY), None).unwrap();
+        }
+        let created =
+            postgres.command("initdb").args(["-D", "data", "-U", "test", "--no-sync"]).output().await.unwrap();
+        assert!(created.status.success(), "{created:?}");
+        let mut server = postgres.command("postgres");
+        server.args(["-D", "data", "-F", "-h", "", "-k"]).arg(postgres.directory.path()).stderr(Stdio::null());
+        postgres.server = Some(server.spawn().unwrap());
+        wait_until(async || postgres.run("SELECT 1").await.is_ok()).await;
+        postgres
+    }
+
+    /// The server refuses to run as root.
+    fn command(&self, program: &str) -> Command {
+        let mut command = Command::new(self.programs.join(program));
+        if geteuid().is_root() {
+            command.uid(NOBODY);
+        }
+        command.current_dir(&self.directory).env_clear();
+        command
+    }
+
+    fn psql(&self) -> Command {
+        let mut psql = self.command("psql");
+        psql.args(["-XAtq", "-U", "test", "-d", "postgres", "-h"]).arg(self.directory.path());
+        psql
+    }
+
+    /// Runs statements in one transaction.
+    async fn run(&self, sql: &str) -> Result<String, String> {
+        let output = self.psql().args(["-c", sql]).output().await.unwrap();
+        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
+        if output.status.success() { Ok(text(&output.stdout)) } else { Err(text(&output.stderr)) }
+    }
+
+    async fn wait_for_session(&self, condition: &str) {
+        let query = format!("SELECT count(*) FROM pg_stat_activity WHERE {condition}");
+        wait_until(async || self.run(&query).await.unwrap() == "1").await;
+    }
+}
+
+impl Drop for Postgres {
+    fn drop(&mut self) {
+        if let Some(server) = self.server.as_ref().and_then(tokio::process::Child::id) {
+            crate::process::send(server.cast_signed(), Signal::QUIT);
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_fence_in_postgres_rejects_a_former_holder() {
+    let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
+    let Some(programs) = versions.map(|version| version.path().join("bin")).find(|bin| bin.join("initdb").exists())
+    else {
+        return report_missing("PostgreSQL");
+    };
+    let postgres = Postgres::start(programs).await;
+    postgres.run(&fs::read_to_string(example("fence.sql")).unwrap()).await.unwrap();
+    postgres.run("CREATE TABLE writes (sequencer bigint)").await.unwrap();
+    let write = |sequencer| format!("SELECT enter_fence('a', {sequencer}); INSERT INTO writes VALUES ({sequencer});");
+    postgres.run(&write(1)).await.unwrap();
+
+    // The former holder comes while the next one's transaction is still open.
+    let mut next = postgres.psql().stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
+    let mut input = next.stdin.take().unwrap();
+    input.write_all(format!("BEGIN; {}\n", write(2)).as_bytes()).await.unwrap();
+    postgres.wait_for_session("state = 'idle in transaction' AND query LIKE 'INSERT%'").await;
+    let commit = async {
+        postgres.wait_for_session("wait_event_type = 'Lock'").await;
+        input.write_all(b"COMMIT;\n").await.unwrap();
+    };
+    let late = write(1);
+    let (late, ()) = tokio::join!(postgres.run(&late), commit);
+    assert_has(&late.unwrap_err(), "sequencer 1 of lock a is stale");
+
+    postgres.run(&write(2)).await.unwrap();
+    assert_eq!(postgres.run("SELECT sequencer FROM writes ORDER BY 1").await.unwrap(), "1\n2\n2");
+}
+
+const NOBODY: u32 = 65_534;

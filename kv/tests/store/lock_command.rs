@@ -1,0 +1,175 @@
+//! The commands `lock` and `fence`.
+
+use crate::cluster::{Cluster, address, assert_has, wait_until};
+use crate::locks::view_with;
+use crate::process::{Process, Shell, send};
+use proofmark_impl::kv::Protocol;
+use rustix::process::Signal;
+use std::fs;
+
+async fn start() -> (Cluster, Shell) {
+    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    cluster.leader().await;
+    let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
+    (cluster, shell)
+}
+
+/// Starts `lock` with a command that makes itself a group leader and has a child, and returns the ID of that child.
+async fn hold(shell: &Shell, options: &str) -> (Process, String) {
+    let process = shell.start(&format!("lock a {options} -- timeout 100 sh -c 'sleep 100 & echo $! runs; wait'"));
+    let child = process.prints(" runs").await.split(' ').next().unwrap().to_owned();
+    (process, child)
+}
+
+/// Waits until a process is in one of these states of `ps`. One that is gone counts as a zombie, `Z`.
+async fn wait_for_state(process: &str, states: &str) {
+    wait_until(async || {
+        let output = tokio::process::Command::new("ps").args(["-o", "stat=", "-p", process]).output().await.unwrap();
+        states.contains(String::from_utf8_lossy(&output.stdout).trim().chars().next().unwrap_or('Z'))
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn commands_get_their_arguments_and_exit_with_their_codes() {
+    let (_cluster, shell) = start().await;
+    fs::write(shell.directory.path().join("notes"), "my notes").unwrap();
+    let long = format!("lock {} -- true", "a".repeat(257));
+    let nowhere = format!("lock a --endpoints {} --timeout 100ms -- true", address());
+    for (line, code, output) in [
+        (
+            "lock 'é $a' --data 'a\tb' -- sh -c 'echo \"$PROOFMARK_LOCK $PROOFMARK_SEQUENCER $0\"; exit 3' '$x;'",
+            3,
+            "é $a 1 $x;",
+        ),
+        ("lock 'é $a' --status", 0, r"free, data: a\tb"),
+        ("lock a --status --format json", 0, r#""holders":0"#),
+        ("lock a -- sh -c 'kill -9 $$'", 137, ""),
+        ("lock a -- no-such-program", 127, "cannot run no-such-program"),
+        ("lock a -- ./notes", 126, "cannot run ./notes"),
+        ("lock a --wait 1ns -- true", 0, ""),
+        ("lock a --status", 0, "free"),
+        ("lock '' -- true", 2, "the name of the lock is empty"),
+        (&long, 2, "the limit is 256"),
+        ("lock a --lease 2h -- true", 2, "between 100 ms and 1 hour"),
+        ("lock a --lock-delay 2m -- true", 2, "at most 1 minute"),
+        ("lock a --shared --data b -- true", 2, "cannot be used with"),
+        ("lock a", 2, "required arguments"),
+        (&nowhere, 69, "the cluster is unavailable"),
+        ("fence f --sequencer 5 -- sh -c 'exit 4'", 4, ""),
+        ("fence f --sequencer 4 -- echo ran", 77, "sequencer 4 is stale: the fence has admitted 5"),
+        ("fence notes --sequencer 4 -- true", 2, "notes is not the file of a fence"),
+        ("fence none/f --sequencer 4 -- true", 74, "none/f"),
+        ("fence f --sequencer 5 -- no-such-program", 127, "cannot run"),
+        ("fence f -- true", 2, "--sequencer"),
+    ] {
+        assert_has(&shell.run(line, code).await, output);
+    }
+    assert_eq!(fs::read_to_string(shell.directory.path().join("notes")).unwrap(), "my notes");
+}
+
+#[tokio::test]
+async fn others_wait_or_give_up_and_signals_reach_the_command() {
+    let (cluster, shell) = start().await;
+    let watch = shell.start("lock a --watch");
+    let (mut holder, child) = hold(&shell, "--shared").await;
+    shell.run("lock a --shared --wait 0 -- true", 0).await;
+    assert_has(&shell.run("lock a --wait 0 -- echo ran", 75).await, "lock a is taken");
+    shell.run("lock a --wait 100ms -- true", 75).await;
+    let (mut impatient, mut patient) = (shell.start("lock a -- echo ran"), shell.start("lock a -- echo ran"));
+    watch.prints("shared by 1, sequencer 1, 2 waiting").await;
+    assert_eq!((impatient.stop(Signal::INT).await, impatient.output()), (None, String::new()));
+    assert_eq!(view_with(&cluster, "a", |_| true).await.waiters, 1);
+    assert_eq!(holder.stop(Signal::TERM).await, Some(143));
+    wait_for_state(&child, "Z").await;
+    assert_eq!((patient.exit().await, patient.output()), (Some(0), "ran\n".to_owned()));
+}
+
+#[tokio::test]
+async fn a_command_is_paused_in_jeopardy_and_killed_when_the_lock_is_lost() {
+    let (mut cluster, shell) = start().await;
+    let (mut holder, child) = hold(&shell, "--lease 2s").await;
+    cluster.node(1).stop().await;
+    wait_for_state(&child, "T").await;
+    cluster.node(1).resume();
+    holder.prints("the command continues").await;
+    wait_for_state(&child, "SR").await;
+
+    send(holder.id(), Signal::STOP);
+    shell.run("lock a -- true", 0).await;
+    assert_eq!(holder.stop(Signal::CONT).await, Some(76));
+    assert_has(&holder.output(), "the lock is lost; the command was killed");
+    wait_for_state(&child, "Z").await;
+}
+
+#[tokio::test]
+async fn no_process_of_the_command_outlives_the_lock() {
+    let (mut cluster, shell) = start().await;
+    let child = shell.run("lock a -- sh -c 'sleep 100 & echo $!'", 0).await;
+    wait_for_state(child.trim(), "Z").await;
+    for is_paused in [false, true] {
+        let (mut holder, child) = hold(&shell, "--lease 2s").await;
+        if is_paused {
+            cluster.node(1).stop().await;
+            wait_for_state(&child, "T").await;
+        }
+        holder.stop(Signal::KILL).await;
+        wait_for_state(&child, "Z").await;
+    }
+}
+
+#[tokio::test]
+async fn a_pause_of_the_leader_does_not_count_against_a_lease() {
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let node = shell.start(&format!("serve --id 1 --peers 1={at} --election-timeout 100ms"));
+    shell.kv("put a b").await;
+    let (holder, _) = hold(&shell, "--lease 2s").await;
+    send(node.id(), Signal::STOP);
+    holder.prints("the command is paused").await;
+    tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+    send(node.id(), Signal::CONT);
+    assert_has(&shell.run("lock a --status", 0).await, "held");
+    holder.prints("the command continues").await;
+}
+
+/// util-linux's `script` provides the terminal.
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_command_borrows_the_terminal_and_ctrl_c_ends_the_calling_script() {
+    use std::process::Stdio;
+    use tokio::io::AsyncWriteExt;
+
+    let (cluster, shell) = start().await;
+    let (output, directory) = (shell.directory.path().join("output"), &shell.directory);
+    let lock = format!("'{}' lock a --endpoints {}", env!("CARGO_BIN_EXE_proofmark-kv"), cluster.nodes[&1].address());
+    let lines = format!(
+        "{lock} -- sh -c 'read a; echo command:$a' | cat; read b; echo script:$b; \
+         {lock} -- sh -c 'read c; echo again:$c; read d; echo resumed:$d; exec cat'; echo continued"
+    );
+    let mut script = tokio::process::Command::new("script");
+    // Tests in the background of a shell ignore Ctrl-C, and the script would inherit that.
+    script.args(["-qc", "exec env --default-signal=INT sh lines", "/dev/null"]).env("SHELL", "/bin/sh");
+    fs::write(directory.path().join("lines"), lines).unwrap();
+    script.current_dir(directory).stdin(Stdio::piped()).stdout(fs::File::create(&output).unwrap());
+    let mut script = script.kill_on_drop(true).spawn().unwrap();
+    let mut keys = script.stdin.take().unwrap();
+    for (typed, shown) in [("1\n", "command:1"), ("2\n", "script:2"), ("3\n", "again:3"), ("\x1a4\n", "resumed:4")] {
+        keys.write_all(typed.as_bytes()).await.unwrap();
+        wait_until(async || fs::read_to_string(&output).unwrap().contains(shown)).await;
+    }
+    keys.write_all(b"\x03").await.unwrap();
+    crate::cluster::in_time(script.wait()).await.unwrap();
+    assert!(!fs::read_to_string(&output).unwrap().contains("continued"));
+    assert_eq!(view_with(&cluster, "a", |_| true).await.holders, None);
+}
+
+#[tokio::test]
+async fn a_fence_admits_one_command_at_a_time() {
+    let shell = Shell::new(&[]);
+    let mut first = shell.start("fence f --sequencer 1 -- sh -c 'echo inside; sleep 0.5; echo first >> order'");
+    first.prints("inside").await;
+    shell.run("fence f --sequencer 2 -- sh -c 'echo second >> order'", 0).await;
+    assert_eq!(first.exit().await, Some(0));
+    assert_eq!(fs::read_to_string(shell.directory.path().join("order")).unwrap(), "first\nsecond\n");
+}

@@ -1,0 +1,178 @@
+//! The client of the lock service, on running nodes.
+
+use crate::cluster::{Cluster, assert_has, in_time, patient, wait_for, wait_until};
+use proofmark_impl::kv::{Backup, Protocol, Start};
+use proofmark_impl::locks::client::{Client, Error, Guard, LockOptions, Mode, Options, Status, View, Watcher};
+use std::time::{Duration, Instant};
+use tokio::task::JoinSet;
+
+fn options(lease: Duration, grace: Duration) -> Options {
+    let mut options = Options::default();
+    (options.lease, options.grace, options.network) = (lease, grace, patient());
+    options
+}
+
+fn endpoints(cluster: &Cluster) -> Vec<String> {
+    cluster.nodes.values().map(|node| node.address().to_owned()).collect()
+}
+
+async fn connect(cluster: &Cluster) -> Client {
+    Client::connect(endpoints(cluster), options(LONG, LONG)).await.unwrap()
+}
+
+fn with(mode: Mode, wait: Option<Duration>) -> LockOptions {
+    let mut options = LockOptions::default();
+    (options.mode, options.wait) = (mode, wait);
+    options
+}
+
+pub(crate) async fn view_with(cluster: &Cluster, name: &str, holds: impl Fn(&View) -> bool) -> View {
+    let mut watcher = Watcher::new(cluster.client.clone(), name);
+    wait_for(async || watcher.next().await.ok().filter(&holds)).await
+}
+
+with_each_protocol!(waiters_are_served_in_order_and_readers_together);
+async fn waiters_are_served_in_order_and_readers_together(protocol: Protocol) {
+    let cluster = Cluster::start(protocol, 1, |_| {});
+    let first = connect(&cluster).await.lock("a").await.unwrap();
+    let mut waiters = Vec::new();
+    for mode in [Mode::Shared, Mode::Shared, Mode::Exclusive, Mode::Shared] {
+        let client = connect(&cluster).await;
+        waiters.push(tokio::spawn(async move { client.lock_with("a", with(mode, None)).await.unwrap().sequencer() }));
+        view_with(&cluster, "a", |view| view.waiters == waiters.len() as u64).await;
+    }
+    // They keep their places when they repeat their requests.
+    tokio::time::sleep(Duration::from_millis(700)).await;
+    assert_eq!((first.sequencer(), first.status()), (1, Status::Held));
+    drop(first);
+    let mut sequencers = Vec::new();
+    for waiter in waiters {
+        sequencers.push(in_time(waiter).await.unwrap());
+    }
+    assert_eq!(sequencers, [2, 2, 3, 4]);
+    view_with(&cluster, "a", |view| view.holders.is_none()).await;
+}
+
+#[tokio::test]
+async fn a_request_that_gives_up_leaves_the_queue() {
+    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    let (holder, other) = (connect(&cluster).await, connect(&cluster).await);
+    let guard = holder.lock("a").await.unwrap();
+    assert_eq!(other.try_lock("a").await.unwrap_err(), Error::Taken);
+    assert_eq!(holder.try_lock("a").await.unwrap_err(), Error::Taken, "locks are not reentrant");
+    let timed = other.lock_with("a", with(Mode::Shared, Some(Duration::from_millis(50))));
+    assert_eq!(timed.await.unwrap_err(), Error::Taken);
+    view_with(&cluster, "a", |view| view.waiters == 0).await;
+    tokio::select! {
+        _ = other.lock("a") => panic!("the lock is taken"),
+        _ = view_with(&cluster, "a", |view| view.waiters == 1) => {}
+    }
+    view_with(&cluster, "a", |view| view.waiters == 0).await;
+    guard.release().await.unwrap();
+    assert_eq!(other.try_lock("a").await.unwrap().sequencer(), 2);
+}
+
+#[tokio::test]
+async fn data_passes_to_watchers_and_later_holders_and_survives_a_restore() {
+    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    let client = connect(&cluster).await;
+    let mut watcher = client.watch("leader");
+    assert_eq!(watcher.next().await.unwrap().holders, None);
+    let mut guard = client.lock("leader").await.unwrap();
+    assert_eq!(watcher.next().await.unwrap().holders.unwrap().sequencer, 1);
+    let (view, written) = tokio::join!(watcher.next(), guard.set_data("a:1"));
+    assert_eq!((view.unwrap().data, written), ("a:1".into(), Ok(())));
+    assert_has(&guard.set_data(vec![0; 1_025]).await.unwrap_err(), "the limit is 1024");
+    drop(guard);
+    let mut reader = client.lock_with("leader", with(Mode::Shared, None)).await.unwrap();
+    assert_eq!(reader.data(), "a:1");
+    assert_has(&reader.set_data("b").await.unwrap_err(), "only an exclusive holder");
+
+    let backup = Backup::read(&cluster.client.snapshot().await.unwrap()).unwrap();
+    let restored = Cluster::start(Protocol::Paxos, 1, |options| options.start = Start::Restore(backup.clone()));
+    let guard = connect(&restored).await.try_lock("leader").await.unwrap();
+    assert_eq!((guard.data(), guard.sequencer()), (&"a:1".into(), (1 << 40) + 3));
+    client.close().await.unwrap();
+    assert_eq!(reader.status(), Status::Lost);
+    view_with(&cluster, "leader", |view| view.holders.is_none()).await;
+}
+
+with_each_protocol!(holders_and_waiters_survive_a_failover_and_a_restart_from_a_checkpoint);
+async fn holders_and_waiters_survive_a_failover_and_a_restart_from_a_checkpoint(protocol: Protocol) {
+    let mut cluster = Cluster::start(protocol, 3, |options| options.driver.checkpoint_bytes = 1 << 10);
+    let (holder, waiter) = (connect(&cluster).await, connect(&cluster).await);
+    let guard = holder.lock("a").await.unwrap();
+    let waiting = tokio::spawn(async move { waiter.lock("a").await });
+    view_with(&cluster, "a", |view| view.waiters == 1).await;
+    for _ in 0..10 {
+        cluster.client.put("filler", vec![0; 1 << 10]).await.unwrap();
+    }
+    let leader = cluster.leader().await;
+    for id in (1..=3).cycle().skip(usize::from(leader) - 1).take(3) {
+        cluster.node(id).stop().await;
+        cluster.node(id).resume();
+        let view = view_with(&cluster, "a", |_| true).await;
+        assert_eq!((view.holders.unwrap().sequencer, view.waiters, guard.status()), (1, 1, Status::Held));
+    }
+    guard.release().await.unwrap();
+    assert_eq!(in_time(waiting).await.unwrap().unwrap().sequencer(), 2);
+}
+
+#[tokio::test]
+async fn a_guard_is_in_jeopardy_without_a_cluster_and_lost_after_the_grace_period() {
+    let mut cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    let mut guards: Vec<Guard> = Vec::new();
+    cluster.leader().await;
+    for (name, grace) in [("patient", LONG), ("impatient", Duration::from_millis(200))] {
+        let client = Client::connect(endpoints(&cluster), options(Duration::from_secs(3), grace)).await.unwrap();
+        guards.push(client.lock(name).await.unwrap());
+    }
+    cluster.node(1).stop().await;
+    assert_eq!(in_time(guards[0].endangered()).await, Status::Jeopardy);
+    wait_until(async || guards[1].status() == Status::Lost).await;
+    cluster.node(1).resume();
+    in_time(guards[0].recovered()).await.unwrap();
+    assert_eq!(guards[1].recovered().await, Err(Error::SessionLost));
+    view_with(&cluster, "impatient", |view| view.holders.is_none()).await;
+    assert_eq!(view_with(&cluster, "patient", |_| true).await.holders.unwrap().sequencer, 1);
+}
+
+#[tokio::test]
+async fn a_paused_holder_knows_at_once_and_its_lock_passes_on_after_the_lock_delay() {
+    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    let (next, endpoints) = (connect(&cluster).await, endpoints(&cluster));
+    let holder = tokio::task::spawn_blocking(move || {
+        // Nothing runs on this runtime between two calls of `block_on`.
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let (mut request, started) = (LockOptions::default(), Instant::now());
+        request.lock_delay = Duration::from_secs(1);
+        let client = runtime.block_on(Client::connect(endpoints, options(Duration::from_secs(2), LONG))).unwrap();
+        let guard = runtime.block_on(client.lock_with("a", request)).unwrap();
+        std::thread::sleep(Duration::from_millis(1_600));
+        assert_eq!(guard.status(), Status::Jeopardy);
+        started
+    });
+    view_with(&cluster, "a", |view| view.holders.is_some()).await;
+    assert_eq!(in_time(next.lock("a")).await.unwrap().sequencer(), 2);
+    let granted = Instant::now();
+    assert!(granted - holder.await.unwrap() >= Duration::from_secs(3));
+}
+
+#[tokio::test]
+async fn more_waiters_than_the_leader_holds_back_are_all_served() {
+    let cluster = Cluster::start(Protocol::Raft, 1, |options| options.election_timeout *= 10);
+    let gate = connect(&cluster).await.lock("a").await.unwrap();
+    let mut waiters = JoinSet::new();
+    for _ in 0..3 {
+        let client = connect(&cluster).await;
+        for client in std::iter::repeat_n(client.clone(), 1_024) {
+            waiters.spawn(async move { client.lock_with("a", with(Mode::Shared, None)).await.unwrap().sequencer() });
+        }
+        view_with(&cluster, "a", |view| view.waiters == waiters.len() as u64).await;
+        assert_has(&client.lock("b").await.unwrap_err(), "1024 locks at a time");
+    }
+    drop(gate);
+    assert_eq!(in_time(waiters.join_all()).await, vec![2; 3_072]);
+}
+
+const LONG: Duration = Duration::from_mins(2);
