@@ -1,6 +1,7 @@
 //! Three durable nodes on loopback, compared with etcd.
 
 mod etcd;
+pub mod locks;
 mod nodes;
 mod proofmark;
 mod workload;

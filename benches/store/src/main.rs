@@ -1,4 +1,4 @@
-//! Benchmarks of the key-value store, the driver and the write-ahead log. `docs/BENCHMARKS.md` describes the method.
+//! Benchmarks of the key-value store, the lock service, the driver and the write-ahead log. `docs/BENCHMARKS.md` describes the method.
 
 mod cluster;
 mod interrupt;
@@ -21,6 +21,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 enum Suite {
     /// Three durable nodes on loopback, compared with etcd
     Kv(kv::Options),
+    /// The lock service on three durable nodes, compared with etcd and Redis
+    Locks(kv::locks::Options),
     /// Three nodes in one process, compared with openraft
     Cluster(cluster::Options),
     /// The write-ahead log, compared with a raw file, okaywal, raft-engine and redb
@@ -31,6 +33,7 @@ fn main() -> ExitCode {
     let suite = Suite::parse();
     let result = interrupt::listen().and_then(|()| match suite {
         Suite::Kv(options) => kv::run(&options),
+        Suite::Locks(options) => kv::locks::run(&options),
         Suite::Cluster(options) => cluster::run(&options),
         Suite::Log(options) => log::run(&options),
     });

@@ -15,7 +15,11 @@ use tonic_prost::ProstCodec;
 pub struct Connection(Grpc<Channel>);
 
 impl Connection {
-    async fn call<R: Message + Default + 'static>(&mut self, path: &str, request: impl Message + 'static) -> Result<R> {
+    pub async fn call<R: Message + Default + 'static>(
+        &mut self,
+        path: &str,
+        request: impl Message + 'static,
+    ) -> Result<R> {
         self.0.ready().await?;
         Ok(self.0.unary(tonic::Request::new(request), path.parse()?, ProstCodec::default()).await?.into_inner())
     }
