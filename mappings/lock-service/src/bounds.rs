@@ -79,7 +79,7 @@ pub(super) fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
     values
 }
 
-/// Returns all constants, from the numbers of clients and attempts, the lease, the ticks and the messages, and the features that are on.
+/// Returns all constants. The sizes are the clients, the attempts, the lease, the ticks and the messages.
 fn values(sizes: [i64; 5], features: &[&str]) -> Vec<(&'static str, Value)> {
     let numbers = ["clients", "attempts", "lease", "ticks", "messages"].into_iter().zip(sizes).chain([("pace", 1)]);
     let switches = ["renewals", "shared", "fenced", "lock-delay", "duplicates", "failovers"];

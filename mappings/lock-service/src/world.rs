@@ -1,6 +1,6 @@
 //! The service, its clients and a fenced resource as one core, whose requests are all that can happen to them.
 //!
-//! Like the model, it assumes the log: a command is committed and applied in one step. Time passes in ticks of a second.
+//! Like the model, it assumes the log: a command is committed and applied in one step. A tick is a second.
 
 use proofmark_core::{Core, Effects, Input, Never, Time};
 use proofmark_impl::Planted;
@@ -326,8 +326,8 @@ impl World {
         Some(write)
     }
 
-    /// Drops what the model has no place for: a `KeepAlive` that is as old as a lease, and the answers on their way when a session is lost.
-    /// Grants that their client no longer awaits stay only where requests are repeated too.
+    /// Drops what the model has no place for: a `KeepAlive` that is as old as a lease, and the answers on their way
+    /// when a session is lost. Grants that their client no longer awaits stay only where requests are repeated too.
     fn drop_useless_messages(&mut self, c: usize, was_alive: bool) {
         let (is_lost, client, lease) = (!self.is_alive(c), &mut self.clients[c], TICK * self.config.lease.into());
         client

@@ -3,7 +3,7 @@
 use proofmark_core::Time;
 use std::time::Duration;
 
-/// On Linux, the clock of `std::time::Instant` stops in a suspend. On macOS it does too, but `CLOCK_MONOTONIC` does not.
+/// Returns the time. `std::time::Instant` would stop in a suspend, on Linux and on macOS.
 #[cfg(unix)]
 pub(super) fn now() -> Time {
     use rustix::time::{ClockId, clock_gettime};
