@@ -32,15 +32,18 @@ pub(crate) enum Mishap {
 }
 
 impl Turn {
-    pub(crate) fn draw(dice: &mut Dice) -> Self {
+    /// Draws a turn. In real time, most are short, so that a run has enough of them.
+    pub(crate) fn draw(dice: &mut Dice, is_real_time: bool) -> Self {
         let mut options = LockOptions::default();
         options.mode = pick(dice, &[Mode::Exclusive, Mode::Exclusive, Mode::Shared]);
         options.wait = pick(dice, &[None, None, None, Some(Duration::ZERO), Some(Duration::from_millis(60))]);
         options.lock_delay = pick(dice, &[Duration::ZERO, Duration::ZERO, LOCK_DELAY]);
-        let mishap = dice.per_mille(60).then(|| pick(dice, &[Mishap::Pause, Mishap::Crash, Mishap::Isolation]));
+        let mishap = dice
+            .per_mille(if is_real_time { 60 } else { 120 })
+            .then(|| pick(dice, &[Mishap::Pause, Mishap::Crash, Mishap::Isolation]));
         let lock = pick(dice, &LOCKS);
-        let [think, hold] =
-            [20, pick(dice, &[20, 20, 20, 200])].map(|millis| below(dice, Duration::from_millis(millis)));
+        let longest = if is_real_time { [20, pick(dice, &[20, 20, 20, 200])] } else { [60, 150] };
+        let [think, hold] = longest.map(|millis| below(dice, Duration::from_millis(millis)));
         Self { lock, options, think, hold, mishap }
     }
 

@@ -123,7 +123,7 @@ impl Locker {
     async fn take_turns(&mut self, client: &Client) -> io::Result<()> {
         while let Some(&last) = self.last_turns.last() {
             let is_last = self.shared.faults_are_over.load(Ordering::Relaxed);
-            let turn = if is_last { Turn::last(last) } else { Turn::draw(&mut self.dice) };
+            let turn = if is_last { Turn::last(last) } else { Turn::draw(&mut self.dice, true) };
             sleep(turn.think).await;
             let requested = self.shared.started.elapsed();
             match client.lock_with(turn.lock, turn.options).await {

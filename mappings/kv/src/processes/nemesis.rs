@@ -6,6 +6,7 @@ use crate::recording::{PAUSE, POWER_LOSS};
 use crate::workload::{below, pick};
 use proofmark_conform::sim::{Dice, Fault};
 use proofmark_core::NodeId;
+use proofmark_impl::Planted;
 use proofmark_impl::drive::Bug;
 use rustix::process::Signal;
 use std::io;
@@ -48,6 +49,10 @@ pub(super) async fn run(round: &Round, seed: u64, mutant: Option<&str>) -> io::R
 /// Returns each action once, in random order. A planted bug gets only the action that exposes it.
 fn schedule(dice: &mut Dice, mutant: Option<&str>) -> Vec<Action> {
     use Action::{Isolate, IsolateOneWay, Kill, KillAll, Pause, Reset, ShutDown};
+    // A crash of the nodes would restart the lease of a paused holder, and so hide its bug.
+    if mutants::planted(mutants::OF_LOCK_CLIENT, mutant) != Planted::none() {
+        return vec![Reset; 4];
+    }
     if mutant.is_some() {
         return vec![
             if mutants::planted(mutants::OF_DRIVER, mutant).is(Bug::NoReconnect) { Reset } else { KillAll };

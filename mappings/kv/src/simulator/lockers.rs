@@ -72,7 +72,7 @@ impl Locker {
         let mut dice = Dice::of(seed, &format!("locker {number}"));
         Self {
             rate: pick(&mut dice, &[1_000, 810, 1_200]),
-            stage: Stage::Thinking { turn: Turn::draw(&mut dice), until: Duration::ZERO },
+            stage: Stage::Thinking { turn: Turn::draw(&mut dice, false), until: Duration::ZERO },
             dice,
             session: None,
             last_turns: LOCKS.to_vec(),
@@ -97,7 +97,7 @@ impl Locker {
         let turn = if faults_are_over {
             self.last_turns.last().map(|lock| Turn::last(lock))
         } else {
-            Some(Turn::draw(&mut self.dice))
+            Some(Turn::draw(&mut self.dice, false))
         };
         turn.map_or(Stage::Finished, |turn| Stage::Thinking { turn, until: now + turn.think })
     }
