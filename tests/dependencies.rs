@@ -9,7 +9,8 @@ use std::path::Path;
 /// violation, so a new one is entered here before it is built.
 const RULE: &[Row] = &[
     Row { name: "proofmark-core", ours: &[], stateright: false },
-    Row { name: "proofmark-impl", ours: &["proofmark-core"], stateright: false },
+    Row { name: "proofmark-ring", ours: &[], stateright: false },
+    Row { name: "proofmark-impl", ours: &["proofmark-core", "proofmark-ring"], stateright: false },
     Row { name: "proofmark-kv", ours: &["proofmark-core", "proofmark-impl", "proofmark-input"], stateright: false },
     // The sources of the lock table, compiled against other threads.
     Row { name: "proofmark-loom", ours: &[], stateright: false },

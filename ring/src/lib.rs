@@ -1,0 +1,36 @@
+//! Consistent hashing: maps keys to servers so that few keys move when a server joins or leaves.
+//!
+//! ```
+//! use proofmark_ring::{Member, Ring};
+//!
+//! let members = ["a:11211", "b:11211", "c:11211"].map(Member::new);
+//! let before = Ring::new(members.clone())?;
+//! let after = Ring::new(members.into_iter().filter(|member| member.name() != "b:11211"))?;
+//!
+//! // Only the keys of the member that left have moved.
+//! assert!(before.handoffs(&after).all(|handoff| handoff.from.name() == "b:11211"));
+//! assert_eq!(before.owner(b"user:1").name(), after.owner(b"user:1").name());
+//! # Ok::<(), proofmark_ring::Error>(())
+//! ```
+//!
+//! # Stability
+//!
+//! Placement is the same on every platform and in every version. An algorithm that places any key differently gets a
+//! new type and a new name (see [`Ring::ALGORITHM`]). `tests/vectors.tsv` has golden vectors for other languages.
+
+mod arcs;
+mod error;
+mod member;
+mod ring;
+
+pub use error::Error;
+pub use member::Member;
+pub use ring::{Handoff, Ring};
+
+/// Returns the position of a key: its XXH3-64 hash with seed 0.
+///
+/// The hash is not keyed. Whoever chooses the keys can send them all to one member.
+#[inline]
+pub fn hash(key: &[u8]) -> u64 {
+    twox_hash::XxHash3_64::oneshot(key)
+}
