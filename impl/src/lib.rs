@@ -5,6 +5,7 @@
 
 #[cfg(feature = "drive")]
 pub mod drive;
+pub mod failure_detector;
 #[cfg(feature = "kv")]
 pub mod kv;
 pub mod locks;

@@ -84,7 +84,15 @@ pub(crate) fn validate(
         (limits.snapshot_part_bytes > 0, "limits.snapshot_part_bytes", POSITIVE),
         (limits.reads > 0, "limits.reads", POSITIVE),
     ];
-    match rules.iter().chain(own).find(|(holds, ..)| !holds) {
+    check(protocol, rules.iter().chain(own))
+}
+
+/// Returns an error for the first rule that does not hold.
+pub(crate) fn check<'a>(
+    protocol: &str,
+    rules: impl IntoIterator<Item = &'a (bool, &'a str, &'a str)>,
+) -> Result<(), ConfigError> {
+    match rules.into_iter().find(|(holds, ..)| !holds) {
         Some((_, setting, rule)) => Err(ConfigError(format!("invalid {protocol} configuration: `{setting}` {rule}"))),
         None => Ok(()),
     }
@@ -93,5 +101,5 @@ pub(crate) fn validate(
 /// The size of an entry without its command, in bytes. The size of a command is that of its [`postcard`] encoding.
 pub const ENTRY_BYTES: u64 = 16;
 
-const POSITIVE: &str = "must be greater than 0";
+pub(crate) const POSITIVE: &str = "must be greater than 0";
 pub(crate) const SHORTER: &str = "must be shorter than `election.least`";
