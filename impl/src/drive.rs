@@ -58,6 +58,7 @@
 mod accept;
 mod bug;
 mod connection;
+mod detector;
 mod disk;
 mod driver;
 mod handle;

@@ -21,7 +21,7 @@ pub use settings::{ConfigError, ENTRY_BYTES, Limits};
 pub(crate) use outbox::Outbox;
 pub(crate) use parts::Parts;
 
-use proofmark_core::{Core, NodeId, Part};
+use proofmark_core::{Core, Effects, NodeId, Part, Time, Wait};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -39,6 +39,13 @@ pub trait ReplicatedLog<C: Part>: Core<Request = Request<C>, Reply = Reply<C>> {
     /// Returns records that can replace all that the node has written so far. `snapshot` is the state of the
     /// application after the entry at `index`, the last one that the node has reported.
     fn checkpoint(&self, index: u64, snapshot: Bytes) -> Vec<Self::Record>;
+
+    /// Stops waiting for the leader, and starts an election after `wait` unless it hears from one. A wrong report is
+    /// safe: it only makes timers fire early. By default it is ignored.
+    fn leader_failed(&mut self, now: Time, wait: Wait) -> Effects<Self> {
+        let _ = (now, wait);
+        Effects::none()
+    }
 }
 
 /// A node's view of its cluster.

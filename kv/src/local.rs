@@ -105,11 +105,12 @@ impl Cluster<'_> {
     }
 
     fn arguments(&self, id: NodeId) -> Vec<OsString> {
-        let Serve { data_dir, election_timeout, quota, history, log_level, protocol, .. } = self.settings;
+        let Serve { data_dir, election_timeout, probe_period, quota, history, log_level, protocol, .. } = self.settings;
         let (peers, timeout) = (peer_list(&self.peers), election_timeout.as_millis());
         let protocol = protocol.map(|protocol| format!(" --protocol {protocol}")).unwrap_or_default();
+        let period = probe_period.map(|period| format!(" --probe-period {}ms", period.as_millis())).unwrap_or_default();
         let words = format!(
-            "serve --id {id} --peers {peers}{protocol} --election-timeout {timeout}ms --quota {} --history {} \
+            "serve --id {id} --peers {peers}{protocol}{period} --election-timeout {timeout}ms --quota {} --history {} \
              --log-level {log_level} --data-dir",
             quota.0, history.0
         );

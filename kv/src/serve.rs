@@ -52,6 +52,9 @@ pub(crate) struct Serve {
     /// Shortest time without a leader before an election
     #[arg(long, value_name = "DUR", default_value = "1s", value_parser = humantime::parse_duration)]
     pub(crate) election_timeout: Duration,
+    /// Period of the failure detector; 0s turns it off (default: a tenth of --election-timeout, at least 100ms)
+    #[arg(long, value_name = "DUR", value_parser = humantime::parse_duration)]
+    pub(crate) probe_period: Option<Duration>,
     /// Greatest size of all keys; the leader's setting counts
     #[arg(long, value_name = "SIZE", default_value_t = ByteSize(Limits::default().quota_bytes))]
     pub(crate) quota: ByteSize,
@@ -86,6 +89,7 @@ impl Serve {
         options.listen = self.listen.map(|address| address.to_string());
         options.protocol = self.protocol;
         options.election_timeout = self.election_timeout;
+        options.probe_period = self.probe_period;
         options.limits = Limits { quota_bytes: self.quota.0, history_bytes: self.history.0 };
         options.network.tls = self.certificates.read()?;
         options.validate().map_err(usage)?;

@@ -91,6 +91,7 @@ async fn serve_peer<S: Service>(
     while let Some(frame) = wire.reader.read(PEER_FRAME_BYTES).await? {
         match frame {
             Frame::Message(message) => handle.messages.send((peer.from, message)).await.map_err(io::Error::other)?,
+            Frame::Probe(message) => handle.deliver_probe(peer.from, message),
             Frame::Ping(ping) => {
                 shared.check_incarnation(peer.from, ping.incarnation).map_err(invalid)?;
                 shared

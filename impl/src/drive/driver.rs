@@ -1,11 +1,12 @@
 //! The task that runs a node.
 
+use super::detector::Hosted;
 use super::disk::{Disk, Job, Report};
-use super::handle::{Call, Caller, Inbox};
+use super::handle::{Call, Caller, Inbox, MESSAGES};
 use super::timers::Timers;
 use super::{Bug, Error, Handle, Network, Observer, Ping, Refusal, Storage};
-use crate::Planted;
 use crate::replicated::{Operation, Response, Service, Status};
+use crate::{Planted, failure_detector};
 use metrics::{Counter, counter, gauge};
 use proofmark_core::{Effects, Input, Log, NodeId, Output, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -13,6 +14,7 @@ use std::io;
 use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
+use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 /// A node that has recovered and can run.
@@ -30,6 +32,7 @@ pub struct Driver<S: Service> {
     checkpoints: Checkpoints,
     space: Space,
     timers: Timers<Timer<S::Timer>>,
+    detector: Option<Hosted>,
     start: Instant,
     now: Instant,
     callers: HashMap<u64, Caller<S::Output>>,
@@ -50,6 +53,9 @@ pub struct Options {
     pub queue_bytes: usize,
     /// The growth of the log after which a checkpoint replaces it, or the size of the last checkpoint if that is more.
     pub checkpoint_bytes: u64,
+    /// The settings of a failure detector for the service's members. When it declares the leader dead, the node does not
+    /// wait for its election timeout. By default there is none.
+    pub failure_detector: Option<failure_detector::Settings>,
     /// The planted bug.
     pub planted: Planted<Bug>,
 }
@@ -77,7 +83,7 @@ struct Space {
 
 impl Default for Options {
     fn default() -> Self {
-        Self { queue_bytes: 64 << 20, checkpoint_bytes: 64 << 20, planted: Planted::none() }
+        Self { queue_bytes: 64 << 20, checkpoint_bytes: 64 << 20, failure_detector: None, planted: Planted::none() }
     }
 }
 
@@ -106,7 +112,8 @@ impl<S: Service> Driver<S> {
             records.pop();
         }
         let (node, effects) = S::recover(config, &records.into_iter().flatten().collect::<Vec<_>>());
-        let (handle, inbox) = Handle::new(options.queue_bytes);
+        let probes = mpsc::channel(MESSAGES);
+        let (handle, inbox) = Handle::new(options.queue_bytes, probes.0);
         let start = Instant::now();
         Ok(Self {
             id: identity.node,
@@ -117,6 +124,7 @@ impl<S: Service> Driver<S> {
             handle,
             inbox,
             observer: observer.clone(),
+            detector: options.failure_detector.map(|settings| Hosted::start(identity.node, settings, probes.1)),
             disk: wal.map(|wal| Disk::start(wal, identity, sizes, options, observer)).transpose()?,
             writes: 0,
             is_writing: false,
@@ -192,16 +200,20 @@ impl<S: Service> Driver<S> {
             requeue().await;
             // Peers wait while the disk is far behind. Clients can still read.
             let has_room = self.effects.outputs() < HELD_OUTPUTS;
-            let (mut report, mut timer) = (None, None);
+            let (mut report, mut timer, mut has_probed) = (None, None, false);
             tokio::select! {
                 next = next_report(self.disk.as_mut()) => report = Some(next?),
                 _ = self.inbox.messages.recv_many(&mut messages, BATCH), if has_room => {}
                 _ = self.inbox.calls.recv_many(&mut calls, BATCH) => {}
                 fired = self.timers.fired() => timer = Some(fired),
+                () = next_probe(self.detector.as_mut()) => has_probed = true,
             }
             self.now = Instant::now();
             if let Some(report) = report {
                 self.take_report(report, network);
+            }
+            if has_probed {
+                self.flush_detector(network);
             }
             messages.drain(..).for_each(|(from, message)| self.receive(from, message));
             if !calls.is_empty() {
@@ -212,6 +224,14 @@ impl<S: Service> Driver<S> {
                 Some(Timer::Tick) => self.tick(network),
                 None => {}
             }
+        }
+    }
+
+    fn flush_detector(&mut self, network: &mut dyn Network<S>) {
+        let Some(detector) = &mut self.detector else { return };
+        let (dead, wait) = (detector.flush(network), detector.election_wait());
+        if dead.into_iter().any(|node| self.node.status().leader == Some(node)) {
+            self.step(|node, now, effects| node.leader_failed(now, wait, effects));
         }
     }
 
@@ -332,7 +352,11 @@ impl<S: Service> Driver<S> {
         // After a restart, the node needs the addresses before it can learn which entries are committed.
         self.checkpoints.is_due |= addresses != self.addresses;
         self.addresses = addresses;
-        let Status { leader, term, commit_index, voters, .. } = self.node.status();
+        let Status { leader, term, commit_index, voters, learners, .. } = self.node.status();
+        if let Some(detector) = &mut self.detector {
+            detector.join(voters.union(&learners).copied());
+            self.flush_detector(network);
+        }
         self.checkpoints.is_due |= commit_index >= self.checkpoints.index + CHECKPOINT_ENTRIES;
         // A follower names the leader instead.
         self.space.refuses_writes = leader == Some(self.id) && !self.find_space(&voters, network);
@@ -380,6 +404,13 @@ async fn requeue() {
 async fn next_report<S: Service>(disk: Option<&mut Disk<S>>) -> io::Result<Report<S>> {
     match disk {
         Some(disk) => disk.report().await,
+        None => std::future::pending().await,
+    }
+}
+
+async fn next_probe(detector: Option<&mut Hosted>) {
+    match detector {
+        Some(detector) => detector.take_input().await,
         None => std::future::pending().await,
     }
 }

@@ -1,5 +1,6 @@
 //! The queues of a node, and their limits.
 
+use crate::failure_detector;
 use crate::replicated::{Service, size};
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
@@ -16,6 +17,7 @@ pub struct Handle<S: Service> {
     answers: Arc<Semaphore>,
     pub(super) busy: metrics::Counter,
     pub(super) messages: mpsc::Sender<(NodeId, S::Message)>,
+    probes: mpsc::Sender<(NodeId, failure_detector::Message)>,
 }
 
 /// The answer of a node to a command.
@@ -84,7 +86,7 @@ pub(super) struct Outgoing<O> {
 }
 
 impl<S: Service> Handle<S> {
-    pub(super) fn new(budget: usize) -> (Self, Inbox<S>) {
+    pub(super) fn new(budget: usize, probes: mpsc::Sender<(NodeId, failure_detector::Message)>) -> (Self, Inbox<S>) {
         let (calls, messages) = (mpsc::unbounded_channel(), mpsc::channel(MESSAGES));
         let handle = Self {
             calls: calls.0,
@@ -92,6 +94,7 @@ impl<S: Service> Handle<S> {
             answers: Arc::new(Semaphore::new(NODE_ANSWER_BYTES as usize)),
             busy: metrics::counter!("proofmark_busy_total"),
             messages: messages.0,
+            probes,
         };
         (handle, Inbox { calls: calls.1, messages: messages.1 })
     }
@@ -109,6 +112,11 @@ impl<S: Service> Handle<S> {
     /// Passes a message of another node on. It is lost if too many wait.
     pub fn deliver(&self, from: NodeId, message: S::Message) {
         let _ = self.messages.try_send((from, message));
+    }
+
+    /// Passes a message of another node's failure detector on. It is lost if too many wait, or this node has none.
+    pub fn deliver_probe(&self, from: NodeId, message: failure_detector::Message) {
+        let _ = self.probes.try_send((from, message));
     }
 
     pub(super) fn room_for_connection(&self) -> Room {
@@ -174,4 +182,4 @@ const CONNECTION_ANSWER_BYTES: u64 = 16 << 20;
 /// The size up to which answers are limited only by their number.
 const SMALL_ANSWER_BYTES: u64 = 128;
 /// The number of messages that can wait for a node.
-const MESSAGES: usize = 1_024;
+pub(super) const MESSAGES: usize = 1_024;

@@ -9,8 +9,9 @@ use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind};
 use std::ops::RangeInclusive;
 
-/// The versions of the protocol that this program speaks. Commit `9568bec` has only version 1; version 2 adds locks.
-pub const VERSIONS: RangeInclusive<u16> = 1..=2;
+/// The versions of the protocol that this program speaks. Commit `9568bec` has only version 1. Version 2 (commit
+/// `275cc30`) adds locks, and version 3 the failure detector.
+pub const VERSIONS: RangeInclusive<u16> = 1..=3;
 
 /// The first frame of the side that connects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,6 +1,7 @@
 //! The network, as a driver sees it.
 
 use super::{Handle, VERSIONS};
+use crate::failure_detector;
 use crate::replicated::Service;
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
@@ -10,6 +11,12 @@ use std::collections::BTreeMap;
 pub trait Network<S: Service>: Send {
     /// Sends a message. It may be lost.
     fn send(&mut self, to: NodeId, message: S::Message);
+
+    /// Sends a message of the [failure detector](super::Options::failure_detector), for [`Handle::deliver_probe`]. By
+    /// default it is lost, so the detector never knows any member.
+    fn send_probe(&mut self, to: NodeId, message: failure_detector::Message) {
+        let _ = (to, message);
+    }
 
     /// Takes [`Service::addresses`], and a ping for all peers. The driver calls it ten times a second.
     fn update(&mut self, addresses: &BTreeMap<NodeId, String>, ping: Ping) {
@@ -55,6 +62,12 @@ impl<S: Service> Network<S> for InProcess<S> {
     fn send(&mut self, to: NodeId, message: S::Message) {
         if let Some(peer) = self.peers.get(&to) {
             peer.deliver(self.node, message);
+        }
+    }
+
+    fn send_probe(&mut self, to: NodeId, message: failure_detector::Message) {
+        if let Some(peer) = self.peers.get(&to) {
+            peer.deliver_probe(self.node, message);
         }
     }
 }

@@ -2,8 +2,8 @@
 
 use super::wire::Wire;
 use super::{Backoff, Bug, ClusterId, Handle, Hello, Identity, Network, Peer, Ping, Tls, VERSIONS, accept};
-use crate::Planted;
 use crate::replicated::Service;
+use crate::{Planted, failure_detector};
 use parking_lot::Mutex;
 use proofmark_core::{Never, NodeId, Part};
 use serde::{Deserialize, Serialize};
@@ -64,6 +64,8 @@ pub(super) struct Heard {
 pub(super) enum Frame<M> {
     Message(M),
     Ping(Ping),
+    /// Since version 3.
+    Probe(failure_detector::Message),
 }
 
 /// The queue of a connection to a peer.
@@ -95,6 +97,13 @@ impl<S: Service> Network<S> for Tcp<S> {
     fn send(&mut self, to: NodeId, message: S::Message) {
         if self.links.get(&to).is_none_or(|link| link.queue.try_send(Frame::Message(message)).is_err()) {
             self.dropped.increment(1);
+        }
+    }
+
+    fn send_probe(&mut self, to: NodeId, message: failure_detector::Message) {
+        let can_read = self.shared.heard.lock().get(&to).is_some_and(|heard| heard.version >= PROBES_VERSION);
+        if let Some(link) = self.links.get(&to).filter(|_| can_read) {
+            let _ = link.queue.try_send(Frame::Probe(message));
         }
     }
 
@@ -188,6 +197,8 @@ async fn send_frames<M: Part>(mut wire: Wire, frames: &mut mpsc::Receiver<Frame<
     }
 }
 
+/// The first version with a failure detector.
+const PROBES_VERSION: u16 = 3;
 /// The number of frames that can wait for a peer.
 const QUEUE: usize = 1_024;
 /// The time without a ping after which a peer seems to be down.

@@ -160,6 +160,10 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
         self.with_server(now, effects, |server, inner| server.hand_over(now, to, inner))
     }
 
+    fn leader_failed(&mut self, now: Time, wait: Wait, effects: &mut Effects<Self>) {
+        self.with_server(now, effects, |server, inner| server.leader_failed(now, wait, inner));
+    }
+
     fn set_disk_full(&mut self, is_full: bool) {
         self.is_disk_full = is_full;
     }

@@ -8,7 +8,7 @@ use super::{
 use crate::drive::{self, ClusterId, Driver, Hello, Identity, Observer, Opened, Storage, Tcp, TcpOptions};
 use crate::raft::Raft;
 use crate::replicated::{self, Sessions};
-use crate::{Planted, wal};
+use crate::{Planted, failure_detector, wal};
 use proofmark_core::{NodeId, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -40,6 +40,9 @@ pub struct ServeOptions {
     pub protocol: Option<Protocol>,
     /// The shortest election timeout. The longest is twice that, and heartbeats come ten times as often.
     pub election_timeout: Duration,
+    /// The period of the failure detector, which replaces a dead leader after about seven periods. Zero turns it off.
+    /// By default it is a tenth of the election timeout, but at least 100 ms.
+    pub probe_period: Option<Duration>,
     /// The limits of the store.
     pub limits: Limits,
     /// The addresses and the certificates.
@@ -133,6 +136,7 @@ pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), Serve
     options.start = Start::New;
     let identity = storage.identity().clone();
     let (config, address) = (options.config::<L>(&identity), options.listen_address());
+    options.driver.failure_detector = options.driver.failure_detector.or(options.failure_detector());
     let driver = Driver::recover_observed(storage, &config, options.driver, L::observer(&options))?;
     let network = Tcp::start(listener, driver.handle(), &identity, options.network);
     tracing::info!(cluster = %identity.cluster, protocol = %identity.protocol, "listening on {address}");
@@ -149,6 +153,7 @@ impl ServeOptions {
             start: Start::New,
             protocol: None,
             election_timeout: Duration::from_secs(1),
+            probe_period: None,
             limits: Limits::default(),
             network: TcpOptions::new(addresses),
             driver: drive::Options::default(),
@@ -174,6 +179,10 @@ impl ServeOptions {
                 (50..=60_000).contains(&self.election_timeout.as_millis()),
                 "the election timeout must be between 50 ms and 60 s",
             ),
+            (
+                self.probe_period.is_none_or(|period| period.is_zero() || (10..=60_000).contains(&period.as_millis())),
+                "the probe period must be between 10 ms and 60 s, or 0 to turn the failure detector off",
+            ),
             // A snapshot from the leader must fit into one frame of the log.
             (self.limits.quota_bytes <= 512 << 20, "the quota can be at most 512 MiB"),
             (self.limits.history_bytes <= 128 << 20, "the history can be at most 128 MiB"),
@@ -184,6 +193,11 @@ impl ServeOptions {
 
     fn protocol(&self) -> Protocol {
         self.protocol.unwrap_or_default()
+    }
+
+    fn failure_detector(&self) -> Option<failure_detector::Settings> {
+        let period = self.probe_period.unwrap_or((self.election_timeout / 10).max(Duration::from_millis(100)));
+        (!period.is_zero()).then(|| failure_detector::Settings::with_period(period))
     }
 
     fn listen_address(&self) -> String {

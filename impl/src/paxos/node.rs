@@ -3,7 +3,7 @@
 use super::snapshots::Incoming;
 use super::{Ballot, Bug, Bytes, Config, Leader, Log, Members, Message, Outbox, Record, Reply, Report, Request, Timer};
 use crate::replicated::{ReplicatedLog, Status};
-use proofmark_core::{Core, Effects, Input, NodeId, Part, Time};
+use proofmark_core::{Core, Effects, Input, NodeId, Part, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A Multi-Paxos server.
@@ -170,5 +170,15 @@ impl<C: Part> ReplicatedLog<C> for Paxos<C> {
 
     fn checkpoint(&self, index: u64, snapshot: Bytes) -> Vec<Record<C>> {
         self.log.records(self.log.snapshot_at(index, snapshot))
+    }
+
+    fn leader_failed(&mut self, now: Time, wait: Wait) -> Effects<Self> {
+        if self.role != Role::Follower || self.leader.is_none() {
+            return Effects::none();
+        }
+        // With pre-vote, the first timeout only makes the server forget its leader.
+        let forgotten =
+            if self.config.pre_vote { self.step(now, Input::Fired(Timer::Election)) } else { Effects::none() };
+        forgotten.arm(Timer::Election, wait)
     }
 }

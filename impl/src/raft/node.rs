@@ -6,7 +6,7 @@ use super::{
     Reply, Request, Timer,
 };
 use crate::replicated::{ReplicatedLog, Status};
-use proofmark_core::{Core, Effects, Input, NodeId, Part, Symmetric, Time};
+use proofmark_core::{Core, Effects, Input, NodeId, Part, Symmetric, Time, Wait};
 use std::collections::BTreeSet;
 
 /// A Raft server.
@@ -266,6 +266,14 @@ impl<C: Part> ReplicatedLog<C> for Raft<C> {
         }
         records.push(Record::Entries { previous: index, entries: self.log.after(index).into() });
         records
+    }
+
+    /// With leases it is ignored: the server has promised not to vote until its timer really fires.
+    fn leader_failed(&mut self, now: Time, wait: Wait) -> Effects<Self> {
+        if self.role != Role::Follower || self.config.lease.is_some() {
+            return Effects::none();
+        }
+        self.step(now, Input::Fired(Timer::Silence)).disarm(Timer::Silence).arm(Timer::Election, wait)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::nested;
 use super::{Batch, Bytes, ReplicatedLog, Reply, Request, Service, StateMachine, Status};
-use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Time};
+use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Time, Wait};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -195,6 +195,11 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
         let Some((successor, _)) = others.max_by_key(|(_, index)| *index) else { return false };
         self.step_log(now, Input::Request(Request::Transfer(successor)), effects);
         true
+    }
+
+    fn leader_failed(&mut self, now: Time, wait: Wait, effects: &mut Effects<Self>) {
+        let stepped = self.log.leader_failed(now, wait);
+        self.carry_out(stepped, effects);
     }
 }
 

@@ -1,7 +1,7 @@
 //! The interface between a replicated service and its driver.
 
 use super::{Operation, Response, Status};
-use proofmark_core::{Core, Effects, NodeId, Part, Time};
+use proofmark_core::{Core, Effects, NodeId, Part, Time, Wait};
 use std::collections::BTreeMap;
 
 /// A node of a replicated service, such as a [`Server`](super::Server). It answers each operation exactly once, unless
@@ -29,6 +29,12 @@ pub trait Service:
 
     /// Begins to transfer the leadership to one of these nodes. Returns false if this one does not lead, or none can.
     fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool;
+
+    /// Learns that a failure detector has declared the leader dead: see
+    /// [`ReplicatedLog::leader_failed`](super::ReplicatedLog::leader_failed).
+    fn leader_failed(&mut self, now: Time, wait: Wait, effects: &mut Effects<Self>) {
+        let _ = (now, wait, effects);
+    }
 
     /// Learns whether the node's disk is full, in order to tell operators.
     fn set_disk_full(&mut self, is_full: bool) {

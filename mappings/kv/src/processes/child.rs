@@ -69,6 +69,7 @@ impl Settings {
         options.start = self.join.map_or(Start::New, Start::Join);
         options.protocol = Some(self.protocol.parse().map_err(io::Error::other)?);
         options.election_timeout = Duration::from_millis(150);
+        options.probe_period = Some(Duration::from_millis(20));
         options.limits = LIMITS;
         options.wal.file_system = Arc::new(VolatileDisk::default());
         options.wal.segment_bytes = 16 << 10;
