@@ -1,13 +1,13 @@
 //! Errors of construction and of membership changes.
 
-use crate::{Member, Ring};
+use crate::{Anchor, Member, Ring};
 use std::fmt;
 
 /// The reason why members or settings were refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Error {
-    /// There are no members.
+    /// There would be no members.
     NoMembers,
     /// There are more than [`Ring::MAX_MEMBERS`] members.
     TooManyMembers,
@@ -19,6 +19,16 @@ pub enum Error {
     ZeroWeight(String),
     /// The ring would have this many virtual nodes: none, or more than [`Ring::MAX_VIRTUAL_NODES`].
     VirtualNodes(u64),
+    /// This load limit, in percent, is below 100.
+    LoadLimit(u32),
+    /// The member with this name is not on the ring, or has no load to release.
+    NoLoad(String),
+    /// This capacity is below the number of working buckets, or above [`Anchor::MAX_CAPACITY`].
+    Capacity(u32),
+    /// All buckets are working, so none can be added.
+    Full,
+    /// This bucket is not working, so it cannot be removed.
+    NotWorking(u32),
 }
 
 impl fmt::Display for Error {
@@ -36,6 +46,13 @@ impl fmt::Display for Error {
                  use lower weights or fewer virtual nodes",
                 Ring::MAX_VIRTUAL_NODES
             ),
+            Self::LoadLimit(percent) => write!(f, "a load limit of {percent}% cannot hold all keys; use at least 100"),
+            Self::NoLoad(name) => write!(f, "{name:?} has no load to release"),
+            Self::Capacity(capacity) => {
+                write!(f, "the capacity is {capacity}; use from the number of buckets to {}", Anchor::MAX_CAPACITY)
+            }
+            Self::Full => write!(f, "all buckets are working; a higher capacity would move most keys"),
+            Self::NotWorking(bucket) => write!(f, "bucket {bucket} is not working"),
         }
     }
 }

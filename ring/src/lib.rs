@@ -1,5 +1,12 @@
 //! Consistent hashing: maps keys to servers so that few keys move when a server joins or leaves.
 //!
+//! | Type | Use |
+//! | --- | --- |
+//! | [`Ring`] | Named, weighted members in any order; replicas in distinct failure domains |
+//! | [`BoundedLoads`] | A ring on which no member exceeds its share by more than a chosen factor |
+//! | [`Anchor`] | Numbered buckets without virtual nodes, for large clusters |
+//! | [`list::parse`] | Members from the text of a server list |
+//!
 //! ```
 //! use proofmark_ring::{Member, Ring};
 //!
@@ -9,7 +16,8 @@
 //!
 //! // Only the keys of the member that left have moved.
 //! assert!(before.handoffs(&after).all(|handoff| handoff.from.name() == "b:11211"));
-//! assert_eq!(before.owner(b"user:1").name(), after.owner(b"user:1").name());
+//! assert_eq!(before.owner(b"user:1").name(), "b:11211");
+//! assert_eq!(after.owner(b"user:1").name(), "a:11211");
 //! # Ok::<(), proofmark_ring::Error>(())
 //! ```
 //!
@@ -18,11 +26,18 @@
 //! Placement is the same on every platform and in every version. An algorithm that places any key differently gets a
 //! new type and a new name (see [`Ring::ALGORITHM`]). `tests/vectors.tsv` has golden vectors for other languages.
 
+mod anchor;
 mod arcs;
+mod bounded;
 mod error;
+pub mod list;
 mod member;
+mod preference;
+mod replicas;
 mod ring;
 
+pub use anchor::Anchor;
+pub use bounded::BoundedLoads;
 pub use error::Error;
 pub use member::Member;
 pub use ring::{Handoff, Ring};

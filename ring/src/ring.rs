@@ -1,6 +1,8 @@
 //! The ring of Karger et al., *Consistent Hashing and Random Trees* (1997).
 
 use crate::arcs::{Arcs, VirtualNode};
+use crate::preference::PreferenceList;
+use crate::replicas::Domains;
 use crate::{Error, Member, hash};
 use std::fmt::{self, Write};
 use std::ops::RangeInclusive;
@@ -15,6 +17,7 @@ pub struct Ring {
     members: Vec<Member>,
     nodes: Vec<VirtualNode>,
     arcs: Arcs,
+    domains: Domains,
 }
 
 /// An arc whose owner differs between two rings.
@@ -74,7 +77,7 @@ impl Ring {
 
     fn from_nodes(members: Vec<Member>, mut nodes: Vec<VirtualNode>) -> Self {
         nodes.sort_unstable();
-        Self { arcs: Arcs::new(&nodes), members, nodes }
+        Self { arcs: Arcs::new(&nodes), domains: Domains::new(&members), members, nodes }
     }
 
     /// Returns the members, sorted by name.
@@ -92,6 +95,28 @@ impl Ring {
     #[inline]
     pub fn owner_at(&self, position: u64) -> &Member {
         self.member(self.arcs.owner(position))
+    }
+
+    /// Returns all members, ordered by their distance from a key.
+    ///
+    /// The first is the owner. Each other one becomes the owner if those before it leave.
+    pub fn preference_list(&self, key: &[u8]) -> impl Iterator<Item = &Member> + use<'_> {
+        self.preference_list_at(hash(key)).map(|number| self.member(number))
+    }
+
+    /// Returns `count` distinct members for a key, or all members if there are fewer. The first is the owner.
+    ///
+    /// They are the first members of the [preference list](Ring::preference_list) that are in distinct failure domains.
+    /// If `count` exceeds [`Ring::domain_count`], no domain gets another replica while one with fewer has a member
+    /// left. A higher `count` only appends to the result.
+    pub fn replicas(&self, key: &[u8], count: usize) -> Vec<&Member> {
+        let replicas = self.domains.choose(self.preference_list_at(hash(key)), count);
+        replicas.map(|number| self.member(number)).collect()
+    }
+
+    /// Returns the number of failure domains. A member without a domain counts as one.
+    pub fn domain_count(&self) -> usize {
+        self.domains.count()
     }
 
     /// Returns the arcs with their owners, in ascending order from 0 to `u64::MAX`.
@@ -121,6 +146,10 @@ impl Ring {
             Some(Handoff { arc, from, to })
         });
         overlaps.filter(|handoff| handoff.from.name() != handoff.to.name())
+    }
+
+    pub(crate) fn preference_list_at(&self, position: u64) -> PreferenceList<'_> {
+        PreferenceList::new(&self.nodes, self.members.len(), position)
     }
 
     #[inline]
@@ -171,4 +200,48 @@ pub(crate) fn total_weight(members: &[Member]) -> u64 {
 
 fn fraction(arc: &RangeInclusive<u64>) -> f64 {
     ((arc.end() - arc.start()) as f64 + 1.0) / 2_f64.powi(64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Hashed positions almost never collide or tie, so these are chosen: adjacent, equidistant and around zero.
+    const POSITIONS: [u64; 7] = [0, 1, 4, 1 << 63, (1 << 63) + 2, u64::MAX - 1, u64::MAX];
+
+    #[test]
+    fn every_small_layout_follows_the_specification() {
+        let offsets = [0, 1, 2, 1_u64.wrapping_neg(), 2_u64.wrapping_neg()];
+        let landmarks = [0, 3, 1 << 62, 1 << 63, (1 << 63) + 3, 3 << 62];
+        let probes: Vec<u64> = landmarks.iter().flat_map(|at| offsets.map(|by| by.wrapping_add(*at))).collect();
+
+        for holders in [&[0][..], &[0, 0], &[0, 1], &[0, 1, 2], &[0, 1, 1, 2], &[0, 0, 1, 2]] {
+            let members: Vec<_> = (0..=holders[holders.len() - 1]).map(|n: u16| Member::new(n.to_string())).collect();
+            for layout in 0..POSITIONS.len().pow(holders.len() as u32) {
+                let position = |digit| POSITIONS[layout / POSITIONS.len().pow(digit) % POSITIONS.len()];
+                let nodes =
+                    (0..).zip(holders).map(|(digit, &member)| VirtualNode { position: position(digit), member });
+                let ring = Ring::from_nodes(members.clone(), nodes.collect());
+                let bounds = ring.arcs().flat_map(|(arc, _)| [*arc.start(), *arc.end()]);
+                for probe in bounds.chain(probes.iter().copied()) {
+                    let expected = by_distance(&ring.nodes, probe);
+                    assert_eq!(ring.arcs.owner(probe), expected[0], "{:?} at {probe}", ring.nodes);
+                    assert_eq!(ring.preference_list_at(probe).collect::<Vec<_>>(), expected, "{:?}", ring.nodes);
+                }
+            }
+        }
+    }
+
+    fn by_distance(nodes: &[VirtualNode], position: u64) -> Vec<u16> {
+        let distance = |at: u64| at.wrapping_sub(position).min(position.wrapping_sub(at));
+        let mut nodes = nodes.to_vec();
+        nodes.sort_by_key(|node| (distance(node.position), node.member));
+        let mut members = Vec::new();
+        for node in nodes {
+            if !members.contains(&node.member) {
+                members.push(node.member);
+            }
+        }
+        members
+    }
 }

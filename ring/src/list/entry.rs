@@ -1,0 +1,136 @@
+//! Reads one server from a line or from an nginx statement.
+
+use super::address::Address;
+use super::fields::{self, is_number, is_one_of, quote};
+use crate::Member;
+
+/// The meaning of a line or a statement.
+pub(super) enum Entry {
+    Server(Member),
+    Ignored(&'static str),
+}
+
+impl Entry {
+    pub(super) const NOT_A_SERVER: Self = Self::Ignored("not a server address");
+}
+
+/// The settings of a server that were read so far.
+#[derive(Default)]
+pub(super) struct Settings {
+    weight: Option<u32>,
+    domain: Option<String>,
+    /// The reason why the server takes no keys.
+    inactive: Option<&'static str>,
+}
+
+/// Reads `address [weight [domain]]`, `host port weight [domain]` or `address:weight [name]`, each with named fields.
+///
+/// A single word counts as an address only if `accept_word` is set or there is a named field.
+pub(super) fn plain(line: &str, accept_word: bool) -> Result<Entry, String> {
+    // A dash starts an item of a YAML list.
+    let mut words = fields::words(line).skip_while(|word| *word == "-");
+    let Some(mut address) = words.next().map_or(Ok(None), Address::parse)? else { return Ok(Entry::NOT_A_SERVER) };
+    let is_setting = |word: &str| word.split_once('=').is_some_and(|(key, _)| is_setting(key));
+    if address.is_word() && !accept_word && !fields::words(line).any(is_setting) {
+        return Ok(Entry::Ignored("not a server address (a name without a port or a dot needs weight=1)"));
+    }
+
+    let mut settings = Settings::default();
+    let mut positional = Vec::new();
+    for word in words {
+        if !settings.read_named(word)? {
+            positional.push(word);
+        }
+    }
+    let mut positional = positional.into_iter().peekable();
+    let name = if let Some(weight) = address.weight {
+        settings.set_weight(weight)?;
+        // twemproxy hashes the name that follows, so that the address can change.
+        positional.next().map_or_else(|| address.name(), str::to_lowercase)
+    } else {
+        if let Some(number) = positional.next_if(|word| address.lacks_port() && is_number(word)) {
+            if !positional.peek().is_some_and(|word| is_number(word)) && settings.weight.is_none() {
+                return Err(format!("{} may be a port or a weight; write host:port or weight=N", quote(number)));
+            }
+            address.set_port(number)?;
+        }
+        positional.next().map(|weight| settings.set_weight(weight)).transpose()?;
+        // A number here may be the rest of a weight such as 1,000.
+        positional.next_if(|word| !is_number(word)).map(|domain| settings.set_domain(domain)).transpose()?;
+        address.name()
+    };
+    match positional.next() {
+        Some(extra) => Err(format!("unexpected field {}; write host:port weight domain", quote(extra))),
+        None => settings.finish(name),
+    }
+}
+
+/// Reads the words after nginx's `server`.
+pub(super) fn nginx<'a>(mut words: impl Iterator<Item = &'a str>, accept_word: bool) -> Result<Entry, String> {
+    let address = words.next().map_or(Ok(None), Address::parse)?;
+    let Some(address) = address.filter(|address| accept_word || !address.is_word()) else {
+        return Ok(Entry::NOT_A_SERVER);
+    };
+    let mut settings = Settings::default();
+    address.weight.map(|weight| settings.set_weight(weight)).transpose()?;
+    for word in words {
+        if !settings.read_named(word)? {
+            return Err(format!("unknown parameter {}; write server host:port weight=N;", quote(word)));
+        }
+    }
+    settings.finish(address.name())
+}
+
+impl Settings {
+    /// Accepts `2`, and `2.0` or `2,00` as spreadsheets write it. `2.000` is refused, since it may mean 2000.
+    pub(super) fn set_weight(&mut self, field: &str) -> Result<(), String> {
+        let whole = [".0", ".00", ",0", ",00"].iter().find_map(|zeros| field.strip_suffix(zeros)).unwrap_or(field);
+        let Ok(weight) = whole.parse() else {
+            return Err(format!("the weight {} is not a whole number from 0 to {}", quote(field), u32::MAX));
+        };
+        self.weight.replace(weight).map_or(Ok(()), |_| Err("there are two weights; keep one".to_owned()))
+    }
+
+    pub(super) fn set_domain(&mut self, field: &str) -> Result<(), String> {
+        if !(1..=Member::MAX_NAME_LEN).contains(&field.len()) {
+            return Err(format!("the domain has {} bytes; use 1 to {}", field.len(), Member::MAX_NAME_LEN));
+        }
+        let domain = field.to_lowercase();
+        self.domain.replace(domain).map_or(Ok(()), |_| Err("there are two failure domains; keep one".to_owned()))
+    }
+
+    pub(super) fn finish(self, name: String) -> Result<Entry, String> {
+        if name.len() > Member::MAX_NAME_LEN {
+            return Err(format!("the name has {} bytes; use at most {}", name.len(), Member::MAX_NAME_LEN));
+        }
+        Ok(match (self.inactive, self.weight.unwrap_or(1), self.domain) {
+            (Some(reason), ..) => Entry::Ignored(reason),
+            (None, 0, _) => Entry::Ignored("the weight is 0"),
+            (None, weight, None) => Entry::Server(Member::new(name).with_weight(weight)),
+            (None, weight, Some(domain)) => Entry::Server(Member::new(name).with_weight(weight).with_domain(domain)),
+        })
+    }
+
+    /// Reads `key=value` or a flag. Returns `false` for any other word.
+    fn read_named(&mut self, word: &str) -> Result<bool, String> {
+        match word.split_once('=').map(|(key, value)| (key, value.trim_start_matches('"'))) {
+            Some((key, value)) if is_one_of(key, WEIGHT) => self.set_weight(value)?,
+            Some((key, value)) if is_one_of(key, DOMAIN) => self.set_domain(value)?,
+            Some((key, _)) if is_one_of(key, UNRELATED) => {}
+            Some((key, _)) => return Err(format!("unknown setting {}; use weight= or domain=", quote(key))),
+            None if is_one_of(word, &["down", "drain"]) => self.inactive = Some("the server is out of service"),
+            None if is_one_of(word, &["backup"]) => self.inactive = Some("the server is a backup"),
+            None => return Ok(is_one_of(word, &["resolve"])),
+        }
+        Ok(true)
+    }
+}
+
+fn is_setting(key: &str) -> bool {
+    is_one_of(key, WEIGHT) || is_one_of(key, DOMAIN)
+}
+
+pub(super) const WEIGHT: &[&str] = &["weight"];
+pub(super) const DOMAIN: &[&str] = &["domain", "failure_domain", "zone", "az", "rack"];
+/// Parameters of nginx that do not affect placement.
+const UNRELATED: &[&str] = &["max_conns", "max_fails", "fail_timeout", "slow_start", "route", "service"];
