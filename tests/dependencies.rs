@@ -118,6 +118,7 @@ const RULE: &[Row] = &[
         stateright: true,
     },
     Row { name: "proofmark-store-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
+    Row { name: "proofmark-ring-benches", ours: &["proofmark-ring"], stateright: false },
     // Another workspace of its own, with the libraries that it records.
     Row {
         name: "proofmark-raft-runs",
@@ -132,9 +133,10 @@ const RULE: &[Row] = &[
 ];
 
 /// Packages that are workspaces of their own, with their directories.
-const ALONE: [(&str, &str); 8] = [
+const ALONE: [(&str, &str); 9] = [
     ("proofmark-benches", "benches"),
     ("proofmark-store-benches", "benches"),
+    ("proofmark-ring-benches", "benches"),
     ("proofmark-raft-runs", "recorders"),
     ("proofmark-raft-rs", "recorders"),
     ("proofmark-openraft", "recorders"),
