@@ -1,4 +1,4 @@
-//! The command line of proofmark for its own models and its key-value store.
+//! The command line of proofmark for its own models, its key-value store and its consistent hashing.
 
 use std::process::ExitCode;
 
@@ -7,5 +7,16 @@ fn main() -> ExitCode {
     if let Some(code) = proofmark_mapping_kv::run_if_child() {
         return code;
     }
-    proofmark_harness::cli::main_with(proofmark::registry, &proofmark_kv::commands(), proofmark_kv::main)
+    let commands = [proofmark_kv::commands(), proofmark_ring_cli::commands()].concat();
+    proofmark_harness::cli::main_with(proofmark::registry, &commands, run_added_command)
+}
+
+/// Runs the command that the first argument names, which is not one of the harness.
+fn run_added_command() -> ExitCode {
+    let name = std::env::args_os().nth(1).unwrap_or_default();
+    if proofmark_ring_cli::commands().iter().any(|command| name == command.get_name()) {
+        proofmark_ring_cli::main()
+    } else {
+        proofmark_kv::main()
+    }
 }

@@ -10,6 +10,7 @@ use std::path::Path;
 const RULE: &[Row] = &[
     Row { name: "proofmark-core", ours: &[], stateright: false },
     Row { name: "proofmark-ring", ours: &[], stateright: false },
+    Row { name: "proofmark-ring-cli", ours: &["proofmark-ring", "proofmark-input"], stateright: false },
     Row { name: "proofmark-impl", ours: &["proofmark-core", "proofmark-ring"], stateright: false },
     Row { name: "proofmark-kv", ours: &["proofmark-core", "proofmark-impl", "proofmark-input"], stateright: false },
     // The sources of the lock table, compiled against other threads.
@@ -101,7 +102,14 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark",
-        ours: &["proofmark-vocabulary", "proofmark-models", "proofmark-mapping-*", "proofmark-harness", "proofmark-kv"],
+        ours: &[
+            "proofmark-vocabulary",
+            "proofmark-models",
+            "proofmark-mapping-*",
+            "proofmark-harness",
+            "proofmark-kv",
+            "proofmark-ring-cli",
+        ],
         stateright: false,
     },
     // A workspace of its own: nothing else builds it, and nothing may import it.
