@@ -1,4 +1,4 @@
-//! Mendelson et al., *AnchorHash: A Scalable Consistent Hash* (2021), in its array form.
+//! Mendelson et al., *`AnchorHash`: A Scalable Consistent Hash* (2021), in its array form.
 
 use crate::{Error, hash};
 

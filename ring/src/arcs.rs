@@ -31,7 +31,9 @@ impl Arcs {
         let unrolled = |node: VirtualNode, turns: i128| (i128::from(node.position) + (turns << 64), node.member);
         let following = distinct.map(|node| unrolled(node, 0)).chain([unrolled(nodes[0], 1)]);
 
-        let mut arcs = Self { ends: Vec::new(), owners: Vec::new(), index: Vec::new(), shift: 0 };
+        let most = nodes.len() + 1;
+        let mut arcs =
+            Self { ends: Vec::with_capacity(most), owners: Vec::with_capacity(most), index: Vec::new(), shift: 0 };
         let (mut position, mut member) = unrolled(last, -1);
         for (next_position, next_member) in following {
             let loses_tie = i128::from(next_member < member);

@@ -1,6 +1,6 @@
 //! Recognises addresses and gives each one a single spelling.
 
-use super::fields::{is_number, quote};
+use super::fields::{quote, whole_number};
 use std::net::Ipv6Addr;
 
 /// The first field of a server's line.
@@ -40,7 +40,7 @@ impl<'a> Address<'a> {
     }
 
     pub(super) fn set_port(&mut self, field: &str) -> Result<(), String> {
-        let port = field.parse().ok().filter(|&port| port > 0 && is_number(field));
+        let port = whole_number(field).filter(|&port| port > 0);
         let port = port.ok_or_else(|| format!("the port {} is not a number from 1 to 65535", quote(field)))?;
         match self.port.replace(port) {
             Some(other) if other != port => Err(format!("there are two ports, {other} and {port}; keep one")),

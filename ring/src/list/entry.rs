@@ -27,10 +27,10 @@ pub(super) struct Settings {
 ///
 /// A single word counts as an address only if `accept_word` is set or there is a named field.
 pub(super) fn plain(line: &str, accept_word: bool) -> Result<Entry, String> {
-    // A dash starts an item of a YAML list.
-    let mut words = fields::words(line).skip_while(|word| *word == "-");
+    // An item of a YAML list may be quoted as a whole.
+    let line = line.trim_start().strip_prefix("- ").map_or(line, fields::unquote);
+    let mut words = fields::words(line);
     let Some(mut address) = words.next().map_or(Ok(None), Address::parse)? else { return Ok(Entry::NOT_A_SERVER) };
-    let is_setting = |word: &str| word.split_once('=').is_some_and(|(key, _)| is_setting(key));
     if address.is_word() && !accept_word && !fields::words(line).any(is_setting) {
         return Ok(Entry::Ignored("not a server address (a name without a port or a dot needs weight=1)"));
     }
@@ -38,7 +38,8 @@ pub(super) fn plain(line: &str, accept_word: bool) -> Result<Entry, String> {
     let mut settings = Settings::default();
     let mut positional = Vec::new();
     for word in words {
-        if !settings.read_named(word)? {
+        // A port, a weight and a domain may follow. One more field is enough for the error.
+        if !settings.read_named(word)? && positional.len() < 4 {
             positional.push(word);
         }
     }
@@ -82,10 +83,8 @@ pub(super) fn nginx<'a>(mut words: impl Iterator<Item = &'a str>, accept_word: b
 }
 
 impl Settings {
-    /// Accepts `2`, and `2.0` or `2,00` as spreadsheets write it. `2.000` is refused, since it may mean 2000.
     pub(super) fn set_weight(&mut self, field: &str) -> Result<(), String> {
-        let whole = [".0", ".00", ",0", ",00"].iter().find_map(|zeros| field.strip_suffix(zeros)).unwrap_or(field);
-        let Ok(weight) = whole.parse() else {
+        let Some(weight) = fields::whole_number(field) else {
             return Err(format!("the weight {} is not a whole number from 0 to {}", quote(field), u32::MAX));
         };
         self.weight.replace(weight).map_or(Ok(()), |_| Err("there are two weights; keep one".to_owned()))
@@ -126,10 +125,11 @@ impl Settings {
     }
 }
 
-fn is_setting(key: &str) -> bool {
-    is_one_of(key, WEIGHT) || is_one_of(key, DOMAIN)
+fn is_setting(word: &str) -> bool {
+    word.split_once('=').is_some_and(|(key, _)| is_one_of(key, WEIGHT) || is_one_of(key, DOMAIN))
 }
 
+/// Names of settings and columns.
 pub(super) const WEIGHT: &[&str] = &["weight"];
 pub(super) const DOMAIN: &[&str] = &["domain", "failure_domain", "zone", "az", "rack"];
 /// Parameters of nginx that do not affect placement.

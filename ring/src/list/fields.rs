@@ -1,13 +1,23 @@
 //! Splits a line into fields. Separators and `#` have no meaning inside double quotes.
 
+use std::str::FromStr;
+
 /// Separators other than spaces, in the order in which a header is searched for them.
 pub(super) const DELIMITERS: [char; 4] = ['\t', ';', '|', ','];
 
-/// Removes a comment that starts with `#`, or with `//` at the start of a word.
+/// Removes a comment, which starts with `#` or `//` at the start of a word or after an nginx statement.
 pub(super) fn strip_comment(line: &str) -> &str {
-    let code = split(line, |c| c == '#').next().unwrap_or(line);
-    let starts_word = |at: &usize| code[..*at].chars().next_back().is_none_or(char::is_whitespace);
-    code.match_indices("//").map(|(at, _)| at).find(starts_word).map_or(code, |at| &code[..at])
+    let (mut quoted, mut at_boundary) = (false, true);
+    for (at, c) in line.char_indices() {
+        let rest = &line[at..];
+        let is_cell = || SPREADSHEET_ERRORS.iter().any(|error| rest.starts_with(error));
+        if at_boundary && (rest.starts_with("//") || c == '#' && !is_cell()) {
+            return &line[..at];
+        }
+        quoted ^= c == '"';
+        at_boundary = !quoted && (c.is_whitespace() || matches!(c, ';' | '{' | '}'));
+    }
+    line
 }
 
 /// Returns the fields that are not empty, whatever separates them.
@@ -21,7 +31,13 @@ pub(super) fn cells(line: &str, delimiter: char) -> impl Iterator<Item = &str> {
 }
 
 pub(super) fn is_number(field: &str) -> bool {
-    !field.is_empty() && field.bytes().all(|byte| byte.is_ascii_digit())
+    whole_number::<u128>(field).is_some()
+}
+
+/// Parses `2`, and `2.0` or `2,00` as spreadsheets write it. `2.000` is refused, since it may mean 2000.
+pub(super) fn whole_number<T: FromStr>(field: &str) -> Option<T> {
+    let digits = [".0", ".00", ",0", ",00"].iter().find_map(|zeros| field.strip_suffix(zeros)).unwrap_or(field);
+    digits.parse().ok()
 }
 
 pub(super) fn is_one_of(field: &str, names: &[&str]) -> bool {
@@ -42,6 +58,9 @@ fn split(line: &str, is_separator: impl Fn(char) -> bool) -> impl Iterator<Item 
     })
 }
 
-fn unquote(field: &str) -> &str {
+pub(super) fn unquote(field: &str) -> &str {
     field.trim_matches(|c: char| c.is_whitespace() || c == '"' || c == '\'')
 }
+
+/// Cells that look like comments. Treating them as such would silently drop the rest of the row.
+const SPREADSHEET_ERRORS: [&str; 7] = ["#N/A", "#DIV/0!", "#NAME?", "#NULL!", "#NUM!", "#REF!", "#VALUE!"];

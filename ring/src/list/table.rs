@@ -27,15 +27,17 @@ impl Header {
     /// Returns the layout and the titles of the columns that are not read, or `None` if the line is no header.
     pub(super) fn parse(line: &str) -> Result<Option<(Self, Vec<&str>)>, String> {
         let delimiter = DELIMITERS.into_iter().find(|&delimiter| line.trim().contains(delimiter));
-        let titles: Vec<_> = split(line, delimiter).take(MAX_COLUMNS).collect();
+        let mut titles: Vec<_> = split(line, delimiter).take(MAX_COLUMNS).collect();
+        while titles.pop_if(|title| title.is_empty()).is_some() {}
         let mut columns: Vec<_> = titles.iter().map(|title| Column::named(title)).collect();
-        let key = if columns.contains(&Some(Column::Address)) { None } else { Some(Column::Address) };
+        let name = if columns.contains(&Some(Column::Address)) { None } else { Some(Column::Address) };
         for column in columns.iter_mut().filter(|column| **column == Some(Column::Name)) {
-            *column = key;
+            *column = name;
         }
 
-        let is_unknown = |&(title, column): &(&str, &Option<Column>)| column.is_none() && !title.is_empty();
-        let unknown: Vec<_> = titles.iter().copied().zip(&columns).filter(is_unknown).map(|(title, _)| title).collect();
+        // Leading columns without a title are a margin or hold row numbers.
+        let named = titles.iter().zip(&columns).skip_while(|(title, _)| title.is_empty());
+        let unknown: Vec<_> = named.filter(|(_, column)| column.is_none()).map(|(&title, _)| title).collect();
         let has_data = unknown.iter().any(|title| is_number(title) || has_port(title));
         // Without delimiters, "Server list" is a title.
         let is_title = delimiter.is_none() && !unknown.is_empty() && columns.iter().flatten().count() == 1;
