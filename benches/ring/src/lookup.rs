@@ -37,26 +37,27 @@ pub fn report() {
         ("hashring", keys.rounds(|key| hashrings.0.get(&key), |at| hashrings.1.get(&at))),
         ("maglev", keys.rounds(|key| maglevs.0.get(key), |at| maglevs.1.get(&at))),
         ("jumphash", keys.rounds(|key| jumps.0.slot(&key, count), |at| jumps.1.slot(&at, count))),
-        ("Ring", keys.rounds(|key| ring.owner(key.as_bytes()), |at| ring.owner_at(at))),
     ];
+    let peers = contenders.len();
+    contenders.push(("Ring", keys.rounds(|key| ring.owner(key.as_bytes()), |at| ring.owner_at(at))));
     for (name, anchor) in &anchors {
         contenders.push((name, keys.rounds(|key| anchor.bucket(key.as_bytes()), |at| anchor.bucket_at(at))));
     }
 
-    // Rounds are short and interleaved, so other load on the machine affects all contenders alike.
+    // Rounds are short and interleaved, so other load on the machine affects all contenders alike. No
+    // contender runs twice in a row, which would let the branch predictor learn the keys.
     let mut best = vec![[f64::INFINITY; 3]; contenders.len()];
-    for _ in 0..ROUNDS {
+    for column in (0..3).cycle().take(3 * ROUNDS) {
         for ((_, rounds), best) in contenders.iter().zip(&mut best) {
-            for (round, best) in rounds.iter().zip(best) {
-                *best = best.min(round());
-            }
+            best[column] = best[column].min(rounds[column]());
         }
     }
 
-    println!("ns per lookup, and relative to hashring; minimum of {ROUNDS} rounds of {KEYS} keys\n");
+    let fastest_peer = |column: usize| best[..peers].iter().map(|times| times[column]).fold(f64::INFINITY, f64::min);
+    println!("ns per lookup, and relative to the fastest peer; minimum of {ROUNDS} rounds of {KEYS} keys\n");
     println!("| Contender | Default hash | XXH3 | Hashed before |\n| --- | ---: | ---: | ---: |");
     for ((name, _), times) in contenders.iter().zip(&best) {
-        let cells = [0, 1, 2].map(|i| format!("{:.1} ({:.2})", times[i], times[i] / best[0][i]));
+        let cells = [0, 1, 2].map(|i| format!("{:.1} ({:.2})", times[i], times[i] / fastest_peer(i)));
         println!("| {name} | {} |", cells.join(" | "));
     }
 }
@@ -88,7 +89,7 @@ fn time<K, T>(keys: &[K], lookup: impl Fn(&K) -> T) -> f64 {
 fn anchors(random: &mut fastrand::Rng) -> [(String, Anchor); 4] {
     [MEMBERS, MEMBERS * 11 / 10, MEMBERS * 2, MEMBERS * 10].map(|capacity| {
         let mut anchor = Anchor::new(capacity, capacity).expect("the capacity is within the limit");
-        let mut buckets = Vec::from_iter(0..capacity);
+        let mut buckets: Vec<_> = (0..capacity).collect();
         random.shuffle(&mut buckets);
         for &bucket in &buckets[MEMBERS as usize..] {
             anchor.remove(bucket).expect("the bucket is working");
@@ -97,6 +98,5 @@ fn anchors(random: &mut fastrand::Rng) -> [(String, Anchor); 4] {
     })
 }
 
-/// Too many for the branch predictor to learn.
 const KEYS: usize = 1 << 16;
 const ROUNDS: usize = 100;
