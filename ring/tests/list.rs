@@ -68,6 +68,7 @@ fn other_lines_are_reported() {
         assert_eq!(read(&format!("{line}\na:1 2")), ("a:1 2".into(), vec![1]), "{line}");
     }
     assert_eq!(read("host,memory\na:1,512\nTotal,512\nEnd"), ("a:1 1".into(), vec![1, 3, 4]));
+    assert_eq!(read("host weight failure domain\na:1 2 x"), ("a:1 2 x".into(), vec![1]));
     assert_eq!(parse("name,host\nx,a:1").unwrap().ignored[0].text, "name");
 }
 
@@ -151,7 +152,7 @@ proptest! {
 
     #[test]
     fn any_text_gives_valid_members_or_a_printable_error(
-        parts in prop::collection::vec(prop_oneof![fragments(), "[\n\r#/\"]", any::<char>().prop_map(String::from)], 0..12),
+        parts in prop::collection::vec(prop_oneof![fragments(), "[\n\r#/\"]", "(?s)."], 0..12),
     ) {
         match parse(&parts.concat()) {
             Err(error) => prop_assert!(!error.message.contains(char::is_control)),

@@ -39,8 +39,8 @@ impl Header {
         let named = titles.iter().zip(&columns).skip_while(|(title, _)| title.is_empty());
         let unknown: Vec<_> = named.filter(|(_, column)| column.is_none()).map(|(&title, _)| title).collect();
         let has_data = unknown.iter().any(|title| is_number(title) || has_port(title));
-        // Without delimiters, "Server list" is a title.
-        let is_title = delimiter.is_none() && !unknown.is_empty() && columns.iter().flatten().count() == 1;
+        // Without delimiters, an unknown word may belong to a title ("Server list") or to the next column.
+        let is_title = delimiter.is_none() && !unknown.is_empty();
         if !columns.contains(&Some(Column::Address)) || has_data || is_title {
             return Ok(None);
         }
