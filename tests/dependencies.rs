@@ -10,6 +10,7 @@ use std::path::Path;
 const RULE: &[Row] = &[
     Row { name: "proofmark-core", ours: &[], stateright: false },
     Row { name: "proofmark-ring", ours: &[], stateright: false },
+    Row { name: "proofmark-ring-cli", ours: &["proofmark-ring", "proofmark-input"], stateright: false },
     Row { name: "proofmark-impl", ours: &["proofmark-core", "proofmark-ring"], stateright: false },
     Row { name: "proofmark-kv", ours: &["proofmark-core", "proofmark-impl", "proofmark-input"], stateright: false },
     // The sources of the lock table, compiled against other threads.
@@ -101,7 +102,14 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark",
-        ours: &["proofmark-vocabulary", "proofmark-models", "proofmark-mapping-*", "proofmark-harness", "proofmark-kv"],
+        ours: &[
+            "proofmark-vocabulary",
+            "proofmark-models",
+            "proofmark-mapping-*",
+            "proofmark-harness",
+            "proofmark-kv",
+            "proofmark-ring-cli",
+        ],
         stateright: false,
     },
     // A workspace of its own: nothing else builds it, and nothing may import it.
@@ -118,6 +126,7 @@ const RULE: &[Row] = &[
         stateright: true,
     },
     Row { name: "proofmark-store-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
+    Row { name: "proofmark-ring-benches", ours: &["proofmark-ring"], stateright: false },
     // Another workspace of its own, with the libraries that it records.
     Row {
         name: "proofmark-raft-runs",
@@ -132,9 +141,10 @@ const RULE: &[Row] = &[
 ];
 
 /// Packages that are workspaces of their own, with their directories.
-const ALONE: [(&str, &str); 8] = [
+const ALONE: [(&str, &str); 9] = [
     ("proofmark-benches", "benches"),
     ("proofmark-store-benches", "benches"),
+    ("proofmark-ring-benches", "benches"),
     ("proofmark-raft-runs", "recorders"),
     ("proofmark-raft-rs", "recorders"),
     ("proofmark-openraft", "recorders"),
