@@ -1,0 +1,100 @@
+//! The time for which the store and the lock service are unavailable after the crash of their leader.
+
+mod cluster;
+
+use crate::table::{Summary, print_head, print_row};
+use anyhow::{Context, Result};
+use cluster::Cluster;
+use proofmark_core::NodeId;
+use proofmark_impl::kv::{Client, ClientOptions, Protocol};
+use proofmark_impl::locks::client as locks;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+use tokio::time::{sleep, timeout};
+
+#[derive(clap::Args)]
+pub struct Options {
+    /// The number of crashes for each row
+    #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..))]
+    rounds: u32,
+    /// The parent of the data directories. The system's temporary directory is no default, because it may be in memory
+    #[arg(long, default_value = ".")]
+    directory: PathBuf,
+}
+
+/// The seconds from a crash until a new leader is known, a put has succeeded, and a lock is acquired.
+type Delays = [f64; 3];
+
+pub fn run(options: &Options) -> Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let mut results = Vec::new();
+    for protocol in [Protocol::Raft, Protocol::Paxos] {
+        let (mut with, mut without) = (Vec::new(), Vec::new());
+        for _ in 0..options.rounds {
+            for (probe_period, rounds) in [(None, &mut with), (Some(Duration::ZERO), &mut without)] {
+                let mut cluster = Cluster::start(protocol, probe_period, &options.directory)?;
+                let measured = runtime.block_on(async { timeout(ROUND_LIMIT, measure(&mut cluster)).await });
+                // The failure of a node explains that of a client.
+                cluster.stop()?;
+                let delays = measured.context("the cluster did not elect a leader in time")??;
+                eprintln!("{protocol}, probe period {probe_period:?}: {delays:.3?}");
+                rounds.push(delays);
+            }
+        }
+        results.push((protocol, summaries(&with), summaries(&without)));
+    }
+    print_head(&["seconds after the crash: median (range)", "new leader", "first put", "first lock"]);
+    for (protocol, with, without) in results {
+        let cell = |Summary { least, median, most }| format!("{median:.2} ({least:.2} to {most:.2})");
+        print_row([format!("{protocol}, with the detector")].into_iter().chain(with.map(cell)));
+        print_row([format!("{protocol}, without")].into_iter().chain(without.map(cell)));
+        let ratios = with.iter().zip(without).map(|(with, without)| format!("{:.2}", with.median / without.median));
+        print_row([format!("{protocol}, ratio")].into_iter().chain(ratios));
+    }
+    Ok(())
+}
+
+/// Crashes the leader while clients are connected to it. They send their requests at once, and retry by themselves.
+async fn measure(cluster: &mut Cluster) -> Result<Delays> {
+    let store = Client::new(cluster.addresses(), ClientOptions::default());
+    store.put("key", "before").await?;
+    let session = locks::Client::connect(cluster.addresses(), locks::Options::default()).await?;
+    session.lock("before").await?.release().await?;
+    // The random part keeps the crash independent of heartbeats and probes.
+    sleep(SETTLING.mul_f64(rand::random_range(1.0..1.5))).await;
+    let old = leader(cluster, None).await;
+
+    let crash = Instant::now();
+    cluster.crash(old)?;
+    let elapsed = || crash.elapsed().as_secs_f64();
+    let (elected, put, locked) = tokio::join!(
+        async {
+            leader(cluster, Some(old)).await;
+            elapsed()
+        },
+        async { store.put("key", "after").await.map(|_| elapsed()) },
+        async { session.lock("after").await.map(|_| elapsed()) },
+    );
+    Ok([elected, put?, locked?])
+}
+
+/// Polls a running node until it names a leader other than `old`.
+async fn leader(cluster: &Cluster, old: Option<NodeId>) -> NodeId {
+    let client = Client::new(cluster.addresses().take(1), ClientOptions::default());
+    loop {
+        let leader = client.status().await.ok().and_then(|status| status.log.leader);
+        match leader {
+            Some(leader) if Some(leader) != old => return leader,
+            _ => sleep(POLL).await,
+        }
+    }
+}
+
+fn summaries(rounds: &[Delays]) -> [Summary; 3] {
+    std::array::from_fn(|column| Summary::of(rounds.iter().map(|delays| delays[column])))
+}
+
+/// The shortest time in which the cluster runs undisturbed before the crash.
+const SETTLING: Duration = Duration::from_secs(1);
+const POLL: Duration = Duration::from_millis(5);
+const ROUND_LIMIT: Duration = Duration::from_mins(1);

@@ -1,0 +1,24 @@
+//! Benchmarks of the failure detector, and of the failover that it triggers. `docs/BENCHMARKS.md` describes the method.
+
+mod failover;
+mod simulate;
+mod table;
+
+use anyhow::Result;
+use clap::Parser;
+
+/// Measure the failure detector. Tables go to standard output, progress to standard error
+#[derive(Parser)]
+enum Suite {
+    /// Simulated clusters with message loss, pauses and crashes, compared with foca
+    Simulate(simulate::Options),
+    /// The crash of the store's leader on loopback, with and without the detector
+    Failover(failover::Options),
+}
+
+fn main() -> Result<()> {
+    match Suite::parse() {
+        Suite::Simulate(options) => simulate::run(&options),
+        Suite::Failover(options) => failover::run(&options),
+    }
+}
