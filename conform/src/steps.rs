@@ -115,7 +115,7 @@ pub trait Protocol: Clone + Send + Sync + 'static {
     }
 
     /// Returns whether a node takes the steps of a process of the model. By default, each runs the one with its number.
-    fn runs(node: NodeId, process: usize) -> bool {
+    fn runs(&self, node: NodeId, process: usize) -> bool {
         node.index() == process
     }
 

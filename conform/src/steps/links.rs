@@ -22,7 +22,7 @@ use std::time::Instant;
 
 /// Returns the number of steps that are not decided, with the reason.
 pub(super) fn undecided(steps: u64) -> BTreeMap<&'static str, u64> {
-    let reason = "the model has no room for so many terms, entries or messages";
+    let reason = "the model has no room for numbers this large";
     (steps > 0).then_some((reason, steps)).into_iter().collect()
 }
 

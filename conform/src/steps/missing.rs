@@ -92,7 +92,7 @@ impl<P: Protocol> Judge<P> {
         let after = self.model.next_state(state, action.clone()).filter(|after| after != state);
         after
             .and_then(|after| self.model.scene(state, action, &after).process)
-            .is_some_and(|process| P::runs(id, process))
+            .is_some_and(|process| self.code.protocol.runs(id, process))
     }
 }
 

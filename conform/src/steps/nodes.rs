@@ -30,6 +30,11 @@ impl<'a, C: Core> Nodes<'a, C> {
         Some((before, step))
     }
 
+    /// Returns the code of a node that is up.
+    pub(super) fn core(&self, node: NodeId) -> Option<&C> {
+        self.all.get(node.index())?.core()
+    }
+
     /// Returns the nodes as they are now.
     pub(super) fn into_all(self) -> Vec<Node<C>> {
         self.all.iter().map(|node| (**node).clone()).collect()

@@ -256,7 +256,12 @@ fn strays<P: Protocol>(cluster: &Cluster<P>, events: &[(Time, Event<P::Core>)]) 
     let starts: Vec<_> = nodes.starts().map(|start| (Time::default(), start)).collect();
     let (mut in_flight, mut happened) = (Vec::new(), Vec::new());
     for (clock, event) in starts.iter().chain(events) {
-        if matches!(event, Event::Receive(message) if !in_flight.contains(message)) {
+        let is_possible = match event {
+            Event::Receive(message) => in_flight.contains(message),
+            Event::Request(node, request) => nodes.core(*node).is_some_and(|core| P::is_possible(core, request)),
+            _ => true,
+        };
+        if !is_possible {
             continue;
         }
         let Some((before, step)) = nodes.take(*clock, event) else { continue };

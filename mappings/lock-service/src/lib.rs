@@ -133,21 +133,7 @@ impl Protocol for LockService {
         world.allows(*event)
     }
 
-    /// Shrinking a run tries events that have become impossible. They are no steps of the code.
-    fn fitted(
-        &self,
-        _: Time,
-        before: &Node<World>,
-        event: &Event<World>,
-        _: &Node<World>,
-        _: &[Envelope<Never>],
-    ) -> Option<Self> {
-        let is_impossible =
-            matches!((before.core(), event), (Some(world), Event::Request(_, event)) if !world.allows(*event));
-        (!is_impossible).then(|| self.clone())
-    }
-
-    fn runs(_: NodeId, _: usize) -> bool {
+    fn runs(&self, _: NodeId, _: usize) -> bool {
         true
     }
 
