@@ -79,9 +79,9 @@ pub struct Message {
 #[non_exhaustive]
 pub enum Kind {
     /// Asks the target for an `Ack`.
-    Ping(ProbeId),
+    Ping(ProbeId, Stage),
     /// The target's answer. A helper passes it on to the origin.
-    Ack(ProbeId),
+    Ack(ProbeId, Stage),
     /// Asks a helper to ping the target, and to wait this long for the answer.
     PingRequest(ProbeId, Duration),
     /// The helper has got no answer. This shows the origin that its own connections work.
@@ -90,6 +90,15 @@ pub enum Kind {
     Gossip,
     /// Carries all members, and asks for those of the receiver.
     Sync,
+}
+
+/// The stage of a probe in which a ping was sent. Only answers from the first one measure a round trip.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Stage {
+    /// The origin's first ping.
+    Direct,
+    /// The pings after its timeout: those of the helpers, and the origin's second one.
+    Indirect,
 }
 
 /// The identifier of a probe. It tells a helper all that it needs, so helpers keep no state.

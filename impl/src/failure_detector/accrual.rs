@@ -80,7 +80,9 @@ mod tests {
 
     fn of(window: usize, millis: &[u64]) -> Accrual {
         let mut accrual = Accrual::new(window);
-        millis.iter().for_each(|&wait| accrual.record(Duration::from_millis(wait)));
+        for &wait in millis {
+            accrual.record(Duration::from_millis(wait));
+        }
         accrual
     }
 

@@ -2,7 +2,7 @@
 
 use super::gossip::News;
 use super::members::Suspicion;
-use super::{Accrual, Change, Config, Join, Kind, Member, Message, Outbox, Probe, Settings, Status, Timer};
+use super::{Accrual, Change, Config, Join, Kind, Member, Message, Outbox, Probe, Settings, Stage, Status, Timer};
 use fastrand::Rng;
 use proofmark_core::{Core, Effects, Input, Never, NodeId, Time, Wait};
 use std::collections::BTreeMap;
@@ -122,15 +122,16 @@ impl Detector {
             self.hear(rumour, out);
         }
         match kind {
-            Kind::Ping(id) => self.send(from, Kind::Ack(id), out),
-            Kind::Ack(id) if id.origin == self.id => self.handle_ack(from, id, out),
-            Kind::Ack(id) => {
+            Kind::Ping(id, stage) => self.send(from, Kind::Ack(id, stage), out),
+            Kind::Ack(id, stage) if id.origin == self.id => self.handle_ack(id, stage, out),
+            Kind::Ack(id, _) => {
                 out.disarm(Timer::Help(id));
-                self.send(id.origin, Kind::Ack(id), out);
+                self.send(id.origin, kind, out);
             }
             Kind::PingRequest(id, timeout) => {
-                out.arm(Timer::Help(id), Wait::of(timeout));
-                self.send(id.target, Kind::Ping(id), out);
+                let longest = self.settings.ping_timeout.most * self.settings.slowdown;
+                out.arm(Timer::Help(id), Wait::of(timeout.min(longest)));
+                self.send(id.target, Kind::Ping(id, Stage::Indirect), out);
             }
             Kind::Nack(id) => self.handle_nack(from, id),
             Kind::Gossip => {}

@@ -3,7 +3,7 @@
 //! One timer serves all stages of a probe. So a node that was paused still gives each stage its full time.
 
 use super::node::sample;
-use super::{Bug, Claim, Detector, Kind, Outbox, ProbeId, Rumour, Status, Timer};
+use super::{Bug, Claim, Detector, Kind, Outbox, ProbeId, Rumour, Stage, Status, Timer};
 use proofmark_core::{NodeId, Time, Wait};
 use std::time::Duration;
 
@@ -56,7 +56,7 @@ impl Detector {
         self.probes += 1;
         let (id, timeout) = (ProbeId { origin: self.id, target, number: self.probes }, self.ping_timeout());
         self.probe = Some(Probe { id, begun: out.now, timeout, helpers: None, has_nack: false });
-        self.send(target, Kind::Ping(id), out);
+        self.send(target, Kind::Ping(id, Stage::Direct), out);
         out.arm(Timer::Probe, Wait::of(timeout));
     }
 
@@ -66,6 +66,8 @@ impl Detector {
         measured.unwrap_or(self.settings.period / 3).clamp(least, most) * self.slowdown
     }
 
+    /// Unlike in SWIM, the target is pinged again too. One lost packet is the usual cause, and small clusters have few
+    /// helpers.
     fn ask_helpers(&mut self, probe: &Probe, out: &mut Outbox) {
         let can_help = |&node: &NodeId| node != probe.id.target && self.status(node) == Some(Status::Alive);
         let count = if self.settings.planted.is(Bug::AsksNobody) { 0 } else { self.settings.helpers };
@@ -73,6 +75,7 @@ impl Detector {
         for &helper in &helpers {
             self.send(helper, Kind::PingRequest(probe.id, probe.timeout), out);
         }
+        self.send(probe.id.target, Kind::Ping(probe.id, Stage::Indirect), out);
         out.arm(Timer::Probe, Wait::of(2 * probe.timeout));
         self.probe = Some(Probe { helpers: Some(helpers), ..*probe });
     }
@@ -87,10 +90,10 @@ impl Detector {
         self.send(target, Kind::Gossip, out);
     }
 
-    pub(super) fn handle_ack(&mut self, from: NodeId, id: ProbeId, out: &mut Outbox) {
+    pub(super) fn handle_ack(&mut self, id: ProbeId, stage: Stage, out: &mut Outbox) {
         let counts = |probe: &&Probe| probe.id == id || self.settings.planted.is(Bug::OldAckCounts);
         let Some(probe) = self.probe.as_ref().filter(counts) else { return };
-        if from == id.target && self.settings.phi.is_some() {
+        if stage == Stage::Direct && self.settings.phi.is_some() {
             self.round_trips.record(out.now - probe.begun);
         }
         self.slowdown = (self.slowdown - 1).max(1);
