@@ -13,6 +13,7 @@ pub mod paxos;
 mod planted;
 pub mod raft;
 pub mod replicated;
+pub mod sharding;
 mod sync;
 pub mod two_phase;
 #[cfg(feature = "wal")]

@@ -1,25 +1,43 @@
 //! Effects of a core that runs inside another core.
 
 use proofmark_core::{Core, Effects, Log, Output};
+use std::convert::identity;
 use std::io;
+
+/// Functions that turn the messages, records and timers of an inner core into those of the outer one.
+pub(crate) struct Names<M, R, T> {
+    pub(crate) message: M,
+    pub(crate) record: R,
+    pub(crate) timer: T,
+}
+
+/// Calls [`pass_on_as`] for cores with the same messages and records.
+pub(crate) fn pass_on<I: Core, O: Core<Message = I::Message, Record = I::Record>>(
+    inner: Effects<I>,
+    outer: &mut Effects<O>,
+    timer: impl Fn(I::Timer) -> O::Timer,
+    reply: impl FnMut(I::Reply, &mut Effects<O>),
+) {
+    pass_on_as(inner, outer, &Names { message: identity, record: identity, timer }, reply);
+}
 
 /// Adds the effects of an inner core to those of the outer one. Messages that wait for records still do so. Replies go
 /// to `reply` at once, so they must not depend on the records.
-pub(crate) fn pass_on<I: Core, O: Core<Message = I::Message, Record = I::Record>>(
+pub(crate) fn pass_on_as<I: Core, O: Core>(
     mut inner: Effects<I>,
     outer: &mut Effects<O>,
-    name: impl Fn(I::Timer) -> O::Timer,
+    names: &Names<impl Fn(I::Message) -> O::Message, impl Fn(I::Record) -> O::Record, impl Fn(I::Timer) -> O::Timer>,
     mut reply: impl FnMut(I::Reply, &mut Effects<O>),
 ) {
     let early = inner.take_early();
-    let late = inner.release(&mut Records(outer)).unwrap_or_default();
+    let late = inner.release(&mut Records(outer, &names.record)).unwrap_or_default();
     for (outputs, is_early) in [(early, true), (late, false)] {
         for output in outputs {
             match output {
-                Output::Send { to, message } if is_early => outer.push_early(to, message),
-                Output::Send { to, message } => outer.push(Output::Send { to, message }),
-                Output::Arm { timer, wait } => outer.push(Output::Arm { timer: name(timer), wait }),
-                Output::Disarm(timer) => outer.push(Output::Disarm(name(timer))),
+                Output::Send { to, message } if is_early => outer.push_early(to, (names.message)(message)),
+                Output::Send { to, message } => outer.push(Output::Send { to, message: (names.message)(message) }),
+                Output::Arm { timer, wait } => outer.push(Output::Arm { timer: (names.timer)(timer), wait }),
+                Output::Disarm(timer) => outer.push(Output::Disarm((names.timer)(timer))),
                 Output::Reply(inner) => reply(inner, outer),
             }
         }
@@ -27,11 +45,11 @@ pub(crate) fn pass_on<I: Core, O: Core<Message = I::Message, Record = I::Record>
 }
 
 /// The records of the outer core, as the log of the inner one.
-struct Records<'a, O: Core>(&'a mut Effects<O>);
+struct Records<'a, O: Core, F>(&'a mut Effects<O>, F);
 
-impl<O: Core> Log<O::Record> for Records<'_, O> {
-    fn append(&mut self, records: &[O::Record]) -> io::Result<()> {
-        records.iter().cloned().for_each(|record| self.0.push_record(record));
+impl<R: Clone, O: Core, F: Fn(R) -> O::Record> Log<R> for Records<'_, O, F> {
+    fn append(&mut self, records: &[R]) -> io::Result<()> {
+        records.iter().cloned().for_each(|record| self.0.push_record(self.1(record)));
         Ok(())
     }
 
