@@ -41,6 +41,8 @@ pub fn registry() -> Registry {
         .system_row(proofmark_mapping_raft::row())
         .system_row(proofmark_mapping_paxos::row())
         .system_row(proofmark_mapping_lock_service::row())
+        .system_row(proofmark_mapping_sharding::row())
+        .system_row(proofmark_mapping_failure_detector::row())
         .service_row(proofmark_mapping_kv::row())
         .service_row(proofmark_mapping_kv::lock_row())
         .traces("raft", RaftTraces)
