@@ -1,4 +1,4 @@
-//! Benchmarks of the failure detector, and of the failover that it triggers. `docs/BENCHMARKS.md` describes the method.
+//! Benchmarks of the failure detector, and of the failover that it triggers. `docs/FAILURE_DETECTOR.md` has the method.
 
 mod failover;
 mod simulate;
