@@ -59,7 +59,9 @@ const WHOLE: &[(&str, &[&str])] = &[
             "the cell is what the log says",
         ],
     ),
+    ("failure-detector.cluster", &["no rumour is ahead of its member"]),
     ("sharding", &["a read misses no acknowledged write"]),
+    ("sharding.cluster", &["an acknowledged write is kept, once", "at most one shard holds an arc"]),
     (
         "lock-table",
         &[
@@ -91,6 +93,8 @@ const NEVER: &[(&str, &[&str])] = &[
     ("raft", &["AnswerReadIndex", "HandleReadIndex", "HandleReadIndexResponse", "LeaseRead", "ServeRead"]),
     ("lock-table.cluster", &["Crash", "Fire", "Receive", "Restart", "Torn"]),
     ("lock-service.cluster", &["Crash", "Fire", "Lose", "Receive", "Restart", "Sync"]),
+    ("sharding.cluster", &["Sync"]),
+    ("failure-detector.cluster", &["Sync"]),
 ];
 
 /// The claims whose parts are false behind more states than are looked at.
