@@ -66,7 +66,7 @@ pub struct Ticket {
     pub number: u64,
 }
 
-/// The refusal of a write after which its key would exceed [`Settings::entry_bytes`]. The write never takes effect.
+/// The refusal of a command whose key or answer would exceed [`Settings::entry_bytes`]. It never takes effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TooLarge;
 

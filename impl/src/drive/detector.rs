@@ -54,7 +54,10 @@ impl Hosted {
                 Output::Arm { timer, wait } => self.timers.arm(timer, Instant::now(), wait),
                 Output::Disarm(timer) => self.timers.disarm(&timer),
                 Output::Reply(Change { node, status }) => {
-                    tracing::info!("node {node} is {status}");
+                    // That would read as if the node had left the service.
+                    if status != Status::Removed {
+                        tracing::info!("failure detector: node {node} is {status}");
+                    }
                     dead.extend((status == Status::Dead).then_some(node));
                 }
             }

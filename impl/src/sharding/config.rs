@@ -2,6 +2,8 @@
 
 use super::{Bug, View};
 use crate::Planted;
+use crate::replicated::ConfigError;
+use crate::replicated::settings::{POSITIVE, check};
 use proofmark_core::NodeId;
 use std::num::NonZeroUsize;
 use std::time::Duration;
@@ -24,7 +26,7 @@ pub struct Settings {
     /// The time after which a message without an answer is repeated.
     pub retry: Duration,
     /// The number of retries without an answer after which the other side seems to be down. If there is a later view, a
-    /// donor then aborts its handoff, and a router tries the owner in that view.
+    /// donor then aborts its handoff, and a router tries the next owner.
     pub patience: u32,
     /// The number of retries after which a router gives a command up. `None` means never.
     pub attempts: Option<u32>,
@@ -34,14 +36,28 @@ pub struct Settings {
     pub batch_keys: NonZeroUsize,
     /// The bytes of each of these two parts. The last key may exceed them.
     pub batch_bytes: u64,
-    /// The greatest size of a key's [`Entry`](super::Entry).
+    /// The greatest size of a key's [`Entry`](super::Entry), and of the answer to a query.
     pub entry_bytes: u64,
     /// The planted bug.
     pub planted: Planted<Bug>,
 }
 
+impl Settings {
+    /// Checks that the settings can work on the driver, whose frames have 4 MiB.
+    ///
+    /// # Errors
+    /// The first setting that is wrong.
+    pub fn validate(&self) -> Result<(), ConfigError> {
+        let half_a_copy = self.batch_bytes.saturating_add(self.entry_bytes);
+        let rules = [
+            (!self.retry.is_zero(), "retry", POSITIVE),
+            (half_a_copy <= 3 << 19, "entry_bytes", "and `batch_bytes` must not exceed 1.5 MiB together"),
+        ];
+        check("sharding", &rules)
+    }
+}
+
 impl Default for Settings {
-    /// The largest copy then has 2.5 MiB, which fits into a frame of the driver.
     fn default() -> Self {
         Self {
             retry: Duration::from_millis(100),

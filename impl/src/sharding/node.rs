@@ -1,6 +1,6 @@
 //! A shard, a router and a replica of the views, as one service.
 
-use super::{Call, Config, Key, Message, Phase, Publish, Published, Record, Router, RouterConfig, Shard, Views};
+use super::{Call, Config, Key, Message, Phase, Publish, Published, Record, Router, RouterConfig, Shard, View, Views};
 use crate::replicated::nested::{Names, pass_on_as};
 use crate::replicated::{self, Operation, Proposal, ReplicatedLog, Response, Server, Service, StateMachine, Status};
 use proofmark_core::{Core, Effects, Input, NodeId, Time, Wait};
@@ -34,7 +34,7 @@ pub enum Command<C> {
     /// Publishes the next view. Only the leader takes this. All owners must be members of the log.
     Publish(Published),
     /// Begins to change the members of the log. Only the leader takes this. Repeat it until [`Progress::log`] has them.
-    /// Remove a node only when it is settled and owns nothing.
+    /// Remove a node only when it is settled in a view that gives it nothing. The leader cannot check the first.
     SetMembers {
         /// The nodes that vote.
         voters: BTreeSet<NodeId>,
@@ -93,7 +93,12 @@ impl<L: ReplicatedLog<Proposal<Publish>>, S: StateMachine + Default> Core for No
     type Reply = Response<Outcome<S::Output>>;
     type Timer = NodePart<L::Timer, super::ArcId, ()>;
 
+    /// # Panics
+    /// If [`Settings::validate`](super::Settings::validate) fails, or the configuration of the log is invalid.
     fn recover(config: &Self::Config, records: &[Self::Record]) -> (Self, Effects<Self>) {
+        if let Err(error) = config.shard.settings.validate() {
+            panic!("{error}");
+        }
         let (mut of_log, mut of_shard, mut of_router) = (Vec::new(), Vec::new(), Vec::new());
         for record in records.iter().cloned() {
             match record {
@@ -105,8 +110,12 @@ impl<L: ReplicatedLog<Proposal<Publish>>, S: StateMachine + Default> Core for No
         let server = replicated::Config { id: config.shard.id, log: config.log.clone(), snapshot_every: u64::MAX };
         let (views, from_views) = Server::recover(&server, &of_log);
         let (shard, from_shard) = Shard::recover(&config.shard, &of_shard);
-        let view = Published { number: shard.newest(), view: shard.views[shard.newest() as usize].clone() };
-        let (router, from_router) = Router::recover(&RouterConfig { view, settings: shard.settings }, &of_router);
+        // A node that is joining knows no members yet.
+        let Status { voters, learners, .. } = views.status();
+        let is_gone = |owner: &NodeId| !voters.is_empty() && !voters.contains(owner) && !learners.contains(owner);
+        let gone = shard.views.iter().flat_map(View::owners).copied().filter(is_gone).collect();
+        let router = RouterConfig { views: shard.views.clone(), gone, settings: shard.settings };
+        let (router, from_router) = Router::recover(&router, &of_router);
         let (mut node, mut effects) = (Self { views, shard, router }, Effects::none());
         Self::after_shard(from_shard, &mut effects);
         Self::after_router(from_router, &mut effects);
@@ -203,7 +212,7 @@ impl<L: ReplicatedLog<Proposal<Publish>>, S: StateMachine + Default> Node<L, S> 
             }
             Command::SetMembers { voters, learners } => {
                 let is_left_out = |owner: &&NodeId| !voters.contains(owner) && !learners.contains(owner);
-                match self.router.newest().view.owners().iter().find(is_left_out) {
+                match self.newest().view.owners().iter().find(is_left_out) {
                     Some(owner) => {
                         done(Outcome::Rejected(format!("node {owner} owns arcs; publish a view without it")))
                     }
@@ -227,10 +236,15 @@ impl<L: ReplicatedLog<Proposal<Publish>>, S: StateMachine + Default> Node<L, S> 
         Some(format!("node {stranger} is not a member of the log; add it first"))
     }
 
+    fn newest(&self) -> Published {
+        let number = self.shard.newest();
+        Published { number, view: self.shard.views[number as usize].clone() }
+    }
+
     fn progress(&self) -> Progress {
         let held = self.shard.arcs.iter().filter(|arc| arc.role.phase == Phase::Serving);
         Progress {
-            newest: self.router.newest().clone(),
+            newest: self.newest(),
             is_settled: self.shard.is_settled(),
             keys: held.map(|arc| arc.entries.len() as u64).sum(),
             log: self.status(),
@@ -269,7 +283,7 @@ impl<L: ReplicatedLog<Proposal<Publish>>, S: StateMachine + Default> Node<L, S> 
 
     fn after_router(inner: Effects<Router<S>>, effects: &mut Effects<Self>) {
         let names = Names { message: Self::addressed, record: NodePart::Router, timer: NodePart::Router };
-        let too_large = |_| Outcome::Rejected("the key's state would exceed the size limit".to_owned());
+        let too_large = |_| Outcome::Rejected("the key's state or the answer would exceed the size limit".to_owned());
         pass_on_as(inner, effects, &names, |reply, effects| {
             effects.push_early_reply(map(reply, |result| result.map_or_else(too_large, Outcome::Applied)));
         });

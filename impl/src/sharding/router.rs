@@ -1,10 +1,10 @@
 //! A router: sends commands to the owners of their keys until they are answered.
 
-use super::{Bug, Key, Message, Published, Settings, Ticket, TooLarge};
+use super::{Bug, Key, Message, Published, Settings, Ticket, TooLarge, View};
 use crate::replicated::{Operation, Response, StateMachine};
 use proofmark_core::{Core, Effects, Input, NodeId, Time, Wait};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// A node that takes commands of clients. It sends one at a time for each key, so that shards need to remember only the
 /// last. It answers with *done* or, when it gives up, *unknown*.
@@ -15,8 +15,8 @@ use std::collections::{BTreeMap, VecDeque};
 pub struct Router<S: StateMachine> {
     settings: Settings,
     last_ticket: Ticket,
-    /// The newest view that it was told of. It is used only for arcs whose owner does not answer.
-    newest: Published,
+    /// The views that it was told of, by their numbers. They are used only if an owner does not answer.
+    views: Vec<View>,
     routes: Vec<Route>,
     queues: BTreeMap<Key, Queue<S::Command>>,
 }
@@ -24,8 +24,10 @@ pub struct Router<S: StateMachine> {
 /// The configuration of a router.
 #[derive(Clone, Debug)]
 pub struct RouterConfig {
-    /// Any view of the cluster.
-    pub view: Published,
+    /// The cluster's views, from the first one. That one is enough while its owners answer.
+    pub views: Vec<View>,
+    /// The owners that are known to have left the cluster.
+    pub gone: BTreeSet<NodeId>,
     /// The timing.
     pub settings: Settings,
 }
@@ -35,7 +37,7 @@ pub struct RouterConfig {
 pub enum Call<C> {
     /// Executes a command at a key.
     Apply(Key, Operation<C>),
-    /// Tells it of a view. It needs that only when an old owner is down.
+    /// Tells it of the next view. It needs that only when an old owner is down.
     Learn(Published),
 }
 
@@ -52,7 +54,7 @@ pub struct Route {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Queue<C> {
     commands: VecDeque<Pending<C>>,
-    /// The number of retries since a shard last answered or refused.
+    /// The number of retries since the route changed, or a shard answered or refused.
     silence: u32,
     /// The view that the last request named.
     sent_in: u64,
@@ -78,15 +80,20 @@ impl<S: StateMachine> Core for Router<S> {
     /// The retry of all keys.
     type Timer = ();
 
-    fn recover(RouterConfig { view: newest, settings }: &RouterConfig, starts: &[u64]) -> (Self, Effects<Self>) {
+    /// Routes begin in the first view, since a handoff of any later one may be unfinished.
+    ///
+    /// # Panics
+    /// If there is no view.
+    fn recover(RouterConfig { views, gone, settings }: &RouterConfig, starts: &[u64]) -> (Self, Effects<Self>) {
         let start = starts.last().filter(|_| !settings.planted.is(Bug::TicketsReused)).map_or(1, |last| last + 1);
-        let router = Self {
+        let mut router = Self {
             settings: *settings,
             last_ticket: Ticket { start, number: 0 },
-            newest: newest.clone(),
-            routes: newest.view.owners().iter().map(|&owner| Route { view: newest.number, owner }).collect(),
+            views: views.clone(),
+            routes: views[0].owners().iter().map(|&owner| Route { view: 0, owner }).collect(),
             queues: BTreeMap::new(),
         };
+        router.skip(gone);
         (router, Effects::none().write(start))
     }
 
@@ -97,8 +104,8 @@ impl<S: StateMachine> Core for Router<S> {
         match input {
             Input::Request(Call::Apply(key, operation)) => self.enqueue(&key, operation, out),
             Input::Request(Call::Learn(told)) => {
-                if told.number > self.newest.number && told.view.owners().len() == self.routes.len() {
-                    self.newest = told;
+                if told.number == self.views.len() as u64 && told.view.owners().len() == self.routes.len() {
+                    self.views.push(told.view);
                 }
             }
             Input::Receive { message: Message::Answer { key, ticket, result }, .. } => {
@@ -127,9 +134,9 @@ impl<S: StateMachine> Router<S> {
         &self.routes
     }
 
-    /// Returns the newest view that it was told of.
-    pub fn newest(&self) -> &Published {
-        &self.newest
+    /// Returns the views that it was told of, by their numbers.
+    pub fn views(&self) -> &[View] {
+        &self.views
     }
 
     /// Returns the ticket of the latest command. Its `start` can replace all of the router's records.
@@ -159,8 +166,10 @@ impl<S: StateMachine> Router<S> {
             self.queues.remove(key);
             return;
         };
-        let Route { view, owner } = self.routes[usize::from(self.newest.view.arc_of(key))];
-        queue.sent_in = view;
+        let Route { view, owner } = self.routes[usize::from(self.views[0].arc_of(key))];
+        if std::mem::replace(&mut queue.sent_in, view) != view {
+            queue.silence = 0;
+        }
         out.send(
             owner,
             Message::Request { key: key.clone(), ticket: *ticket, view, command: operation.command.clone() },
@@ -180,7 +189,7 @@ impl<S: StateMachine> Router<S> {
     fn handle_refusal(&mut self, key: &Key, route: Option<Route>, out: &mut Outbox<S>) {
         let Some(queue) = self.queues.get_mut(key) else { return };
         queue.silence = 0;
-        let known = &mut self.routes[usize::from(self.newest.view.arc_of(key))];
+        let known = &mut self.routes[usize::from(self.views[0].arc_of(key))];
         if let Some(route) = route.filter(|route| route.view > known.view)
             && !self.settings.planted.is(Bug::RoutesIgnored)
         {
@@ -192,22 +201,30 @@ impl<S: StateMachine> Router<S> {
     }
 
     fn retry(&mut self, out: &mut Outbox<S>) {
-        let Published { number, view } = &self.newest;
+        let mut silent = BTreeSet::new();
         for (key, queue) in &mut self.queues {
             while let Some(Pending { operation, .. }) = queue.commands.pop_front_if(|first| first.attempts == Some(0)) {
                 out.reply(Response::Unknown { id: operation.id });
             }
             queue.commands.iter_mut().filter_map(|pending| pending.attempts.as_mut()).for_each(|left| *left -= 1);
-            let arc = view.arc_of(key);
-            let route = &mut self.routes[usize::from(arc)];
             if queue.silence < self.settings.patience {
                 queue.silence += 1;
-            } else if route.view < *number {
-                *route = Route { view: *number, owner: view.owner(arc) };
+            } else {
+                silent.insert(self.routes[usize::from(self.views[0].arc_of(key))].owner);
             }
         }
+        self.skip(&silent);
         for key in self.queues.keys().cloned().collect::<Vec<_>>() {
             self.send(&key, out);
+        }
+    }
+
+    /// Routes all arcs of some owners to their next other owner, if they have one.
+    fn skip(&mut self, owners: &BTreeSet<NodeId>) {
+        for (arc, route) in (0..=u16::MAX).zip(&mut self.routes).filter(|(_, route)| owners.contains(&route.owner)) {
+            let later = (0..).zip(&self.views).skip(route.view as usize);
+            let mut later = later.map(|(view, owners)| Route { view, owner: owners.owner(arc) });
+            *route = later.find(|later| !owners.contains(&later.owner)).unwrap_or(*route);
         }
     }
 }

@@ -61,9 +61,7 @@ impl<S: StateMachine + Default> Core for Shard<S> {
             if returns && shard.settings.planted.is(Bug::OldOwnerReturns) {
                 shard.arc_mut(arc).role.phase = Phase::Serving;
             }
-            if shard.arc(arc).is_busy() {
-                shard.schedule(arc, out);
-            }
+            shard.schedule(arc, out);
         }
         shard.advance_all(out);
         (shard, effects)
@@ -108,13 +106,13 @@ impl<S: StateMachine + Default> Shard<S> {
         &self.arcs
     }
 
-    /// Returns whether it serves exactly the arcs of its newest view, and has no other keys and no unfinished handoff.
+    /// Returns whether it serves exactly the arcs of its newest view, and has no other keys. Aborts need not be confirmed:
+    /// their receivers may never return.
     pub fn is_settled(&self) -> bool {
         let newest = self.newest();
         self.arc_ids().zip(&self.arcs).all(|(arc, state)| {
             let owns = self.owner(Handoff { arc, view: newest }) == self.id;
-            !state.is_busy()
-                && if owns { state.role.is(Phase::Serving, newest) } else { state.role.phase == Phase::Away }
+            if owns { state.role.is(Phase::Serving, newest) } else { state.role.phase == Phase::Away }
         })
     }
 
@@ -179,7 +177,7 @@ impl<S: StateMachine + Default> Shard<S> {
         let blank = Entry { version: 0, state: S::default(), last_writes: BTreeMap::new() };
         let entry = entries.get(&key).unwrap_or(&blank);
         let result = if reads && let Some(output) = entry.state.query(command) {
-            Ok(output)
+            if size(&output) <= self.settings.entry_bytes { Ok(output) } else { Err(TooLarge) }
         } else if !serves {
             return out.send(from, Message::Refused { key, route: self.later_route(arc, view) });
         } else {
@@ -252,11 +250,15 @@ impl<S: StateMachine + Default> Shard<S> {
         self.schedule(arc, out);
     }
 
-    /// Arms the retry of an arc if it has unfinished work, and disarms it otherwise.
+    /// Arms the retry of an arc if it has unfinished work, and disarms it otherwise. An abort is repeated less often,
+    /// since its receiver seemed to be down.
     pub(super) fn schedule(&self, arc: ArcId, out: &mut Outbox<S>) {
-        if self.arc(arc).is_busy() {
-            out.arm(arc, Wait::of(self.settings.retry));
-        } else if !self.settings.planted.is(Bug::CleansIncoming) {
+        let (ArcState { role, outgoing, .. }, settings) = (self.arc(arc), self.settings);
+        if outgoing.is_some() || matches!(role.phase, Phase::Switched | Phase::Gone) {
+            out.arm(arc, Wait::of(settings.retry));
+        } else if !role.aborts.is_empty() {
+            out.arm(arc, Wait::of(settings.retry.saturating_mul(settings.patience.max(1))));
+        } else if !settings.planted.is(Bug::CleansIncoming) {
             out.disarm(arc);
         }
     }
@@ -292,12 +294,5 @@ impl<S: StateMachine + Default> Shard<S> {
 
     pub(super) fn arc_mut(&mut self, arc: ArcId) -> &mut ArcState<S> {
         &mut self.arcs[usize::from(arc)]
-    }
-}
-
-impl<S: StateMachine> ArcState<S> {
-    fn is_busy(&self) -> bool {
-        let Role { phase, aborts, .. } = &self.role;
-        self.outgoing.is_some() || matches!(phase, Phase::Switched | Phase::Gone) || !aborts.is_empty()
     }
 }

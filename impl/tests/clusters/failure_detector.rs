@@ -28,7 +28,7 @@ fn detection(cluster: &mut Cluster<Detector>) -> u32 {
     (1..100).find(is_done).expect("the crash is detected")
 }
 
-/// SWIM, section 3.1: the indirect probe avoids "the effect of any congestion on the network path" between two members.
+/// SWIM, section 3.1: the indirect probe takes other paths through the network.
 #[test]
 fn one_broken_connection_makes_nobody_suspect() {
     for (helpers, is_suspected) in [(3, false), (0, true)] {
@@ -61,6 +61,27 @@ fn confirmations_speed_a_verdict_up() {
         assert!((5..=15).contains(&detection(&mut cluster(seed, 10, |_| {}))), "seed {seed}");
         assert!(detection(&mut cluster(seed, 10, |settings| settings.suspicion.least = 24 * SECOND)) > 24);
     }
+}
+
+#[test]
+fn an_accuser_counts_once() {
+    let mut cluster = cluster(0, 10, |_| {});
+    cluster.reaches = |_, _| false;
+    let rumours = vec![Rumour { about: NodeId(1), incarnation: 0, claim: Claim::Suspect(NodeId(2)) }; 5];
+    cluster.input(NodeId(0), Input::Receive { from: NodeId(2), message: Message { kind: Kind::Gossip, rumours } });
+    cluster.run_for(13 * SECOND);
+    assert_eq!(cluster.core(0).member(NodeId(1)).unwrap().status, Status::Suspect);
+}
+
+/// SWIM, section 3.1: without news, each member sends a ping and an answer in a period.
+#[test]
+fn gossip_ends() {
+    let mut cluster = cluster(0, 10, |settings| settings.sync_interval = None);
+    detection(&mut cluster);
+    cluster.run_for(10 * SECOND);
+    let before = cluster.sent;
+    cluster.run_for(20 * SECOND);
+    assert!((cluster.sent - before).abs_diff(9 * 2 * 20) <= 2);
 }
 
 /// Lifeguard, section IV.A: a node that hears from nobody doubts itself. One whose helpers answer does not.

@@ -1,12 +1,10 @@
 //! Whole nodes of a sharded service on Raft, at sizes for which the model has no room.
 
 use crate::virtual_time::Cluster;
-use proofmark_core::{Core, Effects, Input, NodeId};
+use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::raft::{self, Membership, Raft};
 use proofmark_impl::replicated::{Operation, Proposal, Response, Service, StateMachine};
-use proofmark_impl::sharding::{
-    self, Command, Config, NodeConfig, Outcome, Progress, Publish, Published, Settings, View,
-};
+use proofmark_impl::sharding::*;
 use proofmark_ring::{Member, Ring};
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
@@ -30,7 +28,7 @@ impl StateMachine for Zeros {
     }
 }
 
-type Node = sharding::Node<Raft<Proposal<Publish>>, Zeros>;
+type Node = proofmark_impl::sharding::Node<Raft<Proposal<Publish>>, Zeros>;
 
 /// Five nodes and 16 arcs. Node 0 owns all at first. Nodes 0 to 2 vote, node 3 learns, and node 4 is no member.
 struct Five {
@@ -109,6 +107,13 @@ fn view(owners: &[u16]) -> View {
     View::of_ring(16, &ring, |member| NodeId(member.name().parse().unwrap()))
 }
 
+fn sent<C: Core>(effects: Effects<C>) -> Vec<(NodeId, C::Message)> {
+    let outputs = effects.release(&mut MemoryLog::new()).unwrap().into_iter();
+    outputs
+        .filter_map(|output| if let Output::Send { to, message } = output { Some((to, message)) } else { None })
+        .collect()
+}
+
 fn rejected(text: &str) -> Outcome<usize> {
     Outcome::Rejected(text.to_owned())
 }
@@ -170,8 +175,14 @@ fn an_arc_is_served_while_it_waits_for_a_dead_receiver_and_a_later_view_ends_the
     assert_eq!(five.publish(1, &[3]), Outcome::Done);
     five.cluster.run_for(10 * SECOND);
     assert!((0..50).all(|key| five.add(1, key, 1) == Some(Outcome::Applied(1))));
+    five.cluster.restart(NodeId(2));
+    assert!((0..50).all(|key| five.add(2, key, 0) == Some(Outcome::Applied(1))), "a restarted router finds the donor");
+    five.cluster.run_for(5 * SECOND);
     assert_eq!(five.publish(2, &[2]), Outcome::Done);
     assert!((0..50).all(|key| five.add(1, key, 1) == Some(Outcome::Applied(2))));
+    five.cluster.run_for(5 * SECOND);
+    assert!(five.progress(0).is_settled, "the receiver may never return");
+    five.cluster.restart(NodeId(0));
     five.cluster.restart(NodeId(3));
     five.cluster.run_for(5 * SECOND);
     let ends = [0, 1, 2, 3].map(|node| five.progress(node)).map(|end| (end.is_settled, end.keys));
@@ -195,7 +206,75 @@ fn a_node_joins_and_the_old_owner_is_shut_down() {
     assert!(five.progress(0).is_settled);
     // No refusal tells the router of node 1 where the keys are.
     five.cluster.crash(NodeId(0));
+    let begun = five.cluster.now;
     assert!((0..50).all(|key| five.add(1, key, 0) == Some(Outcome::Applied(7))));
+    assert!(five.cluster.now - begun < SECOND, "the router waits for the old owner once, not for each arc");
+}
+
+#[test]
+fn a_node_that_was_removed_too_early_hands_its_keys_off_when_it_is_added_again() {
+    let mut five = Five::start(0);
+    assert_eq!(five.publish(1, &[3]), Outcome::Done);
+    assert!((0..50).all(|key| five.add(1, key, 1) == Some(Outcome::Applied(1))));
+    five.cluster.run_for(5 * SECOND);
+    five.cluster.crash(NodeId(3));
+    assert_eq!(five.publish(2, &[1]), Outcome::Done);
+    for learners in [[].into(), [NodeId(3)].into()] {
+        five.call_leader(&Command::SetMembers { voters: (0..3).map(NodeId).collect(), learners });
+        five.cluster.run_for(5 * SECOND);
+        five.cluster.restart(NodeId(3));
+    }
+    assert!((0..50).all(|key| five.add(2, key, 0) == Some(Outcome::Applied(1))));
+}
+
+#[test]
+fn an_abort_is_repeated_after_a_restart() {
+    let config = |id| Config { id: NodeId(id), first: View::new([NodeId(0)]), settings: Settings::default() };
+    let mut cluster = Cluster::<Shard<Zeros>>::start(0, [0, 1].map(config));
+    cluster.reaches = |from, _| from == NodeId(0);
+    for (number, owner) in [(1, 1), (2, 0)] {
+        for node in [0, 1].map(NodeId) {
+            cluster.input(node, Input::Request(Published { number, view: View::new([NodeId(owner)]) }));
+        }
+    }
+    cluster.run_for(SECOND);
+    cluster.crash(NodeId(1));
+    cluster.run_for(5 * SECOND);
+    cluster.restart(NodeId(0));
+    cluster.restart(NodeId(1));
+    assert!(!cluster.core(1).is_settled());
+    cluster.run_for(5 * SECOND);
+    assert!(cluster.core(1).is_settled());
+}
+
+#[test]
+fn a_copy_ends_at_its_limit_of_bytes() {
+    let config = Config { id: NodeId(0), first: View::new([NodeId(0)]), settings: Settings::default() };
+    let (mut shard, _) = Shard::<Zeros>::recover(&config, &[]);
+    for key in 0..10 {
+        let message = Message::Request { key: vec![key].into(), ticket: TICKET, view: 0, command: 100_000 };
+        let _ = shard.step(Time::default(), Input::Receive { from: NodeId(2), message });
+    }
+    let sent = sent(shard.step(Time::default(), Input::Request(Published { number: 1, view: View::new([NodeId(1)]) })));
+    assert!(matches!(&sent[..], [(_, Message::Copy { entries, .. })] if entries.len() == 3));
+    let mut settings = Settings::default();
+    settings.entry_bytes = 2 << 20;
+    assert!(settings.validate().unwrap_err().to_string().contains("`entry_bytes` and `batch_bytes`"));
+}
+
+#[test]
+fn a_router_stays_with_an_owner_that_refuses_and_takes_no_answer_from_before_its_restart() {
+    let views = [0, 1].map(|owner| View::new([NodeId(owner)])).into();
+    let config = RouterConfig { views, gone: [].into(), settings: Settings::default() };
+    let (mut router, _) = Router::<Zeros>::recover(&config, &[TICKET.start]);
+    let mut step = |input| sent(router.step(Time::default(), input));
+    let receive = |message| Input::Receive { from: NodeId(0), message };
+    step(Input::Request(Call::Apply("k".into(), Operation { id: 1, command: 0 })));
+    step(receive(Message::Answer { key: "k".into(), ticket: TICKET, result: Ok(0) }));
+    for _ in 0..100 {
+        step(receive(Message::Refused { key: "k".into(), route: None }));
+        assert!(matches!(step(Input::Fired(()))[..], [(NodeId(0), Message::Request { .. })]));
+    }
 }
 
 #[test]
@@ -212,9 +291,19 @@ fn a_number_is_given_to_one_view() {
 fn limits_refuse_without_an_effect() {
     let mut five = Five::start(0);
     assert_eq!(five.add(1, 0, 9_000), Some(Outcome::Applied(9_000)));
-    assert_eq!(five.add(1, 0, 1_000), Some(rejected("the key's state would exceed the size limit")));
+    assert_eq!(five.add(1, 0, 1_000), Some(rejected("the key's state or the answer would exceed the size limit")));
     assert_eq!(five.add(1, 0, 1), Some(Outcome::Applied(9_001)));
     assert!(Node::validate(&Command::Apply(vec![0; 4_097].into(), 1)).unwrap_err().contains("the limit is 4096"));
+}
+
+#[test]
+fn an_answer_beyond_the_limit_is_refused() {
+    let mut config = Config { id: NodeId(0), first: View::new([NodeId(0)]), settings: Settings::default() };
+    config.settings.entry_bytes = 0;
+    let (mut shard, _) = Shard::<Zeros>::recover(&config, &[]);
+    let message = Message::Request { key: "k".into(), ticket: TICKET, view: 0, command: 0 };
+    let sent = sent(shard.step(Time::default(), Input::Receive { from: NodeId(2), message }));
+    assert!(matches!(sent[..], [(_, Message::Answer { result: Err(TooLarge), .. })]));
 }
 
 #[test]
@@ -229,21 +318,19 @@ fn a_command_for_a_dead_owner_ends_as_unknown() {
 #[test]
 fn a_restart_ignores_a_changed_first_view() {
     let config = |owner| Config { id: NodeId(0), first: view(&[owner]), settings: Settings::default() };
-    let (shard, _) = sharding::Shard::<Zeros>::recover(&config(0), &[]);
-    assert_eq!(sharding::Shard::<Zeros>::recover(&config(1), &shard.checkpoint()).0, shard);
+    let (shard, _) = Shard::<Zeros>::recover(&config(0), &[]);
+    assert_eq!(Shard::<Zeros>::recover(&config(1), &shard.checkpoint()).0, shard);
 }
 
-/// Whatever arrives, a shard does not panic, and its records give the same keys and roles as its memory.
+/// Whatever arrives, a shard does not panic, and recovers alike from its records, compacted or not, and its checkpoint.
 #[test]
 fn any_input_is_taken() {
-    use sharding::{Handoff, Message, Shard, Span, Ticket};
     let config = Config { id: NodeId(0), first: View::new([0, 1].map(NodeId)), settings: Settings::default() };
     for seed in 0..300 {
         let mut cluster = Cluster::<Shard<Zeros>>::start(seed, [config.clone()]);
         for _ in 0..200 {
             let (newest, random) = (cluster.core(0).newest(), &mut cluster.random.fork());
-            let (key, view) =
-                (sharding::Key::from(vec![random.u8(..4)]), random.u64(newest.saturating_sub(2)..newest + 2));
+            let (key, view) = (Key::from(vec![random.u8(..4)]), random.u64(newest.saturating_sub(2)..newest + 2));
             let handoff = Handoff { arc: random.u16(..3), view };
             let span = random
                 .bool()
@@ -269,17 +356,19 @@ fn any_input_is_taken() {
         }
         let mut disk = cluster.nodes[0].disk.clone();
         Shard::compact(&mut disk);
-        assert_eq!(Shard::recover(&config, &disk).0.checkpoint(), cluster.core(0).checkpoint(), "seed {seed}");
+        let recovered = [disk, cluster.core(0).checkpoint()].map(|records| Shard::recover(&config, &records).0);
+        cluster.restart(NodeId(0));
+        assert!(recovered.iter().all(|shard| shard == cluster.core(0)), "seed {seed}");
     }
 }
 
 #[test]
 fn records_keep_their_bytes() {
     let config = Config { id: NodeId(5), first: View::new([NodeId(5)]), settings: Settings::default() };
-    let (mut shard, _) = sharding::Shard::<Zeros>::recover(&config, &[]);
-    let ticket = sharding::Ticket { start: 7, number: 8 };
-    let message = sharding::Message::Request { key: "k".into(), ticket, view: 0, command: 2 };
-    let _ = shard.step(proofmark_core::Time::default(), Input::Receive { from: NodeId(6), message });
+    let (mut shard, _) = Shard::<Zeros>::recover(&config, &[]);
+    let ticket = Ticket { start: 7, number: 8 };
+    let message = Message::Request { key: "k".into(), ticket, view: 0, command: 2 };
+    let _ = shard.step(Time::default(), Input::Receive { from: NodeId(6), message });
     let (view, role, entry) = ([0, 1, 5], [1, 0, 2, 0, 0, 0], [2, 0, 1, b'k', 1, 2, 0, 0, 1, 6, 7, 8, 0, 2]);
     assert_eq!(postcard::to_allocvec(&shard.checkpoint()).unwrap(), [&[3][..], &view, &role, &entry].concat());
 }
@@ -291,4 +380,5 @@ fn keys_keep_their_arcs() {
     assert_eq!(u64::from(view.arc_of(b"user:1")), position >> 54);
 }
 
+const TICKET: Ticket = Ticket { start: 1, number: 1 };
 const SECOND: Duration = Duration::from_secs(1);

@@ -17,7 +17,8 @@ pub(crate) struct Cluster<C: Core> {
     pub(crate) replies: Vec<(NodeId, C::Reply)>,
     pub(crate) now: Time,
     messages: BTreeMap<(Time, u64), (NodeId, Input<C>)>,
-    sent: u64,
+    /// The number of messages that were not lost.
+    pub(crate) sent: u64,
 }
 
 pub(crate) struct Host<C: Core> {

@@ -201,7 +201,7 @@ impl Core for Member {
         } else if layout.is_router(id) {
             let starts =
                 records.iter().filter_map(|record| if let Record::Start(start) = record { Some(*start) } else { None });
-            let config = RouterConfig { view: Published { number: 0, view: first }, settings };
+            let config = RouterConfig { views: vec![first], gone: BTreeSet::new(), settings };
             let (router, effects) = Router::recover(&config, &starts.collect::<Vec<_>>());
             let made =
                 taken().filter_map(|taken| if let Request::Client(command) = taken { Some(*command) } else { None });

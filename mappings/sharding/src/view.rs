@@ -20,7 +20,9 @@ impl Sharding {
         match node.core().map(|member| &member.part) {
             Some(Part::Shard(shard)) => self.set_shard(state, id.index(), shard),
             Some(Part::Router(router, _)) => {
-                publish(state, router.newest());
+                for (number, view) in (0..).zip(router.views().iter().cloned()) {
+                    publish(state, &Published { number, view });
+                }
                 for (arc, route) in router.routes().iter().enumerate() {
                     state.routers[arc] = route.view as u8;
                     publish_route(state, arc, *route);
