@@ -94,7 +94,7 @@ const NEVER: &[(&str, &[&str])] = &[
     ("lock-table.cluster", &["Crash", "Fire", "Receive", "Restart", "Torn"]),
     ("lock-service.cluster", &["Crash", "Fire", "Lose", "Receive", "Restart", "Sync"]),
     ("sharding.cluster", &["Sync"]),
-    ("failure-detector.cluster", &["Sync"]),
+    ("failure-detector.cluster", &["Request", "Sync"]),
 ];
 
 /// The claims whose parts are false behind more states than are looked at.

@@ -18,6 +18,7 @@ pub(super) fn constants() -> Vec<Constant> {
         number("attempts", 0, 20, "after how many retries a router gives up; 0 if never"),
         number("crashes", 0, 1_000, "how many crashes there may be"),
         number("messages", 0, 5, "how many messages can be in flight; 0 if each can arrive at any time, repeatedly"),
+        number("retry", 20, 1_000, "the time between retries in a simulated run, in milliseconds"),
         number("pace", 1, 20, "how much more likely a command is than a view in a simulated run"),
         Constant {
             name: "tell-routers",
@@ -48,9 +49,11 @@ pub(super) fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
         ("handoffs", (1 + seed as usize % 17 % 2).into()),
         ("patience", (seed as usize % 19 % 3).into()),
         ("attempts", if seed % 23 < 4 { 3_i64 } else { 0 }.into()),
+        // Fast retries cause aborts, and copies that overtake each other. Slow ones leave time for crashes in between.
+        ("retry", [20_i64, 600, 20, 200][seed as usize % 37 % 4].into()),
         ("crashes", 1_000_i64.into()),
         ("messages", 0_i64.into()),
-        ("pace", 1_i64.into()),
+        ("pace", (1 + seed as usize % 31 % 3).into()),
         ("tell-routers", (seed % 29 < 10).into()),
     ]
 }

@@ -13,8 +13,8 @@
 //! | `crashed`, `interrupted` | nothing: a budget and a history variable |
 //!
 //! A copy of a range is also a copy of each key in it that was never written. Disks are synchronous: a shard sends
-//! nothing before its records are durable, so a crash before a sync is a crash before the step. The code has no reads of
-//! several keys. Its queries are stuttering steps, whose answers L1 and L5 check.
+//! nothing before its records are durable, so a crash before a sync is a crash before the step. The code has no reads
+//! of several keys. Its queries are stuttering steps, whose answers L1 and L5 check.
 
 #![forbid(unsafe_code)]
 
@@ -77,7 +77,7 @@ impl Protocol for Sharding {
         }
         let positive = |name| NonZeroUsize::new(constants.number(name)).unwrap_or(NonZeroUsize::MIN);
         let mut settings = Settings::default();
-        settings.retry = Duration::from_millis(200);
+        settings.retry = Duration::from_millis(constants.number("retry") as u64);
         settings.patience = constants.number("patience") as u32;
         settings.attempts = Some(constants.number("attempts") as u32).filter(|&attempts| attempts > 0);
         (settings.batch_keys, settings.handoffs) = (positive("batch"), positive("handoffs"));

@@ -44,7 +44,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "writes-unlogged",
         bug: Bug::WritesUnlogged,
         bound: "keys",
-        expected: &[EXPLORED, (Link::L1, KEPT), SIMULATED, WRONG_ANSWER],
+        expected: &[EXPLORED, (Link::L1, KEPT), WRONG_ANSWER],
         lesson: "a key that is written behind the cursor must be copied again",
     },
     CodeMutant {
@@ -72,7 +72,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "abort-in-memory",
         bug: Bug::AbortInMemory,
         bound: "abort-crash",
-        expected: &[EXPLORED, SIMULATED],
+        expected: &[EXPLORED],
         lesson: "a donor writes its abort before it sends it",
     },
     CodeMutant {
@@ -93,7 +93,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "old-copy-applies",
         bug: Bug::OldCopyApplies,
         bound: "ci",
-        expected: &[EXPLORED, (Link::L1, KEPT), WRONG_ANSWER],
+        expected: &[EXPLORED, (Link::L1, KEPT), SIMULATED, WRONG_ANSWER],
         lesson: "copies overtake one another",
     },
     CodeMutant {
