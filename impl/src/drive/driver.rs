@@ -53,8 +53,8 @@ pub struct Options {
     pub queue_bytes: usize,
     /// The growth of the log after which a checkpoint replaces it, or the size of the last checkpoint if that is more.
     pub checkpoint_bytes: u64,
-    /// The settings of a failure detector for the service's members. When it declares the leader dead, the node does not
-    /// wait for its election timeout. By default there is none.
+    /// The settings of a failure detector for the service's members. When it declares the leader dead, the node does
+    /// not wait for its election timeout. By default there is none.
     pub failure_detector: Option<failure_detector::Settings>,
     /// The planted bug.
     pub planted: Planted<Bug>,

@@ -161,7 +161,8 @@ impl<S: StateMachine + Default> Shard<S> {
         }
     }
 
-    /// Repeats a copy, or aborts the handoff if its receiver seems to be down and a later view tells what to do instead.
+    /// Repeats a copy, or aborts the handoff if its receiver seems to be down and a later view tells what to do
+    /// instead.
     pub(super) fn retry_copy(&mut self, arc: ArcId, out: &mut Outbox<S>) {
         let (Some(handoff), newest, settings) = (self.outgoing(arc), self.newest(), self.settings) else { return };
         let ArcState { role, outgoing: slot, .. } = self.arc_mut(arc);

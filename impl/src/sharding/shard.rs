@@ -106,8 +106,8 @@ impl<S: StateMachine + Default> Shard<S> {
         &self.arcs
     }
 
-    /// Returns whether it serves exactly the arcs of its newest view, and has no other keys. Aborts need not be confirmed:
-    /// their receivers may never return.
+    /// Returns whether it serves exactly the arcs of its newest view, and has no other keys. Aborts need not be
+    /// confirmed: their receivers may never return.
     pub fn is_settled(&self) -> bool {
         let newest = self.newest();
         self.arc_ids().zip(&self.arcs).all(|(arc, state)| {

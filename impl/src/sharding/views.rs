@@ -8,8 +8,8 @@ use proofmark_ring::{Member, Ring};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The owner of each arc. Arcs are equal ranges of [`proofmark_ring::hash`]. All views of a cluster have the same number
-/// of them.
+/// The owner of each arc. Arcs are equal ranges of [`proofmark_ring::hash`]. All views of a cluster have the same
+/// number of them.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct View(Arc<[NodeId]>);
 
