@@ -17,6 +17,7 @@ mod bug;
 mod config;
 mod donor;
 mod node;
+mod pairs;
 mod receiver;
 mod records;
 mod router;
@@ -54,6 +55,7 @@ pub struct Entry<S: StateMachine> {
     /// The state machine.
     pub state: S,
     /// The last write of each router, with its result.
+    #[serde(with = "pairs")]
     pub last_writes: BTreeMap<NodeId, (Ticket, Result<S::Output, TooLarge>)>,
 }
 
@@ -126,6 +128,7 @@ pub enum Message<S: StateMachine> {
         /// A range of which `entries` has all keys.
         span: Option<Span>,
         /// The keys of the range, and others that were written after they were copied.
+        #[serde(with = "pairs")]
         entries: BTreeMap<Key, Entry<S>>,
     },
     /// A copy is on the receiver's disk.
@@ -135,6 +138,7 @@ pub enum Message<S: StateMachine> {
         /// The range of the copy.
         span: Option<Span>,
         /// The versions of its keys.
+        #[serde(with = "pairs")]
         versions: BTreeMap<Key, u64>,
     },
     /// The donor has given the arc away.
