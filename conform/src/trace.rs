@@ -170,7 +170,9 @@ pub fn write<C: Core, I: Serialize>(header: &Header, lines: &[Line<C, I>]) -> St
 
 /// The whole text of a trace. `nodes` says how many events each node has recorded.
 pub(crate) fn write_lines(header: &Header, lines: &[impl Serialize], nodes: BTreeMap<NodeId, u64>) -> String {
-    let json = |line: serde_json::Result<String>| line.unwrap_or_default() + "\n";
+    // The reader refuses such a line and shows it.
+    let unwritable = |error| serde_json::json!({ "error": format!("not writable as JSON: {error}") }).to_string();
+    let json = |line: serde_json::Result<String>| line.unwrap_or_else(unwritable) + "\n";
     let mut text = json(serde_json::to_string(header));
     for line in lines {
         text += &json(serde_json::to_string(line));

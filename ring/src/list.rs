@@ -56,7 +56,7 @@ pub struct Ignored {
 pub struct ParseError {
     /// The line number, counted from 1.
     pub line: usize,
-    /// What is wrong and what to do. Quoted input is escaped.
+    /// The cause and its remedy. Quoted input is escaped.
     pub message: String,
 }
 

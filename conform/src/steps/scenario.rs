@@ -9,6 +9,7 @@ use std::sync::Arc;
 #[derive(Clone)]
 pub struct Scenario<C: Core> {
     pub(super) configs: Vec<C::Config>,
+    pub(super) absent: usize,
     pub(super) requests: Vec<(NodeId, C::Request)>,
     pub(super) accepts: fn(&C, &C::Request) -> bool,
     pub(super) asked: usize,
@@ -32,6 +33,7 @@ impl<C: Core> Scenario<C> {
     pub fn new(configs: Vec<C::Config>) -> Self {
         Self {
             configs,
+            absent: 0,
             requests: Vec::new(),
             accepts: |_, _| true,
             asked: REQUESTS,
@@ -42,6 +44,13 @@ impl<C: Core> Scenario<C> {
             relies_on_clocks: false,
             rename: None,
         }
+    }
+
+    /// This number of further nodes never start. They have the next IDs, and messages to them are lost.
+    #[must_use]
+    pub fn absent(mut self, nodes: usize) -> Self {
+        self.absent = nodes;
+        self
     }
 
     /// Clients make these requests, any number of times, whenever `accepts` is true for the node.

@@ -7,7 +7,7 @@ use super::links::{build, undecided};
 use super::node::{Step, sent};
 use super::nodes::Nodes;
 use super::runs::{Judged, fault};
-use super::{Cluster, Event, Node, Protocol};
+use super::{Cluster, Event, Node, Protocol, Scenario};
 use crate::cluster::Envelope;
 use crate::links::{Link, Plan};
 use crate::outcome::{ConformVerdict, Conformance};
@@ -93,8 +93,8 @@ pub(super) fn read<P: Protocol>(shown: &str, text: &str) -> Result<Trace<P>, Fil
         header.constants.iter().map(|(name, value): (_, &Value)| (name.clone(), value.to_string())).collect();
     let (cluster, _) = build::<P>(&Plan { set: &set, ..Plan::default() }, Vec::new())
         .map_err(|error| refuse(in_header(text, "constants", &error.to_string())))?;
-    let nodes = cluster.scenario().configs.len();
-    let read = read_lines(text, |line| is_of_cluster(line, nodes), |line: &Line<P::Core>| (line.node, line.seq));
+    let scenario = cluster.scenario();
+    let read = read_lines(text, |line| is_of_cluster(line, scenario), |line: &Line<P::Core>| (line.node, line.seq));
     let (mut lines, recorded) = read.map_err(refuse)?;
     lines.sort_by_key(|line| (line.node, line.seq));
     let found: BTreeSet<_> = lines.iter().map(|line| (line.node, line.seq)).collect();
@@ -108,13 +108,16 @@ pub(super) fn read<P: Protocol>(shown: &str, text: &str) -> Result<Trace<P>, Fil
 }
 
 /// Refuses a line that names a node that the cluster does not have.
-fn is_of_cluster<C: Core>(line: &Line<C>, nodes: usize) -> Result<(), String> {
+fn is_of_cluster<C: Core>(line: &Line<C>, scenario: &Scenario<C>) -> Result<(), String> {
     if line.event.node() != line.node {
         return Err(format!("field `node`: this is an event of node {}", line.event.node()));
     }
     let received = if let Event::Receive(message) = &line.event { Some(message) } else { None };
-    let ends = line.sent.iter().chain(received).flat_map(|message| [message.from, message.to]);
-    match ends.chain([line.node]).find(|node| node.index() >= nodes) {
+    let nodes = scenario.configs.len();
+    let messages = || line.sent.iter().chain(received);
+    let senders = messages().map(|message| message.from).chain([line.node]).filter(|node| node.index() >= nodes);
+    let receivers = messages().map(|message| message.to).filter(|node| node.index() >= nodes + scenario.absent);
+    match senders.chain(receivers).next() {
         Some(node) => Err(format!("there is no node {node}: the constants say that there are {nodes} nodes")),
         None => Ok(()),
     }

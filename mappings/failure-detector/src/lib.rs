@@ -109,6 +109,7 @@ impl Protocol for FailureDetector {
         let config = |id| Config::new(NodeId(id), self.first_members().map(NodeId)).with_settings(self.settings);
         let joins = (1..nodes).filter(|_| self.joins).map(|id| (NodeId(id), Join(NodeId(0))));
         Scenario::<Detector>::new((0..nodes).map(config).collect())
+            .absent((self.members - nodes).into())
             .requests(joins.collect(), |_, _| true)
             .crashes(self.crashes)
             .messages(self.messages)

@@ -5,8 +5,8 @@ use proofmark_conform::steps::{CALM, Event, Run};
 use proofmark_impl::replicated::Response;
 use std::collections::BTreeMap;
 
-/// What clients have seen of one key. Each answer shows the order of all writes so far, so linearizability needs no
-/// search: answers must be prefixes of each other, and must not go back in time.
+/// The answers that clients got for a key. Each answer shows the order of all writes so far, so linearizability needs
+/// no search: answers must be prefixes of each other, and must not go back in time.
 #[derive(Clone, Default)]
 struct Seen {
     /// The longest answer.
