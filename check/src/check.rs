@@ -46,11 +46,11 @@ pub fn check<D: Describe>(
 }
 
 /// One search. It adds the number of states found up to each level, whatever comes of it.
-type SearchOnce<'a> = dyn Fn(Order, &mut Vec<u64>) -> Result<Outcome, Failed> + 'a;
+pub(super) type SearchOnce<'a> = dyn Fn(Order, &mut Vec<u64>) -> Result<Outcome, Failed> + 'a;
 
 /// Searches in the model's own order of actions. If the model does not keep to it, searches again with the actions
 /// sorted.
-fn in_any_order(search: &SearchOnce<'_>) -> Result<Outcome, String> {
+pub(super) fn in_any_order(search: &SearchOnce<'_>) -> Result<Outcome, String> {
     let (mut levels, mut levels_again) = (Vec::new(), Vec::new());
     let mut found = search(Order::Listed, &mut levels);
     let may_be_order = match &found {
@@ -79,7 +79,7 @@ fn in_any_order(search: &SearchOnce<'_>) -> Result<Outcome, String> {
     })
 }
 
-fn refuse_symmetry(model: &AnyModel, claims: &Claims<AnyModel>) -> Result<(), String> {
+pub(super) fn refuse_symmetry(model: &AnyModel, claims: &Claims<AnyModel>) -> Result<(), String> {
     if model.init_states().iter().any(|state| model.canonical(state).is_none()) {
         return Err("the model has no symmetry with these constants: leave out --symmetry".into());
     }

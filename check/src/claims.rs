@@ -2,6 +2,7 @@
 
 use super::options::Options;
 use proofmark_vocabulary::{AnyRefinement, Describe, Formula, StatePredicate, StepPredicate, Temporal};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// The name and the kind under which freedom from deadlock is reported.
@@ -15,7 +16,7 @@ pub(super) struct Claims<D: Describe> {
 }
 
 /// What first decided a claim, in the order of the search.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Evidence {
     /// A state, by its number: it violates an `always`, meets a `can`, is a deadlock, or is an initial
     /// state that the specification has not.
@@ -24,8 +25,16 @@ pub(super) enum Evidence {
     Step(u64, usize, Option<String>),
 }
 
+impl Evidence {
+    /// Returns the number of the state, or of the state before the step.
+    pub(super) fn state(&self) -> u64 {
+        let (Evidence::State(number, _) | Evidence::Step(number, ..)) = self;
+        *number
+    }
+}
+
 /// The first evidence for each claim, where there is any.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Findings(Vec<Option<Evidence>>);
 
 impl<D: Describe> Claims<D> {

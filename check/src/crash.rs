@@ -9,10 +9,11 @@ use super::steps_text::UNSTYLED;
 use super::trace_log::TraceLog;
 use crate::distinct::same;
 use proofmark_vocabulary::{Describe, Model, Value};
+use serde::{Deserialize, Serialize};
 use std::fmt::{Debug, Write as _};
 
 /// Question that the search asks the model about a state. Actions and claims are named by their indices.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Question {
     /// Makes a state again that was found before.
     State,
@@ -49,10 +50,12 @@ impl Question {
 }
 
 /// A panic of the model while it was asked about a state.
+#[derive(Serialize, Deserialize)]
 pub(super) struct Panicked {
     /// Number of the state.
     pub(super) number: u64,
     /// The state itself, where it is at hand.
+    #[serde(skip)]
     pub(super) state: Option<AnyState>,
     pub(super) question: Question,
     pub(super) panic: Caught,

@@ -6,9 +6,11 @@ use super::crash::{Panicked, Question};
 use super::fingerprint::{Fingerprinter, Print};
 use super::frontier::{Child, Piece};
 use super::graph::{ClassSet, Classes};
-use super::order::{Order, Unsteady};
+use super::options::Options;
+use super::order::Order;
 use super::panics::{Caught, isolate};
 use super::progress::Watch;
+use super::report::Report;
 use super::trace_log::Records;
 use super::visited::{Answer, Batch, Origin, PARTITIONS, owner};
 use crate::memory;
@@ -29,6 +31,28 @@ pub(super) struct Round<'a, D: Describe> {
     pub(super) classes: Option<&'a Classes<'a, D>>,
     /// The number that no state may reach.
     pub(super) limit: u64,
+}
+
+impl<'a, D: Describe> Round<'a, D> {
+    /// Returns a round that judges the claims without findings.
+    pub(super) fn new(
+        (model, order): (&'a D, Order),
+        (claims, findings): (&'a Claims<D>, &Findings),
+        classes: Option<&'a Classes<'a, D>>,
+        options: &Options,
+    ) -> Self {
+        Self {
+            model,
+            order,
+            fingerprinter: Fingerprinter::new(options.fingerprint),
+            symmetry: options.symmetry,
+            of_states: claims.of_states(findings),
+            of_steps: claims.of_steps().filter(|&(claim, _)| findings.get(claim).is_none()).collect(),
+            of_deadlock: claims.of_deadlock(findings),
+            classes,
+            limit: options.max_states.unwrap_or(u64::MAX),
+        }
+    }
 }
 
 /// What may stop a round half way.
@@ -53,17 +77,6 @@ impl Stop<'_> {
     }
 }
 
-/// What was counted.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Tally {
-    pub(super) generated: u64,
-    pub(super) left_boundary: u64,
-    /// For each kind of action, its steps.
-    pub(super) taken: Vec<u64>,
-    /// For each kind of action, its steps that led to a new state: counted when that state's turn comes.
-    pub(super) led: Vec<u64>,
-}
-
 /// Expands one piece a round. A plain value: it shares nothing with the others.
 pub(super) struct Expander<D: Describe> {
     piece: Piece<D::State>,
@@ -78,22 +91,10 @@ pub(super) struct Expander<D: Describe> {
     recent: Recent,
     /// The new candidates in order, each with its partition and its place in the batch.
     fresh: Vec<(Origin, u32, u32)>,
-    /// What the states of the piece show, and what their steps do.
-    pub(super) of_states: Findings,
-    pub(super) of_steps: Findings,
-    /// What was counted in this piece.
-    pub(super) tally: Tally,
-    /// How many states the piece has.
-    pub(super) taken: u64,
-    /// Whether the piece was left before its end.
-    pub(super) stopped: bool,
-    /// Why it was, if the model gave another answer than before.
-    pub(super) unsteady: Option<Unsteady>,
+    pub(super) report: Report,
     /// Number of the state that the model is asked about.
     number: u64,
     question: Question,
-    /// The panic of the model that ended this piece.
-    pub(super) panicked: Option<Panicked>,
     /// When the kernel was asked last how much the process occupies.
     asked: Instant,
     /// The states found, in pieces.
@@ -124,7 +125,8 @@ pub(super) struct Recording {
 }
 
 impl<D: Describe> Expander<D> {
-    pub(super) fn new(model: &D, claims: &Claims<D>) -> Self {
+    /// Returns an expander that remembers `recent` fingerprints, a power of two.
+    pub(super) fn new(model: &D, claims: &Claims<D>, recent: usize) -> Self {
         Self {
             piece: Piece::default(),
             spare: Piece::default(),
@@ -132,17 +134,11 @@ impl<D: Describe> Expander<D> {
             states: Vec::new(),
             actions: Vec::new(),
             batches: (0..PARTITIONS).map(|_| Batch::default()).collect(),
-            recent: Recent::default(),
+            recent: Recent(vec![Print { low: 0, high: 0 }; recent]),
             fresh: Vec::new(),
-            of_states: Findings::new(claims.len()),
-            of_steps: Findings::new(claims.len()),
-            tally: Tally::new(model.action_kinds().len()),
-            taken: 0,
-            stopped: false,
-            unsteady: None,
+            report: Report::new(claims.len(), model.action_kinds().len()),
             number: 0,
             question: Question::State,
-            panicked: None,
             asked: Instant::now(),
             found: Vec::new(),
             records: Records::default(),
@@ -152,10 +148,15 @@ impl<D: Describe> Expander<D> {
 
     /// Takes the piece to expand.
     pub(super) fn load(&mut self, piece: Piece<D::State>) {
-        self.taken = piece.len() as u64;
+        self.report.taken = piece.len() as u64;
         self.piece = piece;
-        self.stopped = false;
-        self.tally.clear();
+        self.report.stopped = false;
+        self.report.tally.clear();
+    }
+
+    /// Takes the states of the piece that was expanded.
+    pub(super) fn take_states(&mut self) -> Vec<D::State> {
+        std::mem::take(&mut self.states)
     }
 
     /// The batch for a partition.
@@ -171,7 +172,7 @@ impl<D: Describe> Expander<D> {
         self.recording.clear();
         let first = self.piece.first;
         self.judge_states(round, stop);
-        if self.panicked.is_some() {
+        if self.report.panicked.is_some() {
             return;
         }
         let states = std::mem::take(&mut self.states);
@@ -182,8 +183,8 @@ impl<D: Describe> Expander<D> {
 
     fn expand_states(&mut self, round: &Round<'_, D>, stop: &Stop<'_>, first: u64, states: &[D::State]) {
         for (at, state) in states.iter().enumerate() {
-            self.stopped |= stop.now();
-            if self.stopped || at % MANY_STATES == MANY_STATES - 1 && self.must_stop(stop) {
+            self.report.stopped |= stop.now();
+            if self.report.stopped || at % MANY_STATES == MANY_STATES - 1 && self.must_stop(stop) {
                 break;
             }
             self.expand_state(round, stop, first + at as u64, at as u32, state);
@@ -193,7 +194,7 @@ impl<D: Describe> Expander<D> {
     /// Records where the model panicked, if it did. `first` is the number of the piece's first state.
     fn keep_panic(&mut self, first: u64, done: Result<(), Caught>) {
         let (number, question) = (self.number, self.question);
-        self.panicked = done.err().map(|panic| {
+        self.report.panicked = done.err().map(|panic| {
             let state = self.states.get((number - first) as usize).cloned().map(AnyState::new);
             Panicked { number, state, question, panic }
         });
@@ -201,8 +202,8 @@ impl<D: Describe> Expander<D> {
 
     /// Whether to leave the piece.
     fn must_stop(&mut self, stop: &Stop<'_>) -> bool {
-        self.stopped |= stop.now() || stop.exceeds_memory(&mut self.asked);
-        self.stopped
+        self.report.stopped |= stop.now() || stop.exceeds_memory(&mut self.asked);
+        self.report.stopped
     }
 
     /// Makes the states of the piece and judges them.
@@ -219,10 +220,11 @@ impl<D: Describe> Expander<D> {
         self.asked = Instant::now();
         self.states.clear();
         let mut actions = std::mem::take(&mut self.actions);
-        let print = |state: &_| print(round, state).low;
+        let print = |state: &_| print(round, state).short();
         let unfolded = piece.unfold((round.model, round.order), print, &mut actions, |action, state| {
-            let kind = action.filter(|_| !self.tally.led.is_empty()).map(|action| round.model.action_kind(action));
-            if let Some(led) = kind.and_then(|kind| self.tally.led.get_mut(kind)) {
+            let kind =
+                action.filter(|_| !self.report.tally.led.is_empty()).map(|action| round.model.action_kind(action));
+            if let Some(led) = kind.and_then(|kind| self.report.tally.led.get_mut(kind)) {
                 *led += 1;
             }
             self.states.push(state);
@@ -232,8 +234,8 @@ impl<D: Describe> Expander<D> {
             }
             ControlFlow::Continue(())
         });
-        self.unsteady = unfolded.err();
-        self.stopped |= self.unsteady.is_some();
+        self.report.unsteady = unfolded.err();
+        self.report.stopped |= self.report.unsteady.is_some();
         actions.clear();
         self.actions = actions;
         self.spare = piece;
@@ -242,7 +244,7 @@ impl<D: Describe> Expander<D> {
             for &(claim, predicate, deciding) in &round.of_states {
                 self.question = Question::Claim(claim);
                 if predicate(round.model, state) == deciding {
-                    self.of_states.offer(claim, || Evidence::State(number, None));
+                    self.report.of_states.offer(claim, || Evidence::State(number, None));
                 }
             }
             if let Some(classes) = round.classes {
@@ -272,14 +274,14 @@ impl<D: Describe> Expander<D> {
             is_final = false;
             let label = kept.as_ref().zip(round.classes).map_or(0, |(action, classes)| classes.label(action));
             if !model.within_boundary(next) {
-                self.tally.left_boundary += 1;
+                self.report.tally.left_boundary += 1;
                 leaving |= label;
                 escapes |= round.classes.map_or(0, |classes| classes.escape(label));
                 continue;
             }
-            self.tally.generated += 1;
+            self.report.tally.generated += 1;
             if let Some(action) = kept {
-                if let Some(taken) = self.tally.taken.get_mut(model.action_kind(&action)) {
+                if let Some(taken) = self.report.tally.taken.get_mut(model.action_kind(&action)) {
                     *taken += 1;
                 }
                 self.judge_step(round, number, index, state, &action, next);
@@ -290,7 +292,7 @@ impl<D: Describe> Expander<D> {
         if let Some(claim) = round.of_deadlock.filter(|_| is_final) {
             self.question = Question::End { claim };
             if !model.may_end(state) {
-                self.of_steps.offer(claim, || Evidence::State(number, None));
+                self.report.of_steps.offer(claim, || Evidence::State(number, None));
             }
         }
         if round.classes.is_some() {
@@ -312,7 +314,7 @@ impl<D: Describe> Expander<D> {
         for (claim, of_step) in &round.of_steps {
             self.question = Question::Step { action: index, claim: *claim };
             if let Err(explanation) = of_step.judge(round.model, before, action, after) {
-                self.of_steps.offer(*claim, || Evidence::Step(number, index, explanation));
+                self.report.of_steps.offer(*claim, || Evidence::Step(number, index, explanation));
             }
         }
         self.question = Question::Action(index);
@@ -372,7 +374,7 @@ impl<D: Describe> Expander<D> {
                 piece.push_family(
                     state,
                     family.iter().map(|&(origin, partition, at)| Child {
-                        print: self.batches[partition as usize].print(at),
+                        print: self.batches[partition as usize].short_print(at),
                         parent: 0,
                         action: origin.action,
                     }),
@@ -391,31 +393,6 @@ pub(super) fn print<D: Describe>(round: &Round<'_, D>, state: &D::State) -> Prin
         return round.fingerprinter.print(&representative);
     }
     round.fingerprinter.print(state)
-}
-
-impl Tally {
-    pub(super) fn new(kinds: usize) -> Self {
-        Self { generated: 0, left_boundary: 0, taken: vec![0; kinds], led: vec![0; kinds] }
-    }
-
-    pub(super) fn add(&mut self, other: &Self) {
-        self.generated += other.generated;
-        self.left_boundary += other.left_boundary;
-        self.taken.iter_mut().zip(&other.taken).for_each(|(mine, theirs)| *mine += theirs);
-        self.add_led(other);
-    }
-
-    /// Adds what is known of states whose steps do not count.
-    pub(super) fn add_led(&mut self, other: &Self) {
-        self.led.iter_mut().zip(&other.led).for_each(|(mine, theirs)| *mine += theirs);
-    }
-
-    fn clear(&mut self) {
-        self.generated = 0;
-        self.left_boundary = 0;
-        self.taken.fill(0);
-        self.led.fill(0);
-    }
 }
 
 impl Recording {
@@ -438,24 +415,17 @@ impl Recording {
 /// search; so leaving a candidate out never changes which one is first.
 struct Recent(Vec<Print>);
 
-impl Default for Recent {
-    fn default() -> Self {
-        Self(vec![Print { low: 0, high: 0 }; RECENT])
-    }
-}
-
 impl Recent {
     #[inline]
     fn is_known(&mut self, print: Print) -> bool {
         // The bottom bits; the topmost choose the partition.
-        let slot = &mut self.0[print.low as usize % RECENT];
+        let mask = self.0.len() - 1;
+        let slot = &mut self.0[print.low as usize & mask];
         let known = *slot == print;
         *slot = print;
         known
     }
 }
-
-const RECENT: usize = 1 << 9;
 
 /// After so many states the clock is read, and so perhaps the memory asked.
 const MANY_STATES: usize = 16;

@@ -2,14 +2,23 @@
 
 use super::Fingerprint;
 use foldhash::quality::FixedState;
+use serde::{Deserialize, Serialize};
 use std::hash::{BuildHasher, Hash};
 
 /// A state's fingerprint: 64 bits, and 64 more where they are asked for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) struct Print {
     pub(crate) low: u64,
     /// Zero in a search by 64 bits.
     pub(crate) high: u64,
+}
+
+impl Print {
+    /// Returns the topmost 32 bits. They name the partition, and verify a state that is computed again.
+    #[inline]
+    pub(crate) fn short(self) -> u32 {
+        (self.low >> 32) as u32
+    }
 }
 
 /// Computes fingerprints. The seeds are pinned, and so is the hash in Cargo.toml: the same state has the same

@@ -4,17 +4,17 @@
 use super::any_model::AnyModel;
 use super::claims::{Claims, Findings};
 use super::crash::{Crash, Panicked, Question};
-use super::expander::{Stop, Tally};
+use super::expander::Stop;
 use super::graph::Graph;
 use super::options::{Cut, Options};
 use super::order::{Order, Unsteady};
 use super::outcome::{Counterexample, Finding};
 use super::panics::isolate;
 use super::progress::{Details, Progress, Watch};
+use super::report::{Report, Tally};
 use super::trace_log::TraceLog;
 use crate::memory;
 use proofmark_vocabulary::{Describe, Formula};
-use rayon::{ThreadPool, ThreadPoolBuilder};
 use std::time::{Duration, Instant};
 
 /// Options and results of a search.
@@ -95,11 +95,59 @@ impl<'a> Found<'a> {
         }
     }
 
-    /// Starts the threads of the search, if it has more than one.
-    pub(super) fn start_threads(&self) -> Result<Option<ThreadPool>, String> {
-        let threads = self.options.threads.max(1);
-        let pool = (threads > 1).then(|| ThreadPoolBuilder::new().num_threads(threads).build()).transpose();
-        pool.map_err(|error| format!("cannot start {threads} threads: {error}"))
+    /// Fails if the search fails in the piece of this report.
+    pub(super) fn refuse_failure(&self, report: &mut Report) -> Result<(), Failed> {
+        if let Some(panicked) = report.panicked.take() {
+            return Err(self.crash(panicked).into());
+        }
+        report.unsteady.take().map_or(Ok(()), |unsteady| Err(unsteady.into()))
+    }
+
+    /// Takes over the evidence of a piece, but not its counts.
+    pub(super) fn take_evidence(&mut self, report: &mut Report) {
+        self.findings.absorb(&mut report.of_states);
+        self.findings.absorb(&mut report.of_steps);
+    }
+
+    /// Takes over the report of the next piece.
+    pub(super) fn take_expanded(&mut self, report: &mut Report) {
+        self.take_evidence(report);
+        self.tally.add(&report.tally);
+        self.explored += report.taken;
+    }
+
+    /// Takes over the report of a piece that comes after a limit was reached. Its states count, and their steps do not.
+    pub(super) fn take_waiting(&mut self, report: &mut Report) -> Result<(), Failed> {
+        report.panicked.take_if(|panicked| !panicked.question.is_of_waiting());
+        self.findings.absorb(&mut report.of_states);
+        self.tally.add_led(&report.tally);
+        self.refuse_failure(report)
+    }
+
+    /// Returns the limit that ends the search after a piece, whatever the time and the memory.
+    pub(super) fn cut_after_piece(&self) -> Option<Cut> {
+        self.first_violation().or_else(|| self.enough_states())
+    }
+
+    /// Returns the reason why a piece was left before its end.
+    pub(super) fn cut_within_piece(&mut self) -> Cut {
+        self.limit_reached().or_else(|| self.options.memory.map(Cut::Memory)).unwrap_or(Cut::Interrupted)
+    }
+
+    /// Begins the next level.
+    pub(super) fn begin_level(&mut self) {
+        self.depth += 1;
+        self.levels.push(self.distinct);
+    }
+
+    pub(super) fn deep_enough(&self) -> Option<Cut> {
+        self.options.max_depth.filter(|&limit| self.depth >= limit.max(1)).map(Cut::Depth)
+    }
+
+    /// Tells the watch how far the search is.
+    pub(super) fn tell_progress(&self) {
+        self.watch.progress(&self.progress_in("states"));
+        self.watch.details(&|| self.details());
     }
 
     /// Describes a panic of the model, with the steps that lead there.
@@ -153,10 +201,6 @@ impl<'a> Found<'a> {
     pub(super) fn first_violation(&self) -> Option<Cut> {
         let mut violations = self.findings.iter().filter(|&(claim, _)| self.claims.is_intolerable(claim, self.options));
         (self.options.fail_fast && violations.next().is_some()).then_some(Cut::FirstViolation)
-    }
-
-    pub(super) fn progress(&self) -> Progress {
-        self.progress_in("states")
     }
 
     /// How far the search is once the states are explored.

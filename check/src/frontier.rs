@@ -16,10 +16,10 @@ pub(super) struct Piece<S> {
     children: Vec<Child>,
 }
 
-/// A found state: its fingerprint, its parent's place in the piece and the index of the action that leads there.
-#[derive(Clone, Copy)]
+/// A found state: its short fingerprint, its parent's place in the piece and the index of the action that leads there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Child {
-    pub(super) print: u64,
+    pub(super) print: u32,
     pub(super) parent: u32,
     pub(super) action: u32,
 }
@@ -29,7 +29,7 @@ const ITSELF: u32 = u32::MAX;
 
 /// How many states make a full piece: enough to be worth a task, few enough that what becomes of them stays in
 /// cache.
-const FULL: usize = 256;
+pub(super) const FULL: usize = 256;
 
 impl<S> Default for Piece<S> {
     fn default() -> Self {
@@ -65,7 +65,7 @@ impl<S> Piece<S> {
         self.children.reserve_exact(children);
     }
 
-    pub(super) fn push_initial(&mut self, state: S, print: u64) {
+    pub(super) fn push_initial(&mut self, state: S, print: u32) {
         self.children.push(Child { print, parent: self.parents.len() as u32, action: ITSELF });
         self.parents.push(state);
     }
@@ -78,7 +78,7 @@ impl<S> Piece<S> {
     }
 
     /// The number and the fingerprint of the last state.
-    pub(super) fn last(&self) -> Option<(u64, u64)> {
+    pub(super) fn last(&self) -> Option<(u64, u32)> {
         Some((self.first + self.children.len() as u64 - 1, self.children.last()?.print))
     }
 
@@ -103,7 +103,7 @@ impl<S> Piece<S> {
     pub(super) fn unfold<D: Describe<State = S>>(
         &mut self,
         (model, order): (&D, Order),
-        print: impl Fn(&S) -> u64,
+        print: impl Fn(&S) -> u32,
         actions: &mut Vec<D::Action>,
         mut take: impl FnMut(Option<&D::Action>, S) -> ControlFlow<()>,
     ) -> Result<(), Unsteady> {
@@ -116,7 +116,7 @@ impl<S> Piece<S> {
                 continue;
             }
             order.list(model, &parent, actions);
-            let differs = |child: Child, difference, led: Option<(D::Action, Option<u64>)>| {
+            let differs = |child: Child, difference, led: Option<(D::Action, Option<u32>)>| {
                 asked_again((model, order), &parent, &print, child.print, difference, led)
             };
             for (index, action) in actions.drain(..).enumerate() {
@@ -150,10 +150,10 @@ impl<S> Piece<S> {
 fn asked_again<D: Describe>(
     (model, order): (&D, Order),
     parent: &D::State,
-    print: impl Fn(&D::State) -> u64,
-    expected: u64,
+    print: impl Fn(&D::State) -> u32,
+    expected: u32,
     difference: &str,
-    led: Option<(D::Action, Option<u64>)>,
+    led: Option<(D::Action, Option<u32>)>,
 ) -> Unsteady {
     let reach = |action| model.next_state(parent, action).map(|state| print(&state));
     let is_constant = led.is_none_or(|(action, found)| reach(action) == found);

@@ -7,6 +7,7 @@
 //! | module | what it has |
 //! | --- | --- |
 //! | (root) | [`check()`], its [`Options`] and its [`Outcome`] |
+//! | [`large`] | the same search on disk, with checkpoints and on several processes |
 //! | [`judgement`] | what an outcome means at a bound |
 //! | [`saved`] | a counterexample with everything that replaying it needs |
 //! | [`behaviour`] | whether a given behaviour violates a property |
@@ -30,6 +31,7 @@ mod frontier;
 mod graph;
 mod judge;
 pub mod judgement;
+pub mod large;
 mod liveness;
 pub mod memory;
 mod options;
@@ -40,6 +42,7 @@ pub mod panics;
 mod path;
 pub mod place;
 mod progress;
+mod report;
 pub mod saved;
 mod scope;
 mod search;
@@ -47,6 +50,7 @@ mod slots;
 pub mod state_text;
 pub mod steps_text;
 pub mod text;
+mod threads;
 mod trace_log;
 mod visited;
 pub mod walk;

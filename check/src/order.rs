@@ -3,6 +3,7 @@
 use crate::state_text;
 use foldhash::quality::FixedState;
 use proofmark_vocabulary::{Describe, Value};
+use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::hash::BuildHasher;
 
@@ -10,7 +11,7 @@ use std::hash::BuildHasher;
 ///
 /// The search names an action by its place among those of its state, and asks the model for the list again when it
 /// needs the action. A model that collects its actions in a `HashSet` lists them differently each time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Order {
     /// The model's own order. Whoever asks again verifies that the same state results.
     Listed,
@@ -19,7 +20,7 @@ pub(super) enum Order {
 }
 
 /// The model gave another answer when it was asked again.
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Unsteady {
     /// How the answers differ.
     pub(super) difference: String,

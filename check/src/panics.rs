@@ -1,5 +1,6 @@
 //! Panics are internal errors: they are caught, told in a clear line, and never mistaken for a verdict.
 
+use serde::{Deserialize, Serialize};
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Mutex, PoisonError};
@@ -42,7 +43,7 @@ pub fn catch<T>(work: impl FnOnce() -> T) -> Result<T, String> {
 }
 
 /// A panic that was caught by [`isolate`].
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Caught {
     said: String,
     /// Source position; `None` without the hook of [`install`].

@@ -11,10 +11,10 @@ use super::options::Cut;
 use super::order::Unsteady;
 use super::panics::isolate;
 use super::path::Path;
+use super::threads::{self, each};
 use super::visited::{Answer, Batch, Origin, PARTITIONS, Partition, owner};
 use crate::memory;
 use proofmark_vocabulary::Describe;
-use rayon::prelude::*;
 use std::collections::VecDeque;
 
 /// A search under way, and at its end what it found.
@@ -58,10 +58,10 @@ impl<'a, D: Describe> Search<'a, D> {
             model,
             claims,
             classes,
-            pool: found.start_threads()?,
+            pool: threads::start(threads)?,
             partitions: (0..PARTITIONS).map(|_| partition()).collect(),
             answers: (0..PARTITIONS).map(|_| answers()).collect(),
-            expanders: (0..expanders).map(|_| Expander::new(model, claims)).collect(),
+            expanders: (0..expanders).map(|_| Expander::new(model, claims, RECENT)).collect(),
             frontier: VecDeque::new(),
             next: VecDeque::new(),
             pieces: if found.options.memory.is_some() { 1 } else { expanders },
@@ -92,21 +92,19 @@ impl<'a, D: Describe> Search<'a, D> {
         self.start()?;
         while !self.next.is_empty() {
             std::mem::swap(&mut self.frontier, &mut self.next);
-            self.found.depth += 1;
-            self.found.levels.push(self.found.distinct);
+            self.found.begin_level();
             if let Some(graph) = &mut self.found.graph {
                 graph.levels.push(self.frontier[0].first);
             }
-            if let Some(cut) = self.found.options.max_depth.filter(|&limit| self.found.depth >= limit.max(1)) {
-                return Ok(Some(Cut::Depth(cut)));
+            if let Some(cut) = self.found.deep_enough() {
+                return Ok(Some(cut));
             }
             self.try_path()?;
             while !self.frontier.is_empty() {
                 if let Some(cut) = self.found.limit_reached().map_or_else(|| self.round(), |cut| Ok(Some(cut)))? {
                     return Ok(Some(cut));
                 }
-                self.found.watch.progress(&self.found.progress());
-                self.found.watch.details(&|| self.found.details());
+                self.found.tell_progress();
             }
         }
         Ok(self.found.first_violation())
@@ -122,7 +120,7 @@ impl<'a, D: Describe> Search<'a, D> {
             return Ok(());
         };
         let path = Path::to((self.found.any, self.found.order), &self.found.log, number)?;
-        if print(&self.prepare_round(), path.last().get::<D::State>()).low == expected {
+        if print(&self.prepare_round(), path.last().get::<D::State>()).short() == expected {
             return Ok(());
         }
         Err(Unsteady::new("the path to a state leads to another one"))
@@ -170,7 +168,7 @@ impl<'a, D: Describe> Search<'a, D> {
                 self.next.push_back(Piece::starting_at(self.found.distinct - 1));
             }
             if let Some(piece) = self.next.back_mut() {
-                piece.push_initial(state, print.low);
+                piece.push_initial(state, print.short());
             }
         }
     }
@@ -187,24 +185,20 @@ impl<'a, D: Describe> Search<'a, D> {
         }
         let cut = if self.expand_and_absorb(used, states >= WORTH_THREADS) {
             self.merge(used)
-        } else if let Some(failed) = used.iter_mut().find_map(|expander| self.failure(expander)) {
-            Err(failed)
         } else {
-            for expander in used {
-                self.found.findings.absorb(&mut expander.of_states);
-                self.found.findings.absorb(&mut expander.of_steps);
-            }
-            let cut = self.found.limit_reached().or_else(|| self.found.options.memory.map(Cut::Memory));
-            Ok(Some(cut.unwrap_or(Cut::Interrupted)))
+            self.abandon(used).map(Some)
         };
         self.expanders = expanders;
         cut
     }
 
-    /// Returns why the search fails in a piece, if it does.
-    fn failure(&self, expander: &mut Expander<D>) -> Option<Failed> {
-        let panicked = expander.panicked.take().map(|panicked| self.found.crash(panicked).into());
-        panicked.or_else(|| expander.unsteady.take().map(Failed::Unsteady))
+    /// Keeps the evidence of a round that was stopped, and returns why it was.
+    fn abandon(&mut self, used: &mut [Expander<D>]) -> Result<Cut, Failed> {
+        used.iter_mut().try_for_each(|expander| self.found.refuse_failure(&mut expander.report))?;
+        for expander in used {
+            self.found.take_evidence(&mut expander.report);
+        }
+        Ok(self.found.cut_within_piece())
     }
 
     /// The three steps of a round; false when it was stopped by the watch, the time or the memory.
@@ -213,7 +207,7 @@ impl<'a, D: Describe> Search<'a, D> {
         let spread = worth_threads && self.found.options.threads > 1;
         each(spread, used, |_, expander| expander.expand(&round, &stop));
         // Whoever stopped has not seen all successors, whatever the memory is by now.
-        if used.iter().any(|expander| expander.stopped) || stop.now() || self.exceeds_memory(used) {
+        if used.iter().any(|expander| expander.report.stopped) || stop.now() || self.exceeds_memory(used) {
             return false;
         }
         let mut partitions: Vec<_> = self.partitions.iter_mut().zip(&mut self.answers).collect();
@@ -233,17 +227,8 @@ impl<'a, D: Describe> Search<'a, D> {
     }
 
     fn prepare_round(&self) -> Round<'a, D> {
-        Round {
-            model: self.model,
-            order: self.found.order,
-            fingerprinter: self.fingerprinter.clone(),
-            symmetry: self.found.options.symmetry,
-            of_states: self.claims.of_states(&self.found.findings),
-            of_steps: self.claims.of_steps().filter(|&(claim, _)| self.found.findings.get(claim).is_none()).collect(),
-            of_deadlock: self.claims.of_deadlock(&self.found.findings),
-            classes: self.classes,
-            limit: self.found.options.max_states.unwrap_or(u64::MAX),
-        }
+        let found = &self.found;
+        Round::new((self.model, found.order), (self.claims, &found.findings), self.classes, found.options)
     }
 
     /// Takes over what the expanders found, in their order, until a limit that is no matter of time or memory is
@@ -255,28 +240,19 @@ impl<'a, D: Describe> Search<'a, D> {
             if let Some(cut) = &cut {
                 // Its states wait, as those of a later round would.
                 if matches!(cut, Cut::States(_)) {
-                    if let Some(panicked) = expander.panicked.take_if(|panicked| panicked.question.is_of_waiting()) {
-                        return Err(self.found.crash(panicked).into());
-                    }
-                    self.found.findings.absorb(&mut expander.of_states);
-                    self.found.tally.add_led(&expander.tally);
+                    self.found.take_waiting(&mut expander.report)?;
                 }
                 continue;
             }
-            if let Some(failed) = self.failure(expander) {
-                return Err(failed);
-            }
-            self.found.findings.absorb(&mut expander.of_states);
-            self.found.findings.absorb(&mut expander.of_steps);
-            self.found.tally.add(&expander.tally);
-            self.found.explored += expander.taken;
+            self.found.refuse_failure(&mut expander.report)?;
+            self.found.take_expanded(&mut expander.report);
             self.found.log.append(&expander.records);
             expander.found.drain(..).for_each(|piece| self.append(piece));
             if let Some(graph) = &mut self.found.graph {
                 expander.recording.found.iter().for_each(|&place| graph.push_state(place));
                 graph.push_steps(&expander.recording)?;
             }
-            cut = self.found.first_violation().or_else(|| self.found.enough_states());
+            cut = self.found.cut_after_piece();
         }
         Ok(cut)
     }
@@ -295,17 +271,13 @@ impl<'a, D: Describe> Search<'a, D> {
     /// Judges the states that wait when a limit keeps them from being expanded.
     fn judge_waiting(&mut self) -> Result<(), Failed> {
         let waiting: Vec<_> = self.frontier.drain(..).chain(self.next.drain(..)).collect();
-        let mut expander = Expander::new(self.model, self.claims);
+        let mut expander = Expander::new(self.model, self.claims, RECENT);
         for piece in waiting {
             let (round, stop) = (self.prepare_round(), self.found.stop());
             expander.load(piece);
             expander.judge_states(&round, &stop);
-            self.found.findings.absorb(&mut expander.of_states);
-            self.found.tally.add_led(&expander.tally);
-            if let Some(failed) = self.failure(&mut expander) {
-                return Err(failed);
-            }
-            if expander.stopped {
+            self.found.take_waiting(&mut expander.report)?;
+            if expander.report.stopped {
                 break;
             }
         }
@@ -332,17 +304,11 @@ impl<'a, D: Describe> Search<'a, D> {
     }
 }
 
-/// Calls `work` with each item and its index, spread over the threads of the pool or on this thread alone.
-fn each<T: Send>(spread: bool, items: &mut [T], work: impl Fn(usize, &mut T) + Sync) {
-    if spread {
-        items.par_iter_mut().enumerate().for_each(|(at, item)| work(at, item));
-    } else {
-        items.iter_mut().enumerate().for_each(|(at, item)| work(at, item));
-    }
-}
-
 /// How many pieces a thread gets in a round, on average: enough that none waits long for the other.
 const PIECES_PER_THREAD: usize = 8;
+
+/// Number of fingerprints that an expander remembers: few enough to stay in cache.
+const RECENT: usize = 1 << 9;
 
 /// Up to this level, a path is made again at every level that is a power of two.
 const TRIED_DEPTH: u64 = 64;

@@ -1,5 +1,7 @@
 //! The trace log: how each state was first reached, in two to three bytes a state.
 
+use std::collections::BTreeMap;
+
 /// An append-only log from which the shortest path to any state can be read back.
 ///
 /// States are numbered in the order of the breadth-first search, and a state's children are numbered one
@@ -16,7 +18,12 @@ pub(super) struct TraceLog {
     parents: u64,
     /// The number that the next child gets.
     next_child: u64,
+    /// Paths to single states, for a search that appends no records.
+    pub(super) paths: Paths,
 }
+
+/// Paths by the number of their last state: the index of the initial state, then of each action.
+pub(super) type Paths = BTreeMap<u64, (usize, Vec<usize>)>;
 
 /// Where the record of a parent stands.
 #[derive(Clone, Copy)]
@@ -76,6 +83,9 @@ impl TraceLog {
 
     /// The shortest path to the state of that number: the index of its initial state, then of each action.
     pub(super) fn path(&self, number: u64) -> (usize, Vec<usize>) {
+        if let Some(path) = self.paths.get(&number) {
+            return path.clone();
+        }
         let (mut number, mut actions) = (number, Vec::new());
         while number >= self.initial.len() as u64 {
             let (parent, action) = self.parent(number);
@@ -112,7 +122,8 @@ impl TraceLog {
 }
 
 /// Appends a number as seven bits a byte, the last byte below 128 (LEB128).
-fn put(bytes: &mut Vec<u8>, mut number: u64) {
+#[inline]
+pub(super) fn put(bytes: &mut Vec<u8>, mut number: u64) {
     while number >= 0x80 {
         bytes.push(number as u8 | 0x80);
         number >>= 7;
@@ -120,7 +131,9 @@ fn put(bytes: &mut Vec<u8>, mut number: u64) {
     bytes.push(number as u8);
 }
 
-fn take(bytes: &mut &[u8]) -> u64 {
+/// Reads a number that [`put`] wrote, and moves past it.
+#[inline]
+pub(super) fn take(bytes: &mut &[u8]) -> u64 {
     let (mut number, mut shift) = (0, 0);
     loop {
         let byte = bytes[0];

@@ -12,13 +12,18 @@ const PARTITION_BITS: u32 = PARTITIONS.trailing_zeros();
 /// The partition that owns a fingerprint.
 #[inline]
 pub(super) fn owner(print: Print) -> usize {
-    // The topmost bits of 64 always fit.
-    (print.low >> (64 - PARTITION_BITS)) as usize
+    owner_of_short(print.short())
+}
+
+/// The partition that owns the fingerprints with these topmost bits.
+#[inline]
+pub(super) fn owner_of_short(short: u32) -> usize {
+    (short >> (32 - PARTITION_BITS)) as usize
 }
 
 /// How a candidate was reached: the parent's place in the piece, and the index of its action. Ordered as
 /// candidates are generated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Origin {
     pub(super) parent: u32,
     pub(super) action: u32,
@@ -50,10 +55,17 @@ impl Batch {
         self.candidates.len()
     }
 
-    /// The lower half of the fingerprint of the candidate in that place.
+    /// The short fingerprint of the candidate in that place.
     #[inline]
-    pub(super) fn print(&self, at: u32) -> u64 {
-        self.candidates[at as usize].0
+    pub(super) fn short_print(&self, at: u32) -> u32 {
+        Print { low: self.candidates[at as usize].0, high: 0 }.short()
+    }
+
+    /// The fingerprint and the origin of the candidate in that place.
+    #[inline]
+    pub(super) fn get(&self, at: usize) -> (Print, Origin) {
+        let (low, origin) = self.candidates[at];
+        (Print { low, high: self.high.get(at).copied().unwrap_or(0) }, origin)
     }
 }
 
@@ -122,6 +134,39 @@ impl Partition {
     pub(super) fn growth(&self, more: usize) -> u64 {
         let slots = self.capacity_for(self.len + more);
         if slots > self.low.words().len() { (slots * self.bytes_per_slot()) as u64 } else { 0 }
+    }
+
+    /// Bytes that the table occupies.
+    pub(super) fn bytes(&self) -> u64 {
+        (self.low.words().len() * self.bytes_per_slot()) as u64
+    }
+
+    /// Forgets all fingerprints, and keeps the table's size.
+    pub(super) fn clear(&mut self) {
+        self.low.words_mut().fill(0);
+        self.len = 0;
+    }
+
+    /// Passes all fingerprints to `take`, in ascending order, until it fails.
+    ///
+    /// Homes grow with fingerprints, so only the slots between two empty ones need sorting.
+    pub(super) fn sorted<E>(&self, mut take: impl FnMut(Print) -> Result<(), E>) -> Result<(), E> {
+        let words = self.low.words();
+        let mut pass_on = |cluster: &mut Vec<Print>| {
+            cluster.sort_unstable();
+            cluster.drain(..).try_for_each(&mut take)
+        };
+        let (mut cluster, mut wrapped) = (Vec::new(), Vec::new());
+        for (slot, &low) in words.iter().enumerate() {
+            if low == 0 {
+                pass_on(&mut cluster)?;
+                continue;
+            }
+            let print = Print { low, high: self.high.as_ref().map_or(0, |high| high[slot]) };
+            if home_among(words.len(), low) > slot { &mut wrapped } else { &mut cluster }.push(print);
+        }
+        cluster.append(&mut wrapped);
+        pass_on(&mut cluster)
     }
 
     fn bytes_per_slot(&self) -> usize {
@@ -233,6 +278,10 @@ mod tests {
                 prop_assert_eq!(answer.fresh, fresh);
                 prop_assert_eq!(answer.places, places);
             }
+            let (mut sorted, mut expected) = (Vec::new(), map.into_keys().collect::<Vec<_>>());
+            partition.sorted(|print| { sorted.push((print.low, print.high)); Ok::<(), ()>(()) }).unwrap();
+            expected.sort_unstable();
+            prop_assert_eq!(sorted, expected);
         }
     }
 }

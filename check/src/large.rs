@@ -1,0 +1,235 @@
+//! The search for state spaces that are larger than memory or than one machine. It finds exactly what
+//! [`check`](crate::check()) finds, but judges no liveness property. See `docs/SEARCH.md` for the design.
+//!
+//! Every process calls [`search`]. Each is a *worker*: it expands pieces of the frontier and owns some partitions of
+//! the visited set. Process 0 is also the *coordinator*, which has the frontier, the counts and the findings.
+
+mod budget;
+mod checkpoint;
+mod coordinator;
+mod files;
+mod frontier;
+mod messages;
+mod partition;
+mod paths;
+mod rebuild;
+mod runs;
+mod width;
+mod worker;
+
+use crate::check::{in_any_order, refuse_symmetry};
+use crate::claims::Claims;
+use crate::found::Found;
+use crate::{AnyModel, Engine, Options, Outcome, Watch};
+use coordinator::Coordinator;
+use proofmark_vocabulary::Describe;
+use rebuild::MakeExpanders;
+use serde::{Deserialize, Serialize};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use worker::Worker;
+
+/// The most processes of a search: each needs a partition of the visited set.
+pub const MOST_PROCESSES: usize = crate::visited::PARTITIONS;
+
+/// Options of a search beside those of [`Options`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Plan {
+    /// The place for what does not fit into memory.
+    pub disk: Disk,
+    /// Least time between two checkpoints; by default 5 seconds.
+    pub checkpoint_every: Duration,
+    /// Names of what is searched, such as the model and its constants. A checkpoint and all processes must agree on
+    /// them, and on the program, the properties, the symmetry and the width of fingerprints.
+    pub identity: BTreeMap<String, String>,
+    /// Bytes for the tables and buffers of this process; by default what [`Options::memory`] leaves.
+    pub buffers: Option<u64>,
+}
+
+/// The use of a disk.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Disk {
+    /// Everything stays in memory.
+    Unused,
+    /// Temporary files in this directory take what does not fit into memory.
+    Spill(PathBuf),
+    /// A new search spills into this directory and writes checkpoints there. It must not hold a checkpoint yet.
+    Checkpoint(PathBuf),
+    /// The search continues from the checkpoint in this directory, and writes further ones there.
+    Resume(PathBuf),
+}
+
+/// The connections between the processes of a search.
+pub trait Network {
+    /// Returns the index of this process.
+    fn rank(&self) -> usize;
+
+    /// Returns the number of processes.
+    fn size(&self) -> usize;
+
+    /// Sends a message to each process, and waits for one from each. Both lists are in the order of the ranks.
+    ///
+    /// # Errors
+    /// When a process is lost. The text names it.
+    fn exchange(&mut self, messages: Vec<Vec<u8>>) -> Result<Vec<Vec<u8>>, String>;
+
+    /// Returns the number of bytes that this process has sent to others.
+    fn bytes_sent(&self) -> u64;
+}
+
+/// The network of a single process.
+pub struct Alone;
+
+/// Result of a search.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Searched {
+    /// Counts and findings. Its time includes that of the runs before a checkpoint.
+    pub outcome: Outcome,
+    /// The failure that ended the search, if one did. [`Outcome::cut`] has no variant for it, and says `Interrupted`.
+    pub failure: Option<Failure>,
+    /// Memory, disk and network use.
+    pub resources: Resources,
+    /// Number of distinct states in the last checkpoint.
+    pub saved_states: Option<u64>,
+}
+
+/// A failure that ends a search as *incomplete*.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Failure {
+    /// A file cannot be written or read, as on a full disk.
+    Disk(String),
+    /// A process was lost.
+    Network(String),
+}
+
+/// Resources that a search used, summed over its processes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Resources {
+    /// Number of processes.
+    pub processes: usize,
+    /// Peak resident memory.
+    pub peak_memory_bytes: u64,
+    /// Peak size of all files.
+    pub peak_disk_bytes: u64,
+    /// Bytes sent between the processes.
+    pub network_bytes: u64,
+    /// Number of distinct states in the checkpoint that the search continued from.
+    pub resumed_states: Option<u64>,
+}
+
+/// Searches like [`check`](crate::check()), with a disk or with other processes. Process 0 gets the result, and the
+/// others get `None`.
+///
+/// # Panics
+/// If the model panics, as `check` does.
+///
+/// # Errors
+/// When the options, the checkpoint or the other processes do not fit the model, and nothing was explored. Processes
+/// other than 0 also fail when a process is lost.
+pub fn search<D: Describe>(
+    model: &Arc<D>,
+    selected: &dyn Fn(&str) -> bool,
+    (options, plan): (&Options, &Plan),
+    network: &mut dyn Network,
+    watch: &dyn Watch,
+) -> Result<Option<Searched>, String> {
+    let expanders = |order, count| rebuild::expanders((model, order), selected, count);
+    search_any((&AnyModel::new(Arc::clone(model)), &expanders), selected, (options, plan), network, watch)
+}
+
+/// The part of [`search`] that is compiled once for all models.
+fn search_any(
+    (model, expanders): (&AnyModel, &MakeExpanders<'_>),
+    selected: &dyn Fn(&str) -> bool,
+    (options, plan): (&Options, &Plan),
+    network: &mut dyn Network,
+    watch: &dyn Watch,
+) -> Result<Option<Searched>, String> {
+    let claims = Claims::new(model, selected);
+    refuse_unfit((model, &claims), options, network.size())?;
+    let identity = checkpoint::identity(plan, &claims, options, network.size())?;
+    let mut worker = Worker::new(expanders, (options, plan), identity, network, watch)?;
+    if worker.rank() > 0 {
+        return worker.serve().map(|()| None);
+    }
+    let coordinator = RefCell::new(Coordinator::new(worker, plan));
+    let outcome = in_any_order(&|order, levels| {
+        coordinator.borrow_mut().search(Found::new((model, order), &claims, options, watch), levels)
+    });
+    coordinator.into_inner().end(outcome).map(Some)
+}
+
+fn refuse_unfit(
+    (model, claims): (&AnyModel, &Claims<AnyModel>),
+    options: &Options,
+    processes: usize,
+) -> Result<(), String> {
+    claims.refuse_twins()?;
+    if options.engine != Engine::Native {
+        return Err("only the native engine can use a disk or several processes".to_owned());
+    }
+    if processes > MOST_PROCESSES {
+        return Err(format!("a search can have at most {MOST_PROCESSES} processes"));
+    }
+    if let Some(claim) = claims.list.iter().find(|claim| claim.formula.needs_graph()) {
+        return Err(format!(
+            "`{}` is a liveness property, which needs all steps in the memory of one process",
+            claim.name
+        ));
+    }
+    if options.symmetry { refuse_symmetry(model, claims) } else { Ok(()) }
+}
+
+impl Default for Plan {
+    fn default() -> Self {
+        Self { disk: Disk::Unused, checkpoint_every: Duration::from_secs(5), identity: BTreeMap::new(), buffers: None }
+    }
+}
+
+impl Disk {
+    /// Returns the directory of the checkpoints, if there are any.
+    pub fn checkpoints(&self) -> Option<&PathBuf> {
+        match self {
+            Disk::Checkpoint(directory) | Disk::Resume(directory) => Some(directory),
+            Disk::Unused | Disk::Spill(_) => None,
+        }
+    }
+
+    /// Returns [`Disk::Resume`] if the directory has a checkpoint, and [`Disk::Checkpoint`] if not.
+    pub fn resume_or_start(directory: PathBuf) -> Self {
+        if checkpoint::exists(&directory) { Disk::Resume(directory) } else { Disk::Checkpoint(directory) }
+    }
+}
+
+impl std::fmt::Display for Failure {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let (Failure::Disk(text) | Failure::Network(text)) = self;
+        f.write_str(text)
+    }
+}
+
+impl Network for Alone {
+    fn rank(&self) -> usize {
+        0
+    }
+
+    fn size(&self) -> usize {
+        1
+    }
+
+    fn exchange(&mut self, messages: Vec<Vec<u8>>) -> Result<Vec<Vec<u8>>, String> {
+        Ok(messages)
+    }
+
+    fn bytes_sent(&self) -> u64 {
+        0
+    }
+}

@@ -1,0 +1,61 @@
+//! The division of a process's memory among tables and buffers.
+
+use super::{Disk, Plan};
+use crate::{Options, memory};
+
+/// Bytes that each part of a process may occupy.
+#[derive(Clone, Copy)]
+pub(super) struct Budget {
+    /// Memory of the process before the search.
+    base: u64,
+    /// Memory for all parts together.
+    room: u64,
+    has_disk: bool,
+}
+
+impl Budget {
+    pub(super) fn new(options: &Options, plan: &Plan) -> Self {
+        let base = memory::resident();
+        let left = options.memory.map(|limit| limit.saturating_sub(base + RESERVE).max(limit.saturating_sub(base) / 4));
+        Self { base, room: plan.buffers.or(left).unwrap_or(u64::MAX / 100), has_disk: plan.disk != Disk::Unused }
+    }
+
+    /// The hash tables of all partitions. Their sizes are powers of two, so they may use only half of this.
+    pub(super) fn tables(self) -> u64 {
+        self.percent(if self.has_disk { 60 } else { 85 })
+    }
+
+    /// Pieces and their successors that wait for duplicate detection.
+    pub(super) fn pending(self) -> u64 {
+        self.percent(if self.has_disk { 12 } else { 4 })
+    }
+
+    /// Fingerprints that wait to be written, of all partitions.
+    pub(super) fn unwritten(self) -> u64 {
+        self.percent(3)
+    }
+
+    /// The part of one level of the frontier that is in memory.
+    pub(super) fn level(self) -> u64 {
+        self.percent(2)
+    }
+
+    /// The candidates of one round. This also limits the bytes that are in flight.
+    pub(super) fn round(self) -> u64 {
+        self.percent(1).min(MOST_IN_ROUND)
+    }
+
+    /// Returns whether there is room to keep states, if the process occupies `resident` bytes and its tables `tables`.
+    pub(super) fn may_keep_states(self, resident: u64, tables: u64) -> bool {
+        resident.saturating_sub(self.base + tables) < self.percent(25)
+    }
+
+    fn percent(self, percent: u64) -> u64 {
+        self.room.saturating_mul(percent) / 100
+    }
+}
+
+/// Memory for threads, the allocator and the code that is not yet loaded.
+const RESERVE: u64 = 24 << 20;
+
+const MOST_IN_ROUND: u64 = 8 << 20;

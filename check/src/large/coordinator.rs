@@ -1,0 +1,297 @@
+//! The coordinator: starts and ends a search, and writes its checkpoints.
+
+mod rounds;
+
+use super::checkpoint::{self, Checkpoint};
+use super::files::Directory;
+use super::frontier::Frontier;
+use super::messages::{Command, Halt, Reply, RunRecords, Witnessed, decode, encode};
+use super::paths::PathPiece;
+use super::rebuild::add_witnessed;
+use super::worker::Worker;
+use super::{Disk, Failure, Plan, Resources, Searched};
+use crate::claims::Evidence;
+use crate::crash::Crash;
+use crate::expander::{Round, print};
+use crate::fingerprint::Print;
+use crate::found::{Failed, Found};
+use crate::frontier::Child;
+use crate::order::{Order, Unsteady};
+use crate::panics::isolate;
+use crate::{Cut, Outcome, judge};
+use proofmark_vocabulary::Model;
+use rounds::Rounds;
+use std::collections::HashSet;
+use std::time::{Duration, Instant};
+
+/// The part of a search that runs only in process 0.
+pub(super) struct Coordinator<'a> {
+    worker: Worker<'a>,
+    plan: &'a Plan,
+    frontier: Frontier,
+    /// Whether a search has started. A second one starts if the model's actions need sorting.
+    has_started: bool,
+    /// Time and counts of refinements of the runs before the checkpoint.
+    earlier: (Duration, Witnessed),
+    /// The time for the next checkpoint.
+    due: Instant,
+    saved_states: Option<u64>,
+    resumed_states: Option<u64>,
+    resources: Resources,
+    failure: Option<Failure>,
+}
+
+/// A reason why rounds end early.
+enum Ended {
+    Failed(Failed),
+    Halted(Halt),
+}
+
+impl<'a> Coordinator<'a> {
+    pub(super) fn new(worker: Worker<'a>, plan: &'a Plan) -> Self {
+        Self {
+            worker,
+            plan,
+            frontier: Frontier::new(None, 0),
+            has_started: false,
+            earlier: Default::default(),
+            due: Instant::now(),
+            saved_states: None,
+            resumed_states: None,
+            resources: Resources::default(),
+            failure: None,
+        }
+    }
+
+    /// Searches once. Adds the number of states up to each level to `levels`.
+    pub(super) fn search(&mut self, mut found: Found<'_>, levels: &mut Vec<u64>) -> Result<Outcome, Failed> {
+        let explored = self.start(&mut found).and_then(|()| Rounds::new(self, &mut found).explore());
+        levels.append(&mut found.levels);
+        let cut = match explored {
+            Ok(cut) => cut,
+            Err(Ended::Failed(failed)) => return Err(failed),
+            Err(Ended::Halted(halt)) => Some(self.cut_by(halt, &found)),
+        };
+        // The findings stand without these counts.
+        let counted = self.count().unwrap_or_default();
+        let mut witnessed = self.worker.witnessed();
+        for (own, all) in witnessed.iter_mut().zip(&counted) {
+            for (kind, count) in own {
+                *count = all.get(*kind).copied().unwrap_or(*count);
+            }
+        }
+        let mut outcome = judge::outcome(found, cut, witnessed, &[])?;
+        outcome.elapsed += self.earlier.0;
+        Ok(outcome)
+    }
+
+    /// Lets the workers go.
+    pub(super) fn end(mut self, outcome: Result<Outcome, String>) -> Result<Searched, String> {
+        // The result stands even if a worker is lost now.
+        let _ = self.tell(&Command::End);
+        let resources =
+            Resources { processes: self.worker.size(), resumed_states: self.resumed_states, ..self.resources };
+        Ok(Searched { outcome: outcome?, failure: self.failure, resources, saved_states: self.saved_states })
+    }
+
+    fn cut_by(&mut self, halt: Halt, found: &Found<'_>) -> Cut {
+        self.failure = match halt {
+            Halt::Memory => return Cut::Memory(found.options.memory.or(self.plan.buffers).unwrap_or_default()),
+            Halt::Disk(error) => Some(Failure::Disk(error)),
+            Halt::Network(error) => Some(Failure::Network(error)),
+        };
+        Cut::Interrupted
+    }
+
+    /// Starts the workers, from the checkpoint or from the initial states.
+    fn start(&mut self, found: &mut Found<'_>) -> Result<(), Ended> {
+        if !std::mem::replace(&mut self.has_started, true) {
+            self.open().map_err(Failed::Refused)?;
+        }
+        self.frontier.clear();
+        (self.earlier, self.resumed_states) = Default::default();
+        if let Disk::Resume(directory) = &self.plan.disk {
+            let checkpoint = Checkpoint::read(directory, &self.worker.identity).map_err(Failed::Refused)?;
+            if checkpoint.order == found.order {
+                return self.restore(found, checkpoint);
+            } else if checkpoint.order == Order::Sorted {
+                return Err(Failed::Unsteady(Unsteady::new("its actions were sorted before the checkpoint")).into());
+            }
+        }
+        self.start_workers(found.order, RunRecords::new())?;
+        let (prints, states) = initial_states(found).map_err(Failed::Crashed)?;
+        self.tell(&Command::Insert(prints))?;
+        PathPiece::initial(&states).try_for_each(|piece| self.append(found, piece))?;
+        Ok(self.save(found, false)?)
+    }
+
+    /// Locks the directory, and refuses to overwrite a checkpoint.
+    fn open(&mut self) -> Result<(), String> {
+        if let Disk::Resume(directory) = &self.plan.disk
+            && !checkpoint::exists(directory)
+        {
+            return Err(checkpoint::missing(directory));
+        }
+        let directory = Directory::open(&self.plan.disk, "frontier", &self.worker.usage)?;
+        self.frontier = Frontier::new(directory, self.worker.budget.level());
+        match &self.plan.disk {
+            Disk::Checkpoint(directory) if checkpoint::exists(directory) => Err(format!(
+                "{} already has a checkpoint; continue it with --resume, or choose another directory",
+                directory.display()
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    fn start_workers(&mut self, order: Order, runs: RunRecords) -> Result<(), Ended> {
+        match self.tell(&Command::Start { identity: self.worker.identity.clone(), order, runs }) {
+            Ok(_) => Ok(()),
+            Err(Halt::Disk(error) | Halt::Network(error)) => Err(Failed::Refused(error).into()),
+            Err(halt) => Err(halt.into()),
+        }
+    }
+
+    fn restore(&mut self, found: &mut Found<'_>, checkpoint: Checkpoint) -> Result<(), Ended> {
+        self.frontier.restore(checkpoint.frontier).map_err(Failed::Refused)?;
+        self.start_workers(found.order, checkpoint.runs)?;
+        (found.distinct, found.explored, found.depth) = (checkpoint.distinct, checkpoint.explored, checkpoint.depth);
+        (found.levels, found.tally) = (checkpoint.levels, checkpoint.tally);
+        (found.findings, found.log.paths) = (checkpoint.findings, checkpoint.paths);
+        self.earlier = (checkpoint.elapsed, checkpoint.witnessed);
+        self.resumed_states = Some(found.distinct);
+        self.saved_states = self.resumed_states;
+        self.schedule_checkpoint(Duration::ZERO);
+        Ok(self.prune()?)
+    }
+
+    /// Writes a checkpoint, if the search has them. No piece may be pending.
+    fn save(&mut self, found: &Found<'_>, is_finished: bool) -> Result<(), Halt> {
+        let Some(directory) = self.plan.disk.checkpoints() else { return Ok(()) };
+        if found.enough_states().is_some() {
+            // States beyond the limit were dropped, so the search could not continue from here.
+            return Ok(());
+        }
+        let started = Instant::now();
+        let checkpoint = Checkpoint {
+            runs: self.tell(&Command::Save { is_finished })?.into_iter().flat_map(|reply| reply.runs).collect(),
+            frontier: self.frontier.save()?,
+            witnessed: self.count()?,
+            distinct: found.distinct,
+            explored: found.explored,
+            depth: found.depth,
+            elapsed: self.earlier.0 + found.elapsed(),
+            order: found.order,
+            levels: found.levels.clone(),
+            tally: found.tally.clone(),
+            findings: found.findings.clone(),
+            paths: found.log.paths.clone(),
+        };
+        checkpoint.write(directory, &self.worker.identity)?;
+        self.saved_states = Some(found.distinct);
+        self.prune()?;
+        self.schedule_checkpoint(started.elapsed());
+        Ok(())
+    }
+
+    /// Sets the time of the next checkpoint, so that checkpoints take at most a fifth of the time.
+    fn schedule_checkpoint(&mut self, last_took: Duration) {
+        let every = self.plan.checkpoint_every.min(Duration::from_secs(u32::MAX.into()));
+        self.due = Instant::now() + if every.is_zero() { every } else { every.max(last_took * 4) };
+    }
+
+    fn is_checkpoint_due(&self) -> bool {
+        self.plan.disk.checkpoints().is_some() && Instant::now() >= self.due
+    }
+
+    fn prune(&mut self) -> Result<(), Halt> {
+        self.frontier.prune()?;
+        self.tell(&Command::Prune).map(drop)
+    }
+
+    /// Sums the resources of all workers, and returns the counts of refinements.
+    fn count(&mut self) -> Result<Witnessed, Halt> {
+        let replies = self.tell(&Command::Count).inspect_err(|_| self.resources = self.worker.resources())?;
+        let mut witnessed = self.earlier.1.clone();
+        self.resources = Resources::default();
+        for reply in replies {
+            add_witnessed(&mut witnessed, reply.witnessed);
+            self.resources.peak_memory_bytes += reply.resources.peak_memory_bytes;
+            self.resources.peak_disk_bytes += reply.resources.peak_disk_bytes;
+            self.resources.network_bytes += reply.resources.network_bytes;
+        }
+        Ok(witnessed)
+    }
+
+    /// Numbers the states of a piece, as far as the limit allows, and appends them to the next level.
+    fn append(&mut self, found: &mut Found<'_>, mut piece: PathPiece) -> Result<(), Halt> {
+        let room = found.options.max_states.map_or(u64::MAX, |limit| limit.max(1).saturating_sub(found.distinct));
+        (piece.first, piece.len) = (found.distinct, room.min(piece.len as u64) as usize);
+        found.distinct += piece.len as u64;
+        if piece.len > 0 {
+            self.frontier.push(piece)?;
+        }
+        Ok(())
+    }
+
+    /// Gives each worker its command, and returns the replies.
+    fn ask(&mut self, commands: impl Iterator<Item = Command>) -> Result<Vec<Reply>, Halt> {
+        let replies = self.worker.turn(commands.map(|command| encode(&command)).collect())?;
+        replies.iter().map(|reply| decode(reply)).collect()
+    }
+
+    /// Gives all workers the same command, and fails if one of them does.
+    fn tell(&mut self, command: &Command) -> Result<Vec<Reply>, Halt> {
+        let replies = self.ask(std::iter::repeat_n(command, self.worker.size()).cloned())?;
+        first_halt(&replies).map_or(Ok(replies), Err)
+    }
+}
+
+/// Returns the first failure of a worker.
+fn first_halt(replies: &[Reply]) -> Option<Halt> {
+    replies.iter().enumerate().find_map(|(rank, reply)| match reply.halt.clone()? {
+        Halt::Disk(error) if rank > 0 => Some(Halt::Disk(format!("process {rank}: {error}"))),
+        halt => Some(halt),
+    })
+}
+
+/// Judges the distinct initial states within the boundary, and returns their fingerprints and indices.
+fn initial_states(found: &mut Found<'_>) -> Result<(Vec<Print>, Vec<Child>), Crash> {
+    let asked = (found.any, found.order);
+    let states = isolate(|| found.order.initial(found.any));
+    let states = states.map_err(|panic| Crash::during("listing the initial states", panic))?;
+    let round = Round::new(asked, (found.claims, &found.findings), None, found.options);
+    let (mut prints, mut children) = (HashSet::new(), Vec::new());
+    for (index, state) in states.iter().enumerate() {
+        let examined = isolate(|| {
+            if !found.any.within_boundary(state) {
+                return;
+            }
+            found.tally.generated += 1;
+            let (number, print) = (children.len() as u64, print(&round, state));
+            if number >= round.limit.max(1) || !prints.insert(print) {
+                return;
+            }
+            for (claim, divergence) in found.claims.initial_divergences(state) {
+                found.findings.offer(claim, || {
+                    found.log.paths.insert(number, (index, Vec::new()));
+                    Evidence::State(number, Some(divergence))
+                });
+            }
+            children.push(Child { print: print.short(), parent: 0, action: index as u32 });
+        });
+        examined.map_err(|panic| Crash::in_initial_state(asked, index, panic))?;
+    }
+    Ok((prints.into_iter().collect(), children))
+}
+
+impl From<Failed> for Ended {
+    fn from(failed: Failed) -> Self {
+        Ended::Failed(failed)
+    }
+}
+
+impl From<Halt> for Ended {
+    fn from(halt: Halt) -> Self {
+        Ended::Halted(halt)
+    }
+}

@@ -1,0 +1,129 @@
+//! Messages between the coordinator and the workers, and among the workers.
+
+use super::Resources;
+use super::checkpoint::Identity;
+use super::files::FileRecord;
+use super::paths::PathPiece;
+use crate::claims::Findings;
+use crate::fingerprint::Print;
+use crate::order::Order;
+use crate::report::Report;
+use crate::trace_log::Paths;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// A command of the coordinator. All workers get one of the same kind, and each answers with a [`Reply`].
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) enum Command {
+    /// Begin a search with these runs, by partition.
+    Start { identity: Identity, order: Order, runs: RunRecords },
+    /// Add the fingerprints of the initial states.
+    Insert(Vec<Print>),
+    /// Judge the states of the pieces. With `has_steps`, also send their successors to the partitions. `workers` has
+    /// the worker of each piece of the round, in the order of the search.
+    Expand { pieces: Vec<PathPiece>, workers: Vec<u8>, findings: Findings, has_steps: bool },
+    /// Find out which tentative states are new.
+    Confirm,
+    /// Return the new states of this number of pieces, the oldest first.
+    Collect(usize),
+    /// Make the visited set durable.
+    Save { is_finished: bool },
+    /// Delete the files that the last checkpoint does not name.
+    Prune,
+    /// Return the resources and the counts of refinements.
+    Count,
+    /// Leave the search.
+    End,
+}
+
+/// The answer to a command. Fields that the command does not ask for are empty.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Reply {
+    /// The reason why the command failed.
+    pub(super) halt: Option<Halt>,
+    /// For `Expand`: a report for each piece.
+    pub(super) reports: Vec<Report>,
+    /// For `Expand`: the paths to the states that the reports name.
+    pub(super) paths: Paths,
+    /// For `Expand`: the worker's load.
+    pub(super) load: Load,
+    /// For `Collect`: the new states of each piece.
+    pub(super) found: Vec<Vec<PathPiece>>,
+    /// For `Save`: the files of the worker's partitions.
+    pub(super) runs: RunRecords,
+    /// For `Count`.
+    pub(super) witnessed: Witnessed,
+    /// For `Count`.
+    pub(super) resources: Resources,
+}
+
+/// The load of a worker after a round.
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+pub(super) struct Load {
+    /// Number of tentative states of this round.
+    pub(super) tentative: u64,
+    /// Whether the tentative states fill their part of the memory.
+    pub(super) is_full: bool,
+    /// The size of the round in percent of its part of the memory.
+    pub(super) round_percent: u64,
+}
+
+/// A reason to end the search.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) enum Halt {
+    /// The memory limit is reached.
+    Memory,
+    /// A file cannot be used. At the start also: the worker does not fit the search.
+    Disk(String),
+    /// A process is lost.
+    Network(String),
+}
+
+/// The files of the visited set, by partition.
+pub(super) type RunRecords = BTreeMap<usize, Vec<FileRecord>>;
+
+/// For each claim, the number of steps that each kind of the specification's actions explains.
+pub(super) type Witnessed = Vec<BTreeMap<String, u64>>;
+
+/// A list of bits.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Bits {
+    len: usize,
+    #[serde(with = "serde_bytes")]
+    bytes: Vec<u8>,
+}
+
+impl Bits {
+    /// Appends zeros, and returns the index of the first.
+    pub(super) fn extend(&mut self, count: usize) -> usize {
+        self.len += count;
+        self.bytes.resize(self.len.div_ceil(8), 0);
+        self.len - count
+    }
+
+    #[inline]
+    pub(super) fn set(&mut self, at: usize) {
+        self.bytes[at / 8] |= 1 << (at % 8);
+    }
+
+    /// Returns a bit. Those beyond the end are zero, as in the answer of a partition that has failed.
+    #[inline]
+    pub(super) fn get(&self, at: usize) -> bool {
+        self.bytes.get(at / 8).is_some_and(|byte| byte >> (at % 8) & 1 == 1)
+    }
+}
+
+impl From<String> for Halt {
+    fn from(error: String) -> Self {
+        Halt::Disk(error)
+    }
+}
+
+pub(super) fn encode(message: &impl Serialize) -> Vec<u8> {
+    postcard::to_allocvec(message).expect("all lists of a message have a known length")
+}
+
+pub(super) fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, Halt> {
+    postcard::from_bytes(bytes)
+        .map_err(|error| Halt::Network(format!("a message is not valid ({error}); run the same program on all hosts")))
+}

@@ -1,0 +1,27 @@
+//! The threads of a search.
+
+use rayon::prelude::*;
+use rayon::{ThreadPool, ThreadPoolBuilder};
+
+/// Starts the threads of a search, if it has more than one.
+pub(super) fn start(threads: usize) -> Result<Option<ThreadPool>, String> {
+    let pool = (threads > 1).then(|| ThreadPoolBuilder::new().num_threads(threads).build()).transpose();
+    pool.map_err(|error| format!("cannot start {threads} threads: {error}"))
+}
+
+/// Calls `work` with each item and its index, spread over the threads of the current pool or on this thread alone.
+pub(super) fn each<T: Send>(spread: bool, items: &mut [T], work: impl Fn(usize, &mut T) + Sync) {
+    if spread {
+        items.par_iter_mut().enumerate().for_each(|(at, item)| work(at, item));
+    } else {
+        items.iter_mut().enumerate().for_each(|(at, item)| work(at, item));
+    }
+}
+
+/// Returns the results of `work` in the order of the items. It runs on the pool if there is one.
+pub(super) fn map<T: Send, R: Send>(pool: Option<&ThreadPool>, items: Vec<T>, work: impl Fn(T) -> R + Sync) -> Vec<R> {
+    match pool {
+        Some(pool) => pool.install(|| items.into_par_iter().map(&work).collect()),
+        None => items.into_iter().map(work).collect(),
+    }
+}

@@ -1,0 +1,120 @@
+//! The dataflow of a search: one timestamp for each exchange of messages.
+
+use crate::peer::{Connections, Peer, State};
+use proofmark_check::large::Network;
+use serde_bytes::ByteBuf;
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::net::{Shutdown, TcpStream};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+use timely::communication::allocator::ProcessBuilder;
+use timely::communication::allocator::zero_copy::initialize::initialize_networking_from_sockets;
+use timely::communication::{Allocator, Hooks};
+use timely::dataflow::InputHandleVec;
+use timely::dataflow::channels::pact::Exchange;
+use timely::dataflow::operators::Operator;
+use timely::worker::{Config, Worker};
+
+/// A process's part of the network.
+pub struct Dataflow {
+    // Fields are dropped in this order: timely's threads end when the input and the worker are gone.
+    input: InputHandleVec<u64, Message>,
+    worker: Worker,
+    /// The messages that have arrived, by sender. A sender may be one exchange ahead.
+    inbox: Rc<RefCell<Vec<VecDeque<Vec<u8>>>>>,
+    /// The address of each process, for error messages.
+    names: Vec<String>,
+    sockets: Sockets,
+}
+
+/// Closes the connections when it is dropped.
+struct Sockets {
+    streams: Vec<TcpStream>,
+    all: Arc<Connections>,
+}
+
+/// The receiver, the sender and the content.
+type Message = (usize, usize, ByteBuf);
+
+impl Dataflow {
+    /// Starts the worker. `streams` has a connection to each process, and `None` for this one.
+    pub(crate) fn start(streams: Vec<Option<TcpStream>>, rank: usize, names: Vec<String>) -> Result<Self, String> {
+        let failed = |error| format!("cannot start the network: {error}");
+        let own = streams.iter().flatten().map(TcpStream::try_clone).collect::<Result<_, _>>().map_err(failed)?;
+        let (all, hooks) = (Arc::new(Connections::default()), Hooks::default());
+        let peer = |(rank, stream): (_, Option<_>)| Some(Peer { stream: stream?, rank, all: Arc::clone(&all) });
+        let peers = streams.into_iter().enumerate().map(peer).collect();
+        let within = ProcessBuilder::new_typed_vector(1, hooks.refill.clone(), None);
+        let (mut builders, threads) =
+            initialize_networking_from_sockets(within, peers, rank, 1, hooks).map_err(failed)?;
+        // Its `drop` would wait for processes that hang. `Sockets` ends the threads instead.
+        std::mem::forget(threads);
+        let allocator = Allocator::Tcp(builders.remove(0).build());
+        // Spinning would take the processor from the threads that the worker waits for.
+        let mut worker = Worker::new(Config::default().idle_spin(Duration::ZERO), allocator, None);
+        let (mut input, inbox) = (InputHandleVec::new(), Rc::new(RefCell::new(vec![VecDeque::new(); names.len()])));
+        let arrived = Rc::clone(&inbox);
+        worker.dataflow(|scope| {
+            let to_receiver = Exchange::new(|(receiver, ..): &Message| *receiver as u64);
+            input.to_stream(scope).sink(to_receiver, "inbox", move |(messages, _)| {
+                messages.for_each(|_, batch| {
+                    for (_, sender, bytes) in batch.drain(..) {
+                        arrived.borrow_mut()[sender].push_back(bytes.into_vec());
+                    }
+                });
+            });
+        });
+        Ok(Self { input, worker, inbox, names, sockets: Sockets { streams: own, all } })
+    }
+}
+
+impl Network for Dataflow {
+    fn rank(&self) -> usize {
+        self.worker.index()
+    }
+
+    fn size(&self) -> usize {
+        self.names.len()
+    }
+
+    fn exchange(&mut self, messages: Vec<Vec<u8>>) -> Result<Vec<Vec<u8>>, String> {
+        for (receiver, bytes) in messages.into_iter().enumerate() {
+            self.input.send((receiver, self.rank(), ByteBuf::from(bytes)));
+        }
+        self.input.advance_to(self.input.time() + 1);
+        while self.inbox.borrow().iter().any(VecDeque::is_empty) {
+            let ended = self.sockets.all.state().ended.clone();
+            // This step delivers all that those processes have sent.
+            self.worker.step_or_park(Some(if ended.is_empty() { POLL } else { Duration::ZERO }));
+            if ended.iter().any(|(rank, _)| self.inbox.borrow()[*rank].is_empty()) {
+                let (rank, cause) = &ended[0];
+                return Err(format!("process {rank} ({}) was lost: {cause}", self.names[*rank]));
+            }
+        }
+        Ok(self.inbox.borrow_mut().iter_mut().filter_map(VecDeque::pop_front).collect())
+    }
+
+    fn bytes_sent(&self) -> u64 {
+        self.sockets.all.state().bytes_sent
+    }
+}
+
+impl Drop for Sockets {
+    /// Waits a moment until the last messages have arrived in both directions.
+    fn drop(&mut self) {
+        self.all.change(|state| state.is_worker_gone = true);
+        let peers = self.streams.len();
+        let is_open = |state: &mut State| state.flushed < peers || state.ended.len() < peers;
+        drop(self.all.changed.wait_timeout_while(self.all.state(), LINGER, is_open));
+        for stream in &self.streams {
+            let _ = stream.shutdown(Shutdown::Both);
+        }
+    }
+}
+
+/// The time between two looks for lost processes.
+const POLL: Duration = Duration::from_millis(20);
+
+const LINGER: Duration = Duration::from_secs(2);
