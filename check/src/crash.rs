@@ -104,12 +104,7 @@ impl Crash {
         let mut crash = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady };
         let path = made.ok().and_then(Result::ok);
         if let Some(path) = &path {
-            let steps = path.steps().map(|(action, state)| Step {
-                action: action.map(|action| words(asked.0, action)),
-                kind: None,
-                state: shown(asked, state),
-            });
-            crash.add_lines("steps", &UNSTYLED.behaviour(&steps.collect::<Vec<_>>(), None));
+            crash.add_steps(asked, path);
         }
         let state = state.as_ref().or_else(|| path.as_ref().map(Path::last));
         // A path without a step shows the state already.
@@ -131,6 +126,44 @@ impl Crash {
             _ => {}
         }
         crash
+    }
+
+    /// Describes a panic at the end of a path, while `action` was taken or `property` was judged. Without either, the
+    /// actions were being listed.
+    pub(super) fn after(
+        asked: (&AnyModel, Order),
+        path: &Path,
+        action: Option<AnyAction>,
+        property: Option<&str>,
+        panic: Caught,
+    ) -> Self {
+        let mut crash = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady: false };
+        crash.add_steps(asked, path);
+        if path.steps().len() > 1 {
+            crash.add_lines("state", &UNSTYLED.state(&shown(asked, path.last())));
+        }
+        let action = match (action, property) {
+            (None, None) => crash.find_action(asked, path.last(), Question::Actions),
+            (action, _) => action,
+        };
+        if let Some(action) = &action {
+            crash.add("action", &words(asked.0, action));
+        }
+        match property {
+            Some(property) => crash.add("property", property),
+            None if action.is_none() => crash.add("while", "listing the actions"),
+            None => {}
+        }
+        crash
+    }
+
+    fn add_steps(&mut self, asked: (&AnyModel, Order), path: &Path) {
+        let steps = path.steps().map(|(action, state)| Step {
+            action: action.map(|action| words(asked.0, action)),
+            kind: None,
+            state: shown(asked, state),
+        });
+        self.add_lines("steps", &UNSTYLED.behaviour(&steps.collect::<Vec<_>>(), None));
     }
 
     /// Returns the action that the question is about.

@@ -8,6 +8,7 @@
 //! | --- | --- |
 //! | (root) | [`check()`], its [`Options`] and its [`Outcome`] |
 //! | [`large`] | the same search on disk, with checkpoints and on several processes |
+//! | [`simulate`] | random walks, for models that are too large to search |
 //! | [`judgement`] | what an outcome means at a bound |
 //! | [`saved`] | a counterexample with everything that replaying it needs |
 //! | [`behaviour`] | whether a given behaviour violates a property |
@@ -46,6 +47,7 @@ mod report;
 pub mod saved;
 mod scope;
 mod search;
+pub mod simulate;
 mod slots;
 pub mod state_text;
 pub mod steps_text;

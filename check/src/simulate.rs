@@ -1,0 +1,101 @@
+//! Random simulation: seeded random walks through a model that is too large to search.
+//!
+//! Walks run in batches whose sizes are fixed. A walk depends only on the seed, its number, and the results of earlier
+//! batches. Results are merged by sums, unions and the lowest walk number. So the outcome is the same with any number
+//! of threads, and a larger count repeats the walks of a smaller one.
+
+mod batch;
+mod choice;
+mod lasso;
+mod minimise;
+mod run;
+mod sample;
+mod trace;
+mod walker;
+
+use crate::{AnyModel, Options, Outcome, Watch};
+use serde::Serialize;
+
+/// Seed, number and length of random walks.
+#[non_exhaustive]
+#[derive(Clone, Debug)]
+pub struct Walks {
+    /// Seed of all random choices.
+    pub seed: u64,
+    /// Number of walks. With `None`, they continue until [`Options::timeout`] or an interruption.
+    pub count: Option<u64>,
+    /// Maximum number of states in a walk, the initial one included.
+    pub length: u64,
+}
+
+impl Default for Walks {
+    /// Seed 0, and 10,000 walks of 200 states.
+    fn default() -> Self {
+        Self { seed: 0, count: Some(10_000), length: 200 }
+    }
+}
+
+/// Result of a simulation.
+#[non_exhaustive]
+#[derive(Clone, Debug)]
+pub struct Simulated {
+    /// Findings and coverage. `cut` is never `None`, and `depth` is the number of states in the longest walk.
+    pub outcome: Outcome,
+    /// Reason why the result is incomplete, as a clause.
+    pub reason: String,
+    /// Figures that only a simulation has.
+    pub summary: Summary,
+}
+
+/// Figures of a simulation.
+#[non_exhaustive]
+#[derive(Clone, Debug, Serialize)]
+pub struct Summary {
+    /// The seed.
+    pub seed: u64,
+    /// Number of finished walks.
+    pub walks: u64,
+    /// Number of steps, stuttering steps included.
+    pub steps: u64,
+    /// Whether [`Outcome::distinct`] is an estimate. It is exact up to 2^20 states.
+    pub distinct_is_estimate: bool,
+    /// The violations, in the order of the model's properties.
+    pub violations: Vec<Minimised>,
+}
+
+/// Origin of a counterexample, and its length before and after minimisation.
+#[non_exhaustive]
+#[derive(Clone, Debug, Serialize)]
+pub struct Minimised {
+    /// Name of the violated property.
+    pub property: String,
+    /// Number of the first walk that violated it, from 1.
+    pub walk: u64,
+    /// Number of steps as the walk found it.
+    pub found_steps: u64,
+    /// Number of steps after minimisation.
+    pub steps: u64,
+}
+
+/// Runs random walks through `model` within its boundary, and judges the properties whose names are selected.
+///
+/// Of the options, only `threads`, `timeout`, `fail_fast` and `tolerated` apply. With `fail_fast`, the batch that found
+/// the violation is finished. Minimisation may continue until twice the timeout has passed.
+///
+/// # Panics
+/// If the model panics in a walk. The text has the steps to the state where it did, and ends with the model's message.
+///
+/// # Errors
+/// When the length is 0, two properties have the same name, or the threads cannot be started.
+pub fn simulate(
+    model: &AnyModel,
+    selected: &dyn Fn(&str) -> bool,
+    options: &Options,
+    walks: &Walks,
+    watch: &dyn Watch,
+) -> Result<Simulated, String> {
+    if walks.length == 0 {
+        return Err("the length of a walk is 0: it counts the initial state, so it must be at least 1".to_owned());
+    }
+    run::run(model, selected, options, walks, watch)
+}

@@ -1,0 +1,57 @@
+//! The states and actions of a walk.
+
+use crate::behaviour::{self, Replay};
+use crate::claims::Claims;
+use crate::fingerprint::Fingerprinter;
+use crate::path::Path;
+use crate::{AnyAction, AnyModel, AnyState, Fingerprint};
+
+/// A path or a lasso of the model.
+pub(super) type Trace = behaviour::Path<AnyModel>;
+
+/// Maximum number of states that are searched to judge an `always-can` property in one state.
+pub(super) const MAX_SEARCHED: usize = 100;
+
+impl Trace {
+    /// Returns the path that has only this state.
+    pub(super) fn starting_in(state: AnyState) -> Self {
+        Self { states: vec![state], actions: Vec::new(), back_to: None }
+    }
+
+    /// Returns the last state.
+    pub(super) fn current(&self) -> &AnyState {
+        &self.states[self.actions.len()]
+    }
+
+    /// Adds a step.
+    pub(super) fn push(&mut self, action: AnyAction, state: AnyState) {
+        self.actions.push(action);
+        self.states.push(state);
+    }
+
+    /// Returns the path of the first `steps` steps.
+    pub(super) fn prefix(&self, steps: usize) -> Self {
+        Self { states: self.states[..=steps].to_vec(), actions: self.actions[..steps].to_vec(), back_to: None }
+    }
+
+    /// Judges the claim of that index.
+    pub(super) fn judge(&self, model: &AnyModel, claims: &Claims<AnyModel>, claim: usize) -> Replay {
+        behaviour::judge_among(&claims.list, model, claims.told(claim), self, MAX_SEARCHED)
+    }
+
+    /// Returns whether the trace violates the claim of that index.
+    pub(super) fn violates(&self, model: &AnyModel, claims: &Claims<AnyModel>, claim: usize) -> bool {
+        matches!(self.judge(model, claims, claim), Replay::Reproduced(_))
+    }
+
+    /// Returns the steps in the form that counterexamples and panics are described from.
+    pub(super) fn to_path(&self) -> Path {
+        let actions = std::iter::once(None).chain(self.actions.iter().cloned().map(Some));
+        Path::of(actions.zip(self.states.iter().cloned()).collect())
+    }
+}
+
+/// Returns the 64-bit fingerprint of a state.
+pub(super) fn fingerprint(state: &AnyState) -> u64 {
+    Fingerprinter::new(Fingerprint::Bits64).print(state).low
+}
