@@ -22,6 +22,7 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-vocabulary", ours: &[], stateright: true },
     Row { name: "proofmark-input", ours: &["proofmark-vocabulary"], stateright: false },
     Row { name: "proofmark-check", ours: &["proofmark-vocabulary"], stateright: true },
+    Row { name: "proofmark-network", ours: &["proofmark-check"], stateright: false },
     Row {
         name: "proofmark-conform",
         ours: &["proofmark-core", "proofmark-vocabulary", "proofmark-input", "proofmark-check"],
@@ -59,6 +60,7 @@ const RULE: &[Row] = &[
             "proofmark-vocabulary",
             "proofmark-input",
             "proofmark-check",
+            "proofmark-network",
             "proofmark-conform",
             "proofmark-registry",
             "proofmark-report",
@@ -127,6 +129,7 @@ const RULE: &[Row] = &[
     },
     Row { name: "proofmark-detector-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
     Row { name: "proofmark-store-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
+    Row { name: "proofmark-large-benches", ours: &[], stateright: true },
     Row { name: "proofmark-ring-benches", ours: &["proofmark-ring"], stateright: false },
     // Another workspace of its own, with the libraries that it records.
     Row {
@@ -142,10 +145,11 @@ const RULE: &[Row] = &[
 ];
 
 /// Packages that are workspaces of their own, with their directories.
-const ALONE: [(&str, &str); 10] = [
+const ALONE: [(&str, &str); 11] = [
     ("proofmark-benches", "benches"),
     ("proofmark-detector-benches", "benches"),
     ("proofmark-store-benches", "benches"),
+    ("proofmark-large-benches", "benches"),
     ("proofmark-ring-benches", "benches"),
     ("proofmark-raft-runs", "recorders"),
     ("proofmark-raft-rs", "recorders"),

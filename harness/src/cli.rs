@@ -11,6 +11,7 @@ mod exit;
 mod explore;
 pub(crate) mod human;
 mod interrupt;
+mod large;
 mod list;
 mod mutants;
 mod output;
@@ -20,6 +21,7 @@ mod pin;
 mod replay;
 mod services;
 mod session;
+mod simulate;
 pub(crate) mod trace;
 mod verify;
 mod watch;
@@ -43,6 +45,8 @@ enum Failure {
     Usage(String),
     /// A mistake of this program or of a model.
     Internal(String),
+    /// Another process of the search is gone.
+    Lost(String),
 }
 
 type Ended = Result<u8, Failure>;
@@ -153,6 +157,10 @@ fn tell(failure: &Failure) -> u8 {
             let plain = text.strip_prefix("error: ").unwrap_or(text);
             note(format_args!("{BAD}error{BAD:#}: {plain}"));
             exit::USAGE
+        }
+        Failure::Lost(text) => {
+            note(format_args!("{BAD}error{BAD:#}: {}", output::plain_lines(text)));
+            exit::INTERNAL
         }
         Failure::Internal(text) => {
             note(format_args!("{BAD}internal error{BAD:#} {}", output::plain_lines(text)));

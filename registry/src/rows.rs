@@ -10,7 +10,7 @@ use proofmark_check::judgement::{Asked, Judgement};
 use proofmark_check::memory;
 use proofmark_check::place::Place;
 use proofmark_check::saved;
-use proofmark_check::{Counterexample, Options, Watch, twin, two_of_one_name};
+use proofmark_check::{Counterexample, Options, Outcome, Watch, twin, two_of_one_name};
 use proofmark_conform::cluster::Cluster;
 use proofmark_conform::interleave::{self, Interleavings};
 use proofmark_conform::links::{CodeMutant, Link, Linked, Links, links_of};
@@ -478,23 +478,29 @@ impl Case {
     /// When the options do not fit the model: nothing was explored.
     pub fn check(&self, options: &Options, watch: &dyn Watch) -> Result<Judgement, String> {
         let selected = |name: &str| self.bound.properties.includes(name);
-        let expected: Vec<_> = self.bound.expected.iter().map(|&name| name.to_owned()).collect();
-        // What must fail is no reason to stop.
-        let options = &Options { tolerated: expected.clone(), ..options.clone() };
-        let outcome = self.subject.check(&selected, options, watch)?;
+        Ok(self.judge(options, self.subject.check(&selected, &self.options(options), watch)?))
+    }
+
+    /// Returns the options for this bound: a failure that it expects is no reason to stop.
+    pub fn options(&self, options: &Options) -> Options {
+        Options { tolerated: self.bound.expected.iter().map(|&name| name.to_owned()).collect(), ..options.clone() }
+    }
+
+    /// Judges the outcome of a search with these options at this bound.
+    pub fn judge(&self, options: &Options, outcome: Outcome) -> Judgement {
         let asked = Asked {
             model: self.model.to_owned(),
             bound: self.bound.name.to_owned(),
             constants: self.constants.clone(),
             mutant: self.mutant.clone(),
-            expected,
+            expected: self.options(options).tolerated,
             engine: options.engine,
             threads: options.threads,
             symmetry: options.symmetry,
         };
         let id = |property: &str, found: &Counterexample| saved::id(&asked, property, found);
         let stated = |property: &str, kind: &str| self.stated(property, kind);
-        Ok(Judgement::new(&asked, outcome, memory::high_water(), id, stated))
+        Judgement::new(&asked, outcome, memory::high_water(), id, stated)
     }
 
     /// Returns where the property of that name and kind is stated: in the file that the model names or, if it names

@@ -1,6 +1,7 @@
 //! A built model behind an object-safe trait.
 
 use crate::replay::{self, Missed, Played, Replay, Script};
+use proofmark_check::large::{self, Network, Plan, Searched};
 use proofmark_check::saved::Saved;
 use proofmark_check::walk::{Space, Walk};
 use proofmark_check::{self as check, AnyModel, Options, Outcome, Watch};
@@ -28,6 +29,20 @@ pub trait Subject: Send + Sync {
 
     /// Returns the model for everything that need not be as fast as the search.
     fn model(&self) -> AnyModel;
+
+    /// Explores the model with a disk or with other processes: see [`large::search`].
+    ///
+    /// # Errors
+    /// When the options, the checkpoint or the other processes do not fit the model.
+    fn search(
+        &self,
+        selected: &dyn Fn(&str) -> bool,
+        options: (&Options, &Plan),
+        network: &mut dyn Network,
+        watch: &dyn Watch,
+    ) -> Result<Option<Searched>, String> {
+        large::search(&Arc::new(self.model()), selected, options, network, watch)
+    }
 }
 
 impl<D: Describe> Subject for Arc<D> {
@@ -37,6 +52,16 @@ impl<D: Describe> Subject for Arc<D> {
 
     fn model(&self) -> AnyModel {
         AnyModel::new(Arc::clone(self))
+    }
+
+    fn search(
+        &self,
+        selected: &dyn Fn(&str) -> bool,
+        options: (&Options, &Plan),
+        network: &mut dyn Network,
+        watch: &dyn Watch,
+    ) -> Result<Option<Searched>, String> {
+        large::search(self, selected, options, network, watch)
     }
 }
 

@@ -1,10 +1,15 @@
 //! The command line as `clap` sees it: help, completions and the man page come from here too.
 
+mod scale;
+
+pub(super) use scale::{Scale, Simulation};
+
 use super::interrupt;
 use super::trace::MOST_STATES;
 use bytesize::ByteSize;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use proofmark_check::memory;
+use proofmark_check::simulate::Walks;
 use proofmark_check::{Engine, Fingerprint, Options};
 use proofmark_conform::links::Link;
 use std::ffi::OsString;
@@ -270,9 +275,13 @@ pub(super) struct Check {
     /// Time limit for each model, such as 90s or 1h30m
     #[arg(long, value_name = "DUR", value_parser = duration)]
     timeout: Option<Duration>,
+    #[command(flatten)]
+    pub(super) scale: Scale,
+    #[command(flatten)]
+    simulation: Simulation,
 }
 
-/// Who searches.
+/// A search engine.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 enum EngineArg {
     /// This program's
@@ -332,6 +341,7 @@ pub(super) enum Format {
 impl Check {
     /// How the search is to be done.
     pub(super) fn options(&self) -> Options {
+        let processes = self.scale.local_processes();
         Options {
             engine: match self.engine {
                 EngineArg::Native => Engine::Native,
@@ -342,8 +352,8 @@ impl Check {
                 FingerprintArg::Bits64 => Fingerprint::Bits64,
                 FingerprintArg::Bits128 => Fingerprint::Bits128,
             },
-            threads: self.threads.map_or(Options::default().threads, usize::from),
-            memory: self.memory.or_else(memory::safe_share),
+            threads: self.threads.map_or((Options::default().threads / processes).max(1), usize::from),
+            memory: self.memory.or_else(|| Some(memory::safe_share()? / processes as u64)),
             max_depth: self.max_depth,
             max_states: self.max_states,
             timeout: self.timeout,
@@ -352,12 +362,24 @@ impl Check {
         }
     }
 
+    /// Returns the walks of `--simulate`.
+    pub(super) fn walks(&self) -> Option<Walks> {
+        let mut walks = Walks::default();
+        walks.seed = self.simulation.seed.unwrap_or(walks.seed);
+        walks.count = self.simulation.walks.or(walks.count.filter(|_| self.timeout.is_none()));
+        walks.length = self.max_depth.unwrap_or(walks.length);
+        self.simulation.simulate.then_some(walks)
+    }
+
     /// The limits that were given, as they were: a report's commands repeat them.
     pub(super) fn limits(&self) -> Vec<String> {
         let mut limits = Vec::new();
         if self.fingerprint == FingerprintArg::Bits128 {
             limits.push("--fingerprint 128".to_owned());
         }
+        limits.extend(self.walks().map(|walks| format!("--simulate --seed {}", walks.seed)));
+        limits.extend(self.simulation.walks.map(|walks| format!("--walks {walks}")));
+        limits.extend(self.scale.option().map(|_| "--spill .".to_owned()));
         limits.extend(self.fail_fast.then(|| "--fail-fast".to_owned()));
         limits.extend(self.memory.map(|bytes| format!("--memory {bytes}B")));
         limits.extend(self.max_depth.map(|depth| format!("--max-depth {depth}")));
@@ -412,5 +434,5 @@ Exit codes:
   21  vacuous: something was not tested, such as an action that never fired or an unmet `can` property
   30  the code diverges from its model
   31  a mutant survived
-  70  internal error, or an output could not be written
+  70  internal error, a lost process, or an output could not be written
  130  interrupted";

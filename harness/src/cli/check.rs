@@ -1,9 +1,12 @@
 //! `check`: models at a bound.
 
 use super::args::{Check, Variant};
+use super::human::Extra;
+use super::large::Large;
 use super::session::Session;
-use super::{Ended, Failure, exit, interrupt};
+use super::{Ended, Failure, exit, interrupt, simulate};
 use proofmark_check::judgement::{Judgement, PropertyVerdict};
+use proofmark_check::{Cut, Options, Watch};
 use proofmark_conform::links::Link;
 use proofmark_registry::{Case, InputError, MutantRow, Registry, Row};
 use proofmark_vocabulary::Bound;
@@ -22,12 +25,22 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Check) -> Ended {
         if asked.symmetry {
             refuse_symmetry(row, &case)?;
         }
+        if let Some(option) = asked.scale.option() {
+            refuse_liveness(option, row, &case)?;
+        }
         cases.push((row, case));
+    }
+    if let Some(option) = asked.scale.option().filter(|&option| option != "--spill" && cases.len() > 1) {
+        return Err(Failure::Usage(format!("{option} is for one model; name only one")));
     }
     session.refuse_unwritable()?;
     session.limits = asked.limits();
 
     let options = asked.options();
+    let mut large = asked.scale.option().map(|_| Large::connect(&asked.scale)).transpose()?;
+    if let Some((large, (_, case))) = large.as_mut().filter(|large| large.is_worker()).zip(cases.first()) {
+        return large.serve(session, case, &options);
+    }
     let (mut code, mut done) = (exit::OK, 0);
     for (row, case) in &cases {
         if interrupt::requested() {
@@ -37,11 +50,18 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Check) -> Ended {
             session.out.line("");
         }
         done += 1;
-        let checked = session.check(row, case, &options);
-        let Some(judgement) = session.attempt(checked) else { continue };
+        let checked = session.check_with(row, case, |watch| match (&mut large, asked.walks()) {
+            (Some(large), _) => large.check(case, &options, watch),
+            (None, Some(walks)) => simulate::check(case, &options, &walks, watch),
+            (None, None) => in_memory(case, &options, watch),
+        });
+        let Some((judgement, extra)) = session.attempt(checked) else { continue };
         let planted = mutant.as_deref().map(|mutant| row.mutant(mutant)).transpose()?;
         let survival = planted.and_then(|planted| survival(planted, row.target.1, case, &judgement));
-        session.show(&judgement, survival.as_deref())?;
+        session.show(&judgement, &extra, survival.as_deref())?;
+        if let Some(error) = extra.lost {
+            session.attempt::<()>(Err(Failure::Lost(error)));
+        }
         code = exit::worse(code, judgement.exit_code());
     }
     if done < cases.len() {
@@ -49,6 +69,16 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Check) -> Ended {
     }
     session.write_reports(None);
     Ok(exit::ended(session.with_failures(code), done == cases.len()))
+}
+
+/// Searches in memory, and says what to do if that is too small.
+fn in_memory(case: &Case, options: &Options, watch: &dyn Watch) -> Result<(Judgement, Extra), String> {
+    let (judgement, mut extra) = (case.check(options, watch)?, Extra::default());
+    if options.memory.is_some_and(|limit| judgement.cut == Some(Cut::Memory(limit).to_string())) {
+        let advice = if of_behaviours(case).is_empty() { "--spill DIR continues on disk" } else { "try --simulate" };
+        extra.remarks.push(format!("the states do not fit into memory; {advice}"));
+    }
+    Ok((judgement, extra))
 }
 
 /// What is told of a mutant that nothing noticed, so that *ok* is not taken for its kill: where what must kill it.
@@ -109,10 +139,30 @@ pub(super) fn refuse_symmetry(row: &Row, case: &Case) -> Result<(), Failure> {
     } else {
         return Ok(());
     };
+    Err(refusal(row, &why, Case::takes_symmetry))
+}
+
+/// Refuses an option for large state spaces at a bound with liveness properties.
+fn refuse_liveness(option: &str, row: &Row, case: &Case) -> Result<(), Failure> {
+    let behaviours = of_behaviours(case);
+    if behaviours.is_empty() {
+        return Ok(());
+    }
+    let why = format!(
+        "{option} cannot check liveness properties, and {} has some at `{}` ({})",
+        case.model,
+        case.bound.name,
+        behaviours.join(", ")
+    );
+    Err(refusal(row, &why, |case| of_behaviours(case).is_empty()))
+}
+
+/// Returns the error for an option that a bound does not support, with the bounds that do.
+fn refusal(row: &Row, why: &str, supports: fn(&Case) -> bool) -> Failure {
     // A bound that cannot be made says so when it is chosen.
-    let takes_it = |bound: &&Bound| row.case(Some(bound.name), &[], None).is_ok_and(|case| case.takes_symmetry());
+    let takes_it = |bound: &&Bound| row.case(Some(bound.name), &[], None).is_ok_and(|case| supports(&case));
     let bounds: Vec<_> = row.bounds.iter().filter(takes_it).map(|bound| bound.name).collect();
-    Err(Failure::Usage(match bounds.as_slice() {
+    Failure::Usage(match bounds.as_slice() {
         [] => format!("{why}; leave the option out: no bound supports it"),
         bounds => {
             format!(
@@ -120,7 +170,7 @@ pub(super) fn refuse_symmetry(row: &Row, case: &Case) -> Result<(), Failure> {
                 bounds.join(", ")
             )
         }
-    }))
+    })
 }
 
 /// The properties of whole behaviours that a case checks.

@@ -10,12 +10,35 @@ use proofmark_report::words::{bytes, changes, count, duration, plural, probabili
 use proofmark_vocabulary::Value;
 use std::fmt::Write as _;
 
+/// Results of a check that a judgement has no fields for.
+#[derive(Default)]
+pub(super) struct Extra {
+    /// Lines below the figures.
+    pub(super) remarks: Vec<String>,
+    /// Whether the steps of each action are shown even if all were taken.
+    pub(super) shows_coverage: bool,
+    /// Further fields of the JSON line.
+    pub(super) json: serde_json::Map<String, serde_json::Value>,
+    /// The error, if a process was lost.
+    pub(super) lost: Option<String>,
+}
+
+impl Extra {
+    pub(super) fn with_json(name: &str, value: &impl serde::Serialize) -> Self {
+        let field = serde_json::to_value(value).ok().map(|value| (name.to_owned(), value));
+        Self { json: field.into_iter().collect(), ..Self::default() }
+    }
+}
+
 /// The whole of a judgement: figures, properties, every failure's trace, the verdict.
-pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement) {
+pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement, extra: &Extra) {
     out.line(format_args!("{STRONG}{}{STRONG:#}{}", title(judgement), constants(judgement)));
     out.line(format_args!("  {}", figures(judgement)));
     for line in remarks(judgement) {
         out.line(format_args!("  {line}"));
+    }
+    for line in &extra.remarks {
+        out.line(format_args!("  {}", plain(line)));
     }
     if !judgement.properties.is_empty() {
         out.line("");
@@ -26,7 +49,8 @@ pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement) {
         let (name, kind) = (plain(&property.name), property.kind);
         out.line(format_args!("  {style}{word:8}{style:#}  {name:width$}  {FAINT}{kind}{FAINT:#}"));
     }
-    if !judgement.vacuities.is_empty() && judgement.actions.iter().any(|action| action.generated == 0) {
+    let misses_action = !judgement.vacuities.is_empty() && judgement.actions.iter().any(|action| action.generated == 0);
+    if misses_action || extra.shows_coverage && !judgement.actions.is_empty() {
         coverage(out, judgement);
     }
     failures(out, program, &judgement.properties.iter().collect::<Vec<_>>());
@@ -137,11 +161,16 @@ fn remarks(judgement: &Judgement) -> Vec<String> {
 
 fn coverage(out: &mut Output, judgement: &Judgement) {
     out.line("");
-    out.line("  steps of each action, and how many led to new states");
+    let knows_new = judgement.actions.iter().any(|action| action.distinct.is_some());
+    out.line(if knows_new {
+        "  steps of each action, and how many led to new states"
+    } else {
+        "  steps of each action"
+    });
     let width = judgement.actions.iter().map(|action| action.name.len()).max().unwrap_or(0);
     for action in &judgement.actions {
-        let new = action.distinct.map_or_else(|| "?".to_owned(), count);
-        out.line(format_args!("    {:width$}  {:>12}  {new:>12}", action.name, count(action.generated)));
+        let new = action.distinct.map_or_else(String::new, |new| format!("  {:>12}", count(new)));
+        out.line(format_args!("    {:width$}  {:>12}{new}", action.name, count(action.generated)));
     }
 }
 
@@ -222,7 +251,7 @@ fn incomplete(judgement: &Judgement) -> String {
     if let Some(cut) = &judgement.cut {
         let expected = named(judgement, PropertyVerdict::Expected).next().is_some();
         let found = if expected { "only expected failures" } else { "no violation" };
-        return format!("{cut}; {found} found so far");
+        return format!("{}; {found} found so far", plain(cut));
     }
     let unknown: Vec<_> = named(judgement, PropertyVerdict::Unknown).collect();
     format!("this engine does not check {}", plain(&unknown.join(", ")))

@@ -1,6 +1,7 @@
 //! One run of the program: what every command needs, and what it leaves behind.
 
 use super::args::{Everywhere, Format};
+use super::human::Extra;
 use super::output::{BAD, DOUBT, Output, note};
 use super::watch::Watcher;
 use super::{Failure, exit, human, interrupt, panics, tell};
@@ -103,12 +104,23 @@ impl<'a> Session<'a> {
 
     /// Checks a case, keeps its counterexamples and remembers it for the report. Printing is the caller's.
     pub(super) fn check(&mut self, row: &Row, case: &Case, options: &Options) -> Result<Judgement, Failure> {
+        let checked = self.check_with(row, case, |watcher| Ok((case.check(options, watcher)?, Extra::default())));
+        checked.map(|(judgement, _)| judgement)
+    }
+
+    /// Checks a case like [`Self::check`], by another method.
+    pub(super) fn check_with(
+        &mut self,
+        row: &Row,
+        case: &Case,
+        check: impl FnOnce(&Watcher) -> Result<(Judgement, Extra), String>,
+    ) -> Result<(Judgement, Extra), Failure> {
         let label = format!("{} at {}", case.model, case.bound.name);
         let watcher = Watcher::new(label.clone(), self.everywhere.quiet, Some(case.bound.expected));
-        let checked = panics::catch(|| case.check(options, &watcher));
+        let checked = panics::catch(|| check(&watcher));
         drop(watcher);
-        let judgement = match checked {
-            Ok(Ok(judgement)) => judgement,
+        let (judgement, extra) = match checked {
+            Ok(Ok(checked)) => checked,
             Ok(Err(refused)) => return Err(Failure::Usage(format!("{label}: {refused}"))),
             Err(panicked) => return Err(Failure::Internal(format!("while checking {label}: {panicked}"))),
         };
@@ -129,7 +141,7 @@ impl<'a> Session<'a> {
             ));
         }
         self.checks.push(checked);
-        Ok(judgement)
+        Ok((judgement, extra))
     }
 
     /// Explores a cluster and keeps its counterexamples. It is a link's, and not among the checks of models.
@@ -184,7 +196,7 @@ impl<'a> Session<'a> {
             Err(failure) => {
                 self.failed = exit::worse(self.failed, tell(&failure));
                 self.leave_undone(match failure {
-                    Failure::Usage(said) => said,
+                    Failure::Usage(said) | Failure::Lost(said) => said,
                     Failure::Internal(said) => format!("an internal error {said}"),
                 });
                 None
@@ -206,14 +218,21 @@ impl<'a> Session<'a> {
     }
 
     /// Shows a judgement in full and, if a mutant survived it, what is told of that.
-    pub(super) fn show(&mut self, judgement: &Judgement, survival: Option<&str>) -> Result<(), Failure> {
+    pub(super) fn show(&mut self, judgement: &Judgement, extra: &Extra, survival: Option<&str>) -> Result<(), Failure> {
+        #[derive(serde::Serialize)]
+        struct Line<'a> {
+            #[serde(flatten)]
+            judgement: &'a Judgement,
+            #[serde(flatten)]
+            extra: &'a serde_json::Map<String, serde_json::Value>,
+        }
         if self.json() {
-            return self.json_line(judgement);
+            return self.json_line(&Line { judgement, extra: &extra.json });
         }
         if self.everywhere.quiet {
             human::quiet(&mut self.out, judgement);
         } else {
-            human::block(&mut self.out, &self.program, judgement);
+            human::block(&mut self.out, &self.program, judgement, extra);
         }
         if let Some(survival) = survival {
             self.out.line(format_args!("  {DOUBT}{survival}{DOUBT:#}"));

@@ -1,0 +1,154 @@
+//! `check` with a disk, with checkpoints or on several processes.
+
+use super::args::Scale;
+use super::human::Extra;
+use super::output::note;
+use super::session::Session;
+use super::watch::Watcher;
+use super::{Ended, Failure, exit, interrupt};
+use proofmark_check::judgement::Judgement;
+use proofmark_check::large::{self, Alone, Disk, Network, Plan, Searched};
+use proofmark_check::{Options, Watch};
+use proofmark_network::Hosts;
+use proofmark_network::local::{self, Children, Invitation};
+use proofmark_registry::Case;
+use proofmark_report::words::{bytes, count};
+use std::path::Path;
+use std::process::Command;
+
+/// The plan and the processes of large searches.
+pub(super) struct Large {
+    plan: Plan,
+    network: Box<dyn Network>,
+    /// They are killed last, after they were told to end.
+    _children: Option<Children>,
+}
+
+impl Large {
+    /// Starts or meets the other processes, if there are any.
+    pub(super) fn connect(scale: &Scale) -> Result<Self, Failure> {
+        let mut plan = Plan::default();
+        plan.disk = disk(scale)?;
+        plan.checkpoint_every = scale.checkpoint_every.unwrap_or(plan.checkpoint_every);
+        let (network, children): (Box<dyn Network>, _) = if let Some((file, rank)) =
+            scale.hosts.as_ref().zip(scale.rank)
+        {
+            (Box::new(meet_hosts(file, rank)?), None)
+        } else if scale.local_processes() == 1 {
+            (Box::new(Alone), None)
+        } else if let Some(invitation) = Invitation::of_this_process() {
+            (Box::new(invitation.accept().map_err(Failure::Usage)?), None)
+        } else {
+            let program = std::env::current_exe();
+            let mut command = Command::new(program.map_err(|error| Failure::Usage(format!("--processes: {error}")))?);
+            command.args(std::env::args_os().skip(1));
+            let (network, children) = local::start(scale.local_processes(), command).map_err(Failure::Usage)?;
+            (Box::new(network), Some(children))
+        };
+        Ok(Self { plan, network, _children: children })
+    }
+
+    /// Returns whether another process has the result.
+    pub(super) fn is_worker(&self) -> bool {
+        self.network.rank() > 0
+    }
+
+    /// Takes part in the search of process 0.
+    pub(super) fn serve(&mut self, session: &Session<'_>, case: &Case, options: &Options) -> Ended {
+        let served = self.search(case, options, &Watcher::new(String::new(), true, Some(&[])));
+        // Process 0 speaks for the processes that it has started.
+        let is_child = Invitation::of_this_process().is_some();
+        match served {
+            Ok(_) if is_child || session.everywhere.quiet => {}
+            Ok(_) => note(format_args!("process {} has ended; process 0 has the result", self.network.rank())),
+            Err(_) if is_child => return Ok(exit::INTERNAL),
+            Err(error) => return Err(Failure::Lost(error)),
+        }
+        Ok(exit::OK)
+    }
+
+    /// Searches as process 0.
+    pub(super) fn check(
+        &mut self,
+        case: &Case,
+        options: &Options,
+        watch: &dyn Watch,
+    ) -> Result<(Judgement, Extra), String> {
+        let searched = self.search(case, options, watch)?.ok_or("only process 0 has the result")?;
+        let mut extra = Extra::with_json("resources", &searched.resources);
+        extra.remarks = self.remarks(&searched);
+        if let Some(large::Failure::Network(error)) = &searched.failure {
+            let advice = match self.plan.disk.checkpoints() {
+                Some(_) => "continue with --resume, on any number of processes",
+                None => "with --checkpoint, a search can continue after that",
+            };
+            extra.lost = Some(format!("{error}; {advice}"));
+        }
+        let mut judgement = case.judge(options, searched.outcome);
+        if let Some(failure) = searched.failure {
+            (judgement.cut, judgement.interrupted) = (Some(failure.to_string()), false);
+        }
+        Ok((judgement, extra))
+    }
+
+    fn search(&mut self, case: &Case, options: &Options, watch: &dyn Watch) -> Result<Option<Searched>, String> {
+        let constants = case.constants.iter().map(|(name, value)| (format!("constant {name}"), value.to_string()));
+        let names =
+            [("model", case.model), ("bound", case.bound.name), ("mutant", case.mutant.as_deref().unwrap_or("none"))];
+        self.plan.identity = constants.chain(names.map(|(name, value)| (name.to_owned(), value.to_owned()))).collect();
+        let selected = |name: &str| case.bound.properties.includes(name);
+        case.subject.search(&selected, (&case.options(options), &self.plan), self.network.as_mut(), watch)
+    }
+
+    fn remarks(&self, searched: &Searched) -> Vec<String> {
+        let (used, mut remarks) = (searched.resources, Vec::new());
+        let per_state = |all: u64| all as f64 / searched.outcome.distinct.max(1) as f64;
+        remarks
+            .extend(used.resumed_states.map(|states| format!("resumed from a checkpoint of {} states", count(states))));
+        if used.peak_disk_bytes > 0 {
+            let (peak, each) = (bytes(used.peak_disk_bytes), per_state(used.peak_disk_bytes));
+            remarks.push(format!("disk: at most {peak}, {each:.1} bytes per state"));
+        }
+        if used.processes > 1 && searched.failure.is_none() {
+            let (memory, sent) = (bytes(used.peak_memory_bytes), bytes(used.network_bytes));
+            remarks
+                .push(format!("{} processes: {memory} of memory together, {sent} sent between them", used.processes));
+        }
+        if let Some((directory, states)) = self.plan.disk.checkpoints().zip(searched.saved_states)
+            && searched.outcome.cut.is_some()
+        {
+            let directory = directory.display();
+            remarks.push(format!(
+                "the checkpoint in {directory} has {} states; --resume continues from it",
+                count(states)
+            ));
+        }
+        remarks
+    }
+}
+
+fn disk(scale: &Scale) -> Result<Disk, Failure> {
+    Ok(match (scale.checkpoint.clone(), scale.resume.clone(), scale.spill.clone()) {
+        (Some(new), Some(old), _) if std::path::absolute(&new).ok() != std::path::absolute(&old).ok() => {
+            let why = "--checkpoint and --resume must name the same directory; to keep a checkpoint, copy it first";
+            return Err(Failure::Usage(why.to_owned()));
+        }
+        (Some(directory), Some(_), _) => Disk::resume_or_start(directory),
+        (Some(directory), None, _) => Disk::Checkpoint(directory),
+        (None, Some(directory), _) => Disk::Resume(directory),
+        (None, None, Some(directory)) => Disk::Spill(directory),
+        (None, None, None) => Disk::Unused,
+    })
+}
+
+fn meet_hosts(file: &Path, rank: usize) -> Result<impl Network + use<>, Failure> {
+    let refuse = |error| Failure::Usage(format!("--hosts {}: {error}", file.display()));
+    let hosts = Hosts::parse(&proofmark_input::read(file)?).map_err(refuse)?;
+    if hosts.is_exposed(rank) {
+        let address = &hosts.addresses()[rank];
+        note(format_args!("warning: anyone who can reach {address} can join the search and change its result"));
+    }
+    let mut go_on =
+        || if interrupt::by_user() { Err("interrupted while waiting for the others".to_owned()) } else { Ok(()) };
+    hosts.connect(rank, &mut go_on).map_err(refuse)
+}

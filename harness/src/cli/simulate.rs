@@ -1,0 +1,36 @@
+//! `check --simulate`: random walks.
+
+use super::human::Extra;
+use proofmark_check::judgement::Judgement;
+use proofmark_check::simulate::{Simulated, Walks, simulate};
+use proofmark_check::{Options, Watch};
+use proofmark_registry::Case;
+use proofmark_report::words::{count, plural};
+
+/// Runs the walks, and judges what they have found.
+pub(super) fn check(
+    case: &Case,
+    options: &Options,
+    walks: &Walks,
+    watch: &dyn Watch,
+) -> Result<(Judgement, Extra), String> {
+    let selected = |name: &str| case.bound.properties.includes(name);
+    let Simulated { outcome, reason, summary, .. } =
+        simulate(&case.subject.model(), &selected, &case.options(options), walks, watch)?;
+    let mut judgement = case.judge(options, outcome);
+    judgement.cut = Some(reason);
+    let mut extra = Extra::with_json("simulation", &summary);
+    extra.shows_coverage = true;
+    extra.remarks.push(format!(
+        "{} of up to {} states, with seed {}{}",
+        plural(summary.walks as usize, "random walk", "random walks"),
+        count(walks.length),
+        summary.seed,
+        if summary.distinct_is_estimate { "; the number of distinct states is an estimate" } else { "" }
+    ));
+    extra.remarks.extend(summary.violations.iter().map(|found| {
+        let (before, after) = (plural(found.found_steps as usize, "step", "steps"), count(found.steps));
+        format!("{}: fails in walk {} after {before}, minimised to {after}", found.property, count(found.walk))
+    }));
+    Ok((judgement, extra))
+}
