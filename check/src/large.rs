@@ -85,6 +85,15 @@ pub trait Network {
 /// The network of a single process.
 pub struct Alone;
 
+/// The end of a search in one process.
+#[derive(Clone, Debug)]
+pub enum Part {
+    /// Process 0 has the result.
+    Coordinator(Box<Searched>),
+    /// The other processes know only whether they have lost the search.
+    Worker(Option<Failure>),
+}
+
 /// Result of a search.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -125,22 +134,20 @@ pub struct Resources {
     pub resumed_states: Option<u64>,
 }
 
-/// Searches like [`check`](crate::check()), with a disk or with other processes. Process 0 gets the result, and the
-/// others get `None`.
+/// Searches like [`check`](crate::check()), with a disk or with other processes.
 ///
 /// # Panics
 /// If the model panics, as `check` does.
 ///
 /// # Errors
-/// When the options, the checkpoint or the other processes do not fit the model, and nothing was explored. Processes
-/// other than 0 also fail when a process is lost.
+/// When the options, the checkpoint or the other processes do not fit the model, and nothing was explored.
 pub fn search<D: Describe>(
     model: &Arc<D>,
     selected: &dyn Fn(&str) -> bool,
     (options, plan): (&Options, &Plan),
     network: &mut dyn Network,
     watch: &dyn Watch,
-) -> Result<Option<Searched>, String> {
+) -> Result<Part, String> {
     let expanders = |order, count| rebuild::expanders((model, order), selected, count);
     search_any((&AnyModel::new(Arc::clone(model)), &expanders), selected, (options, plan), network, watch)
 }
@@ -152,19 +159,19 @@ fn search_any(
     (options, plan): (&Options, &Plan),
     network: &mut dyn Network,
     watch: &dyn Watch,
-) -> Result<Option<Searched>, String> {
+) -> Result<Part, String> {
     let claims = Claims::new(model, selected);
     refuse_unfit((model, &claims), options, network.size())?;
     let identity = checkpoint::identity(plan, &claims, options, network.size())?;
     let mut worker = Worker::new(expanders, (options, plan), identity, network, watch)?;
     if worker.rank() > 0 {
-        return worker.serve().map(|()| None);
+        return worker.serve().map(Part::Worker);
     }
     let coordinator = RefCell::new(Coordinator::new(worker, plan));
     let outcome = in_any_order(&|order, levels| {
         coordinator.borrow_mut().search(Found::new((model, order), &claims, options, watch), levels)
     });
-    coordinator.into_inner().end(outcome).map(Some)
+    coordinator.into_inner().end(outcome).map(|searched| Part::Coordinator(Box::new(searched)))
 }
 
 fn refuse_unfit(

@@ -1,7 +1,7 @@
 //! A built model behind an object-safe trait.
 
 use crate::replay::{self, Missed, Played, Replay, Script};
-use proofmark_check::large::{self, Network, Plan, Searched};
+use proofmark_check::large::{self, Network, Part, Plan};
 use proofmark_check::saved::Saved;
 use proofmark_check::walk::{Space, Walk};
 use proofmark_check::{self as check, AnyModel, Options, Outcome, Watch};
@@ -40,7 +40,7 @@ pub trait Subject: Send + Sync {
         options: (&Options, &Plan),
         network: &mut dyn Network,
         watch: &dyn Watch,
-    ) -> Result<Option<Searched>, String> {
+    ) -> Result<Part, String> {
         large::search(&Arc::new(self.model()), selected, options, network, watch)
     }
 }
@@ -60,7 +60,7 @@ impl<D: Describe> Subject for Arc<D> {
         options: (&Options, &Plan),
         network: &mut dyn Network,
         watch: &dyn Watch,
-    ) -> Result<Option<Searched>, String> {
+    ) -> Result<Part, String> {
         large::search(self, selected, options, network, watch)
     }
 }

@@ -11,18 +11,28 @@ pub(super) struct Budget {
     /// Memory for all parts together.
     room: u64,
     has_disk: bool,
+    /// The limit of the process.
+    limit: u64,
 }
 
 impl Budget {
     pub(super) fn new(options: &Options, plan: &Plan) -> Self {
         let base = memory::resident();
         let left = options.memory.map(|limit| limit.saturating_sub(base + RESERVE).max(limit.saturating_sub(base) / 4));
-        Self { base, room: plan.buffers.or(left).unwrap_or(u64::MAX / 100), has_disk: plan.disk != Disk::Unused }
+        let (room, limit) = (plan.buffers.or(left).unwrap_or(u64::MAX / 100), options.memory.unwrap_or(u64::MAX));
+        Self { base, room, has_disk: plan.disk != Disk::Unused, limit }
     }
 
     /// The hash tables of all partitions. Their sizes are powers of two, so they may use only half of this.
     pub(super) fn tables(self) -> u64 {
         self.percent(if self.has_disk { 60 } else { 85 })
+    }
+
+    /// The bytes that are left for the hash tables, if they occupy `tables` now. Large states may leave them less than
+    /// their share.
+    pub(super) fn left_for_tables(self, tables: u64) -> u64 {
+        let others = memory::resident().saturating_sub(tables);
+        self.limit.saturating_sub(others + self.percent(4) + RESERVE / 3).max(LEAST_TABLES)
     }
 
     /// Pieces and their successors that wait for duplicate detection.
@@ -40,14 +50,14 @@ impl Budget {
         self.percent(2)
     }
 
-    /// The candidates of one round. This also limits the bytes that are in flight.
+    /// The pieces and candidates of one round. This also limits the bytes that are in flight.
     pub(super) fn round(self) -> u64 {
         self.percent(1).min(MOST_IN_ROUND)
     }
 
-    /// Returns whether there is room to keep states, if the process occupies `resident` bytes and its tables `tables`.
-    pub(super) fn may_keep_states(self, resident: u64, tables: u64) -> bool {
-        resident.saturating_sub(self.base + tables) < self.percent(25)
+    /// Returns whether there is room to keep states, if the hash tables occupy this number of bytes.
+    pub(super) fn may_keep_states(self, tables: u64) -> bool {
+        memory::resident().saturating_sub(self.base + tables) < self.percent(20) + RESERVE / 2
     }
 
     fn percent(self, percent: u64) -> u64 {
@@ -57,5 +67,7 @@ impl Budget {
 
 /// Memory for threads, the allocator and the code that is not yet loaded.
 const RESERVE: u64 = 24 << 20;
+
+const LEAST_TABLES: u64 = 1 << 20;
 
 const MOST_IN_ROUND: u64 = 8 << 20;

@@ -88,7 +88,7 @@ impl<'a> Coordinator<'a> {
     /// Lets the workers go.
     pub(super) fn end(mut self, outcome: Result<Outcome, String>) -> Result<Searched, String> {
         // The result stands even if a worker is lost now.
-        let _ = self.tell(&Command::End);
+        let _ = self.tell(&Command::End(outcome.as_ref().err().cloned()));
         let resources =
             Resources { processes: self.worker.size(), resumed_states: self.resumed_states, ..self.resources };
         Ok(Searched { outcome: outcome?, failure: self.failure, resources, saved_states: self.saved_states })

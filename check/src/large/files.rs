@@ -47,6 +47,8 @@ pub(super) struct FileRecord {
 pub(super) struct Usage {
     now: AtomicU64,
     peak: AtomicU64,
+    /// The size of the files that only the last checkpoint needs.
+    retired: AtomicU64,
 }
 
 impl Directory {
@@ -112,6 +114,7 @@ impl Directory {
     /// Deletes a file as soon as no checkpoint needs it.
     pub(super) fn retire(&mut self, file: Stored) {
         if file.synced > 0 {
+            self.usage.retired.fetch_add(file.len, Ordering::Relaxed);
             self.retired.push(file);
         }
     }
@@ -123,7 +126,7 @@ impl Directory {
 
     /// Deletes all files of searches but those in `live`: retired ones, and those that a killed process left.
     pub(super) fn prune<'a>(&mut self, live: impl Iterator<Item = &'a Stored>) -> Result<(), String> {
-        self.retired.clear();
+        self.usage.retired.fetch_sub(self.retired.drain(..).map(|file| file.len).sum(), Ordering::Relaxed);
         let live: Vec<_> = live.map(|file| &file.path).collect();
         let cannot_list = |error| failed("list", &self.path, &error);
         for entry in fs::read_dir(&self.path).map_err(cannot_list)? {
@@ -187,6 +190,11 @@ impl Drop for Stored {
 }
 
 impl Usage {
+    /// Returns whether a checkpoint would free a good part of the disk.
+    pub(super) fn has_garbage(&self) -> bool {
+        self.retired.load(Ordering::Relaxed) > (self.now.load(Ordering::Relaxed) / 12).max(32 << 20)
+    }
+
     pub(super) fn peak(&self) -> u64 {
         self.peak.load(Ordering::Relaxed)
     }

@@ -32,8 +32,8 @@ pub(super) enum Command {
     Prune,
     /// Return the resources and the counts of refinements.
     Count,
-    /// Leave the search.
-    End,
+    /// Leave the search. With the error, if it was refused.
+    End(Option<String>),
 }
 
 /// The answer to a command. Fields that the command does not ask for are empty.
@@ -64,6 +64,8 @@ pub(super) struct Load {
     pub(super) tentative: u64,
     /// Whether the tentative states fill their part of the memory.
     pub(super) is_full: bool,
+    /// Whether a checkpoint would free a good part of the disk.
+    pub(super) has_garbage: bool,
     /// The size of the round in percent of its part of the memory.
     pub(super) round_percent: u64,
 }

@@ -80,6 +80,18 @@ impl Spilling {
         Ok(self.flush_if_full()?)
     }
 
+    /// Lowers the limit of the table to `bytes`, and spills a larger table if there is a disk.
+    pub(super) fn limit_table(&mut self, bytes: u64) -> Result<(), Halt> {
+        if bytes < self.limits.0 {
+            self.limits.0 = bytes;
+            if self.table.bytes() > bytes && self.runs.is_some() {
+                self.spill()?;
+                self.table = Partition::new(self.width.is_wide(), false);
+            }
+        }
+        Ok(())
+    }
+
     /// Writes the confirmed fingerprints of the table, and clears it.
     fn spill(&mut self) -> Result<(), Halt> {
         let runs = self.runs.as_mut().ok_or(Halt::Memory)?;

@@ -11,7 +11,7 @@ use super::paths::PathPiece;
 use super::rebuild::{Expand, MakeExpanders, States, add_witnessed};
 use super::runs::Runs;
 use super::width::Width;
-use super::{Network, Plan, Resources};
+use super::{Failure, Network, Plan, Resources};
 use crate::fingerprint::Print;
 use crate::frontier::Child;
 use crate::order::Order;
@@ -42,8 +42,8 @@ pub(super) struct Worker<'a> {
     pending_bytes: u64,
     /// States of pieces with long paths, by the number of their first.
     kept: BTreeMap<u64, States>,
-    may_keep: bool,
-    has_ended: bool,
+    /// The end of the search, once the coordinator has announced it.
+    ended: Option<Result<(), String>>,
 }
 
 impl<'a> Worker<'a> {
@@ -70,8 +70,7 @@ impl<'a> Worker<'a> {
             pending: VecDeque::new(),
             pending_bytes: 0,
             kept: BTreeMap::new(),
-            may_keep: true,
-            has_ended: false,
+            ended: None,
         })
     }
 
@@ -83,17 +82,19 @@ impl<'a> Worker<'a> {
         self.network.size()
     }
 
-    /// Follows the commands of the coordinator until the search ends.
-    pub(super) fn serve(&mut self) -> Result<(), String> {
-        while !self.has_ended {
+    /// Follows the commands of the coordinator until the search ends or a process is lost.
+    pub(super) fn serve(&mut self) -> Result<Option<Failure>, String> {
+        loop {
+            if let Some(ended) = self.ended.take() {
+                return ended.map(|()| None);
+            }
             if self.grace.is_requested() {
-                return Err("this process was told to stop".to_owned());
+                return Ok(Some(Failure::Network("this process was told to stop".to_owned())));
             }
             if let Err(Halt::Network(error)) = self.turn(Vec::new()) {
-                return Err(error);
+                return Ok(Some(Failure::Network(error)));
             }
         }
-        Ok(())
     }
 
     /// Sends the commands, follows its own, and returns all replies. Only the coordinator has commands and gets replies.
@@ -104,7 +105,7 @@ impl<'a> Worker<'a> {
             Err(lost @ Halt::Network(_)) => return Err(lost),
             // A piece may have been left half way, and the coordinator would not know why.
             _ if self.rank() > 0 && self.grace.interrupted() => return Ok(Vec::new()),
-            _ if self.has_ended => return Ok(Vec::new()),
+            _ if self.ended.is_some() => return Ok(Vec::new()),
             followed => reply.halt = followed.err(),
         }
         self.exchange(vec![encode(&reply)])
@@ -133,7 +134,7 @@ impl<'a> Worker<'a> {
                 add_witnessed(&mut reply.witnessed, self.witnessed());
                 reply.resources = self.resources();
             }
-            Command::End => self.has_ended = true,
+            Command::End(refused) => self.ended = Some(refused.map_or(Ok(()), Err)),
         }
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! Runs a search on threads that stand for processes.
 
-use proofmark_check::large::{Network, Plan, Searched, search};
+use proofmark_check::large::{Network, Part, Plan, Searched, search};
 use proofmark_check::{Options, Watch};
 use proofmark_vocabulary::Describe;
 use std::sync::Arc;
@@ -65,10 +65,13 @@ impl Processes {
             let mut first = networks.remove(0);
             for mut network in networks {
                 scope.spawn(move || {
-                    assert!(!matches!(search(model, &|_| true, options, &mut network, &()), Ok(Some(_))))
+                    assert!(!matches!(search(model, &|_| true, options, &mut network, &()), Ok(Part::Coordinator(_))))
                 });
             }
-            search(model, &|_| true, options, &mut first, watch).map(Option::unwrap)
+            let Part::Coordinator(searched) = search(model, &|_| true, options, &mut first, watch)? else {
+                panic!("process 0 has no result")
+            };
+            Ok(*searched)
         })
     }
 }

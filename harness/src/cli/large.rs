@@ -7,7 +7,7 @@ use super::session::Session;
 use super::watch::Watcher;
 use super::{Ended, Failure, exit, interrupt};
 use proofmark_check::judgement::Judgement;
-use proofmark_check::large::{self, Alone, Disk, Network, Plan, Searched};
+use proofmark_check::large::{self, Alone, Disk, Network, Part, Plan, Searched};
 use proofmark_check::{Options, Watch};
 use proofmark_network::Hosts;
 use proofmark_network::local::{self, Children, Invitation};
@@ -26,7 +26,9 @@ pub(super) struct Large {
 
 impl Large {
     /// Starts or meets the other processes, if there are any.
-    pub(super) fn connect(scale: &Scale) -> Result<Self, Failure> {
+    pub(super) fn connect(scale: &Scale, options: &Options) -> Result<Self, Failure> {
+        #[cfg(target_os = "linux")]
+        spare_memory(options);
         let mut plan = Plan::default();
         plan.disk = disk(scale)?;
         plan.checkpoint_every = scale.checkpoint_every.unwrap_or(plan.checkpoint_every);
@@ -56,13 +58,13 @@ impl Large {
     /// Takes part in the search of process 0.
     pub(super) fn serve(&mut self, session: &Session<'_>, case: &Case, options: &Options) -> Ended {
         let served = self.search(case, options, &Watcher::new(String::new(), true, Some(&[])));
-        // Process 0 speaks for the processes that it has started.
-        let is_child = Invitation::of_this_process().is_some();
         match served {
-            Ok(_) if is_child || session.everywhere.quiet => {}
+            // Process 0 speaks for the processes that it has started.
+            _ if Invitation::of_this_process().is_some() => {}
+            Ok(Part::Worker(Some(failure))) => return Err(Failure::Lost(failure.to_string())),
+            Err(refused) => return Err(Failure::Usage(refused)),
+            Ok(_) if session.everywhere.quiet => {}
             Ok(_) => note(format_args!("process {} has ended; process 0 has the result", self.network.rank())),
-            Err(_) if is_child => return Ok(exit::INTERNAL),
-            Err(error) => return Err(Failure::Lost(error)),
         }
         Ok(exit::OK)
     }
@@ -74,7 +76,9 @@ impl Large {
         options: &Options,
         watch: &dyn Watch,
     ) -> Result<(Judgement, Extra), String> {
-        let searched = self.search(case, options, watch)?.ok_or("only process 0 has the result")?;
+        let Part::Coordinator(searched) = self.search(case, options, watch)? else {
+            return Err("only process 0 has the result".to_owned());
+        };
         let mut extra = Extra::with_json("resources", &searched.resources);
         extra.remarks = self.remarks(&searched);
         if let Some(large::Failure::Network(error)) = &searched.failure {
@@ -91,7 +95,7 @@ impl Large {
         Ok((judgement, extra))
     }
 
-    fn search(&mut self, case: &Case, options: &Options, watch: &dyn Watch) -> Result<Option<Searched>, String> {
+    fn search(&mut self, case: &Case, options: &Options, watch: &dyn Watch) -> Result<Part, String> {
         let constants = case.constants.iter().map(|(name, value)| (format!("constant {name}"), value.to_string()));
         let names =
             [("model", case.model), ("bound", case.bound.name), ("mutant", case.mutant.as_deref().unwrap_or("none"))];
@@ -124,6 +128,15 @@ impl Large {
             ));
         }
         remarks
+    }
+}
+
+/// Turns huge pages off if the memory limit is small. With them, an allocator wastes tens of megabytes per thread.
+#[cfg(target_os = "linux")]
+fn spare_memory(options: &Options) {
+    if options.memory.is_some_and(|limit| limit < (4 + options.threads as u64) * (64 << 20)) {
+        // A kernel that refuses costs memory, and nothing else.
+        let _ = rustix::thread::disable_transparent_huge_pages(true);
     }
 }
 

@@ -94,6 +94,9 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
             || self.found.limit_reached().is_some()
             || self.coordinator.is_checkpoint_due()
             || Instant::now() >= self.epoch_end;
+        if ends && load.has_garbage {
+            self.coordinator.due = Instant::now();
+        }
         Ok(!ends)
     }
 
@@ -101,7 +104,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
     fn expand(&mut self, has_steps: bool) -> Result<Load, Halt> {
         let (size, started) = (self.coordinator.worker.size(), Instant::now());
         let pieces = self.coordinator.frontier.take(self.pieces * size)?;
-        let is_whole = pieces.len() == self.pieces * size;
+        let taken = pieces.len();
         let (workers, shares) = deal(pieces, size);
         let findings = &self.found.findings;
         let command =
@@ -113,6 +116,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
             self.found.log.paths.append(&mut reply.paths);
             reports.push(reply.reports.into_iter());
             load.tentative += reply.load.tentative;
+            load.has_garbage |= reply.load.has_garbage;
             load.is_full |= reply.load.is_full;
             load.round_percent = load.round_percent.max(reply.load.round_percent);
         }
@@ -120,8 +124,8 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
             workers.into_iter().map(usize::from).filter_map(|worker| Some((worker, reports[worker].next()?)));
         self.pending.extend(in_order);
         if started.elapsed() > ROUND * 4 || load.round_percent > 100 {
-            self.pieces = (self.pieces / 2).max(1);
-        } else if is_whole
+            self.pieces = (taken.div_ceil(size) / 2).max(1);
+        } else if taken == self.pieces * size
             && (started.elapsed() < ROUND || self.pieces < self.found.options.threads)
             && load.round_percent < 50
         {

@@ -63,7 +63,8 @@ impl Worker<'_> {
         }
         let (fresh, failure) = self.absorb(&candidates, workers)?;
         reply.load = self.hold(pieces, candidates, &fresh);
-        failure.map_or_else(|| self.watch_memory(), Err)
+        let exceeds_memory = self.options.memory.is_some_and(|limit| memory::resident() > limit);
+        failure.or(exceeds_memory.then_some(Halt::Memory)).map_or(Ok(()), Err)
     }
 
     fn expand(&mut self, pieces: &[PathPiece], findings: &Findings, has_steps: bool) -> Vec<Expanded> {
@@ -73,14 +74,15 @@ impl Worker<'_> {
         }
         let stop = Stop { watch: &self.grace, deadline: self.grace.deadline, memory: self.options.memory };
         let task = Task { options: self.options, findings, stop, has_steps, kept: &self.kept };
-        let (width, may_keep) = (self.width, self.may_keep && has_steps);
+        let (width, budget, tables) = (self.width, self.budget, self.table_bytes());
+        let keeps = |piece: &PathPiece| piece.bytes() > piece.len * LONG_PATHS && budget.may_keep_states(tables);
         let shares = pieces.chunks(pieces.len().div_ceil(self.expanders.len()));
         let work: Vec<_> = self.expanders.iter_mut().zip(shares).collect();
         let expanded = threads::map(self.pool.as_ref().filter(|_| work.len() > 1), work, |(expander, share)| {
             let expand = |piece: &PathPiece| Expanded {
                 report: expander.expand(piece, &task),
                 candidates: if has_steps { Candidates::of(expander.as_ref(), width) } else { Candidates::default() },
-                states: (may_keep && piece.bytes() > piece.len * LONG_PATHS).then(|| expander.take_states()),
+                states: keeps(piece).then(|| expander.take_states()),
             };
             share.iter().map(expand).collect::<Vec<_>>()
         });
@@ -99,7 +101,9 @@ impl Worker<'_> {
         // By sender, by own partition, and by piece of the sender.
         let batches: Vec<Vec<Vec<&Bytes>>> =
             received.iter().map(|message| decode(message)).collect::<Result<_, _>>()?;
+        let left = self.budget.left_for_tables(self.table_bytes()) / self.partitions.len() as u64;
         let answers = self.each_partition(spread, |index, partition| {
+            partition.limit_table(left)?;
             let mut answers = vec![Bits::default(); size];
             let mut batches: Vec<_> = batches.iter().map(|of_sender| of_sender[index / size].iter()).collect();
             for sender in workers.iter().map(|&worker| usize::from(worker)) {
@@ -113,7 +117,8 @@ impl Worker<'_> {
 
     /// Holds the pieces with their tentative children until they are collected.
     fn hold(&mut self, pieces: Vec<PathPiece>, candidates: Vec<Candidates>, fresh: &[Bits]) -> Load {
-        let round_bytes = candidates.iter().map(|piece| piece.words.len() + piece.origins.len()).sum::<usize>() * 8;
+        let words = candidates.iter().map(|piece| piece.words.len() + piece.origins.len()).sum::<usize>();
+        let round_bytes = words * 8 + pieces.iter().map(PathPiece::bytes).sum::<usize>();
         let (mut next, width) = ([0; PARTITIONS], self.width);
         let with_first_bits = |piece: Candidates| {
             let first = next;
@@ -133,15 +138,13 @@ impl Worker<'_> {
         Load {
             tentative,
             is_full: self.pending_bytes + of_partitions > self.budget.pending(),
+            has_garbage: self.usage.has_garbage(),
             round_percent: round_bytes as u64 * 100 / self.budget.round().max(1),
         }
     }
 
-    fn watch_memory(&mut self) -> Result<(), Halt> {
-        let resident = memory::resident();
-        let tables = self.partitions.iter().map(|(_, partition)| partition.table_bytes()).sum();
-        self.may_keep = self.options.memory.is_none() || self.budget.may_keep_states(resident, tables);
-        if self.options.memory.is_some_and(|limit| resident > limit) { Err(Halt::Memory) } else { Ok(()) }
+    fn table_bytes(&self) -> u64 {
+        self.partitions.iter().map(|(_, partition)| partition.table_bytes()).sum()
     }
 }
 
