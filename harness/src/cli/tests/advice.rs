@@ -125,7 +125,7 @@ fn a_refused_symmetry_names_the_bounds_that_take_it() {
     let registry = registry();
     let refused = |row: &Row, bound: &str| match refuse_symmetry(row, &row.case(Some(bound), &[], None).unwrap()) {
         Err(Failure::Usage(text)) => text,
-        Err(Failure::Internal(text)) => panic!("{text}"),
+        Err(Failure::Internal(text) | Failure::Lost(text)) => panic!("{text}"),
         Ok(()) => String::new(),
     };
     let pair = registry.find("pair").unwrap();
