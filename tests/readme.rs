@@ -62,6 +62,11 @@ fn the_transcripts_of_the_guide_to_locks_are_real() {
     transcripts_are_real(&page("docs/guides/locks.md"));
 }
 
+#[test]
+fn the_transcripts_of_the_guide_to_large_state_spaces_are_real() {
+    transcripts_are_real(&page("docs/guides/large.md"));
+}
+
 fn page(path: &str) -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap()
 }

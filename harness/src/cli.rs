@@ -23,6 +23,8 @@ mod services;
 mod session;
 mod simulate;
 pub(crate) mod trace;
+#[cfg(unix)]
+mod tuning;
 mod verify;
 mod watch;
 

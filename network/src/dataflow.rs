@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use std::net::{Shutdown, TcpStream};
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use timely::communication::allocator::ProcessBuilder;
 use timely::communication::allocator::zero_copy::initialize::initialize_networking_from_sockets;
 use timely::communication::{Allocator, Hooks};
@@ -26,6 +26,10 @@ pub struct Dataflow {
     inbox: Rc<RefCell<Vec<VecDeque<Vec<u8>>>>>,
     /// The address of each process, for error messages.
     names: Vec<String>,
+    /// Returns whether to give up on a process that is silent.
+    is_impatient: Box<dyn Fn() -> bool>,
+    /// The error of the first exchange that failed. The processes are out of step after it.
+    failure: Option<String>,
     sockets: Sockets,
 }
 
@@ -66,7 +70,49 @@ impl Dataflow {
                 });
             });
         });
-        Ok(Self { input, worker, inbox, names, sockets: Sockets { streams: own, all } })
+        Ok(Self {
+            input,
+            worker,
+            inbox,
+            names,
+            is_impatient: Box::new(|| false),
+            failure: None,
+            sockets: Sockets { streams: own, all },
+        })
+    }
+
+    /// Lets an exchange fail if it has waited for half a minute and `is_impatient` returns true. Otherwise it waits for
+    /// a process that is paused or stuck for ever.
+    #[must_use]
+    pub fn giving_up_when(mut self, is_impatient: impl Fn() -> bool + 'static) -> Self {
+        self.is_impatient = Box::new(is_impatient);
+        self
+    }
+
+    fn send_and_receive(&mut self, messages: Vec<Vec<u8>>) -> Result<Vec<Vec<u8>>, String> {
+        for (receiver, bytes) in messages.into_iter().enumerate() {
+            self.input.send((receiver, self.rank(), ByteBuf::from(bytes)));
+        }
+        self.input.advance_to(self.input.time() + 1);
+        let started = Instant::now();
+        while let Some(rank) = self.awaited() {
+            if started.elapsed() >= SILENCE && (self.is_impatient)() {
+                return Err(format!("process {rank} ({}) does not answer", self.names[rank]));
+            }
+            let ended = self.sockets.all.state().ended.clone();
+            // This step delivers all that those processes have sent.
+            self.worker.step_or_park(Some(if ended.is_empty() { POLL } else { Duration::ZERO }));
+            if ended.iter().any(|(rank, _)| self.inbox.borrow()[*rank].is_empty()) {
+                let (rank, cause) = &ended[0];
+                return Err(format!("process {rank} ({}) was lost: {cause}", self.names[*rank]));
+            }
+        }
+        Ok(self.inbox.borrow_mut().iter_mut().filter_map(VecDeque::pop_front).collect())
+    }
+
+    /// Returns the first process whose message of this exchange has not arrived.
+    fn awaited(&self) -> Option<usize> {
+        self.inbox.borrow().iter().position(VecDeque::is_empty)
     }
 }
 
@@ -80,20 +126,10 @@ impl Network for Dataflow {
     }
 
     fn exchange(&mut self, messages: Vec<Vec<u8>>) -> Result<Vec<Vec<u8>>, String> {
-        for (receiver, bytes) in messages.into_iter().enumerate() {
-            self.input.send((receiver, self.rank(), ByteBuf::from(bytes)));
+        match &self.failure {
+            Some(error) => Err(error.clone()),
+            None => self.send_and_receive(messages).inspect_err(|error| self.failure = Some(error.clone())),
         }
-        self.input.advance_to(self.input.time() + 1);
-        while self.inbox.borrow().iter().any(VecDeque::is_empty) {
-            let ended = self.sockets.all.state().ended.clone();
-            // This step delivers all that those processes have sent.
-            self.worker.step_or_park(Some(if ended.is_empty() { POLL } else { Duration::ZERO }));
-            if ended.iter().any(|(rank, _)| self.inbox.borrow()[*rank].is_empty()) {
-                let (rank, cause) = &ended[0];
-                return Err(format!("process {rank} ({}) was lost: {cause}", self.names[*rank]));
-            }
-        }
-        Ok(self.inbox.borrow_mut().iter_mut().filter_map(VecDeque::pop_front).collect())
     }
 
     fn bytes_sent(&self) -> u64 {
@@ -117,4 +153,5 @@ impl Drop for Sockets {
 /// The time between two looks for lost processes.
 const POLL: Duration = Duration::from_millis(20);
 
+const SILENCE: Duration = Duration::from_secs(30);
 const LINGER: Duration = Duration::from_secs(2);

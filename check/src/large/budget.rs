@@ -13,6 +13,8 @@ pub(super) struct Budget {
     has_disk: bool,
     /// The limit of the process.
     limit: u64,
+    /// Bytes for tentative states beyond their share, which the process was seen not to need.
+    spare: u64,
 }
 
 impl Budget {
@@ -20,7 +22,7 @@ impl Budget {
         let base = memory::resident();
         let left = options.memory.map(|limit| limit.saturating_sub(base + RESERVE).max(limit.saturating_sub(base) / 4));
         let (room, limit) = (plan.buffers.or(left).unwrap_or(u64::MAX / 100), options.memory.unwrap_or(u64::MAX));
-        Self { base, room, has_disk: plan.disk != Disk::Unused, limit }
+        Self { base, room, has_disk: plan.disk != Disk::Unused, limit, spare: 0 }
     }
 
     /// The hash tables of all partitions. Their sizes are powers of two, so they may use only half of this.
@@ -32,12 +34,20 @@ impl Budget {
     /// their share.
     pub(super) fn left_for_tables(self, tables: u64) -> u64 {
         let others = memory::resident().saturating_sub(tables);
-        self.limit.saturating_sub(others + self.percent(4) + RESERVE / 3).max(LEAST_TABLES)
+        self.limit.saturating_sub(others + self.margin()).max(LEAST_TABLES)
     }
 
     /// Pieces and their successors that wait for duplicate detection.
     pub(super) fn pending(self) -> u64 {
-        self.percent(if self.has_disk { 12 } else { 4 })
+        self.percent(if self.has_disk { 12 } else { 4 }) + self.spare
+    }
+
+    /// Gives tentative states a part of the memory that the process has never used, so that there are fewer passes over
+    /// the disk. The overhead of the allocator is not known in advance. The tables must have their full size.
+    pub(super) fn use_spare_memory(&mut self) {
+        if self.limit < u64::MAX {
+            self.spare += self.limit.saturating_sub(memory::high_water() + self.margin() * 5 / 4) / 8;
+        }
     }
 
     /// Fingerprints that wait to be written, of all partitions.
@@ -58,6 +68,11 @@ impl Budget {
     /// Returns whether there is room to keep states, if the hash tables occupy this number of bytes.
     pub(super) fn may_keep_states(self, tables: u64) -> bool {
         memory::resident().saturating_sub(self.base + tables) < self.percent(20) + RESERVE / 2
+    }
+
+    /// The bytes by which the process may grow before it is measured again.
+    fn margin(self) -> u64 {
+        self.percent(6) + RESERVE / 6
     }
 
     fn percent(self, percent: u64) -> u64 {

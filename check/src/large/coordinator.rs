@@ -105,7 +105,8 @@ impl<'a> Coordinator<'a> {
 
     /// Starts the workers, from the checkpoint or from the initial states.
     fn start(&mut self, found: &mut Found<'_>) -> Result<(), Ended> {
-        if !std::mem::replace(&mut self.has_started, true) {
+        let is_first = !std::mem::replace(&mut self.has_started, true);
+        if is_first {
             self.open().map_err(Failed::Refused)?;
         }
         self.frontier.clear();
@@ -118,14 +119,14 @@ impl<'a> Coordinator<'a> {
                 return Err(Failed::Unsteady(Unsteady::new("its actions were sorted before the checkpoint")).into());
             }
         }
-        self.start_workers(found.order, RunRecords::new())?;
+        self.start_workers(found.order, RunRecords::new(), is_first && matches!(self.plan.disk, Disk::Checkpoint(_)))?;
         let (prints, states) = initial_states(found).map_err(Failed::Crashed)?;
         self.tell(&Command::Insert(prints))?;
         PathPiece::initial(&states).try_for_each(|piece| self.append(found, piece))?;
         Ok(self.save(found, false)?)
     }
 
-    /// Locks the directory, and refuses to overwrite a checkpoint.
+    /// Opens and locks the directory of the frontier.
     fn open(&mut self) -> Result<(), String> {
         if let Disk::Resume(directory) = &self.plan.disk
             && !checkpoint::exists(directory)
@@ -134,17 +135,11 @@ impl<'a> Coordinator<'a> {
         }
         let directory = Directory::open(&self.plan.disk, "frontier", &self.worker.usage)?;
         self.frontier = Frontier::new(directory, self.worker.budget.level());
-        match &self.plan.disk {
-            Disk::Checkpoint(directory) if checkpoint::exists(directory) => Err(format!(
-                "{} already has a checkpoint; continue it with --resume, or choose another directory",
-                directory.display()
-            )),
-            _ => Ok(()),
-        }
+        Ok(())
     }
 
-    fn start_workers(&mut self, order: Order, runs: RunRecords) -> Result<(), Ended> {
-        match self.tell(&Command::Start { identity: self.worker.identity.clone(), order, runs }) {
+    fn start_workers(&mut self, order: Order, runs: RunRecords, is_new: bool) -> Result<(), Ended> {
+        match self.tell(&Command::Start { identity: self.worker.identity.clone(), order, runs, is_new }) {
             Ok(_) => Ok(()),
             Err(Halt::Disk(error) | Halt::Network(error)) => Err(Failed::Refused(error).into()),
             Err(halt) => Err(halt.into()),
@@ -153,7 +148,7 @@ impl<'a> Coordinator<'a> {
 
     fn restore(&mut self, found: &mut Found<'_>, checkpoint: Checkpoint) -> Result<(), Ended> {
         self.frontier.restore(checkpoint.frontier).map_err(Failed::Refused)?;
-        self.start_workers(found.order, checkpoint.runs)?;
+        self.start_workers(found.order, checkpoint.runs, false)?;
         (found.distinct, found.explored, found.depth) = (checkpoint.distinct, checkpoint.explored, checkpoint.depth);
         (found.levels, found.tally) = (checkpoint.levels, checkpoint.tally);
         (found.findings, found.log.paths) = (checkpoint.findings, checkpoint.paths);

@@ -61,6 +61,10 @@ impl Directory {
         };
         fs::create_dir_all(&path).map_err(|error| failed("create the directory", &path, &error))?;
         let lock = disk.checkpoints().map(|_| lock(&path)).transpose()?;
+        if let Some(root) = disk.checkpoints() {
+            // Also completes the last checkpoint of a killed search, before the files of the previous one are deleted.
+            sync_directory(root)?;
+        }
         let directory = Self { path, lock, retired: Vec::new(), usage: Arc::clone(usage) };
         // A directory that cannot be written is refused now, and not hours later.
         directory.create()?;
@@ -90,7 +94,7 @@ impl Directory {
         let path = self.path.join(Path::new(&record.name).file_name().unwrap_or_default());
         let damaged = |why: &str| format!("the checkpoint is damaged: {} {why}", path.display());
         let file = File::options().read(true).write(true).open(&path).map_err(|error| match error.kind() {
-            ErrorKind::NotFound => damaged("is missing"),
+            ErrorKind::NotFound => damaged("is missing (or is on another host)"),
             _ => failed("open", &path, &error),
         })?;
         if file.metadata().map_err(|error| failed("read", &path, &error))?.len() < record.len {
@@ -126,7 +130,7 @@ impl Directory {
 
     /// Deletes all files of searches but those in `live`: retired ones, and those that a killed process left.
     pub(super) fn prune<'a>(&mut self, live: impl Iterator<Item = &'a Stored>) -> Result<(), String> {
-        self.usage.retired.fetch_sub(self.retired.drain(..).map(|file| file.len).sum(), Ordering::Relaxed);
+        self.forget_retired();
         let live: Vec<_> = live.map(|file| &file.path).collect();
         let cannot_list = |error| failed("list", &self.path, &error);
         for entry in fs::read_dir(&self.path).map_err(cannot_list)? {
@@ -138,9 +142,19 @@ impl Directory {
         Ok(())
     }
 
+    fn forget_retired(&mut self) {
+        self.usage.retired.fetch_sub(self.retired.drain(..).map(|file| file.len).sum(), Ordering::Relaxed);
+    }
+
     fn stored(&self, file: File, path: PathBuf) -> Stored {
         let (checksum, usage) = (crc32fast::Hasher::new(), Arc::clone(&self.usage));
         Stored { file, path, unsaved: None, len: 0, synced: 0, checksum, usage }
+    }
+}
+
+impl Drop for Directory {
+    fn drop(&mut self) {
+        self.forget_retired();
     }
 }
 

@@ -15,8 +15,8 @@ use std::collections::BTreeMap;
 /// A command of the coordinator. All workers get one of the same kind, and each answers with a [`Reply`].
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) enum Command {
-    /// Begin a search with these runs, by partition.
-    Start { identity: Identity, order: Order, runs: RunRecords },
+    /// Begin a search with these runs, by partition. With `is_new`, there must be no checkpoint yet.
+    Start { identity: Identity, order: Order, runs: RunRecords, is_new: bool },
     /// Add the fingerprints of the initial states.
     Insert(Vec<Print>),
     /// Judge the states of the pieces. With `has_steps`, also send their successors to the partitions. `workers` has

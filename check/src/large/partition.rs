@@ -30,6 +30,8 @@ pub(super) struct Spilling {
     arrivals: Vec<(u8, u32, bool)>,
     /// The most bytes of the table, and of the unwritten fingerprints.
     limits: (u64, u64),
+    /// The table's limit for now: less if the rest of the process leaves less.
+    table_limit: u64,
     batch: Batch,
     answer: Answer,
 }
@@ -47,6 +49,7 @@ impl Spilling {
             tentative: Vec::new(),
             arrivals: Vec::new(),
             limits,
+            table_limit: limits.0,
             batch: Batch::default(),
             answer: Answer::default(),
         }
@@ -61,7 +64,7 @@ impl Spilling {
     ) -> Result<(), Halt> {
         self.batch.clear();
         prints.for_each(|print| self.batch.push(print, self.width.is_wide(), Origin::default()));
-        if self.table.growth(self.batch.len()) > self.limits.0 {
+        if self.table.growth(self.batch.len()) > self.table_limit {
             self.spill()?;
         }
         self.table.absorb(&self.batch, &mut self.answer);
@@ -80,14 +83,14 @@ impl Spilling {
         Ok(self.flush_if_full()?)
     }
 
-    /// Lowers the limit of the table to `bytes`, and spills a larger table if there is a disk.
+    /// Limits the table to the bytes that are left for it, and spills a larger table if there is a disk.
     pub(super) fn limit_table(&mut self, bytes: u64) -> Result<(), Halt> {
-        if bytes < self.limits.0 {
-            self.limits.0 = bytes;
-            if self.table.bytes() > bytes && self.runs.is_some() {
-                self.spill()?;
-                self.table = Partition::new(self.width.is_wide(), false);
-            }
+        let is_lower = bytes < self.table_limit;
+        // It rises only to half of what is left, so that a table does not grow and shrink in turn.
+        self.table_limit = self.table_limit.clamp(bytes / 2, bytes).min(self.limits.0);
+        if is_lower && self.table.bytes() > bytes && self.runs.is_some() {
+            self.spill()?;
+            self.table = Partition::new(self.width.is_wide(), false);
         }
         Ok(())
     }
@@ -161,6 +164,10 @@ impl Spilling {
     /// Deletes the files that the last checkpoint does not name.
     pub(super) fn prune(&mut self) -> Result<(), String> {
         self.runs.as_mut().map_or(Ok(()), Runs::prune)
+    }
+
+    pub(super) fn has_spilled(&self) -> bool {
+        !self.is_complete
     }
 
     pub(super) fn table_bytes(&self) -> u64 {

@@ -60,7 +60,7 @@ impl<'a> Worker<'a> {
             plan,
             identity,
             network,
-            grace: Grace::new(watch, options.timeout),
+            grace: Grace::new(watch),
             pool: threads::start(options.threads)?,
             budget: Budget::new(options, plan),
             usage: Arc::default(),
@@ -97,7 +97,8 @@ impl<'a> Worker<'a> {
         }
     }
 
-    /// Sends the commands, follows its own, and returns all replies. Only the coordinator has commands and gets replies.
+    /// Sends the commands, follows its own, and returns all replies. Only the coordinator has commands and gets
+    /// replies.
     pub(super) fn turn(&mut self, commands: Vec<Vec<u8>>) -> Result<Vec<Vec<u8>>, Halt> {
         let command = decode(&self.exchange(commands)?[0])?;
         let mut reply = Reply::default();
@@ -114,7 +115,10 @@ impl<'a> Worker<'a> {
     /// Follows a command. After a failure it still takes part in each exchange, since the others wait for it.
     fn follow(&mut self, command: Command, reply: &mut Reply) -> Result<(), Halt> {
         match command {
-            Command::Start { identity, order, runs } => self.start(&identity, order, &runs)?,
+            Command::Start { identity, order, runs, is_new } => {
+                self.refuse_other_search(&identity, is_new)?;
+                self.start(order, &runs)?;
+            }
             Command::Insert(prints) => self.insert(&prints)?,
             Command::Expand { pieces, workers, findings, has_steps } => {
                 self.round(pieces, &workers, (&findings, has_steps), reply)?;
@@ -155,10 +159,21 @@ impl<'a> Worker<'a> {
         }
     }
 
-    fn start(&mut self, identity: &Identity, order: Order, runs: &RunRecords) -> Result<(), String> {
+    fn refuse_other_search(&self, identity: &Identity, is_new: bool) -> Result<(), String> {
         if let Some(difference) = checkpoint::difference(&self.identity, identity) {
             return Err(format!("it runs another search: {difference}"));
         }
+        match self.plan.disk.checkpoints() {
+            Some(directory) if is_new && checkpoint::exists(directory) => Err(format!(
+                "{} already has a checkpoint; continue it with --resume, or choose another directory",
+                directory.display()
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    fn start(&mut self, order: Order, runs: &RunRecords) -> Result<(), String> {
+        self.grace.restart(self.options.timeout);
         self.partitions.clear();
         self.pending.clear();
         self.kept.clear();
@@ -188,6 +203,9 @@ impl<'a> Worker<'a> {
 
     /// Confirms the tentative states of the own partitions, and drops the children that are not new.
     fn confirm(&mut self) -> Result<(), Halt> {
+        if self.is_full() && self.partitions.iter().all(|(_, partition)| partition.has_spilled()) {
+            self.budget.use_spare_memory();
+        }
         let (size, spread) = (self.size(), self.pending.len() != 1);
         let confirmed = self.each_partition(spread, |_, partition| partition.confirm(size));
         let (answers, failure) = self.exchange_bits(confirmed)?;

@@ -65,7 +65,7 @@ impl Processes {
             let mut first = networks.remove(0);
             for mut network in networks {
                 scope.spawn(move || {
-                    assert!(!matches!(search(model, &|_| true, options, &mut network, &()), Ok(Part::Coordinator(_))))
+                    assert!(!matches!(search(model, &|_| true, options, &mut network, &()), Ok(Part::Coordinator(_))));
                 });
             }
             let Part::Coordinator(searched) = search(model, &|_| true, options, &mut first, watch)? else {

@@ -9,12 +9,13 @@ use super::{Ended, Failure, exit, interrupt};
 use proofmark_check::judgement::Judgement;
 use proofmark_check::large::{self, Alone, Disk, Network, Part, Plan, Searched};
 use proofmark_check::{Options, Watch};
-use proofmark_network::Hosts;
 use proofmark_network::local::{self, Children, Invitation};
+use proofmark_network::{Dataflow, Hosts};
 use proofmark_registry::Case;
 use proofmark_report::words::{bytes, count};
 use std::path::Path;
 use std::process::Command;
+use std::time::Instant;
 
 /// The plan and the processes of large searches.
 pub(super) struct Large {
@@ -27,27 +28,21 @@ pub(super) struct Large {
 impl Large {
     /// Starts or meets the other processes, if there are any.
     pub(super) fn connect(scale: &Scale, options: &Options) -> Result<Self, Failure> {
-        #[cfg(target_os = "linux")]
-        spare_memory(options);
         let mut plan = Plan::default();
         plan.disk = disk(scale)?;
+        #[cfg(unix)]
+        if plan.disk != Disk::Unused {
+            super::tuning::prepare(options);
+        }
         plan.checkpoint_every = scale.checkpoint_every.unwrap_or(plan.checkpoint_every);
-        let (network, children): (Box<dyn Network>, _) = if let Some((file, rank)) =
-            scale.hosts.as_ref().zip(scale.rank)
-        {
-            (Box::new(meet_hosts(file, rank)?), None)
-        } else if scale.local_processes() == 1 {
-            (Box::new(Alone), None)
-        } else if let Some(invitation) = Invitation::of_this_process() {
-            (Box::new(invitation.accept().map_err(Failure::Usage)?), None)
-        } else {
-            let program = std::env::current_exe();
-            let mut command = Command::new(program.map_err(|error| Failure::Usage(format!("--processes: {error}")))?);
-            command.args(std::env::args_os().skip(1));
-            let (network, children) = local::start(scale.local_processes(), command).map_err(Failure::Usage)?;
-            (Box::new(network), Some(children))
+        let (dataflow, children) = match (scale.hosts.as_ref().zip(scale.rank), scale.local_processes()) {
+            (Some((file, rank)), _) => (meet_hosts(file, rank)?, None),
+            (None, 1) => return Ok(Self { plan, network: Box::new(Alone), _children: None }),
+            (None, processes) => meet_local(processes).map_err(Failure::Usage)?,
         };
-        Ok(Self { plan, network, _children: children })
+        let (started, timeout) = (Instant::now(), options.timeout);
+        let must_end = move || interrupt::by_user() || timeout.is_some_and(|timeout| started.elapsed() >= timeout);
+        Ok(Self { plan, network: Box::new(dataflow.giving_up_when(must_end)), _children: children })
     }
 
     /// Returns whether another process has the result.
@@ -83,7 +78,7 @@ impl Large {
         extra.remarks = self.remarks(&searched);
         if let Some(large::Failure::Network(error)) = &searched.failure {
             let advice = match self.plan.disk.checkpoints() {
-                Some(_) => "continue with --resume, on any number of processes",
+                Some(_) => "continue with --resume",
                 None => "with --checkpoint, a search can continue after that",
             };
             extra.lost = Some(format!("{error}; {advice}"));
@@ -109,7 +104,10 @@ impl Large {
         let per_state = |all: u64| all as f64 / searched.outcome.distinct.max(1) as f64;
         remarks
             .extend(used.resumed_states.map(|states| format!("resumed from a checkpoint of {} states", count(states))));
-        if used.peak_disk_bytes > 0 {
+        if matches!(self.plan.disk, Disk::Resume(_)) && used.resumed_states.is_none() {
+            remarks.push("the search has started again, because the order of the model's actions changes".to_owned());
+        }
+        if used.peak_disk_bytes >= 1 << 20 {
             let (peak, each) = (bytes(used.peak_disk_bytes), per_state(used.peak_disk_bytes));
             remarks.push(format!("disk: at most {peak}, {each:.1} bytes per state"));
         }
@@ -131,15 +129,6 @@ impl Large {
     }
 }
 
-/// Turns huge pages off if the memory limit is small. With them, an allocator wastes tens of megabytes per thread.
-#[cfg(target_os = "linux")]
-fn spare_memory(options: &Options) {
-    if options.memory.is_some_and(|limit| limit < (4 + options.threads as u64) * (64 << 20)) {
-        // A kernel that refuses costs memory, and nothing else.
-        let _ = rustix::thread::disable_transparent_huge_pages(true);
-    }
-}
-
 fn disk(scale: &Scale) -> Result<Disk, Failure> {
     Ok(match (scale.checkpoint.clone(), scale.resume.clone(), scale.spill.clone()) {
         (Some(new), Some(old), _) if std::path::absolute(&new).ok() != std::path::absolute(&old).ok() => {
@@ -154,7 +143,17 @@ fn disk(scale: &Scale) -> Result<Disk, Failure> {
     })
 }
 
-fn meet_hosts(file: &Path, rank: usize) -> Result<impl Network + use<>, Failure> {
+/// Starts the other processes of this machine with the same command line, or joins the one that has started this one.
+fn meet_local(processes: usize) -> Result<(Dataflow, Option<Children>), String> {
+    if let Some(invitation) = Invitation::of_this_process() {
+        return Ok((invitation.accept()?, None));
+    }
+    let mut command = Command::new(std::env::current_exe().map_err(|error| format!("--processes: {error}"))?);
+    command.args(std::env::args_os().skip(1));
+    local::start(processes, command).map(|(dataflow, children)| (dataflow, Some(children)))
+}
+
+fn meet_hosts(file: &Path, rank: usize) -> Result<Dataflow, Failure> {
     let refuse = |error| Failure::Usage(format!("--hosts {}: {error}", file.display()));
     let hosts = Hosts::parse(&proofmark_input::read(file)?).map_err(refuse)?;
     if hosts.is_exposed(rank) {

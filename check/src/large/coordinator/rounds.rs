@@ -47,7 +47,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
             Ok(cut)
         });
         if matches!(ended, Err(Ended::Halted(_))) {
-            self.keep_evidence();
+            self.keep_evidence()?;
         }
         ended
     }
@@ -56,7 +56,8 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         loop {
             if self.coordinator.frontier.is_level_done() {
                 if !self.coordinator.frontier.advance() {
-                    self.coordinator.save(self.found, true)?;
+                    // The result stands even if it cannot be saved.
+                    let _ = self.coordinator.save(self.found, true);
                     return Ok(self.found.first_violation());
                 }
                 self.found.begin_level();
@@ -146,7 +147,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
                 self.found.refuse_failure(&mut report)?;
                 if report.stopped {
                     self.found.take_evidence(&mut report);
-                    self.keep_evidence();
+                    self.keep_evidence()?;
                     return Ok(Some(self.found.cut_within_piece()));
                 }
                 self.found.take_expanded(&mut report);
@@ -187,11 +188,13 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         }
     }
 
-    /// Keeps the violations of the pending pieces, although their states are never confirmed.
-    fn keep_evidence(&mut self) {
+    /// Keeps the violations and panics of the pending pieces, although their successors are never confirmed.
+    fn keep_evidence(&mut self) -> Result<(), Ended> {
         for (_, mut report) in self.pending.drain(..) {
+            self.found.refuse_failure(&mut report)?;
             self.found.take_evidence(&mut report);
         }
+        Ok(())
     }
 }
 

@@ -134,13 +134,18 @@ impl Worker<'_> {
             self.pending_bytes += (piece.bytes() + size_of_val(children.as_slice()) + PIECE_OVERHEAD) as u64;
             self.pending.push_back((piece, children));
         }
-        let of_partitions: u64 = self.partitions.iter().map(|(_, partition)| partition.pending_bytes()).sum();
         Load {
             tentative,
-            is_full: self.pending_bytes + of_partitions > self.budget.pending(),
+            is_full: self.is_full(),
             has_garbage: self.usage.has_garbage(),
             round_percent: round_bytes as u64 * 100 / self.budget.round().max(1),
         }
+    }
+
+    /// Returns whether the tentative states fill their part of the memory.
+    pub(super) fn is_full(&self) -> bool {
+        let of_partitions: u64 = self.partitions.iter().map(|(_, partition)| partition.pending_bytes()).sum();
+        self.pending_bytes + of_partitions > self.budget.pending()
     }
 
     fn table_bytes(&self) -> u64 {
@@ -177,8 +182,8 @@ impl Candidates {
         Bytes::new(bytemuck::cast_slice(&self.words[range.start * width.words()..range.end * width.words()]))
     }
 
-    /// Returns the candidates whose bits are set, in the order of the search. `first` has the index of the piece's first
-    /// bit in the answer of each partition.
+    /// Returns the candidates whose bits are set, in the order of the search. `first` has the index of the piece's
+    /// first bit in the answer of each partition.
     fn children(&self, fresh: &[Bits], first: &[usize; PARTITIONS], width: Width) -> Vec<Child> {
         let mut children = Vec::with_capacity(self.origins.len());
         for (index, (bits, &first)) in fresh.iter().zip(first).enumerate() {
@@ -194,9 +199,13 @@ impl Candidates {
 }
 
 impl<'a> Grace<'a> {
-    pub(super) fn new(watch: &'a dyn Watch, timeout: Option<Duration>) -> Self {
-        let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout.saturating_add(GRACE)));
-        Self { watch, interrupted: OnceLock::new(), deadline }
+    pub(super) fn new(watch: &'a dyn Watch) -> Self {
+        Self { watch, interrupted: OnceLock::new(), deadline: None }
+    }
+
+    /// Starts the time of a search.
+    pub(super) fn restart(&mut self, timeout: Option<Duration>) {
+        self.deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout.saturating_add(GRACE)));
     }
 
     /// Returns whether the user has asked to stop.
