@@ -191,6 +191,22 @@ fn a_lost_host_is_an_error_and_the_search_continues_on_more_processes() {
     assert!(resumed.json["generated"] == 123_558_402 && resumed.resource("resumed_states") >= 50_000);
 }
 
+#[cfg(unix)]
+#[test]
+fn a_signal_to_any_host_saves_all_states() {
+    use rustix::process::{Pid, Signal, kill_process};
+    let here = tempfile::tempdir().unwrap();
+    let case = "two-phase-commit --bound deep --checkpoint saved --checkpoint-every 1h --hosts hosts";
+    write_hosts(here.path());
+    let [first, worker] = [0, 1].map(|rank| start(here.path(), &format!("{case} --rank {rank}")));
+    await_checkpoint(here.path(), 1);
+    kill_process(Pid::from_child(&worker), Signal::TERM).unwrap();
+    let [first, _] = [first, worker].map(finish);
+    assert_eq!(first.code, Some(130), "{}", first.errors);
+    let resumed = run(here.path(), "two-phase-commit --bound deep --resume saved --max-depth 1");
+    assert_eq!(first.json["distinct"], resumed.resource("resumed_states"));
+}
+
 #[test]
 fn options_that_do_not_fit_are_refused_with_the_cause() {
     let here = tempfile::tempdir().unwrap();

@@ -48,7 +48,8 @@ impl Dataflow {
         let failed = |error| format!("cannot start the network: {error}");
         let own = streams.iter().flatten().map(TcpStream::try_clone).collect::<Result<_, _>>().map_err(failed)?;
         let (all, hooks) = (Arc::new(Connections::default()), Hooks::default());
-        let peer = |(rank, stream): (_, Option<_>)| Some(Peer { stream: stream?, rank, all: Arc::clone(&all) });
+        let peer =
+            |(rank, stream): (_, Option<_>)| Some(Peer { stream: stream?, rank, all: Arc::clone(&all), held: None });
         let peers = streams.into_iter().enumerate().map(peer).collect();
         let within = ProcessBuilder::new_typed_vector(1, hooks.refill.clone(), None);
         let (mut builders, threads) =

@@ -119,8 +119,8 @@ impl<'a> Handshake<'a> {
 
     fn misfit(&self, address: &str, other: Hello) -> String {
         format!(
-            "{address} says that it is process {} of {}, and this is process {} of {}; give all hosts the same list, and \
-             each another --rank",
+            "{address} says that it is process {} of {}, and this is process {} of {}; give all hosts the same list, \
+             and each another --rank",
             other.rank, other.size, self.own.rank, self.own.size
         )
     }

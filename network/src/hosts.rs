@@ -86,6 +86,7 @@ fn address(word: &str) -> Option<String> {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
 
     #[test]
     fn separators_case_and_comments_do_not_matter() {
@@ -111,7 +112,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(26), ..ProptestConfig::default() })]
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(26), ..ProptestConfig::default() })]
 
         #[test]
         fn any_text_is_refused_or_reads_the_same_again(text in r#"([aB1:\[\]#,; \n"é.]|:80|\[::1\]){0,12}"#) {

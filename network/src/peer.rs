@@ -30,6 +30,9 @@ pub(crate) struct Peer {
     pub(crate) stream: TcpStream,
     pub(crate) rank: usize,
     pub(crate) all: Arc<Connections>,
+    /// The last byte that was read, which is passed on by itself. After the mark that ends a stream, timely waits for
+    /// the end of the connection, and only then delivers the messages that came with the mark.
+    pub(crate) held: Option<u8>,
 }
 
 impl Connections {
@@ -45,9 +48,17 @@ impl Connections {
 
 impl Read for Peer {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if let Some(byte) = self.held.take() {
+            buffer[0] = byte;
+            return Ok(1);
+        }
         let cause = match self.stream.read(buffer) {
             Ok(0) => "its connection was closed".to_owned(),
-            Ok(bytes) => return Ok(bytes),
+            Ok(1) => return Ok(1),
+            Ok(bytes) => {
+                self.held = Some(buffer[bytes - 1]);
+                return Ok(bytes - 1);
+            }
             Err(error) if error.kind() == ErrorKind::Interrupted => return self.read(buffer),
             Err(error) => error.to_string(),
         };
@@ -76,7 +87,7 @@ impl Write for Peer {
 
 impl Stream for Peer {
     fn try_clone(&self) -> io::Result<Self> {
-        Ok(Self { stream: self.stream.try_clone()?, rank: self.rank, all: Arc::clone(&self.all) })
+        Ok(Self { stream: self.stream.try_clone()?, rank: self.rank, all: Arc::clone(&self.all), held: None })
     }
 
     fn set_nonblocking(&self, nonblocking: bool) -> io::Result<()> {

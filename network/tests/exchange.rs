@@ -40,6 +40,18 @@ fn each_gets_the_messages_of_the_same_exchange() {
 }
 
 #[test]
+fn the_last_messages_arrive_although_their_senders_leave_at_once() {
+    for _ in 0..30 {
+        on_each(&hosts(3), |mut network| {
+            if network.rank() > 0 {
+                thread::sleep(std::time::Duration::from_millis(network.rank() as u64));
+            }
+            assert_eq!(network.exchange(vec![vec![7]; 3]).unwrap(), [[7]; 3]);
+        });
+    }
+}
+
+#[test]
 fn a_process_that_leaves_is_named() {
     let hosts = hosts(2);
     let errors = on_each(&hosts, |mut network| {

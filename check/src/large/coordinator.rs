@@ -141,7 +141,7 @@ impl<'a> Coordinator<'a> {
     fn start_workers(&mut self, order: Order, runs: RunRecords, is_new: bool) -> Result<(), Ended> {
         match self.tell(&Command::Start { identity: self.worker.identity.clone(), order, runs, is_new }) {
             Ok(_) => Ok(()),
-            Err(Halt::Disk(error) | Halt::Network(error)) => Err(Failed::Refused(error).into()),
+            Err(Halt::Disk(error)) => Err(Failed::Refused(error).into()),
             Err(halt) => Err(halt.into()),
         }
     }

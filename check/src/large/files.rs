@@ -94,7 +94,9 @@ impl Directory {
         let path = self.path.join(Path::new(&record.name).file_name().unwrap_or_default());
         let damaged = |why: &str| format!("the checkpoint is damaged: {} {why}", path.display());
         let file = File::options().read(true).write(true).open(&path).map_err(|error| match error.kind() {
-            ErrorKind::NotFound => damaged("is missing (or is on another host)"),
+            ErrorKind::NotFound => {
+                format!("the checkpoint lacks {}; if several hosts wrote it, merge their directories", path.display())
+            }
             _ => failed("open", &path, &error),
         })?;
         if file.metadata().map_err(|error| failed("read", &path, &error))?.len() < record.len {
@@ -240,7 +242,9 @@ pub(super) fn sync_directory(path: &Path) -> Result<(), String> {
 /// Returns the message for an operation that failed.
 pub(super) fn failed(operation: &str, path: &Path, error: &io::Error) -> String {
     match error.kind() {
-        ErrorKind::StorageFull | ErrorKind::QuotaExceeded => format!("the disk of {} is full", path.display()),
+        ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
+            format!("the disk is full (cannot {operation} {})", path.display())
+        }
         _ => format!("cannot {operation} {}: {error}", path.display()),
     }
 }

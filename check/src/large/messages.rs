@@ -41,6 +41,8 @@ pub(super) enum Command {
 pub(super) struct Reply {
     /// The reason why the command failed.
     pub(super) halt: Option<Halt>,
+    /// Whether the user has told this process to stop.
+    pub(super) is_interrupted: bool,
     /// For `Expand`: a report for each piece.
     pub(super) reports: Vec<Report>,
     /// For `Expand`: the paths to the states that the reports name.

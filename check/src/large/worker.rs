@@ -88,9 +88,6 @@ impl<'a> Worker<'a> {
             if let Some(ended) = self.ended.take() {
                 return ended.map(|()| None);
             }
-            if self.grace.is_requested() {
-                return Ok(Some(Failure::Network("this process was told to stop".to_owned())));
-            }
             if let Err(Halt::Network(error)) = self.turn(Vec::new()) {
                 return Ok(Some(Failure::Network(error)));
             }
@@ -104,11 +101,10 @@ impl<'a> Worker<'a> {
         let mut reply = Reply::default();
         match self.follow(command, &mut reply) {
             Err(lost @ Halt::Network(_)) => return Err(lost),
-            // A piece may have been left half way, and the coordinator would not know why.
-            _ if self.rank() > 0 && self.grace.interrupted() => return Ok(Vec::new()),
             _ if self.ended.is_some() => return Ok(Vec::new()),
             followed => reply.halt = followed.err(),
         }
+        reply.is_interrupted = self.grace.is_requested();
         self.exchange(vec![encode(&reply)])
     }
 

@@ -10,6 +10,7 @@ use proofmark_check::large::{Disk, Failure, Plan};
 use proofmark_check::{Cut, Finding, Fingerprint, Options, Outcome, Progress, Watch, check, panics};
 use proofmark_vocabulary::Describe;
 use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -70,7 +71,7 @@ fn options() -> impl Strategy<Value = Options> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 150, rng_seed: prop::test_runner::RngSeed::Fixed(26), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 150, rng_seed: RngSeed::Fixed(26), ..ProptestConfig::default() })]
 
     #[test]
     fn results_do_not_depend_on_memory_threads_or_processes(
@@ -81,7 +82,8 @@ proptest! {
     ) {
         let (model, directory) = (Arc::new(maze), tempfile::tempdir().unwrap());
         let disk = if buffers == 1 << 30 { Disk::Unused } else { Disk::Spill(directory.path().to_owned()) };
-        let mut found = Processes(processes, None).search(&model, (&options, &plan(disk, buffers)), &()).unwrap().outcome;
+        let searched = Processes(processes, None).search(&model, (&options, &plan(disk, buffers)), &());
+        let mut found = searched.unwrap().outcome;
         let mut expected = in_memory(&model, &options);
         if expected.cut.is_some() {
             // Both searches count the steps of pieces that a limit drops.

@@ -379,7 +379,9 @@ impl Check {
         }
         limits.extend(self.walks().map(|walks| format!("--simulate --seed {}", walks.seed)));
         limits.extend(self.simulation.walks.map(|walks| format!("--walks {walks}")));
-        limits.extend(self.scale.option().map(|_| "--spill .".to_owned()));
+        // Any directory will do, and a checkpoint could not be written twice.
+        let Scale { spill, checkpoint, resume, .. } = &self.scale;
+        limits.extend([spill, checkpoint, resume].into_iter().find_map(Option::as_ref).map(|_| "--spill .".to_owned()));
         limits.extend(self.fail_fast.then(|| "--fail-fast".to_owned()));
         limits.extend(self.memory.map(|bytes| format!("--memory {bytes}B")));
         limits.extend(self.max_depth.map(|depth| format!("--max-depth {depth}")));

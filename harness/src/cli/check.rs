@@ -37,7 +37,11 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Check) -> Ended {
     session.limits = asked.limits();
 
     let options = asked.options();
-    let mut large = asked.scale.option().map(|_| Large::connect(&asked.scale, &options)).transpose()?;
+    let large = asked.scale.option().map(|_| Large::connect(&asked.scale, &options)).transpose();
+    if large.is_err() && interrupt::by_user() {
+        return Ok(exit::INTERRUPTED);
+    }
+    let mut large = large?;
     if let Some((large, (_, case))) = large.as_mut().filter(|large| large.is_worker()).zip(cases.first()) {
         return large.serve(session, case, &options);
     }

@@ -8,11 +8,11 @@ use super::watch::Watcher;
 use super::{Ended, Failure, exit, interrupt};
 use proofmark_check::judgement::Judgement;
 use proofmark_check::large::{self, Alone, Disk, Network, Part, Plan, Searched};
-use proofmark_check::{Options, Watch};
+use proofmark_check::{Cut, Options, Watch};
 use proofmark_network::local::{self, Children, Invitation};
 use proofmark_network::{Dataflow, Hosts};
 use proofmark_registry::Case;
-use proofmark_report::words::{bytes, count};
+use proofmark_report::words::{bytes, plural};
 use std::path::Path;
 use std::process::Command;
 use std::time::Instant;
@@ -38,7 +38,7 @@ impl Large {
         let (dataflow, children) = match (scale.hosts.as_ref().zip(scale.rank), scale.local_processes()) {
             (Some((file, rank)), _) => (meet_hosts(file, rank)?, None),
             (None, 1) => return Ok(Self { plan, network: Box::new(Alone), _children: None }),
-            (None, processes) => meet_local(processes).map_err(Failure::Usage)?,
+            (None, processes) => meet_local(processes).map_err(Failure::Lost)?,
         };
         let (started, timeout) = (Instant::now(), options.timeout);
         let must_end = move || interrupt::by_user() || timeout.is_some_and(|timeout| started.elapsed() >= timeout);
@@ -101,9 +101,9 @@ impl Large {
 
     fn remarks(&self, searched: &Searched) -> Vec<String> {
         let (used, mut remarks) = (searched.resources, Vec::new());
+        let states = |number: u64| plural(number as usize, "state", "states");
         let per_state = |all: u64| all as f64 / searched.outcome.distinct.max(1) as f64;
-        remarks
-            .extend(used.resumed_states.map(|states| format!("resumed from a checkpoint of {} states", count(states))));
+        remarks.extend(used.resumed_states.map(|saved| format!("resumed from a checkpoint of {}", states(saved))));
         if matches!(self.plan.disk, Disk::Resume(_)) && used.resumed_states.is_none() {
             remarks.push("the search has started again, because the order of the model's actions changes".to_owned());
         }
@@ -111,19 +111,20 @@ impl Large {
             let (peak, each) = (bytes(used.peak_disk_bytes), per_state(used.peak_disk_bytes));
             remarks.push(format!("disk: at most {peak}, {each:.1} bytes per state"));
         }
+        if matches!(searched.outcome.cut, Some(Cut::Memory(_))) {
+            let advice = if self.plan.disk == Disk::Unused { "add --spill DIR" } else { "lower --threads" };
+            remarks.push(format!("the search does not fit into memory; raise --memory, or {advice}"));
+        }
         if used.processes > 1 && searched.failure.is_none() {
             let (memory, sent) = (bytes(used.peak_memory_bytes), bytes(used.network_bytes));
             remarks
                 .push(format!("{} processes: {memory} of memory together, {sent} sent between them", used.processes));
         }
-        if let Some((directory, states)) = self.plan.disk.checkpoints().zip(searched.saved_states)
+        if let Some((directory, saved)) = self.plan.disk.checkpoints().zip(searched.saved_states)
             && searched.outcome.cut.is_some()
         {
             let directory = directory.display();
-            remarks.push(format!(
-                "the checkpoint in {directory} has {} states; --resume continues from it",
-                count(states)
-            ));
+            remarks.push(format!("the checkpoint in {directory} has {}; --resume continues from it", states(saved)));
         }
         remarks
     }
@@ -160,7 +161,12 @@ fn meet_hosts(file: &Path, rank: usize) -> Result<Dataflow, Failure> {
         let address = &hosts.addresses()[rank];
         note(format_args!("warning: anyone who can reach {address} can join the search and change its result"));
     }
-    let mut go_on =
-        || if interrupt::by_user() { Err("interrupted while waiting for the others".to_owned()) } else { Ok(()) };
+    let (started, mut is_told) = (Instant::now(), false);
+    let mut go_on = || {
+        if started.elapsed().as_secs() >= 3 && !std::mem::replace(&mut is_told, true) {
+            note(format_args!("waiting up to a minute for all of {}", hosts.addresses().join(", ")));
+        }
+        if interrupt::by_user() { Err("interrupted".to_owned()) } else { Ok(()) }
+    };
     hosts.connect(rank, &mut go_on).map_err(refuse)
 }

@@ -24,6 +24,8 @@ pub(super) struct Rounds<'r, 'a, 'f> {
     epoch_end: Instant,
     /// The number of pieces per worker in the next round.
     pieces: usize,
+    /// Whether the user has told any process to stop.
+    is_interrupted: bool,
 }
 
 impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
@@ -35,6 +37,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
             tentative: 0,
             epoch_end: Instant::now() + EPOCH,
             pieces: 1,
+            is_interrupted: false,
         }
     }
 
@@ -62,7 +65,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
                 }
                 self.found.begin_level();
             }
-            if let Some(cut) = self.found.deep_enough().or_else(|| self.found.limit_reached()) {
+            if let Some(cut) = self.found.deep_enough().or_else(|| self.limit_reached()) {
                 self.coordinator.save(self.found, false)?;
                 return Ok(Some(cut));
             }
@@ -79,6 +82,10 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         }
     }
 
+    fn limit_reached(&mut self) -> Option<Cut> {
+        if self.is_interrupted { Some(Cut::Interrupted) } else { self.found.limit_reached() }
+    }
+
     /// Expands the next pieces, and returns whether the epoch goes on.
     fn round(&mut self) -> Result<bool, Halt> {
         let before = self.pending.len();
@@ -92,7 +99,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
             || load.is_full
             || self.coordinator.frontier.is_level_done()
             || self.found.options.max_states.is_some_and(|limit| self.found.distinct + self.tentative >= limit)
-            || self.found.limit_reached().is_some()
+            || self.limit_reached().is_some()
             || self.coordinator.is_checkpoint_due()
             || Instant::now() >= self.epoch_end;
         if ends && load.has_garbage {
@@ -114,6 +121,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         let halt = first_halt(&replies);
         let (mut load, mut reports) = (Load::default(), Vec::new());
         for mut reply in replies {
+            self.is_interrupted |= reply.is_interrupted;
             self.found.log.paths.append(&mut reply.paths);
             reports.push(reply.reports.into_iter());
             load.tentative += reply.load.tentative;
@@ -148,7 +156,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
                 if report.stopped {
                     self.found.take_evidence(&mut report);
                     self.keep_evidence()?;
-                    return Ok(Some(self.found.cut_within_piece()));
+                    return Ok(Some(self.limit_reached().unwrap_or_else(|| self.found.cut_within_piece())));
                 }
                 self.found.take_expanded(&mut report);
                 pieces.into_iter().try_for_each(|piece| self.coordinator.append(self.found, piece))?;
@@ -181,7 +189,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
                 }
             }
             let frontier = &mut self.coordinator.frontier;
-            if self.found.stop().now() || frontier.is_level_done() && !frontier.advance() {
+            if self.is_interrupted || self.found.stop().now() || frontier.is_level_done() && !frontier.advance() {
                 return Ok(());
             }
             self.expand(false)?;

@@ -39,7 +39,8 @@ pub(crate) struct Scale {
 pub(crate) struct Simulation {
     /// Run random walks of up to --max-depth states (default: 200) instead of a search
     #[arg(long, conflicts_with_all = [
-        "engine", "symmetry", "fingerprint", "memory", "max_states", "spill", "checkpoint", "resume", "processes", "hosts",
+        "engine", "symmetry", "fingerprint", "memory", "max_states", "spill", "checkpoint", "resume", "processes",
+        "hosts",
     ])]
     pub(crate) simulate: bool,
     /// Number of walks (default: 10000, or as many as --timeout allows)
