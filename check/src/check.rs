@@ -3,9 +3,10 @@
 use crate::any_model::AnyModel;
 use crate::claims::Claims;
 use crate::found::{Failed, Found};
-use crate::graph::Classes;
+use crate::graph::{Classes, GraphClaim};
 use crate::order::Order;
 use crate::search::Search;
+use crate::stepper::{AnyStepper, Stepper};
 use crate::{Engine, Options, Outcome, Watch, judge, oracle};
 use proofmark_vocabulary::{Describe, Model};
 use std::sync::Arc;
@@ -30,18 +31,31 @@ pub fn check<D: Describe>(
     options: &Options,
     watch: &dyn Watch,
 ) -> Result<Outcome, String> {
-    let any = AnyModel::new(Arc::clone(model));
-    let claims = Claims::new(&any, &selected);
+    check_any(&AnyModel::new(Arc::clone(model)), &selected, options, watch, &|found, levels| {
+        native(model.as_ref(), &selected, found, levels)
+    })
+}
+
+/// Searches once with our own engine, and adds the number of states up to each level.
+type Native<'a> = dyn Fn(Found<'_>, &mut Vec<u64>) -> Result<Outcome, Failed> + 'a;
+
+fn check_any(
+    any: &AnyModel,
+    selected: &dyn Fn(&str) -> bool,
+    options: &Options,
+    watch: &dyn Watch,
+    native: &Native<'_>,
+) -> Result<Outcome, String> {
+    let claims = Claims::new(any, selected);
     claims.refuse_twins()?;
     if options.symmetry {
-        refuse_symmetry(&any, &claims)?;
+        refuse_symmetry(any, &claims)?;
     }
     match options.engine {
-        Engine::Native => in_any_order(&|order, levels| {
-            let found = Found::new((&any, order), &claims, options, watch);
-            native(model.as_ref(), &Claims::new(model.as_ref(), &selected), found, levels)
-        }),
-        Engine::Stateright => oracle::check(&any, claims, options, watch),
+        Engine::Native => {
+            in_any_order(&|order, levels| native(Found::new((any, order), &claims, options, watch), levels))
+        }
+        Engine::Stateright => oracle::check(any, claims, options, watch),
     }
 }
 
@@ -93,15 +107,25 @@ pub(super) fn refuse_symmetry(model: &AnyModel, claims: &Claims<AnyModel>) -> Re
     ))
 }
 
-/// Searches once.
 fn native<D: Describe>(
     model: &D,
-    claims: &Claims<D>,
+    selected: &dyn Fn(&str) -> bool,
     found: Found<'_>,
     levels: &mut Vec<u64>,
 ) -> Result<Outcome, Failed> {
+    let claims = &Claims::new(model, selected);
     let classes = claims.needs_graph().then(|| Classes::new(claims)).transpose()?;
-    let (mut found, ended) = Search::new(model, claims, classes.as_ref(), found)?.run();
+    let of_graph = classes.as_ref().map_or(&[][..], |classes| &classes.claims);
+    search(&Stepper { model, claims, classes: classes.as_ref() }, of_graph, found, levels)
+}
+
+fn search(
+    stepper: &dyn AnyStepper,
+    of_graph: &[GraphClaim],
+    found: Found<'_>,
+    levels: &mut Vec<u64>,
+) -> Result<Outcome, Failed> {
+    let (mut found, ended) = Search::new(stepper, found)?.run();
     levels.append(&mut found.levels);
-    judge::outcome(found, ended?, claims.witnessed(), classes.as_ref().map_or(&[], |classes| &classes.claims))
+    judge::outcome(found, ended?, stepper.witnessed(), of_graph)
 }

@@ -1,10 +1,9 @@
-//! The part of a search that does not depend on the model's type, so that it is compiled once for all models: limits,
-//! progress and results.
+//! The limits, progress and results of a search.
 
 use super::any_model::AnyModel;
 use super::claims::{Claims, Findings};
 use super::crash::{Crash, Panicked, Question};
-use super::expander::Stop;
+use super::expander::{Round, Stop};
 use super::graph::Graph;
 use super::options::{Cut, Options};
 use super::order::{Order, Unsteady};
@@ -166,6 +165,11 @@ impl<'a> Found<'a> {
         let described = isolate(describe);
         let described = described.map_err(|panic| self.crash(Panicked { number, state: None, question, panic }))?;
         Ok(Finding::Violated(Box::new(described?)))
+    }
+
+    /// Returns the inputs of the next round.
+    pub(super) fn round(&self) -> Round<'_> {
+        Round::new(self.order, self.options, &self.findings, self.stop())
     }
 
     pub(super) fn stop(&self) -> Stop<'a> {

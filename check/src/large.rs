@@ -23,7 +23,7 @@ use crate::found::Found;
 use crate::{AnyModel, Engine, Options, Outcome, Watch};
 use coordinator::Coordinator;
 use proofmark_vocabulary::Describe;
-use rebuild::MakeExpanders;
+use rebuild::MakeRebuilders;
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -148,13 +148,13 @@ pub fn search<D: Describe>(
     network: &mut dyn Network,
     watch: &dyn Watch,
 ) -> Result<Part, String> {
-    let expanders = |order, count| rebuild::expanders((model, order), selected, count);
-    search_any((&AnyModel::new(Arc::clone(model)), &expanders), selected, (options, plan), network, watch)
+    let rebuilders = |order, count| rebuild::rebuilders((model, order), selected, count);
+    search_any((&AnyModel::new(Arc::clone(model)), &rebuilders), selected, (options, plan), network, watch)
 }
 
 /// The part of [`search`] that is compiled once for all models.
 fn search_any(
-    (model, expanders): (&AnyModel, &MakeExpanders<'_>),
+    (model, rebuilders): (&AnyModel, &MakeRebuilders<'_>),
     selected: &dyn Fn(&str) -> bool,
     (options, plan): (&Options, &Plan),
     network: &mut dyn Network,
@@ -163,7 +163,7 @@ fn search_any(
     let claims = Claims::new(model, selected);
     refuse_unfit((model, &claims), options, network.size())?;
     let identity = checkpoint::identity(plan, &claims, options, network.size())?;
-    let mut worker = Worker::new(expanders, (options, plan), identity, network, watch)?;
+    let mut worker = Worker::new(rebuilders, (options, plan), identity, network, watch)?;
     if worker.rank() > 0 {
         return worker.serve().map(Part::Worker);
     }

@@ -1,10 +1,9 @@
 //! The order in which the search takes a state's actions.
 
-use crate::state_text;
+use crate::{AnyModel, AnyState, state_text};
 use foldhash::quality::FixedState;
-use proofmark_vocabulary::{Describe, Value};
+use proofmark_vocabulary::{Describe, Model, Value};
 use serde::{Deserialize, Serialize};
-use std::cmp::Ordering;
 use std::hash::BuildHasher;
 
 /// Order of a state's actions, and of the initial states.
@@ -41,7 +40,7 @@ impl Unsteady {
 
 impl Order {
     /// The initial states.
-    pub(super) fn initial<D: Describe>(self, model: &D) -> Vec<D::State> {
+    pub(super) fn initial(self, model: &AnyModel) -> Vec<AnyState> {
         let mut states = model.init_states();
         if self == Order::Sorted {
             states.sort_by_cached_key(hash);
@@ -67,14 +66,18 @@ impl Order {
     }
 }
 
+#[cold]
 fn sort<D: Describe>(model: &D, state: &D::State, actions: &mut Vec<D::Action>) {
-    let reached = |action: D::Action| Some((hash(&model.next_state(state, action.clone())?), action));
-    let mut enabled: Vec<_> = actions.drain(..).filter_map(reached).collect();
-    enabled.sort_by(|(one, by_one), (other, by_other)| match one.cmp(other) {
-        Ordering::Equal => model.action_in_words(by_one).cmp(&model.action_in_words(by_other)),
-        unequal => unequal,
-    });
-    actions.extend(enabled.into_iter().map(|(_, action)| action));
+    let reached = |index: usize| Some(hash(&model.next_state(state, actions[index].clone())?));
+    let sorted = sorted(actions.len(), &reached, &|index| model.action_in_words(&actions[index]));
+    *actions = sorted.into_iter().map(|index| actions[index].clone()).collect();
+}
+
+/// Returns the indices of the enabled actions, by the hash of the state that each reaches and then by its words.
+fn sorted(count: usize, reached: &dyn Fn(usize) -> Option<u64>, words: &dyn Fn(usize) -> String) -> Vec<usize> {
+    let mut enabled: Vec<_> = (0..count).filter_map(|index| Some((reached(index)?, index))).collect();
+    enabled.sort_by(|one, other| one.0.cmp(&other.0).then_with(|| words(one.1).cmp(&words(other.1))));
+    enabled.into_iter().map(|(_, index)| index).collect()
 }
 
 /// Hash of a state, the same on every run.

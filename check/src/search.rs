@@ -1,16 +1,15 @@
 //! The search: rounds of expanding, absorbing and collecting, level by level.
 
-use super::claims::{Claims, Evidence};
 use super::crash::Crash;
-use super::expander::{Expander, Round, print};
-use super::fingerprint::Fingerprinter;
+use super::expander::Expander;
 use super::found::{Failed, Found};
-use super::frontier::Piece;
-use super::graph::Classes;
+use super::frontier::{Child, FULL, Piece};
+use super::initial::{Initial, initial_states};
 use super::options::Cut;
 use super::order::Unsteady;
-use super::panics::isolate;
 use super::path::Path;
+use super::report::Report;
+use super::stepper::{AnyStepper, print};
 use super::threads::{self, each};
 use super::visited::{Answer, Batch, Origin, PARTITIONS, Partition, owner};
 use crate::memory;
@@ -24,49 +23,38 @@ use std::collections::VecDeque;
 /// and the candidates that were new are numbered in the same order and become the next level. So a state's
 /// parent is the first that a sequential breadth-first search would have found, whatever the number of
 /// threads, of pieces and of partitions.
-pub(super) struct Search<'a, D: Describe> {
-    model: &'a D,
-    claims: &'a Claims<D>,
-    classes: Option<&'a Classes<'a, D>>,
-    fingerprinter: Fingerprinter,
+pub(super) struct Search<'a> {
+    stepper: &'a dyn AnyStepper,
     pool: Option<rayon::ThreadPool>,
     partitions: Vec<Partition>,
     /// What each partition answered to each expander.
     answers: Vec<Vec<Answer>>,
-    expanders: Vec<Expander<D>>,
-    frontier: VecDeque<Piece<D::State>>,
-    next: VecDeque<Piece<D::State>>,
+    expanders: Vec<Expander>,
+    frontier: VecDeque<Piece>,
+    next: VecDeque<Piece>,
     /// How many pieces a round may take, and the most that one was ever seen to need in bytes.
     pieces: usize,
     piece_bytes: u64,
     pub(super) found: Found<'a>,
 }
 
-impl<'a, D: Describe> Search<'a, D> {
-    pub(super) fn new(
-        model: &'a D,
-        claims: &'a Claims<D>,
-        classes: Option<&'a Classes<'a, D>>,
-        found: Found<'a>,
-    ) -> Result<Self, String> {
+impl<'a> Search<'a> {
+    pub(super) fn new(stepper: &'a dyn AnyStepper, found: Found<'a>) -> Result<Self, String> {
         let threads = found.options.threads.max(1);
-        let fingerprinter = Fingerprinter::new(found.options.fingerprint);
         let expanders = threads * PIECES_PER_THREAD;
-        let partition = || Partition::new(fingerprinter.is_wide(), classes.is_some());
+        let partition = || Partition::new(found.round().fingerprinter.is_wide(), found.graph.is_some());
         let answers = || (0..expanders).map(|_| Answer::default()).collect();
+        let report = || Report::new(found.claims.len(), found.any.action_kinds().len());
         Ok(Self {
-            model,
-            claims,
-            classes,
+            stepper,
             pool: threads::start(threads)?,
             partitions: (0..PARTITIONS).map(|_| partition()).collect(),
             answers: (0..PARTITIONS).map(|_| answers()).collect(),
-            expanders: (0..expanders).map(|_| Expander::new(model, claims, RECENT)).collect(),
+            expanders: (0..expanders).map(|_| Expander::new(stepper.no_states(), report(), RECENT)).collect(),
             frontier: VecDeque::new(),
             next: VecDeque::new(),
             pieces: if found.options.memory.is_some() { 1 } else { expanders },
             piece_bytes: 0,
-            fingerprinter,
             found,
         })
     }
@@ -120,57 +108,32 @@ impl<'a, D: Describe> Search<'a, D> {
             return Ok(());
         };
         let path = Path::to((self.found.any, self.found.order), &self.found.log, number)?;
-        if print(&self.prepare_round(), path.last().get::<D::State>()).short() == expected {
+        if print(self.found.any, &self.found.round(), path.last()).short() == expected {
             return Ok(());
         }
         Err(Unsteady::new("the path to a state leads to another one"))
     }
 
-    /// Numbers the initial states within the boundary.
+    /// Numbers the initial states.
     fn start(&mut self) -> Result<(), Crash> {
-        let states = isolate(|| self.found.order.initial(self.model));
-        let states = states.map_err(|panic| Crash::during("listing the initial states", panic))?;
-        let mut at = 0;
-        let numbered = isolate(|| self.number_initial(states, &mut at));
-        numbered.map_err(|panic| Crash::in_initial_state((self.found.any, self.found.order), at, panic))
-    }
-
-    /// Numbers those of `states` that are within the boundary. `at` is the index of the current one.
-    fn number_initial(&mut self, states: Vec<D::State>, at: &mut usize) {
-        let round = self.prepare_round();
-        let mut answer = Answer::default();
-        for (index, state) in states.into_iter().enumerate() {
-            *at = index;
-            if !self.model.within_boundary(&state) {
-                continue;
+        let is_wide = self.found.round().fingerprinter.is_wide();
+        let (mut batch, mut answer) = (Batch::default(), Answer::default());
+        for states in initial_states(&mut self.found)?.chunks(FULL) {
+            let mut piece = Piece { first: 0, parents: self.stepper.no_states(), children: Vec::new() };
+            for &Initial { index, ref state, print } in states {
+                batch.clear();
+                batch.push(print, is_wide, Origin { parent: 0, action: 0 });
+                self.partitions[owner(print)].absorb(&batch, &mut answer);
+                if let Some(graph) = &mut self.found.graph {
+                    graph.push_state((owner(print) as u32, answer.places[0]));
+                }
+                self.found.log.push_initial(index);
+                piece.children.push(Child::initial(print.short(), piece.len()));
+                piece.parents.push_copy(state);
             }
-            self.found.tally.generated += 1;
-            if self.found.distinct >= round.limit.max(1) {
-                // The search ends before the first round.
-                continue;
-            }
-            let print = print(&round, &state);
-            let mut batch = Batch::default();
-            batch.push(print, self.fingerprinter.is_wide(), Origin { parent: 0, action: 0 });
-            self.partitions[owner(print)].absorb(&batch, &mut answer);
-            if answer.fresh.is_empty() {
-                continue;
-            }
-            for (claim, divergence) in self.claims.initial_divergences(&state) {
-                self.found.findings.offer(claim, || Evidence::State(self.found.distinct, Some(divergence)));
-            }
-            if let Some(graph) = &mut self.found.graph {
-                graph.push_state((owner(print) as u32, answer.places[0]));
-            }
-            self.found.log.push_initial(index);
-            self.found.distinct += 1;
-            if self.next.back().is_none_or(Piece::is_full) {
-                self.next.push_back(Piece::starting_at(self.found.distinct - 1));
-            }
-            if let Some(piece) = self.next.back_mut() {
-                piece.push_initial(state, print.short());
-            }
+            self.append(piece);
         }
+        Ok(())
     }
 
     /// One round. One that is stopped half way leaves no trace but the evidence that it found.
@@ -193,64 +156,61 @@ impl<'a, D: Describe> Search<'a, D> {
     }
 
     /// Keeps the evidence of a round that was stopped, and returns why it was.
-    fn abandon(&mut self, used: &mut [Expander<D>]) -> Result<Cut, Failed> {
-        used.iter_mut().try_for_each(|expander| self.found.refuse_failure(&mut expander.report))?;
+    fn abandon(&mut self, used: &mut [Expander]) -> Result<Cut, Failed> {
+        used.iter_mut().try_for_each(|expander| self.found.refuse_failure(&mut expander.work.report))?;
         for expander in used {
-            self.found.take_evidence(&mut expander.report);
+            self.found.take_evidence(&mut expander.work.report);
         }
         Ok(self.found.cut_within_piece())
     }
 
     /// The three steps of a round; false when it was stopped by the watch, the time or the memory.
-    fn expand_and_absorb(&mut self, used: &mut [Expander<D>], worth_threads: bool) -> bool {
-        let (round, stop) = (self.prepare_round(), self.found.stop());
+    fn expand_and_absorb(&mut self, used: &mut [Expander], worth_threads: bool) -> bool {
+        let (round, stop) = (self.found.round(), self.found.stop());
         let spread = worth_threads && self.found.options.threads > 1;
-        each(spread, used, |_, expander| expander.expand(&round, &stop));
+        each(spread, used, &|_, expander| expander.expand(self.stepper, &round));
         // Whoever stopped has not seen all successors, whatever the memory is by now.
-        if used.iter().any(|expander| expander.report.stopped) || stop.now() || self.exceeds_memory(used) {
+        if used.iter().any(|expander| expander.work.report.stopped) || stop.now() || self.exceeds_memory(used) {
             return false;
         }
         let mut partitions: Vec<_> = self.partitions.iter_mut().zip(&mut self.answers).collect();
-        each(spread, &mut partitions, |at, (partition, answers)| {
+        each(spread, &mut partitions, &|at, (partition, answers)| {
             for (expander, answer) in used.iter().zip(answers.iter_mut()) {
-                partition.absorb(expander.batch(at), answer);
+                partition.absorb(&expander.work.batches[at], answer);
             }
         });
         let fresh = |at: usize| self.answers.iter().map(|answers| answers[at].fresh.len() as u64).sum::<u64>();
         let firsts: Vec<_> = (0..used.len())
             .scan(self.found.distinct, |next, at| Some(std::mem::replace(next, *next + fresh(at))))
             .collect();
-        each(spread, used, |at, expander| {
-            expander.collect(&round, self.answers.iter().map(|answers| &answers[at]), firsts[at]);
+        let limit = self.found.options.max_states.unwrap_or(u64::MAX);
+        each(spread, used, &|at, expander| {
+            let answers: Vec<_> = self.answers.iter().map(|answers| &answers[at]).collect();
+            expander.collect(&answers, limit.saturating_sub(firsts[at]));
         });
         true
-    }
-
-    fn prepare_round(&self) -> Round<'a, D> {
-        let found = &self.found;
-        Round::new((self.model, found.order), (self.claims, &found.findings), self.classes, found.options)
     }
 
     /// Takes over what the expanders found, in their order, until a limit that is no matter of time or memory is
     /// reached: as if each piece had been a round of its own, so that the threads do not tell where the search ends.
     /// A panic counts if no limit was reached before it.
-    fn merge(&mut self, used: &mut [Expander<D>]) -> Result<Option<Cut>, Failed> {
+    fn merge(&mut self, used: &mut [Expander]) -> Result<Option<Cut>, Failed> {
         let mut cut = None;
         for expander in used.iter_mut() {
             if let Some(cut) = &cut {
                 // Its states wait, as those of a later round would.
                 if matches!(cut, Cut::States(_)) {
-                    self.found.take_waiting(&mut expander.report)?;
+                    self.found.take_waiting(&mut expander.work.report)?;
                 }
                 continue;
             }
-            self.found.refuse_failure(&mut expander.report)?;
-            self.found.take_expanded(&mut expander.report);
+            self.found.refuse_failure(&mut expander.work.report)?;
+            self.found.take_expanded(&mut expander.work.report);
             self.found.log.append(&expander.records);
             expander.found.drain(..).for_each(|piece| self.append(piece));
             if let Some(graph) = &mut self.found.graph {
-                expander.recording.found.iter().for_each(|&place| graph.push_state(place));
-                graph.push_steps(&expander.recording)?;
+                expander.work.recording.found.iter().for_each(|&place| graph.push_state(place));
+                graph.push_steps(&expander.work.recording)?;
             }
             cut = self.found.cut_after_piece();
         }
@@ -258,7 +218,7 @@ impl<'a, D: Describe> Search<'a, D> {
     }
 
     /// Appends a piece to the next level.
-    fn append(&mut self, mut piece: Piece<D::State>) {
+    fn append(&mut self, mut piece: Piece) {
         piece.first = self.found.distinct;
         self.found.distinct += piece.len() as u64;
         let left = match self.next.back_mut() {
@@ -271,13 +231,14 @@ impl<'a, D: Describe> Search<'a, D> {
     /// Judges the states that wait when a limit keeps them from being expanded.
     fn judge_waiting(&mut self) -> Result<(), Failed> {
         let waiting: Vec<_> = self.frontier.drain(..).chain(self.next.drain(..)).collect();
-        let mut expander = Expander::new(self.model, self.claims, RECENT);
+        let expander = &mut self.expanders[0];
+        // It may still have the report of a piece that came after the limit.
+        expander.work.report = Report::new(self.found.claims.len(), self.found.any.action_kinds().len());
         for piece in waiting {
-            let (round, stop) = (self.prepare_round(), self.found.stop());
             expander.load(piece);
-            expander.judge_states(&round, &stop);
-            self.found.take_waiting(&mut expander.report)?;
-            if expander.report.stopped {
+            expander.judge_states(self.stepper, &self.found.round());
+            self.found.take_waiting(&mut expander.work.report)?;
+            if expander.work.report.stopped {
                 break;
             }
         }
@@ -286,14 +247,13 @@ impl<'a, D: Describe> Search<'a, D> {
 
     /// Whether the visited set, once it has grown for the batches that wait, would exceed the memory. This is when a
     /// round occupies most, so the next one is told here how large it may be.
-    fn exceeds_memory(&mut self, used: &[Expander<D>]) -> bool {
+    fn exceeds_memory(&mut self, used: &[Expander]) -> bool {
         let Some(limit) = self.found.options.memory else { return false };
         let before = std::mem::replace(&mut self.found.resident, memory::resident());
-        let growth = self
-            .partitions
-            .iter()
-            .enumerate()
-            .map(|(at, partition)| partition.growth(used.iter().map(|expander| expander.batch(at).len()).sum()));
+        let growth =
+            self.partitions.iter().enumerate().map(|(at, partition)| {
+                partition.growth(used.iter().map(|expander| expander.work.batches[at].len()).sum())
+            });
         let needed = self.found.resident + growth.sum::<u64>();
         // What is kept from round to round is not seen to grow, so a quarter of the room is enough for twice as much.
         self.piece_bytes = self.piece_bytes.max(self.found.resident.saturating_sub(before) / used.len().max(1) as u64);

@@ -13,7 +13,9 @@ mod sample;
 mod trace;
 mod walker;
 
-use crate::{AnyModel, Options, Outcome, Watch};
+pub use run::simulate;
+
+use crate::Outcome;
 use serde::Serialize;
 
 /// Seed, number and length of random walks.
@@ -75,27 +77,4 @@ pub struct Minimised {
     pub found_steps: u64,
     /// Number of steps after minimisation.
     pub steps: u64,
-}
-
-/// Runs random walks through `model` within its boundary, and judges the properties whose names are selected.
-///
-/// Of the options, only `threads`, `timeout`, `fail_fast` and `tolerated` apply. With `fail_fast`, the batch that found
-/// the violation is finished. Minimisation may continue until twice the timeout has passed.
-///
-/// # Panics
-/// If the model panics in a walk. The text has the steps to the state where it did, and ends with the model's message.
-///
-/// # Errors
-/// When the length is 0, two properties have the same name, or the threads cannot be started.
-pub fn simulate(
-    model: &AnyModel,
-    selected: &dyn Fn(&str) -> bool,
-    options: &Options,
-    walks: &Walks,
-    watch: &dyn Watch,
-) -> Result<Simulated, String> {
-    if walks.length == 0 {
-        return Err("the length of a walk is 0: it counts the initial state, so it must be at least 1".to_owned());
-    }
-    run::run(model, selected, options, walks, watch)
 }

@@ -5,12 +5,17 @@ use rayon::{ThreadPool, ThreadPoolBuilder};
 
 /// Starts the threads of a search, if it has more than one.
 pub(super) fn start(threads: usize) -> Result<Option<ThreadPool>, String> {
-    let pool = (threads > 1).then(|| ThreadPoolBuilder::new().num_threads(threads).build()).transpose();
+    (threads > 1).then(|| pool(threads)).transpose()
+}
+
+/// Starts a number of threads.
+pub(super) fn pool(threads: usize) -> Result<ThreadPool, String> {
+    let pool = ThreadPoolBuilder::new().num_threads(threads).build();
     pool.map_err(|error| format!("cannot start {threads} threads: {error}"))
 }
 
 /// Calls `work` with each item and its index, spread over the threads of the current pool or on this thread alone.
-pub(super) fn each<T: Send>(spread: bool, items: &mut [T], work: impl Fn(usize, &mut T) + Sync) {
+pub(super) fn each<T: Send>(spread: bool, items: &mut [T], work: &(dyn Fn(usize, &mut T) + Sync)) {
     if spread {
         items.par_iter_mut().enumerate().for_each(|(at, item)| work(at, item));
     } else {

@@ -10,18 +10,12 @@ use super::paths::PathPiece;
 use super::rebuild::add_witnessed;
 use super::worker::Worker;
 use super::{Disk, Failure, Plan, Resources, Searched};
-use crate::claims::Evidence;
-use crate::crash::Crash;
-use crate::expander::{Round, print};
-use crate::fingerprint::Print;
 use crate::found::{Failed, Found};
 use crate::frontier::Child;
+use crate::initial::{Initial, initial_states};
 use crate::order::{Order, Unsteady};
-use crate::panics::isolate;
 use crate::{Cut, Outcome, judge};
-use proofmark_vocabulary::Model;
 use rounds::Rounds;
-use std::collections::HashSet;
 use std::time::{Duration, Instant};
 
 /// The part of a search that runs only in process 0.
@@ -120,8 +114,13 @@ impl<'a> Coordinator<'a> {
             }
         }
         self.start_workers(found.order, RunRecords::new(), is_first && matches!(self.plan.disk, Disk::Checkpoint(_)))?;
-        let (prints, states) = initial_states(found).map_err(Failed::Crashed)?;
-        self.tell(&Command::Insert(prints))?;
+        let initial = initial_states(found).map_err(Failed::Crashed)?;
+        for number in found.findings.iter().map(|(_, evidence)| evidence.state()) {
+            found.log.paths.insert(number, (initial[number as usize].index, Vec::new()));
+        }
+        self.tell(&Command::Insert(initial.iter().map(|state| state.print).collect()))?;
+        let child = |state: Initial| Child { print: state.print.short(), parent: 0, action: state.index as u32 };
+        let states: Vec<_> = initial.into_iter().map(child).collect();
         PathPiece::initial(&states).try_for_each(|piece| self.append(found, piece))?;
         Ok(self.save(found, false)?)
     }
@@ -247,36 +246,6 @@ fn first_halt(replies: &[Reply]) -> Option<Halt> {
         Halt::Disk(error) if rank > 0 => Some(Halt::Disk(format!("process {rank}: {error}"))),
         halt => Some(halt),
     })
-}
-
-/// Judges the distinct initial states within the boundary, and returns their fingerprints and indices.
-fn initial_states(found: &mut Found<'_>) -> Result<(Vec<Print>, Vec<Child>), Crash> {
-    let asked = (found.any, found.order);
-    let states = isolate(|| found.order.initial(found.any));
-    let states = states.map_err(|panic| Crash::during("listing the initial states", panic))?;
-    let round = Round::new(asked, (found.claims, &found.findings), None, found.options);
-    let (mut prints, mut children) = (HashSet::new(), Vec::new());
-    for (index, state) in states.iter().enumerate() {
-        let examined = isolate(|| {
-            if !found.any.within_boundary(state) {
-                return;
-            }
-            found.tally.generated += 1;
-            let (number, print) = (children.len() as u64, print(&round, state));
-            if number >= round.limit.max(1) || !prints.insert(print) {
-                return;
-            }
-            for (claim, divergence) in found.claims.initial_divergences(state) {
-                found.findings.offer(claim, || {
-                    found.log.paths.insert(number, (index, Vec::new()));
-                    Evidence::State(number, Some(divergence))
-                });
-            }
-            children.push(Child { print: print.short(), parent: 0, action: index as u32 });
-        });
-        examined.map_err(|panic| Crash::in_initial_state(asked, index, panic))?;
-    }
-    Ok((prints.into_iter().collect(), children))
 }
 
 impl From<Failed> for Ended {

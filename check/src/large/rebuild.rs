@@ -1,42 +1,31 @@
-//! Computes the states of a piece from their paths, and expands them. Only this file is compiled for each model.
+//! Computes the states of a piece from their paths, and expands them.
 
 use super::messages::Witnessed;
 use super::paths::{Family, PathPiece};
-use crate::Options;
+use crate::any_model::{AnyModel, AnyState};
 use crate::claims::{Claims, Findings};
 use crate::crash::{Panicked, Question};
 use crate::expander::{Expander, Round, Stop};
-use crate::frontier::Piece;
+use crate::frontier::{Child, Piece, States};
+use crate::options::Options;
 use crate::order::{Order, Unsteady};
 use crate::panics::isolate;
 use crate::report::Report;
+use crate::stepper::{AnyStepper, Stepper};
 use crate::trace_log::take;
-use crate::visited::Batch;
 use proofmark_vocabulary::Describe;
-use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-/// Makes a number of expanders.
-pub(super) type MakeExpanders<'a> = dyn Fn(Order, usize) -> Vec<Box<dyn Expand>> + 'a;
+/// Makes a number of rebuilders.
+pub(super) type MakeRebuilders<'a> = dyn Fn(Order, usize) -> Vec<Rebuilder> + 'a;
 
-/// An expander with the type of its model erased. It must get its pieces in the order of the search.
-pub(super) trait Expand: Send {
-    /// Judges the states of a piece, and generates their successors if the task says so.
-    fn expand(&mut self, piece: &PathPiece, task: &Task<'_>) -> Report;
-
-    /// Returns the successors of the last piece that a partition owns.
-    fn batch(&self, partition: usize) -> &Batch;
-
-    /// Takes the states of the last piece.
-    fn take_states(&mut self) -> States;
-
-    /// Returns the steps that refinements have explained, in all expanders that were made together.
-    fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>>;
+/// An expander for pieces of paths. It must get them in the order of the search.
+pub(super) struct Rebuilder {
+    common: Arc<Common>,
+    trail: Box<dyn AnyTrail>,
+    pub(super) expander: Expander,
 }
-
-/// The states of a piece, as a vector of the model's type.
-pub(super) type States = Box<dyn Any + Send + Sync>;
 
 /// The inputs of a round.
 pub(super) struct Task<'a> {
@@ -45,46 +34,50 @@ pub(super) struct Task<'a> {
     pub(super) stop: Stop<'a>,
     /// Whether successors are generated.
     pub(super) has_steps: bool,
-    /// States of earlier pieces by the number of their first. Parents among them need not be computed again.
-    pub(super) kept: &'a BTreeMap<u64, States>,
+    pub(super) kept: &'a Kept,
 }
 
-struct Shared<D: Describe> {
-    model: Arc<D>,
+/// States of earlier pieces by the number of their first. Parents among them need not be computed again.
+pub(super) type Kept = BTreeMap<u64, Box<dyn States>>;
+
+/// The part that all rebuilders of a search share.
+struct Common {
+    model: AnyModel,
     order: Order,
-    claims: Claims<D>,
-    initial: OnceLock<Vec<D::State>>,
+    claims: usize,
+    initial: OnceLock<Vec<AnyState>>,
 }
 
-struct Rebuilder<D: Describe> {
-    shared: Arc<Shared<D>>,
-    expander: Expander<D>,
-    trail: Trail<D>,
+/// A [`Trail`] with its type erased. This is the part that is compiled for each model.
+trait AnyTrail: Send {
+    /// Computes the parents of a piece.
+    fn piece(&mut self, common: &Common, paths: &PathPiece, kept: &Kept) -> Result<Piece, Unsteady>;
+
+    fn stepper(&self) -> Box<dyn AnyStepper + '_>;
 }
 
 /// The states along the path of the last family, so that the next one computes only the steps that differ.
 struct Trail<D: Describe> {
+    model: Arc<D>,
+    /// All trails of a search share the claims, since refinements count their steps.
+    claims: Arc<Claims<D>>,
     family: Family,
     /// Each state with the length of its path in bytes.
     states: Vec<(usize, D::State)>,
     actions: Vec<D::Action>,
 }
 
-pub(super) fn expanders<D: Describe>(
+pub(super) fn rebuilders<D: Describe>(
     (model, order): (&Arc<D>, Order),
     selected: &dyn Fn(&str) -> bool,
     count: usize,
-) -> Vec<Box<dyn Expand>> {
-    let claims = Claims::new(model.as_ref(), selected);
-    let shared = Arc::new(Shared { model: Arc::clone(model), order, claims, initial: OnceLock::new() });
-    let make = |_| -> Box<dyn Expand> {
-        Box::new(Rebuilder {
-            expander: Expander::new(model.as_ref(), &shared.claims, RECENT),
-            trail: Trail { family: Family::default(), states: Vec::new(), actions: Vec::new() },
-            shared: Arc::clone(&shared),
-        })
+) -> Vec<Rebuilder> {
+    let claims = Arc::new(Claims::new(model.as_ref(), selected));
+    let trail = || -> Box<dyn AnyTrail> {
+        let (model, claims) = (Arc::clone(model), Arc::clone(&claims));
+        Box::new(Trail { model, claims, family: Family::default(), states: Vec::new(), actions: Vec::new() })
     };
-    (0..count).map(make).collect()
+    Rebuilder::all((AnyModel::new(Arc::clone(model)), order), claims.len(), count, &trail)
 }
 
 /// Adds the counts of refinements in one process or run to those of others.
@@ -100,23 +93,42 @@ pub(super) fn add_witnessed<K: ToString>(
     }
 }
 
-impl<D: Describe> Expand for Rebuilder<D> {
-    fn expand(&mut self, paths: &PathPiece, task: &Task<'_>) -> Report {
-        let Shared { model, order, claims, .. } = &*self.shared;
-        let round = Round::new((model.as_ref(), *order), (claims, task.findings), None, task.options);
-        let (piece, unsteady, panic) = match isolate(|| self.trail.piece(&self.shared, paths, task.kept)) {
-            Ok(Ok(piece)) => (piece, None, None),
-            Ok(Err(unsteady)) => (Piece::default(), Some(unsteady), None),
-            Err(panic) => (Piece::default(), None, Some(panic)),
+impl Rebuilder {
+    fn all(
+        (model, order): (AnyModel, Order),
+        claims: usize,
+        count: usize,
+        trail: &dyn Fn() -> Box<dyn AnyTrail>,
+    ) -> Vec<Self> {
+        let common = Arc::new(Common { model, order, claims, initial: OnceLock::new() });
+        let make = |_| {
+            let trail = trail();
+            let expander = Expander::new(trail.stepper().no_states(), common.report(), RECENT);
+            Self { common: Arc::clone(&common), trail, expander }
         };
-        self.expander.load(piece);
+        (0..count).map(make).collect()
+    }
+
+    /// Judges the states of a piece, and generates their successors if the task says so.
+    pub(super) fn expand(&mut self, paths: &PathPiece, task: &Task<'_>) -> Report {
+        let round = Round::new(self.common.order, task.options, task.findings, task.stop);
+        let (piece, unsteady, panic) = match isolate(|| self.trail.piece(&self.common, paths, task.kept)) {
+            Ok(Ok(piece)) => (Some(piece), None, None),
+            Ok(Err(unsteady)) => (None, Some(unsteady), None),
+            Err(panic) => (None, None, Some(panic)),
+        };
+        let stepper = self.trail.stepper();
+        self.expander.load(piece.unwrap_or_else(|| Piece {
+            first: 0,
+            parents: stepper.no_states(),
+            children: Vec::new(),
+        }));
         if task.has_steps {
-            self.expander.expand(&round, &task.stop);
+            self.expander.expand(stepper.as_ref(), &round);
         } else {
-            self.expander.judge_states(&round, &task.stop);
+            self.expander.judge_states(stepper.as_ref(), &round);
         }
-        let mut report =
-            std::mem::replace(&mut self.expander.report, Report::new(claims.len(), model.action_kinds().len()));
+        let mut report = std::mem::replace(&mut self.expander.work.report, self.common.report());
         // A parent that was computed in another order of actions is another state, so its children prove nothing.
         report.unsteady = unsteady.or(report.unsteady.map(|unsteady| Unsteady::new(unsteady.difference)));
         if let Some(panic) = panic {
@@ -125,27 +137,15 @@ impl<D: Describe> Expand for Rebuilder<D> {
         report
     }
 
-    fn batch(&self, partition: usize) -> &Batch {
-        self.expander.batch(partition)
-    }
-
-    fn take_states(&mut self) -> States {
-        Box::new(self.expander.take_states())
-    }
-
-    fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>> {
-        self.shared.claims.witnessed()
+    /// Returns the steps that refinements have explained, in all rebuilders that were made together.
+    pub(super) fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>> {
+        self.trail.stepper().witnessed()
     }
 }
 
-impl<D: Describe> Trail<D> {
-    fn piece(
-        &mut self,
-        shared: &Shared<D>,
-        paths: &PathPiece,
-        kept: &BTreeMap<u64, States>,
-    ) -> Result<Piece<D::State>, Unsteady> {
-        let mut piece = Piece::starting_at(paths.first);
+impl<D: Describe> AnyTrail for Trail<D> {
+    fn piece(&mut self, common: &Common, paths: &PathPiece, kept: &Kept) -> Result<Piece, Unsteady> {
+        let (mut parents, mut children) = (Vec::<D::State>::new(), Vec::with_capacity(paths.len));
         let mut families = paths.families();
         while families.read(&mut self.family) {
             while self.states.last().is_some_and(|(length, _)| *length > self.family.shared) {
@@ -153,22 +153,31 @@ impl<D: Describe> Trail<D> {
             }
             if self.family.path.is_empty() {
                 for child in &self.family.children {
-                    piece.push_initial(shared.initial(child.action as usize)?, child.print);
+                    children.push(Child::initial(child.print, parents.len()));
+                    parents.push_copy(common.initial(child.action as usize)?);
                 }
                 continue;
             }
-            let number = self.family.parent;
-            let known = kept.range(..=number).next_back().and_then(|(first, states)| {
-                states.downcast_ref::<Vec<D::State>>()?.get((number - first) as usize).cloned()
-            });
-            let parent = known.map_or_else(|| self.parent(shared), Ok)?;
-            piece.push_family(parent, self.family.children.iter().copied());
+            let known = piece_of(kept, self.family.parent).and_then(|(states, index)| states.typed().get(index));
+            children.extend(self.family.children.iter().map(|&child| Child { parent: parents.len() as u32, ..child }));
+            parents.push(known.cloned().map_or_else(|| self.parent(common), Ok)?);
         }
-        Ok(piece)
+        Ok(Piece { first: paths.first, parents: Box::new(parents), children })
     }
 
+    fn stepper(&self) -> Box<dyn AnyStepper + '_> {
+        Box::new(Stepper { model: self.model.as_ref(), claims: &self.claims, classes: None })
+    }
+}
+
+/// Returns the last kept piece that begins at or before a state, and the index that the state would have there.
+fn piece_of(kept: &Kept, number: u64) -> Option<(&dyn States, usize)> {
+    kept.range(..=number).next_back().map(|(first, states)| (states.as_ref(), (number - first) as usize))
+}
+
+impl<D: Describe> Trail<D> {
     /// Follows the rest of the current path.
-    fn parent(&mut self, shared: &Shared<D>) -> Result<D::State, Unsteady> {
+    fn parent(&mut self, common: &Common) -> Result<D::State, Unsteady> {
         let path = &self.family.path;
         loop {
             let last = self.states.last();
@@ -178,12 +187,12 @@ impl<D: Describe> Trail<D> {
             let mut rest = &path[last.map_or(0, |(length, _)| *length)..];
             let index = take(&mut rest) as usize;
             let next = match last {
-                None => shared.initial(index)?,
+                None => common.initial(index)?.get::<D::State>().clone(),
                 Some((_, state)) => {
                     self.actions.clear();
-                    shared.order.list(shared.model.as_ref(), state, &mut self.actions);
+                    common.order.list(self.model.as_ref(), state, &mut self.actions);
                     let action = self.actions.get(index).ok_or_else(|| Unsteady::new("an action is missing"))?;
-                    let next = shared.model.next_state(state, action.clone());
+                    let next = self.model.next_state(state, action.clone());
                     next.ok_or_else(|| Unsteady::new("an action is no longer enabled"))?
                 }
             };
@@ -192,10 +201,14 @@ impl<D: Describe> Trail<D> {
     }
 }
 
-impl<D: Describe> Shared<D> {
-    fn initial(&self, index: usize) -> Result<D::State, Unsteady> {
-        let states = self.initial.get_or_init(|| self.order.initial(self.model.as_ref()));
-        states.get(index).cloned().ok_or_else(|| Unsteady::new("an initial state is missing"))
+impl Common {
+    fn initial(&self, index: usize) -> Result<&AnyState, Unsteady> {
+        let states = self.initial.get_or_init(|| self.order.initial(&self.model));
+        states.get(index).ok_or_else(|| Unsteady::new("an initial state is missing"))
+    }
+
+    fn report(&self) -> Report {
+        Report::new(self.claims, self.model.action_kinds().len())
     }
 }
 

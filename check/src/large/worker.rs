@@ -8,7 +8,7 @@ use super::files::{Directory, Usage};
 use super::messages::{Bits, Command, Halt, Reply, RunRecords, decode, encode};
 use super::partition::Spilling;
 use super::paths::PathPiece;
-use super::rebuild::{Expand, MakeExpanders, States, add_witnessed};
+use super::rebuild::{Kept, MakeRebuilders, Rebuilder, add_witnessed};
 use super::runs::Runs;
 use super::width::Width;
 use super::{Failure, Network, Plan, Resources};
@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 /// The part of a search that runs in every process.
 pub(super) struct Worker<'a> {
-    make_expanders: &'a MakeExpanders<'a>,
+    make_rebuilders: &'a MakeRebuilders<'a>,
     options: &'a Options,
     plan: &'a Plan,
     pub(super) identity: Identity,
@@ -34,28 +34,28 @@ pub(super) struct Worker<'a> {
     pub(super) usage: Arc<Usage>,
     width: Width,
     pool: Option<ThreadPool>,
-    expanders: Vec<Box<dyn Expand>>,
+    rebuilders: Vec<Rebuilder>,
     /// The own partitions, with their indices.
     partitions: Vec<(usize, Spilling)>,
     /// Expanded pieces with their tentative children, the oldest first.
     pending: VecDeque<(PathPiece, Vec<Child>)>,
     pending_bytes: u64,
     /// States of pieces with long paths, by the number of their first.
-    kept: BTreeMap<u64, States>,
+    kept: Kept,
     /// The end of the search, once the coordinator has announced it.
     ended: Option<Result<(), String>>,
 }
 
 impl<'a> Worker<'a> {
     pub(super) fn new(
-        make_expanders: &'a MakeExpanders<'a>,
+        make_rebuilders: &'a MakeRebuilders<'a>,
         (options, plan): (&'a Options, &'a Plan),
         identity: Identity,
         network: &'a mut dyn Network,
         watch: &'a dyn Watch,
     ) -> Result<Self, String> {
         Ok(Self {
-            make_expanders,
+            make_rebuilders,
             options,
             plan,
             identity,
@@ -65,7 +65,7 @@ impl<'a> Worker<'a> {
             budget: Budget::new(options, plan),
             usage: Arc::default(),
             width: Width::of(options.fingerprint),
-            expanders: Vec::new(),
+            rebuilders: Vec::new(),
             partitions: Vec::new(),
             pending: VecDeque::new(),
             pending_bytes: 0,
@@ -141,7 +141,7 @@ impl<'a> Worker<'a> {
 
     /// Returns the steps that refinements have explained in this process.
     pub(super) fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>> {
-        self.expanders.first().map(|expander| expander.witnessed()).unwrap_or_default()
+        self.rebuilders.first().map(Rebuilder::witnessed).unwrap_or_default()
     }
 
     /// Returns the resources of this process.
@@ -174,7 +174,7 @@ impl<'a> Worker<'a> {
         self.pending.clear();
         self.kept.clear();
         self.pending_bytes = 0;
-        self.expanders = (self.make_expanders)(order, self.options.threads.max(1) * EXPANDERS_PER_THREAD);
+        self.rebuilders = (self.make_rebuilders)(order, self.options.threads.max(1) * REBUILDERS_PER_THREAD);
         let owned: Vec<_> = (self.rank()..PARTITIONS).step_by(self.size()).collect();
         let limits = (self.budget.tables() / owned.len() as u64, self.budget.unwritten() / owned.len() as u64);
         let (disk, usage, width) = (&self.plan.disk, &self.usage, self.width);
@@ -247,5 +247,5 @@ impl<'a> Worker<'a> {
     }
 }
 
-/// Enough expanders that no thread waits long for another.
-const EXPANDERS_PER_THREAD: usize = 4;
+/// Enough rebuilders that no thread waits long for another.
+const REBUILDERS_PER_THREAD: usize = 4;

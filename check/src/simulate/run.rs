@@ -14,10 +14,10 @@ use crate::order::Order;
 use crate::panics::isolate;
 use crate::{
     ActionCoverage, AnyModel, AnyState, Cut, Details, Finding, Options, Outcome, Progress, PropertyOutcome, Watch,
-    memory,
+    memory, threads,
 };
 use proofmark_vocabulary::{Describe, Model};
-use rayon::{ThreadPool, ThreadPoolBuilder};
+use rayon::ThreadPool;
 use std::collections::BTreeMap;
 use std::time::Instant;
 
@@ -27,19 +27,29 @@ const TRIAL_WALKS: u64 = 8;
 /// Maximum number of states in such a walk.
 const TRIAL_LENGTH: u64 = 200;
 
-/// Runs the simulation; see [`super::simulate`].
-pub(super) fn run(
+/// Runs random walks through `model` within its boundary, and judges the properties whose names are selected.
+///
+/// Of the options, only `threads`, `timeout`, `fail_fast` and `tolerated` apply. With `fail_fast`, the batch that found
+/// the violation is finished. Minimisation may continue until twice the timeout has passed.
+///
+/// # Panics
+/// If the model panics in a walk. The text has the steps to the state where it did, and ends with the model's message.
+///
+/// # Errors
+/// When the length is 0, two properties have the same name, or the threads cannot be started.
+pub fn simulate(
     model: &AnyModel,
     selected: &dyn Fn(&str) -> bool,
     options: &Options,
     walks: &Walks,
     watch: &dyn Watch,
 ) -> Result<Simulated, String> {
+    if walks.length == 0 {
+        return Err("the length of a walk is 0: it counts the initial state, so it must be at least 1".to_owned());
+    }
     let claims = &Claims::new(model, selected);
     claims.refuse_twins()?;
-    let threads = options.threads.max(1);
-    let pool = ThreadPoolBuilder::new().num_threads(threads).build();
-    let pool = pool.map_err(|error| format!("cannot start {threads} threads: {error}"))?;
+    let pool = threads::pool(options.threads.max(1))?;
     let started = Instant::now();
     let must_stop = &|| watch.interrupted() || options.timeout.is_some_and(|timeout| started.elapsed() >= timeout);
     let order = stable_order(model, options, walks, must_stop);

@@ -3,13 +3,13 @@
 use super::Worker;
 use crate::claims::Findings;
 use crate::expander::Stop;
-use crate::frontier::Child;
+use crate::frontier::{Child, States};
 use crate::large::messages::{Bits, Halt, Load, Reply, decode, encode};
 use crate::large::paths::PathPiece;
-use crate::large::rebuild::{Expand, States, Task};
+use crate::large::rebuild::Task;
 use crate::large::width::Width;
 use crate::report::Report;
-use crate::visited::{Origin, PARTITIONS};
+use crate::visited::{Batch, Origin, PARTITIONS};
 use crate::{Progress, Watch, memory, threads};
 use serde_bytes::Bytes;
 use std::sync::OnceLock;
@@ -28,7 +28,7 @@ struct Expanded {
     report: Report,
     candidates: Candidates,
     /// The states of the piece, if they are worth keeping.
-    states: Option<States>,
+    states: Option<Box<dyn States>>,
 }
 
 /// The successors of a piece, sorted by partition.
@@ -76,13 +76,17 @@ impl Worker<'_> {
         let task = Task { options: self.options, findings, stop, has_steps, kept: &self.kept };
         let (width, budget, tables) = (self.width, self.budget, self.table_bytes());
         let keeps = |piece: &PathPiece| piece.bytes() > piece.len * LONG_PATHS && budget.may_keep_states(tables);
-        let shares = pieces.chunks(pieces.len().div_ceil(self.expanders.len()));
-        let work: Vec<_> = self.expanders.iter_mut().zip(shares).collect();
-        let expanded = threads::map(self.pool.as_ref().filter(|_| work.len() > 1), work, |(expander, share)| {
+        let shares = pieces.chunks(pieces.len().div_ceil(self.rebuilders.len()));
+        let work: Vec<_> = self.rebuilders.iter_mut().zip(shares).collect();
+        let expanded = threads::map(self.pool.as_ref().filter(|_| work.len() > 1), work, |(rebuilder, share)| {
             let expand = |piece: &PathPiece| Expanded {
-                report: expander.expand(piece, &task),
-                candidates: if has_steps { Candidates::of(expander.as_ref(), width) } else { Candidates::default() },
-                states: keeps(piece).then(|| expander.take_states()),
+                report: rebuilder.expand(piece, &task),
+                candidates: if has_steps {
+                    Candidates::of(&rebuilder.expander.work.batches, width)
+                } else {
+                    Candidates::default()
+                },
+                states: keeps(piece).then(|| rebuilder.expander.states.take()),
             };
             share.iter().map(expand).collect::<Vec<_>>()
         });
@@ -154,15 +158,14 @@ impl Worker<'_> {
 }
 
 impl Candidates {
-    fn of(expander: &dyn Expand, width: Width) -> Self {
-        let count = (0..PARTITIONS).map(|index| expander.batch(index).len()).sum::<usize>();
+    fn of(batches: &[Batch], width: Width) -> Self {
+        let count = batches.iter().map(Batch::len).sum::<usize>();
         let mut all = Self {
             words: Vec::with_capacity(count * width.words()),
             origins: Vec::with_capacity(count),
             ..Self::default()
         };
-        for index in 0..PARTITIONS {
-            let batch = expander.batch(index);
+        for (index, batch) in batches.iter().enumerate() {
             for (print, origin) in (0..batch.len()).map(|at| batch.get(at)) {
                 width.push(&mut all.words, print);
                 all.origins.push(origin);

@@ -1,0 +1,249 @@
+//! The inner loops of the search: computes the states of a piece, judges them, and generates their successors.
+//!
+//! This is compiled for each model, so it holds only what runs once per state or step.
+
+use crate::claims::{Claims, Evidence, StepClaim};
+use crate::crash::Question;
+use crate::expander::{Round, Work};
+use crate::fingerprint::Print;
+use crate::frontier::{Child, Piece, States};
+use crate::graph::Classes;
+use crate::order::Unsteady;
+use crate::visited::Origin;
+use proofmark_vocabulary::Describe;
+
+/// A model with its claims, and its type erased.
+pub(super) trait AnyStepper: Sync {
+    /// Returns an empty vector for the model's states.
+    fn no_states(&self) -> Box<dyn States>;
+
+    /// Replaces `states` with those of a piece, and judges them.
+    fn judge_states(&self, piece: Piece, states: &mut dyn States, round: &Round<'_>, work: &mut Work);
+
+    /// Generates and judges the steps from some states. The first has the number `first`.
+    fn expand_states(&self, first: u64, states: &dyn States, round: &Round<'_>, work: &mut Work);
+
+    /// Returns [`Claims::witnessed`].
+    fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>>;
+}
+
+/// A model with its claims.
+pub(super) struct Stepper<'a, D: Describe> {
+    pub(super) model: &'a D,
+    pub(super) claims: &'a Claims<D>,
+    /// The predicates and classes of actions that the graph of steps records, if it is kept.
+    pub(super) classes: Option<&'a Classes<'a, D>>,
+}
+
+/// The claims of steps that have no finding yet.
+struct Open<'a, D: Describe> {
+    of_steps: Vec<(usize, StepClaim<'a, D>)>,
+    of_deadlock: Option<usize>,
+    /// Whether an action is needed after it was taken.
+    keeps_actions: bool,
+}
+
+impl<D: Describe> AnyStepper for Stepper<'_, D> {
+    fn no_states(&self) -> Box<dyn States> {
+        Box::new(Vec::<D::State>::new())
+    }
+
+    fn judge_states(&self, mut piece: Piece, states: &mut dyn States, round: &Round<'_>, work: &mut Work) {
+        let states = states.typed_mut::<D::State>();
+        states.clear();
+        work.report.unsteady = self.unfold(piece.parents.typed_mut(), &piece.children, states, round, work).err();
+        work.report.stopped |= work.report.unsteady.is_some();
+        let of_states = self.claims.of_states(round.findings);
+        for (state, number) in states.iter().zip(piece.first..) {
+            work.number = number;
+            for &(claim, predicate, deciding) in &of_states {
+                work.question = Question::Claim(claim);
+                if predicate(self.model, state) == deciding {
+                    work.report.of_states.offer(claim, || Evidence::State(number, None));
+                }
+            }
+            if let Some(classes) = self.classes {
+                let marks = classes.marks(self.model, state, |claim| work.question = Question::Claim(claim));
+                work.recording.marks.push(marks);
+            }
+        }
+    }
+
+    fn expand_states(&self, first: u64, states: &dyn States, round: &Round<'_>, work: &mut Work) {
+        let open = Open {
+            of_steps: self.claims.of_steps().filter(|&(claim, _)| round.findings.get(claim).is_none()).collect(),
+            of_deadlock: self.claims.of_deadlock(round.findings),
+            keeps_actions: !self.model.action_kinds().is_empty() || self.claims.judges_actions(),
+        };
+        let mut actions = Vec::new();
+        for (at, state) in states.typed::<D::State>().iter().enumerate() {
+            work.report.stopped |= round.stop.now();
+            if work.report.stopped || at % MANY_STATES == MANY_STATES - 1 && work.must_stop(&round.stop) {
+                break;
+            }
+            (work.number, work.question) = (first + at as u64, Question::Actions);
+            round.order.list(self.model, state, &mut actions);
+            self.expand_state((at as u32, state), &mut actions, &open, round, work);
+        }
+    }
+
+    fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>> {
+        self.claims.witnessed()
+    }
+}
+
+impl<D: Describe> Stepper<'_, D> {
+    /// Computes the states of a piece again, in order, unless the round is stopped.
+    ///
+    /// # Errors
+    /// When the model leads to another state than before.
+    fn unfold(
+        &self,
+        parents: &mut Vec<D::State>,
+        mut children: &[Child],
+        states: &mut Vec<D::State>,
+        round: &Round<'_>,
+        work: &mut Work,
+    ) -> Result<(), Unsteady> {
+        let mut actions = Vec::new();
+        // Returns whether to stop.
+        let mut keep = |state, work: &mut Work| {
+            states.push(state);
+            work.number += 1;
+            states.len().is_multiple_of(MANY_STATES) && work.must_stop(&round.stop)
+        };
+        for (place, parent) in parents.drain(..).enumerate() {
+            if children.first().is_some_and(|child| child.is_initial()) {
+                children = &children[1..];
+                if keep(parent, work) {
+                    return Ok(());
+                }
+                continue;
+            }
+            round.order.list(self.model, &parent, &mut actions);
+            for (index, action) in actions.drain(..).enumerate() {
+                let [child, others @ ..] = children else { break };
+                if child.parent as usize != place || child.action as usize != index {
+                    continue;
+                }
+                children = others;
+                let reached = self.model.next_state(&parent, action.clone());
+                let found = reached.as_ref().map(|state| print(self.model, round, state).short());
+                let Some(state) = reached.filter(|_| found == Some(child.print)) else {
+                    return Err(self.ask_again(round, &parent, child.print, Some((action, found))));
+                };
+                if !work.report.tally.led.is_empty()
+                    && let Some(led) = work.report.tally.led.get_mut(self.model.action_kind(&action))
+                {
+                    *led += 1;
+                }
+                if keep(state, work) {
+                    return Ok(());
+                }
+            }
+            if let Some(child) = children.first().filter(|child| child.parent as usize == place) {
+                return Err(self.ask_again(round, &parent, child.print, None));
+            }
+        }
+        Ok(())
+    }
+
+    /// Tells a model that lists its actions in another order, which can be searched, from one that answers at random.
+    ///
+    /// No action led from `parent` to the `expected` fingerprint where it should have. `led` is the action that was
+    /// there instead, with the fingerprint of the state that it led to.
+    #[cold]
+    fn ask_again(
+        &self,
+        round: &Round<'_>,
+        parent: &D::State,
+        expected: u32,
+        led: Option<(D::Action, Option<u32>)>,
+    ) -> Unsteady {
+        let difference = match led {
+            None => "an action is missing",
+            Some((_, None)) => "an action is no longer enabled",
+            Some((_, Some(_))) => "an action leads to another state",
+        };
+        let reach: &dyn Fn(D::Action) -> Option<u32> =
+            &|action| self.model.next_state(parent, action).map(|state| print(self.model, round, &state).short());
+        let is_constant = led.is_none_or(|(action, found)| reach(action) == found);
+        let mut actions = Vec::new();
+        round.order.list(self.model, parent, &mut actions);
+        let is_reordered = actions.into_iter().any(|action| reach(action) == Some(expected));
+        Unsteady { difference: difference.to_owned(), may_be_order: is_constant && is_reordered }
+    }
+
+    /// Takes the actions of the state with the index `parent` in its piece.
+    fn expand_state(
+        &self,
+        (parent, state): (u32, &D::State),
+        actions: &mut Vec<D::Action>,
+        open: &Open<'_, D>,
+        round: &Round<'_>,
+        work: &mut Work,
+    ) {
+        let (model, classes, number) = (self.model, self.classes, work.number);
+        let candidates_before = work.recording.labels.len();
+        let (mut is_final, mut leaving, mut escapes) = (true, 0, 0);
+        for (index, action) in actions.drain(..).enumerate() {
+            // A state may have more successors than there is time or memory for.
+            if index % MANY_ACTIONS == MANY_ACTIONS - 1 && work.must_stop(&round.stop) {
+                break;
+            }
+            work.question = Question::Action(index);
+            let kept = open.keeps_actions.then(|| action.clone());
+            // By reference: moving the state out of the option costs more than making it.
+            let reached = model.next_state(state, action);
+            let Some(next) = &reached else { continue };
+            is_final = false;
+            let label = classes.map(|classes| kept.as_ref().map_or(0, |action| classes.label(action)));
+            if !model.within_boundary(next) {
+                work.report.tally.left_boundary += 1;
+                leaving |= label.unwrap_or(0);
+                escapes |= classes.zip(label).map_or(0, |(classes, label)| classes.escape(label));
+                continue;
+            }
+            work.report.tally.generated += 1;
+            if let Some(action) = kept {
+                if let Some(taken) = work.report.tally.taken.get_mut(model.action_kind(&action)) {
+                    *taken += 1;
+                }
+                for (claim, of_step) in &open.of_steps {
+                    work.question = Question::Step { action: index, claim: *claim };
+                    if let Err(explanation) = of_step.judge(model, state, &action, next) {
+                        work.report.of_steps.offer(*claim, || Evidence::Step(number, index, explanation));
+                    }
+                }
+                work.question = Question::Action(index);
+            }
+            work.push(round, print(model, round, next), Origin { parent, action: index as u32 }, label);
+        }
+        if let Some(claim) = open.of_deadlock.filter(|_| is_final) {
+            work.question = Question::End { claim };
+            if !model.may_end(state) {
+                work.report.of_steps.offer(claim, || Evidence::State(number, None));
+            }
+        }
+        if classes.is_some() {
+            work.recording.push_parent(candidates_before, leaving, escapes);
+        }
+    }
+}
+
+/// Returns the fingerprint of a state or, with symmetry, of its representative.
+#[inline]
+pub(super) fn print<D: Describe>(model: &D, round: &Round<'_>, state: &D::State) -> Print {
+    if round.symmetry
+        && let Some(representative) = model.canonical(state)
+    {
+        return round.fingerprinter.print(&representative);
+    }
+    round.fingerprinter.print(state)
+}
+
+/// After this many states, the clock is read and perhaps the memory is measured.
+const MANY_STATES: usize = 16;
+
+/// Likewise after this many actions of one state.
+const MANY_ACTIONS: usize = 1024;
