@@ -41,7 +41,7 @@ pub struct Change {
 impl Value {
     /// A set of whatever can be a value.
     pub fn set<V: Into<Value>>(members: impl IntoIterator<Item = V>) -> Self {
-        Value::Set(members.into_iter().map(Into::into).collect())
+        Self::set_of(&mut members.into_iter().map(Into::into))
     }
 
     /// A list of whatever can be a value.
@@ -51,7 +51,21 @@ impl Value {
 
     /// A record of named fields.
     pub fn record<const N: usize>(fields: [(&str, Value); N]) -> Self {
-        Value::Record(fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+        Self::fields(fields)
+    }
+
+    /// A record of any number of named fields.
+    pub fn fields(fields: impl IntoIterator<Item = (impl Into<String>, Value)>) -> Self {
+        Self::record_of(&mut fields.into_iter().map(|(name, value)| (name.into(), value)))
+    }
+
+    // These two are not generic, because collecting a tree compiles a sort for each type of iterator.
+    fn set_of(members: &mut dyn Iterator<Item = Value>) -> Self {
+        Value::Set(members.collect())
+    }
+
+    fn record_of(fields: &mut dyn Iterator<Item = (String, Value)>) -> Self {
+        Value::Record(fields.collect())
     }
 
     /// Differences between this value and `after`, outermost first. Sets are compared as a whole, since their members

@@ -271,7 +271,7 @@ pub(super) fn value(m: &Failover, s: &State) -> Value {
             ("outcomes", Value::set(outcomes)),
         ]);
     }
-    Value::Record(fields.into_iter().map(|(name, value)| (name.into(), value)).collect())
+    Value::fields(fields)
 }
 
 fn log_value(m: &Failover, s: &State) -> Value {

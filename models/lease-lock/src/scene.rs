@@ -294,13 +294,13 @@ pub(super) fn value(m: &LeaseLock, s: &State) -> Value {
     let mut fields = BTreeMap::from([
         ("clients", Value::list(s.clients[..m.clients].iter().map(|&client| Value::Text(client_in_words(client))))),
         ("servers", Value::list((0..m.servers).map(|i| Value::Text(server_in_words(s, i))))),
-        ("requests", Value::Record(s.by().map(|by| (format!("request_{}", by.request), request(m, s, by))).collect())),
+        ("requests", Value::fields(s.by().map(|by| (format!("request_{}", by.request), request(m, s, by))))),
         ("resource", resource(m, s)),
     ]);
     if s.spent != super::Spent::default() {
         fields.insert("spent", spent(s));
     }
-    Value::Record(fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+    Value::fields(fields)
 }
 
 fn client_in_words(client: Client) -> String {
@@ -381,5 +381,5 @@ fn spent(s: &State) -> Value {
         ("delays", spent.delays),
     ];
     let some = fields.into_iter().filter(|(_, often)| *often > 0);
-    Value::Record(some.map(|(name, often)| (name.to_owned(), often.into())).collect())
+    Value::fields(some.map(|(name, often)| (name.to_owned(), often.into())))
 }

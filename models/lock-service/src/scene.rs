@@ -410,5 +410,5 @@ fn cell(m: &LockService, s: &State) -> Value {
 }
 
 fn record(fields: Vec<(&str, Value)>) -> Value {
-    Value::Record(fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+    Value::fields(fields)
 }

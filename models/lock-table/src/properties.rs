@@ -472,11 +472,10 @@ impl Describe for LockTable {
     }
 
     fn value(&self, s: &State) -> Value {
-        let of_key =
-            |k: usize| Value::Record(self.holders(s, k).map(|(o, mode)| (o.to_string(), mode.name().into())).collect());
+        let of_key = |k: usize| Value::fields(self.holders(s, k).map(|(o, mode)| (o.to_string(), mode.name().into())));
         let sequencers = |k: usize| {
             let given = |o: usize| s.sequencer.get(place(o, k)).map(|sequencer| (o.to_string(), sequencer.into()));
-            Value::Record((0..self.owners).filter_map(given).collect())
+            Value::fields((0..self.owners).filter_map(given))
         };
         let known = |k: usize| Value::set((0..self.owners).filter(|&o| s.known.contains(place(o, k))));
         let waiter = |(o, mode): (usize, Mode)| Value::Variant(mode.name().to_owned(), Box::new(o.into()));
@@ -485,13 +484,13 @@ impl Describe for LockTable {
         };
         let last = |k: usize| {
             let given = |&mode: &Mode| s.last.get(of_mode(k, mode)).map(|last| (mode.name().to_owned(), last.into()));
-            Value::Record(Mode::ALL.iter().filter_map(given).collect())
+            Value::fields(Mode::ALL.iter().filter_map(given))
         };
         Value::record([
             ("holders", Value::list((0..self.keys).map(of_key))),
             ("known", Value::list((0..self.keys).map(known))),
             ("waiters", Value::list(self.lines(s).map(|(_, waiters)| Value::list(waiters.iter().map(waiter))))),
-            ("grants", Value::Record(self.grants(s).map(grant).collect())),
+            ("grants", Value::fields(self.grants(s).map(grant))),
             ("asking", s.asking.into()),
             ("wounded", s.wounded.into()),
             ("sequencers", Value::list((0..self.keys).map(sequencers))),

@@ -179,7 +179,7 @@ pub(super) fn state(m: &Paxos, s: &State) -> Value {
 }
 
 fn record(fields: Vec<(&str, Value)>) -> Value {
-    Value::Record(fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+    Value::fields(fields)
 }
 
 fn of_record(m: &Paxos, record: Record) -> Value {

@@ -320,7 +320,7 @@ pub(super) fn value(m: &Raft, s: &State) -> Value {
                 fields.push(("durable_snapshot_configuration", durable.into()));
             }
         }
-        Value::Record(fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+        Value::fields(fields)
     };
     let message = |message: Message| {
         let whole =
