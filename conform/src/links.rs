@@ -9,6 +9,7 @@ mod drive;
 mod runs;
 mod seeds;
 mod shrink;
+mod tally;
 
 pub use runs::links_of;
 pub(crate) use runs::options;

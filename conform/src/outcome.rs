@@ -3,7 +3,7 @@
 use crate::history::Drawing;
 use crate::interleave::{self, CaseResult};
 use crate::links::Link;
-use crate::sim::Fault;
+use crate::sim::{Fault, Fired};
 use proofmark_check::judgement::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_check::text::count;
 use serde::{Serialize, Serializer};
@@ -107,6 +107,28 @@ impl Conformance {
             divergence: None,
             seconds: 0.0,
         }
+    }
+
+    /// Records how often each of the faults that the system can have has fired.
+    pub(crate) fn count_faults(&mut self, faults: &[Fault], fired: &Fired) {
+        self.fired = faults.iter().map(|&fault| (fault, fired.of(fault))).collect();
+    }
+
+    /// Records how often each kind of action has explained a step and, if `expects_all`, which has not.
+    pub(crate) fn count_actions(
+        &mut self,
+        kinds: &[&'static str],
+        seen: BTreeMap<&'static str, u64>,
+        expects_all: bool,
+    ) {
+        self.witnessed = kinds.iter().map(|&kind| (kind, 0)).chain(seen).collect();
+        let silent = self.witnessed.iter().filter(|(_, times)| expects_all && **times == 0);
+        self.unwitnessed = silent.map(|(&kind, _)| kind).collect();
+    }
+
+    /// Returns whether a fault has never fired, or an expected action has explained no step.
+    pub(crate) fn lacks_coverage(&self) -> bool {
+        self.fired.values().any(|&times| times == 0) || !self.unwitnessed.is_empty()
     }
 
     /// What the exploration of a system's cluster at some bounds says: every step of every behaviour is a step of

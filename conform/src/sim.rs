@@ -12,6 +12,7 @@
 //! for a while and then cease: partitions heal, disks have space, nodes recover. What is still due then happens, so that
 //! code that makes progress when the world is well can be seen to.
 
+mod agenda;
 mod clock;
 mod dice;
 mod disk;

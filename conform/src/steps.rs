@@ -24,6 +24,7 @@ mod node;
 mod nodes;
 mod runs;
 mod scenario;
+mod seeds;
 mod shared;
 mod trace;
 

@@ -19,15 +19,15 @@
 mod read;
 mod validate;
 
-pub(crate) use read::read_lines;
 pub use read::{header, in_header, read};
+pub(crate) use read::{read_lines, settings};
 pub use validate::{Allowed, Difference, Explained, Strayed, Validated, explain, validate};
 
 use crate::cluster::{Envelope, Event, Member};
 use crate::mapping::{Mapping, MessageOf, SpecState, initial};
 use proofmark_check::saved::hex;
 use proofmark_core::{Core, NodeId};
-use proofmark_vocabulary::{Describe, Value};
+use proofmark_vocabulary::{Constants, Describe, Value};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,6 +47,13 @@ pub struct Header {
     pub system: String,
     /// Its constants.
     pub constants: BTreeMap<String, Value>,
+}
+
+impl Header {
+    pub(crate) fn new(version: u32, system: &str, constants: &Constants) -> Self {
+        let constants = constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect();
+        Self { trace: version, system: system.to_owned(), constants }
+    }
 }
 
 /// One event at one node.

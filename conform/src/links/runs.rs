@@ -1,9 +1,10 @@
 //! Runs of the simulator, judged as traces (L2) and as histories (L5).
 
 use super::beside::beside;
+use super::tally::{Judged, Seeds};
 use super::{
-    AT_REST, EXPLAINED, Fault, Link, Linked, Observer, Seen, Wrong, drive, judge_history, judge_seeds, judge_trace,
-    observe, planted, shrink,
+    AT_REST, EXPLAINED, Fault, Link, Linked, Observer, Seen, Wrong, drive, judge_history, judge_trace, observe,
+    planted, shrink,
 };
 use crate::beside::Beside;
 use crate::cluster::{Cluster, Event};
@@ -36,6 +37,13 @@ pub struct Plan<'a> {
     pub seeds: Range<u64>,
     /// Whether what strays is made as small as it gets.
     pub shrink: bool,
+}
+
+impl Plan<'_> {
+    /// Returns whether every fault must fire and every action occur. One run, or code with a bug, need not show all.
+    pub(crate) fn expects_coverage(&self) -> bool {
+        self.seeds.end - self.seeds.start > 1 && self.mutant.is_none() && self.guard.is_none()
+    }
 }
 
 /// What a link found, and the counterexample that shows it, with its ID.
@@ -139,17 +147,6 @@ pub(super) struct Run<S: Linked> {
     cut: bool,
 }
 
-/// What a link said of some runs.
-#[derive(Default)]
-struct Tally {
-    runs: usize,
-    steps: u64,
-    found: Validated,
-    fired: Fired,
-    fault: Option<(u64, Fault)>,
-    uncertain: bool,
-}
-
 /// The system with the changed constants, and with the bugs of a plan.
 pub(super) fn build<S: Linked>(changes: &[(&'static str, Value)], plan: &Plan<'_>) -> Result<Built<S>, InputError> {
     let refused = |refused: &dyn std::fmt::Display| InputError::new(format!("{}: {refused}", S::NAME));
@@ -226,27 +223,14 @@ impl<S: Linked> Run<S> {
 
 impl<S: Linked> Links for LinksOf<S> {
     fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<Linkage>, InputError> {
-        let started = Instant::now();
-        build::<S>(&S::simulated(plan.seeds.start), plan)?;
-        let mut tallies: BTreeMap<Link, Tally> = links.iter().map(|&link| (link, Tally::default())).collect();
-        let judge = |seed| judged::<S>(plan, seed, links);
-        let stopped = judge_seeds(&plan.seeds, watch, judge, |batch| {
-            for (seed, run, faults, found) in batch {
-                for (link, tally) in &mut tallies {
-                    tally.add(seed, *link, &run, &faults, &found);
-                }
-            }
-            if tallies.values().all(|tally| tally.fault.is_some()) {
-                return ControlFlow::Break(());
-            }
-            ControlFlow::Continue(tallies.values().map(|tally| tally.steps).max().unwrap_or_default())
-        })?;
-        let seconds = started.elapsed().as_secs_f64();
-        let spec_kinds = kinds::<S>(plan)?;
-        Ok(tallies
-            .into_iter()
-            .map(|(link, tally)| tally.conclude::<S>(plan, link, &spec_kinds, stopped, seconds))
-            .collect())
+        let seeds = Seeds {
+            system: S::NAME,
+            kinds: kinds::<S>(plan)?,
+            faults: sim::Fault::of::<S::Core>().collect(),
+            judge: &|seed| judged::<S>(plan, seed, links),
+            shrink: &|seed, fault| shrink::shrink::<S>(plan, seed, fault),
+        };
+        seeds.judge(plan, links, watch)
     }
 
     fn model(&self) -> &'static str {
@@ -296,9 +280,7 @@ impl<S: Linked> Links for LinksOf<S> {
 
     fn record(&self, plan: &Plan<'_>, seed: u64) -> Result<String, InputError> {
         let run = run(build::<S>(&S::simulated(seed), plan)?, seed);
-        let constants = run.built.constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect();
-        let header = Header { trace: trace::SCHEMA, system: S::NAME.to_owned(), constants };
-        Ok(trace::write(&header, &run.seen.lines))
+        Ok(trace::write(&Header::new(trace::SCHEMA, S::NAME, &run.built.constants), &run.seen.lines))
     }
 
     fn tell(&self, shown: &str, text: &str) -> Result<Vec<(String, Vec<String>)>, FileError> {
@@ -379,12 +361,7 @@ impl<S: Linked> Links for LinksOf<S> {
 /// The events of a recorded trace, with the system of the constants that it names.
 fn read<S: Linked>(shown: &str, text: &str) -> Result<(S, TraceOf<S::Mapping>), FileError> {
     let refuse = |wrong: proofmark_input::excerpt::Wrong| wrong.show(shown, text);
-    let header = trace::header(text).map_err(refuse)?;
-    if header.trace != trace::SCHEMA {
-        let why = format!("{} is traced in version {} of the format", S::NAME, trace::SCHEMA);
-        return Err(refuse(trace::in_header(text, "trace", &why)));
-    }
-    let constants: Vec<_> = header.constants.iter().map(|(name, value)| (name.clone(), value.to_string())).collect();
+    let constants = trace::settings(text, S::NAME, trace::SCHEMA).map_err(refuse)?;
     let unfit = |error: String| refuse(trace::in_header(text, "constants", &error));
     let constants = names::choose(S::NAME, &S::constants(), &S::bounds()[0].constants, &constants)
         .map_err(|error| unfit(error.to_string()))?;
@@ -394,13 +371,11 @@ fn read<S: Linked>(shown: &str, text: &str) -> Result<(S, TraceOf<S::Mapping>), 
     Ok((system, trace))
 }
 
-/// A run of a seed, and what the links say of it.
-type Judged<S> = (u64, Run<S>, Vec<Fault>, Validated);
-
-fn judged<S: Linked>(plan: &Plan<'_>, seed: u64, links: &[Link]) -> Result<Judged<S>, InputError> {
+fn judged<S: Linked>(plan: &Plan<'_>, seed: u64, links: &[Link]) -> Result<Judged, InputError> {
     let run = run(build::<S>(&S::simulated(seed), plan)?, seed);
     let (faults, found) = run.judge(links);
-    Ok((seed, run, faults, found))
+    let is_cut = run.cut && !S::comes_to_rest();
+    Ok(Judged { seed, events: run.events.len() as u64, fired: run.fired, is_cut, faults, found })
 }
 
 /// The kinds of action that the model has, but for those that its constants switch off.
@@ -409,74 +384,6 @@ pub(super) fn kinds<S: Linked>(plan: &Plan<'_>) -> Result<Vec<&'static str>, Inp
     let spec = built.mapping.spec();
     let off = spec.switched_off();
     Ok(spec.action_kinds().iter().copied().filter(|kind| !off.contains(kind)).collect())
-}
-
-impl Tally {
-    /// Adds a run, unless an earlier one has strayed.
-    fn add<S: Linked>(&mut self, seed: u64, link: Link, run: &Run<S>, faults: &[Fault], found: &Validated) {
-        if self.fault.is_some() {
-            return;
-        }
-        self.runs += 1;
-        self.steps += run.events.len() as u64;
-        self.fired.add(&run.fired);
-        self.found.add(found);
-        self.uncertain |= run.cut && !S::comes_to_rest();
-        match faults.iter().find(|fault| fault.link == link) {
-            Some(fault) if fault.certain => self.fault = Some((seed, fault.clone())),
-            Some(_) => self.uncertain = true,
-            None => {}
-        }
-    }
-
-    fn conclude<S: Linked>(
-        self,
-        plan: &Plan<'_>,
-        link: Link,
-        kinds: &[&'static str],
-        stopped: bool,
-        seconds: f64,
-    ) -> Linkage {
-        let mut found = Conformance::begun(S::NAME, link, self.runs, self.steps);
-        found.mutant = plan.mutant.map(ToOwned::to_owned);
-        found.seconds = seconds;
-        found.fired = sim::Fault::of::<S::Core>().map(|fault| (fault, self.fired.of(fault))).collect();
-        // Of one run, or of a broken thing, nothing is owed.
-        let owes = plan.seeds.end - plan.seeds.start > 1 && plan.mutant.is_none() && plan.guard.is_none();
-        if link == Link::L2 {
-            found.witnessed = kinds.iter().map(|&kind| (kind, 0)).collect();
-            found.witnessed.extend(self.found.witnessed);
-            found.compared = self.found.compared;
-            let silent = found.witnessed.iter().filter(|(_, times)| **times == 0).map(|(&kind, _)| kind);
-            found.unwitnessed = silent.filter(|_| owes).collect();
-        }
-        if let Some((seed, fault)) = self.fault {
-            (found.witnessed, found.unwitnessed) = (BTreeMap::new(), Vec::new());
-            let (kept, drawing) = shrink::shrink::<S>(plan, seed, &fault).unzip();
-            found.verdict = if link == Link::L2 { ConformVerdict::Diverged } else { ConformVerdict::Violated };
-            found.divergence = Some(FoundDivergence {
-                property: if link == Link::L2 { EXPLAINED.to_owned() } else { fault.evidence.clone() },
-                evidence: fault.evidence,
-                at: format!("seed {seed}"),
-                seed: Some(seed),
-                id: kept.as_ref().map(|(id, _)| id.clone()).unwrap_or_default(),
-                event: kept
-                    .as_ref()
-                    .map_or(fault.event, |(_, saved)| saved.steps.last().and_then(|s| s.action.clone())),
-                explanation: kept.as_ref().map_or(Some(fault.why), |(_, saved)| saved.explanation.clone()),
-                events: kept.as_ref().map_or(0, |(_, saved)| saved.steps.len() - 1),
-                drawing: drawing.flatten(),
-            });
-            return (found, kept);
-        }
-        let silent = found.fired.values().any(|&times| times == 0) || !found.unwitnessed.is_empty();
-        if stopped || self.uncertain {
-            found.verdict = ConformVerdict::Incomplete;
-        } else if owes && silent {
-            found.verdict = ConformVerdict::Vacuous;
-        }
-        (found, None)
-    }
 }
 
 /// How many requests clients make in a run, where they ask at any time.

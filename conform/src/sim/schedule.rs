@@ -1,12 +1,12 @@
 //! What is due, and what comes of it.
 
+use super::agenda::{Agenda, Place};
 use super::clock::Clock;
 use super::disk::Disk;
 use super::network::Network;
 use super::{Dice, Fault, Faults, Fired, Happening, Options};
 use crate::cluster::{Cluster, Envelope, Event, Member, System};
 use proofmark_core::{Core, NodeId, Output, Time};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// A run between two events.
@@ -20,7 +20,7 @@ pub(super) struct Schedule<'a, S: System> {
     now: u64,
     machines: Vec<Machine<S::Core>>,
     network: Network,
-    agenda: Agenda<S::Core>,
+    agenda: Agenda<Due<S::Core>>,
     crashes: u32,
 }
 
@@ -29,19 +29,9 @@ struct Machine<C: Core> {
     member: Member<C>,
     clock: Clock,
     disk: Disk,
-    /// For each armed timer what its clock must show, and its place in the agenda.
-    alarms: BTreeMap<C::Timer, (Time, Place)>,
+    /// The armed timers in order, each with what the clock must show and its place in the agenda.
+    alarms: Vec<(C::Timer, Time, Place)>,
 }
-
-/// What is due, in order: by time, and what is due at the same time as it was entered. A map and no heap, so that
-/// what is called off can be removed: the run is quiet when nothing is left.
-struct Agenda<C: Core> {
-    due: BTreeMap<Place, Due<C>>,
-    entered: u64,
-}
-
-/// When, in nanoseconds, and as the how-manieth entry.
-type Place = (u64, u64);
 
 pub(super) enum Due<C: Core> {
     /// A message arrives.
@@ -77,7 +67,7 @@ impl<'a, S: System> Schedule<'a, S> {
             member: Member::empty(),
             clock: Clock::drawn(faults.drift, &mut dice),
             disk: Disk::default(),
-            alarms: BTreeMap::new(),
+            alarms: Vec::new(),
         };
         let machines: Vec<_> = cluster.configs.iter().map(machine).collect();
         let mut schedule = Self {
@@ -90,7 +80,7 @@ impl<'a, S: System> Schedule<'a, S> {
             now: 0,
             machines,
             network: Network::default(),
-            agenda: Agenda { due: BTreeMap::new(), entered: 0 },
+            agenda: Agenda::new(),
             crashes: 0,
         };
         for node in (0..).map(NodeId).take(cluster.configs.len()) {
@@ -110,14 +100,14 @@ impl<'a, S: System> Schedule<'a, S> {
 
     /// When something is due next.
     pub(super) fn next_at(&self) -> Option<Duration> {
-        self.agenda.due.keys().next().map(|(at, _)| Duration::from_nanos(*at))
+        self.agenda.first().map(|(at, _)| Duration::from_nanos(at))
     }
 
     /// What is due next; then it is that moment.
     pub(super) fn next(&mut self) -> Option<Due<S::Core>> {
-        let ((at, _), due) = self.agenda.due.pop_first()?;
-        self.now = at;
-        Some(due)
+        let place = self.agenda.first()?;
+        self.now = place.0;
+        self.agenda.remove(place)
     }
 
     /// Does what is due: an event of the cluster, or something around it.
@@ -128,7 +118,7 @@ impl<'a, S: System> Schedule<'a, S> {
                 if arrives { self.input(Event::Receive(envelope)) } else { None }
             }
             Due::Alarm(node, timer) => {
-                self.machines[node.index()].alarms.remove(&timer);
+                self.machines[node.index()].alarms.retain(|(armed, ..)| *armed != timer);
                 self.input(Event::Fire(node, timer))
             }
             Due::Request(index) => {
@@ -267,8 +257,7 @@ impl<'a, S: System> Schedule<'a, S> {
             Fault::Jump if machine.member.core.is_some() => {
                 machine.clock.jump(self.now, length);
                 self.fired.count(Fault::Jump);
-                let deadlines: Vec<_> = machine.alarms.iter().map(|(timer, (at, _))| (timer.clone(), *at)).collect();
-                for (timer, at) in deadlines {
+                for (timer, at, _) in machine.alarms.clone() {
                     self.agenda.arm(machine, NodeId(node as u16), timer, at, self.now);
                 }
             }
@@ -287,8 +276,8 @@ impl<'a, S: System> Schedule<'a, S> {
     fn stop(&mut self, node: NodeId) {
         let machine = &mut self.machines[node.index()];
         machine.member.stop();
-        for (_, place) in std::mem::take(&mut machine.alarms).into_values() {
-            self.agenda.due.remove(&place);
+        for (.., place) in machine.alarms.drain(..) {
+            self.agenda.remove(place);
         }
         self.crashes += 1;
         let down = self.dice.about(self.faults.down);
@@ -300,28 +289,24 @@ impl<'a, S: System> Schedule<'a, S> {
         self.faults = Faults { down: self.faults.down, ..Faults::none() };
         self.network.heal_all();
         self.machines.iter_mut().for_each(|machine| machine.disk.mend());
-        self.agenda.due.retain(|_, due| !matches!(due, Due::Spell(..) | Due::Healing(_)));
+        self.agenda.cancel(|due| matches!(due, Due::Spell(..) | Due::Healing(_)));
     }
 }
 
-impl<C: Core> Agenda<C> {
-    fn enter(&mut self, at: u64, due: Due<C>) -> Place {
-        let place = (at, self.entered);
-        self.entered += 1;
-        self.due.insert(place, due);
-        place
-    }
-
-    /// A timer of a node fires as soon as the node's clock shows so much, and not at another time any more.
+impl<C: Core> Agenda<Due<C>> {
+    /// Sets a timer of a node to fire as soon as the node's clock shows `shown`, instead of its earlier time.
     fn arm(&mut self, machine: &mut Machine<C>, node: NodeId, timer: C::Timer, shown: Time, now: u64) {
-        self.disarm(machine, &timer);
+        let index = self.disarm(machine, &timer);
         let place = self.enter(machine.clock.when(shown).max(now), Due::Alarm(node, timer.clone()));
-        machine.alarms.insert(timer, (shown, place));
+        machine.alarms.insert(index, (timer, shown, place));
     }
 
-    fn disarm(&mut self, machine: &mut Machine<C>, timer: &C::Timer) {
-        if let Some((_, place)) = machine.alarms.remove(timer) {
-            self.due.remove(&place);
+    /// Cancels a timer. Returns the index at which it belongs among the alarms.
+    fn disarm(&mut self, machine: &mut Machine<C>, timer: &C::Timer) -> usize {
+        let found = machine.alarms.binary_search_by(|(armed, ..)| armed.cmp(timer));
+        if let Ok(index) = found {
+            self.remove(machine.alarms.remove(index).2);
         }
+        found.unwrap_or_else(|index| index)
     }
 }

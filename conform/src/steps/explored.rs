@@ -1,13 +1,13 @@
 //! The cluster of the model-driven tests (L3), explored up to the first violation.
 
 use super::links::build;
-use super::missing::tally;
+use super::missing::{Missing, tally};
 use super::{Cluster, Event, Protocol, REFINES, State, TAKES_ALL};
 use crate::links::{Link, Linkage, Plan};
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_check::judgement::{Asked, Judgement};
 use proofmark_check::saved::{self, Saved};
-use proofmark_check::{Counterexample, Engine, Options, Watch, check};
+use proofmark_check::{Counterexample, Engine, Options, Outcome, Watch, check};
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Constants, Model};
 use std::sync::Arc;
@@ -55,11 +55,17 @@ fn explore<P: Protocol>(
 ) -> Result<(Arc<Cluster<P>>, Judgement), InputError> {
     let (cluster, constants) = build::<P>(plan, P::driven())?;
     let (cluster, asked) = (Arc::new(cluster), asked::<P>(plan, constants));
-    let options = Options { fail_fast: true, ..Options::default() };
+    // Each mutant explores the cluster again, most of them to its end.
+    let symmetry = plan.mutant.is_some() && cluster.scenario().rename.is_some();
+    let options = Options { fail_fast: true, symmetry, ..Options::default() };
     let refused = |why| InputError::new(format!("{}: {why}", P::NAME));
     let outcome = check(&cluster, |name| name == property, &options, watch).map_err(refused)?;
-    let id = |name: &str, found: &Counterexample| saved::id(&asked, name, found);
-    Ok((cluster, Judgement::new(&asked, outcome, 0, id, |_, _| None)))
+    Ok((cluster, judge(&asked, outcome)))
+}
+
+fn judge(asked: &Asked, outcome: Outcome) -> Judgement {
+    let id = |name: &str, found: &Counterexample| saved::id(asked, name, found);
+    Judgement::new(asked, outcome, 0, id, |_, _| None)
 }
 
 /// Compares the steps of the code with the model (L1).
@@ -80,11 +86,16 @@ pub(super) fn drive<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<L
         left_out.extend(&node.left_out);
     });
     (found.witnessed, found.left_out) = (tally(&taken), tally(&left_out));
+    Ok(conclude(found, &judgement, &|saved| cluster.missing(&follow(&cluster, saved, |_, _| true))))
+}
+
+/// Adds the verdict of L3. `missing` returns the step that the code lacks at the end of a counterexample.
+fn conclude(mut found: Conformance, judgement: &Judgement, missing: &dyn Fn(&Saved) -> Option<Missing>) -> Linkage {
     found.mutant.clone_from(&judgement.mutant);
     found.seconds = judgement.seconds;
-    let kept = saved::counterexamples(&judgement).next();
+    let kept = saved::counterexamples(judgement).next();
     if let Some((id, saved)) = &kept {
-        let missing = cluster.missing(&follow(&cluster, saved, |_, _| true));
+        let missing = missing(saved);
         let told = missing.as_ref();
         found.verdict = ConformVerdict::Diverged;
         found.divergence = Some(FoundDivergence {
@@ -102,5 +113,5 @@ pub(super) fn drive<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<L
     } else if found.witnessed.is_empty() {
         found.verdict = ConformVerdict::Vacuous;
     }
-    Ok((found, kept))
+    (found, kept)
 }

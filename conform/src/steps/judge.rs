@@ -3,14 +3,13 @@
 use super::cache::Cache;
 use super::cluster::Cluster;
 use super::code::Code;
-use super::missing::{Missing, Options};
+use super::missing::{Missing, Options, tally};
 use super::node::{SharedNode, Step, sent};
 use super::{Event, MessageOf, ModelAction, ModelState, Node, Protocol, State};
 use crate::cluster::Envelope;
 use crate::step::{Led, check};
 use proofmark_core::{NodeId, Time};
 use proofmark_vocabulary::{AnyRefinement, Change, Describe, Divergence, Model, Value};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Compares the steps of a protocol's code with its model.
@@ -201,12 +200,17 @@ impl<P: Protocol> AnyRefinement<Cluster<P>> for Refines<P> {
 
     /// Counts the different steps of a node that each kind of action explains.
     fn witnessed(&self) -> Vec<(&'static str, u64)> {
-        let mut witnessed: BTreeMap<_, u64> = self.0.kinds().map(|kind| (kind, 0)).collect();
-        self.0.explained.each(|explained| {
-            for kind in explained.iter().flatten() {
-                *witnessed.entry(kind).or_default() += 1;
-            }
-        });
-        witnessed.into_iter().collect()
+        let mut explained = Vec::new();
+        self.0.explained.each(|kinds| explained.extend(kinds.iter().flatten()));
+        count_kinds(&self.0.kinds().collect::<Vec<_>>(), &explained)
     }
+}
+
+/// Returns how often each kind is among the explained ones, by name.
+fn count_kinds(kinds: &[&'static str], explained: &[&'static str]) -> Vec<(&'static str, u64)> {
+    let mut counts = tally(explained);
+    for kind in kinds {
+        counts.entry(kind).or_default();
+    }
+    counts.into_iter().collect()
 }

@@ -118,14 +118,35 @@ impl Judged {
             None => self.undecided += 1,
             Some(Ok(actions)) => {
                 for action in actions {
-                    *self.witnessed.entry(judge.kind(action)).or_default() += 1;
+                    self.witness(judge.kind(action), 1);
                 }
             }
             Some(Err(why)) => {
-                let divergence = || fault(REFINES, at(), self.steps, event.in_words(), why.to_string());
-                self.faults.entry(Link::L2).or_insert_with(divergence);
+                let steps = self.steps;
+                self.offer(Link::L2, &|| fault(REFINES, at(), steps, event.in_words(), why.to_string()));
             }
         }
+    }
+
+    fn witness(&mut self, kind: &'static str, times: u64) {
+        *self.witnessed.entry(kind).or_default() += times;
+    }
+
+    /// Keeps a fault, unless the link has one.
+    fn offer(&mut self, link: Link, fault: &dyn Fn() -> FoundDivergence) {
+        self.faults.entry(link).or_insert_with(fault);
+    }
+
+    /// Ends the run of a seed. `of_clients` is the verdict of L5: the evidence and the explanation.
+    fn end(&mut self, seed: u64, fired: Fired, of_clients: Result<(), (&'static str, String)>) {
+        if let Err((evidence, why)) = of_clients {
+            let at = format!("seed {seed}");
+            self.faults.insert(Link::L5, fault(evidence, at, self.steps, "the whole run".to_owned(), why));
+        }
+        for fault in self.faults.values_mut() {
+            fault.seed = Some(seed);
+        }
+        self.fired = fired;
     }
 
     pub(super) fn add(&mut self, run: &Self) {
@@ -133,13 +154,19 @@ impl Judged {
         self.steps += run.steps;
         self.undecided += run.undecided;
         self.fired.add(&run.fired);
-        for (&kind, times) in &run.witnessed {
-            *self.witnessed.entry(kind).or_default() += times;
+        for (&kind, &times) in &run.witnessed {
+            self.witness(kind, times);
         }
         for (&link, fault) in &run.faults {
-            self.faults.entry(link).or_insert_with(|| fault.clone());
+            self.offer(link, &|| fault.clone());
         }
     }
+}
+
+/// Returns the number of steps that are not decided, with the reason.
+pub(super) fn undecided(steps: u64) -> BTreeMap<&'static str, u64> {
+    let reason = "the model has no room for numbers this large";
+    (steps > 0).then_some((reason, steps)).into_iter().collect()
 }
 
 pub(super) fn fault(evidence: &str, at: String, events: u64, event: String, why: String) -> FoundDivergence {
@@ -180,7 +207,7 @@ pub(super) type Happening<'a, C> = (Time, &'a Node<C>, Event<C>, &'a Step<C>);
 pub(super) fn run<P: Protocol>(
     cluster: &Cluster<P>,
     seed: u64,
-    mut see: impl FnMut(Happening<'_, P::Core>) -> ControlFlow<()>,
+    see: &mut dyn FnMut(Happening<'_, P::Core>) -> ControlFlow<()>,
 ) -> (Vec<Node<P::Core>>, Summary) {
     let mut nodes = Nodes::down(cluster.scenario());
     let starts = nodes.starts();
@@ -209,7 +236,7 @@ pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, compares: bool
     let (mut found, mut steps) = (Judged { runs: 1, ..Judged::default() }, Vec::new());
     let at = || format!("seed {seed}");
     let mut idle: Vec<_> = cluster.scenario().configs.iter().map(|_| Idle(Vec::new())).collect();
-    let (nodes, summary) = run(cluster, seed, |(_, before, event, step)| {
+    let (nodes, summary) = run(cluster, seed, &mut |(_, before, event, step)| {
         if compares {
             let verdict = idle[event.node().index()].decide(cluster.judge(), before, &event, step);
             found.step(cluster.judge(), &event, verdict.as_ref(), at);
@@ -226,13 +253,7 @@ pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, compares: bool
     } else {
         cluster.protocol().judge_run(&Run { steps, nodes })
     };
-    if let Err((evidence, why)) = judged {
-        found.faults.insert(Link::L5, fault(evidence, at(), found.steps, "the whole run".to_owned(), why));
-    }
-    for fault in found.faults.values_mut() {
-        fault.seed = Some(seed);
-    }
-    found.fired = summary.fired;
+    found.end(seed, summary.fired, judged);
     found
 }
 
@@ -240,7 +261,7 @@ pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, compares: bool
 /// for it. The starts of the nodes are not among them.
 pub(super) fn shortest<P: Protocol>(cluster: &Cluster<P>, seed: u64) -> Vec<Event<P::Core>> {
     let mut events = Vec::new();
-    run(cluster, seed, |(clock, before, event, step)| {
+    run(cluster, seed, &mut |(clock, before, event, step)| {
         let strays = matches!(cluster.judge().decide(before, &event, step), Some(Err(_)));
         events.push((clock, event));
         if strays { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }

@@ -3,20 +3,21 @@
 //! A trace has the events of each node, and what the node sent. To judge them, the code takes the same events again, so
 //! a trace needs no state of the model. The lines of several nodes may stand in any order.
 
-use super::links::{build, undecided};
+use super::links::build;
 use super::node::{Step, sent};
 use super::nodes::Nodes;
-use super::runs::{Judged, fault};
+use super::runs::{Judged, fault, undecided};
 use super::{Cluster, Event, Node, Protocol, Scenario};
 use crate::cluster::Envelope;
 use crate::links::{Link, Plan};
-use crate::outcome::{ConformVerdict, Conformance};
-use crate::trace::{Header, header, in_header, read_lines, write_lines};
+use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use crate::trace::{Header, in_header, read_lines, settings, write_lines};
 use proofmark_core::{Core, NodeId, Time};
 use proofmark_input::excerpt::{FileError, Wrong};
-use proofmark_vocabulary::{Constants, Value};
+use proofmark_vocabulary::Constants;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::{self, Debug};
 use std::time::Instant;
 
 /// The version of the format.
@@ -69,42 +70,43 @@ impl<C: Core> Recorder<C> {
 
     /// Returns the text of the trace. The constants are those of the protocol that maps the code to its model.
     pub fn finish(self, system: &str, constants: &Constants) -> String {
-        let constants = constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect();
-        let header = Header { trace: VERSION, system: system.to_owned(), constants };
-        write_lines(&header, &self.lines, self.recorded)
+        write_lines(&Header::new(VERSION, system, constants), &self.lines, self.recorded)
     }
 }
 
-/// A trace that was read, in the order of its nodes and of their events.
+/// A trace that was read.
 pub(super) struct Trace<P: Protocol> {
     cluster: Cluster<P>,
     lines: Vec<Line<P::Core>>,
+    /// The indices of the lines, by node and then in the order of its events.
+    order: Vec<usize>,
 }
 
 /// Reads a trace. `shown` is the name of its file.
 pub(super) fn read<P: Protocol>(shown: &str, text: &str) -> Result<Trace<P>, FileError> {
     let refuse = |wrong: Wrong| wrong.show(shown, text);
-    let header = header(text).map_err(refuse)?;
-    if header.trace != VERSION {
-        let why = format!("{} is traced in version {VERSION} of the format", P::NAME);
-        return Err(refuse(in_header(text, "trace", &why)));
-    }
-    let set: Vec<_> =
-        header.constants.iter().map(|(name, value): (_, &Value)| (name.clone(), value.to_string())).collect();
+    let set = settings(text, P::NAME, VERSION).map_err(refuse)?;
     let (cluster, _) = build::<P>(&Plan { set: &set, ..Plan::default() }, Vec::new())
         .map_err(|error| refuse(in_header(text, "constants", &error.to_string())))?;
     let scenario = cluster.scenario();
     let read = read_lines(text, |line| is_of_cluster(line, scenario), |line: &Line<P::Core>| (line.node, line.seq));
-    let (mut lines, recorded) = read.map_err(refuse)?;
-    lines.sort_by_key(|line| (line.node, line.seq));
-    let found: BTreeSet<_> = lines.iter().map(|line| (line.node, line.seq)).collect();
-    let expected = recorded.iter().flat_map(|(&node, &count)| (0..count).map(move |seq| (node, seq)));
-    if let Some((node, seq)) = { expected }.find(|place| !found.contains(place)) {
+    let (lines, recorded) = read.map_err(refuse)?;
+    let places: Vec<_> = lines.iter().map(|line| (line.node, line.seq)).collect();
+    Ok(Trace { cluster, order: order(shown, &places, &recorded)?, lines })
+}
+
+/// Returns the indices of the lines by node and number. Refuses a trace that lacks a recorded event.
+fn order(shown: &str, places: &[(NodeId, u64)], recorded: &BTreeMap<NodeId, u64>) -> Result<Vec<usize>, FileError> {
+    let found: BTreeSet<_> = places.iter().collect();
+    let mut expected = recorded.iter().flat_map(|(&node, &count)| (0..count).map(move |seq| (node, seq)));
+    if let Some((node, seq)) = expected.find(|place| !found.contains(place)) {
         return Err(FileError::new(format!(
             "{shown}: event {seq} of node {node} is missing, so the events after it cannot be judged"
         )));
     }
-    Ok(Trace { cluster, lines })
+    let mut order: Vec<_> = (0..places.len()).collect();
+    order.sort_by_key(|&index| places[index]);
+    Ok(order)
 }
 
 /// Refuses a line that names a node that the cluster does not have.
@@ -135,17 +137,17 @@ impl<P: Protocol> Trace<P> {
     /// That event, and what the code does.
     pub(super) fn replay(
         &self,
-        mut see: impl FnMut(&Line<P::Core>, &Node<P::Core>, &Step<P::Core>) -> bool,
+        see: &mut dyn FnMut(&Line<P::Core>, &Node<P::Core>, &Step<P::Core>) -> bool,
     ) -> Result<(), (&Line<P::Core>, String)> {
         let mut nodes = Nodes::down(self.cluster.scenario());
-        for line in &self.lines {
+        for line in self.order.iter().map(|&index| &self.lines[index]) {
             let Some((before, step)) = nodes.take(line.clock, &line.event) else {
                 return Err((line, "the event cannot happen at the node as it is then".to_owned()));
             };
             let again = messages(sent(line.node, &step.outputs));
             let recorded = messages(line.sent.iter().cloned());
             if again != recorded {
-                return Err((line, format!("the node sends {again:?}, and not {recorded:?}")));
+                return Err((line, format!("the node sends {:?}, and not {:?}", as_set(&again), as_set(&recorded))));
             }
             if !see(line, &before, &step) {
                 break;
@@ -158,7 +160,7 @@ impl<P: Protocol> Trace<P> {
     pub(super) fn judge(&self) -> Conformance {
         let started = Instant::now();
         let mut judged = Judged::default();
-        let replayed = self.replay(|line, before, step| {
+        let replayed = self.replay(&mut |line, before, step| {
             let verdict = self.cluster.judge().decide(before, &line.event, step);
             judged.step(self.cluster.judge(), &line.event, verdict.as_ref(), || line.place());
             judged.faults.is_empty()
@@ -166,15 +168,20 @@ impl<P: Protocol> Trace<P> {
         let repeats = |(line, why): (&Line<P::Core>, String)| {
             fault(REPEATS, line.place(), judged.steps + 1, line.event.in_words(), why)
         };
-        let divergence = judged.faults.remove(&Link::L2).or_else(|| replayed.err().map(repeats));
-        let mut found = Conformance::begun(P::NAME, Link::L2, 1, judged.steps);
-        found.verdict = if divergence.is_some() { ConformVerdict::Diverged } else { ConformVerdict::Ok };
-        found.divergence = divergence;
-        found.left_out = undecided(judged.undecided);
-        found.witnessed = judged.witnessed;
-        found.seconds = started.elapsed().as_secs_f64();
-        found
+        let unrepeated = replayed.err().map(repeats);
+        conclude(P::NAME, judged, unrepeated, started)
     }
+}
+
+/// Returns the verdict on a trace. `unrepeated` is the event with which the code did something else than was recorded.
+fn conclude(system: &str, mut judged: Judged, unrepeated: Option<FoundDivergence>, started: Instant) -> Conformance {
+    let mut found = Conformance::begun(system, Link::L2, 1, judged.steps);
+    found.divergence = judged.faults.remove(&Link::L2).or(unrepeated);
+    found.verdict = if found.divergence.is_some() { ConformVerdict::Diverged } else { ConformVerdict::Ok };
+    found.left_out = undecided(judged.undecided);
+    found.witnessed = judged.witnessed;
+    found.seconds = started.elapsed().as_secs_f64();
+    found
 }
 
 impl<C: Core> Line<C> {
@@ -183,7 +190,17 @@ impl<C: Core> Line<C> {
     }
 }
 
-/// Messages as a set, since the order in which a node sends them does not matter.
-fn messages<M: Ord>(sent: impl Iterator<Item = Envelope<M>>) -> BTreeSet<Envelope<M>> {
-    sent.collect()
+/// Returns messages sorted and without repetitions, since the order in which a node sends them does not matter.
+fn messages<M: Ord>(sent: impl Iterator<Item = M>) -> Vec<M> {
+    let mut sorted = Vec::new();
+    for message in sent {
+        if let Err(index) = sorted.binary_search(&message) {
+            sorted.insert(index, message);
+        }
+    }
+    sorted
+}
+
+fn as_set(messages: &[impl Debug]) -> impl Debug {
+    fmt::from_fn(move |f| f.debug_set().entries(messages).finish())
 }

@@ -30,6 +30,18 @@ pub fn header(text: &str) -> Result<Header, Wrong> {
     Ok(header)
 }
 
+/// Returns the constants in the header of a system's trace, as `--set` takes them.
+///
+/// # Errors
+/// When the first line is no header of the version that the system writes.
+pub(crate) fn settings(text: &str, system: &str, version: u32) -> Result<Vec<(String, String)>, Wrong> {
+    let header = header(text)?;
+    if header.trace != version {
+        return Err(in_header(text, "trace", &format!("{system} is traced in version {version} of the format")));
+    }
+    Ok(header.constants.into_iter().map(|(name, value)| (name, value.to_string())).collect())
+}
+
 /// Says what is wrong with a field of a header.
 pub fn in_header(text: &str, field: &str, why: &str) -> Wrong {
     Wrong::new("this trace does not fit the system", format!("field `{field}`: {why}"), offset(text, first(text)))
@@ -106,19 +118,30 @@ pub(crate) fn read_lines<L: DeserializeOwned>(
     fits: impl Fn(&L) -> Result<(), String>,
     place: impl Fn(&L) -> (NodeId, u64),
 ) -> Result<(Vec<L>, BTreeMap<NodeId, u64>), Wrong> {
+    let mut read = Vec::new();
+    let nodes = check_lines(text, &mut |line| {
+        let event: L = part(text, line, "invalid line in this trace")?;
+        fits(&event)
+            .map_err(|label| Wrong::new("this line of the trace does not fit the model", label, offset(text, line)))?;
+        let place = place(&event);
+        read.push(event);
+        Ok(place)
+    })?;
+    Ok((read, nodes))
+}
+
+/// Reads an event, and returns its node and how many events that had recorded before.
+type ReadEvent<'a> = dyn FnMut(&str) -> Result<(NodeId, u64), Wrong> + 'a;
+
+/// Reads each event, and compares them with the footer. Returns how many events each node has recorded.
+fn check_lines(text: &str, read: &mut ReadEvent<'_>) -> Result<BTreeMap<NodeId, u64>, Wrong> {
     let lines: Vec<_> = lines(text).collect();
     let [_, events @ .., last] = lines.as_slice() else { return Err(truncated(text)) };
     let Ok(Footer { end }) = serde_json::from_str::<Footer>(last) else {
         // A line that is an event, or was one before it was cut, is not a footer that is damaged.
         return Err(if last.starts_with("{\"end\"") { damaged_footer(text, last) } else { truncated(text) });
     };
-    let mut read = Vec::with_capacity(events.len());
-    for line in events {
-        let event: L = part(text, line, "invalid line in this trace")?;
-        fits(&event)
-            .map_err(|label| Wrong::new("this line of the trace does not fit the model", label, offset(text, line)))?;
-        read.push(event);
-    }
+    let read = events.iter().map(|line| read(line)).collect::<Result<Vec<_>, _>>()?;
     let wrong = |field: &str, label: String| {
         let label = format!("field `{field}`: {label}");
         Err(Wrong::new("lines of this trace are missing or changed", label, offset(text, last)))
@@ -133,10 +156,10 @@ pub(crate) fn read_lines<L: DeserializeOwned>(
         return wrong("checksum", format!("the lines above have the checksum {found}"));
     }
     let is_unknown = |&(node, seq): &(NodeId, u64)| end.nodes.get(&node).is_none_or(|&recorded| seq >= recorded);
-    if let Some((node, seq)) = read.iter().map(place).find(is_unknown) {
+    if let Some((node, seq)) = read.into_iter().find(is_unknown) {
         return wrong("nodes", format!("node {node} has recorded no event {seq}"));
     }
-    Ok((read, end.nodes))
+    Ok(end.nodes)
 }
 
 /// Parses a line, or says at which field it is wrong.
