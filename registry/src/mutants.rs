@@ -1,8 +1,8 @@
 //! Mutants: plants bugs on purpose and judges whether they are detected.
 
-use crate::{Case, InputError, MutantRow, Row, SystemRow};
+use crate::{Case, Claim, InputError, MutantRow, Row, SystemRow};
 use proofmark_check::judgement::{PropertyVerdict, Verdict};
-use proofmark_check::{Cut, Finding, Options, Watch};
+use proofmark_check::{Cut, Finding, Options, Outcome, Watch};
 use proofmark_conform::interleave::{self, Explorer, Runner};
 use proofmark_conform::links::{Link, Plan, Wrong};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
@@ -112,10 +112,7 @@ pub fn judge(
     let options = &Options { symmetry: row.target.1 == Link::L1 && case.takes_symmetry(), ..options.clone() };
     // Only the property that must fail is judged at first: its failure ends the search.
     let alone = Options { fail_fast: true, ..options.clone() };
-    let outcome = match evidence.as_slice() {
-        [] => None,
-        properties => Some(case.subject.check(&|name| properties.contains(&name), &alone, watch)?),
-    };
+    let outcome = (!evidence.is_empty()).then(|| search(case, &evidence, &alone, watch)).transpose()?;
     let failed = outcome.iter().flat_map(|outcome| &outcome.properties).find_map(|property| match &property.finding {
         Finding::Violated(found) => Some((property.name.clone(), Some(found.steps.len() - 1))),
         Finding::Unmet => Some((property.name.clone(), None)),
@@ -147,6 +144,22 @@ pub fn judge(
         stress: None,
         seconds: started.elapsed().as_secs_f64(),
     }))
+}
+
+/// Searches for a failure of the evidence.
+///
+/// Symmetry reduction finds a violation sooner, and its trace is one of the model. But a planted bug may break the
+/// symmetry, so any other result is taken only from a search with the given options.
+fn search(case: &Case, evidence: &[&str], options: &Options, watch: &dyn Watch) -> Result<Outcome, String> {
+    let selected = |name: &str| evidence.contains(&name);
+    let has_finite_trace = |claim: &Claim| !selected(claim.name) || !claim.needs_graph && claim.kind != "can";
+    if !options.symmetry && case.subject.has_symmetry() && case.claims().iter().all(has_finite_trace) {
+        let reduced = case.subject.check(&selected, &Options { symmetry: true, ..options.clone() }, watch)?;
+        if reduced.properties.iter().any(|property| property.counterexample().is_some()) {
+            return Ok(reduced);
+        }
+    }
+    case.subject.check(&selected, options, watch)
 }
 
 /// A link must kill what it names evidence for, and miss all else.
