@@ -172,7 +172,7 @@ fn hosts_search_together_if_they_agree() {
 
 #[test]
 fn a_lost_host_is_an_error_and_the_search_continues_on_more_processes() {
-    let (here, case) = (tempfile::tempdir().unwrap(), "two-phase-commit --bound deep --checkpoint-every 50ms");
+    let (here, case) = (tempfile::tempdir().unwrap(), format!("{EIGHT} --checkpoint-every 20ms"));
     write_hosts(here.path());
     let [first, mut worker] =
         [0, 1].map(|rank| start(here.path(), &format!("{case} --checkpoint saved --hosts hosts --rank {rank}")));
@@ -186,9 +186,9 @@ fn a_lost_host_is_an_error_and_the_search_continues_on_more_processes() {
         "{}",
         lost.errors
     );
-    let resumed = run(here.path(), "two-phase-commit --bound deep --resume saved --processes 3");
-    assert_eq!((resumed.code, &resumed.json["distinct"]), (Some(0), &10_340_352.into()), "{}", resumed.errors);
-    assert!(resumed.json["generated"] == 123_558_402 && resumed.resource("resumed_states") >= 50_000);
+    let resumed = run(here.path(), &format!("{EIGHT} --resume saved --processes 3"));
+    assert_eq!(resumed.result(), run(here.path(), EIGHT).result());
+    assert!(resumed.resource("resumed_states") >= 50_000);
 }
 
 #[cfg(unix)]

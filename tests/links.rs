@@ -34,15 +34,20 @@ fn sound_code_conforms() {
     }
 }
 
+/// Returns whether `verify` has passed in this checkout: `VERIFY_OUTPUT` then names a file with its output. The tests
+/// that repeat a part of `verify` rely on that run instead.
+fn has_verified() -> bool {
+    let Some(path) = env::var_os("VERIFY_OUTPUT") else { return false };
+    let output = fs::read_to_string(path).unwrap();
+    let has = |begin: &str| output.lines().any(|line| line.starts_with(begin));
+    assert!(has("mutants: ") && has("ok: all properties hold") && !output.contains("recorded: "), "{output}");
+    true
+}
+
 /// Each mutant of the code is reported by exactly the links and the evidence that it names.
-///
-/// `verify` plants them in the same way. Where `VERIFY_OUTPUT` names a file with its output, that is read instead.
 #[test]
 fn every_mutant_is_noticed_as_it_says() {
-    if let Some(path) = env::var_os("VERIFY_OUTPUT") {
-        let output = fs::read_to_string(path).unwrap();
-        let has = |begin: &str| output.lines().any(|line| line.starts_with(begin));
-        assert!(has("mutants: ") && has("ok: all properties hold"), "{output}");
+    if has_verified() {
         return;
     }
     for system in registry().systems() {
@@ -103,6 +108,9 @@ fn is_shown_beside(system: &str, mutant: &str, field: &str) {
 /// Concurrent code is sound in every interleaving, of which there are as many as were recorded.
 #[test]
 fn sound_interleavings_conform() {
+    if has_verified() {
+        return;
+    }
     for system in registry().systems() {
         let cases: Vec<_> = system.cases().into_iter().filter(|case| case.profile == Profile::Ci).collect();
         let found = runner().run(system.name, &cases, None, &()).unwrap();
@@ -117,6 +125,9 @@ fn sound_interleavings_conform() {
 /// L6 says of each mutant what the mutant names beforehand.
 #[test]
 fn every_mutant_is_noticed_by_its_cases() {
+    if has_verified() {
+        return;
+    }
     for system in registry().systems() {
         for mutant in &system.cluster.mutants {
             if let Some(result) = mutants::judge_by_cases(system, mutant, false, &runner(), &()).unwrap() {

@@ -12,14 +12,12 @@ use std::collections::BTreeSet;
 /// The greatest number of states of a bound that is checked in several ways.
 const SMALL: u64 = 60_000;
 
-/// Visits the small bounds of the `ci` profile.
-fn every_case(mut visit: impl FnMut(&Row, &Bound)) {
-    for row in registry().rows_and_clusters() {
-        let fits = |bound: &&Bound| bound.counts.is_none_or(|counts| counts.distinct <= SMALL);
-        for bound in row.bounds.iter().filter(|bound| bound.profile == Profile::Ci).filter(fits) {
-            visit(row, bound);
-        }
-    }
+fn ci_bounds(row: &Row) -> impl Iterator<Item = &Bound> {
+    row.bounds.iter().filter(|bound| bound.profile == Profile::Ci)
+}
+
+fn is_small(bound: &Bound) -> bool {
+    bound.counts.is_none_or(|counts| counts.distinct <= SMALL)
 }
 
 fn check(row: &Row, bound: &str, set: &[(&str, &str)], options: &Options) -> Judgement {
@@ -31,25 +29,31 @@ fn check(row: &Row, bound: &str, set: &[(&str, &str)], options: &Options) -> Jud
 #[test]
 fn every_bound_has_recorded_counts() {
     for row in registry().rows_and_clusters() {
-        for bound in row.bounds.iter().filter(|bound| bound.profile == Profile::Ci) {
+        for bound in ci_bounds(row) {
             assert!(bound.counts.is_some(), "{} at {}", row.name, bound.name);
         }
     }
 }
 
-/// `verify` explores clusters with symmetry reduction where it can, which finds fewer states than the recorded ones.
+/// `verify` compares the counts too, but it explores clusters with symmetry reduction where it can, which finds fewer
+/// states than the recorded ones.
 #[test]
-fn clusters_have_exactly_their_recorded_counts() {
+fn large_clusters_have_their_recorded_counts() {
+    let has_verified = std::env::var_os("VERIFY_OUTPUT").is_some();
     for system in registry().systems() {
         let row = &system.cluster;
-        for bound in row.bounds.iter().filter(|bound| bound.profile == Profile::Ci) {
-            let found = check(row, bound.name, &[], &Options::default());
-            let place = format!("{} at {}: {:?}", row.name, bound.name, found.vacuities);
-            assert_eq!(found.verdict, Verdict::Ok, "{place}");
-            let Judgement { generated, distinct, depth, .. } = found;
-            assert_eq!(Some(Counts { generated, distinct, depth }), bound.counts, "{place}");
+        let takes_symmetry = |bound: &Bound| row.case(Some(bound.name), &[], None).unwrap().takes_symmetry();
+        for bound in ci_bounds(row).filter(|bound| !is_small(bound) && (!has_verified || takes_symmetry(bound))) {
+            has_recorded_counts(&check(row, bound.name, &[], &Options::default()), bound);
         }
     }
+}
+
+fn has_recorded_counts(found: &Judgement, bound: &Bound) {
+    let place = format!("{} at {}: {:?}", found.model, found.bound, found.vacuities);
+    assert_eq!(found.verdict, Verdict::Ok, "{place}");
+    let &Judgement { generated, distinct, depth, .. } = found;
+    assert_eq!(Some(Counts { generated, distinct, depth }), bound.counts, "{place}");
 }
 
 /// The counts that the manifests of tlaplus/Examples publish: of `transaction_commit` (Lamport's `TCommit`, Gray and
@@ -78,24 +82,6 @@ fn published_counts_are_reproduced() {
     }
 }
 
-/// Both engines explore the same states and judge safety alike; of whole behaviours Stateright says nothing.
-#[test]
-fn both_engines_agree() {
-    every_case(|row, bound| {
-        let ours = check(row, bound.name, &[], &Options::default());
-        let theirs = check(row, bound.name, &[], &Options { engine: Engine::Stateright, ..Options::default() });
-        let place = format!("{} at {}", row.name, bound.name);
-        assert_eq!((ours.distinct, ours.generated), (theirs.distinct, theirs.generated), "{place}");
-        for (ours, theirs) in ours.properties.iter().zip(&theirs.properties) {
-            if matches!(ours.kind, "always" | "can" | "step" | "refinement" | "deadlock") {
-                assert_eq!(ours.verdict, theirs.verdict, "{place}: {}", ours.name);
-            }
-        }
-        let generated = |found: &Judgement| found.actions.iter().map(|action| action.generated).collect::<Vec<_>>();
-        assert_eq!(generated(&ours), generated(&theirs), "{place}: coverage");
-    });
-}
-
 /// Canonical representatives are true orbits, also breadth first: sets of nine participants in so many states.
 #[test]
 fn symmetry_visits_exactly_the_orbits() {
@@ -106,36 +92,53 @@ fn symmetry_visits_exactly_the_orbits() {
     assert_eq!((found.verdict, found.distinct), (Verdict::Ok, 2_232));
 }
 
-/// Where a model has a symmetry and claims nothing of whole behaviours, orbits say what states say, and are no more.
 #[test]
-fn verdicts_are_the_same_with_symmetry() {
-    let mut models = BTreeSet::new();
-    every_case(|row, bound| {
-        let case = row.case(Some(bound.name), &[], None).expect("the bound exists");
-        let symmetric = Options { symmetry: true, ..Options::default() };
-        if !case.subject.has_symmetry() {
-            return;
-        }
-        let Ok(orbits) = case.check(&symmetric, &()) else { return };
-        let states = check(row, bound.name, &[], &Options::default());
-        let place = format!("{} at {}", row.name, bound.name);
-        let verdicts = |found: &Judgement| found.properties.iter().map(|property| property.verdict).collect::<Vec<_>>();
-        assert_eq!(verdicts(&orbits), verdicts(&states), "{place}");
-        assert!(orbits.distinct <= states.distinct, "{place}: {} orbits", orbits.distinct);
-        models.insert(row.name);
-    });
-    assert!(models.contains("raft") && models.contains("single-decree-paxos"), "{models:?}");
+fn engines_threads_and_symmetry_agree_at_small_bounds() {
+    let registry = registry();
+    let of_row = |row| ci_bounds(row).filter(|bound| is_small(bound)).map(move |bound| (row, bound));
+    let cases: Vec<_> = registry.rows_and_clusters().flat_map(of_row).collect();
+    let compare = |(row, bound): (&Row, &Bound)| {
+        let with = |options: Options| check(row, bound.name, &[], &options);
+        let one = Options { threads: 1, ..Options::default() };
+        let ours = with(one.clone());
+        has_recorded_counts(&ours, bound);
+        is_the_same(ours.clone(), with(Options { threads: 3, ..one.clone() }));
+        agrees_with_stateright(&ours, &with(Options { engine: Engine::Stateright, ..one.clone() }));
+        row.case(Some(bound.name), &[], None).unwrap().takes_symmetry().then(|| {
+            agrees_with_orbits(&ours, &with(Options { symmetry: true, ..one }));
+            row.name
+        })
+    };
+    let symmetric: BTreeSet<_> = cases.into_iter().filter_map(compare).collect();
+    assert!(symmetric.contains("raft") && symmetric.contains("single-decree-paxos"), "{symmetric:?}");
 }
 
-/// The same counterexamples and counts on every thread count.
-#[test]
-fn threads_change_nothing() {
-    every_case(|row, bound| {
-        let shown = |threads: usize| {
-            let mut found = check(row, bound.name, &[], &Options { threads, ..Options::default() });
-            (found.seconds, found.peak_memory_bytes, found.threads) = (0.0, 0, 0);
-            serde_json::to_string(&found).expect("a judgement is JSON")
-        };
-        assert_eq!(shown(1), shown(3), "{} at {}", row.name, bound.name);
-    });
+/// Compares everything but the measurements, counterexamples included.
+fn is_the_same(one: Judgement, other: Judgement) {
+    let shown = |mut found: Judgement| {
+        (found.seconds, found.peak_memory_bytes, found.threads) = (0.0, 0, 0);
+        serde_json::to_string(&found).expect("a judgement is JSON")
+    };
+    assert_eq!(shown(one), shown(other));
+}
+
+/// Both engines explore the same states and judge safety alike. Stateright does not judge liveness.
+fn agrees_with_stateright(ours: &Judgement, theirs: &Judgement) {
+    let place = format!("{} at {}", ours.model, ours.bound);
+    assert_eq!((ours.distinct, ours.generated), (theirs.distinct, theirs.generated), "{place}");
+    for (ours, theirs) in ours.properties.iter().zip(&theirs.properties) {
+        if matches!(ours.kind, "always" | "can" | "step" | "refinement" | "deadlock") {
+            assert_eq!(ours.verdict, theirs.verdict, "{place}: {}", ours.name);
+        }
+    }
+    let generated = |found: &Judgement| found.actions.iter().map(|action| action.generated).collect::<Vec<_>>();
+    assert_eq!(generated(ours), generated(theirs), "{place}: coverage");
+}
+
+/// Symmetry reduction gives the same verdicts, and no more orbits than there are states.
+fn agrees_with_orbits(states: &Judgement, orbits: &Judgement) {
+    let place = format!("{} at {}", states.model, states.bound);
+    let verdicts = |found: &Judgement| found.properties.iter().map(|property| property.verdict).collect::<Vec<_>>();
+    assert_eq!(verdicts(orbits), verdicts(states), "{place}");
+    assert!(orbits.distinct <= states.distinct, "{place}: {} orbits", orbits.distinct);
 }
