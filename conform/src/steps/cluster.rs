@@ -167,19 +167,22 @@ impl<P: Protocol> Model for Cluster<P> {
 
 /// Returns a node as it is shown. Its configuration, which never changes, is left out.
 fn value_of<C: Core>(node: &Node<C>, config: &C::Config) -> Value {
-    let fields = |what: &dyn Debug| structured(&format!("{what:#?}"));
     let text = |what: &dyn Debug| Value::Text(format!("{what:?}"));
-    let mut core = node.core().map_or_else(|| "down".into(), |core| fields(core));
-    if let Value::Record(shown) = &mut core {
-        let config = fields(config);
-        shown.retain(|_, field| *field != config);
-    }
     Value::record([
-        ("core", core),
+        ("core", node.core().map_or_else(|| "down".into(), |core| fields_without(core, config))),
         ("disk", Value::list(node.disk().iter().map(|record| text(record)))),
         ("timers", Value::set(node.timers().iter().map(|timer| text(timer)))),
         ("unsynced", Value::list(node.waiting().iter().map(|output| text(output)))),
     ])
+}
+
+/// Returns the fields of a value, except those that equal `omitted`.
+fn fields_without(value: &dyn Debug, omitted: &dyn Debug) -> Value {
+    let [mut value, omitted] = [value, omitted].map(|what| structured(&format!("{what:#?}")));
+    if let Value::Record(fields) = &mut value {
+        fields.retain(|_, field| *field != omitted);
+    }
+    value
 }
 
 impl<P: Protocol> Describe for Cluster<P> {
