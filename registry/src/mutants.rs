@@ -1,8 +1,8 @@
 //! Mutants: plants bugs on purpose and judges whether they are detected.
 
-use crate::{Case, Claim, InputError, MutantRow, Row, SystemRow};
+use crate::{Case, InputError, MutantRow, Row, SystemRow};
 use proofmark_check::judgement::{PropertyVerdict, Verdict};
-use proofmark_check::{Cut, Finding, Options, Outcome, Watch};
+use proofmark_check::{Cut, Finding, Options, Outcome, Watch, panics};
 use proofmark_conform::interleave::{self, Explorer, Runner};
 use proofmark_conform::links::{Link, Plan, Wrong};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
@@ -149,15 +149,19 @@ pub fn judge(
 /// Searches for a failure of the evidence.
 ///
 /// Symmetry reduction finds a violation sooner, and its trace is one of the model. But a planted bug may break the
-/// symmetry, so any other result is taken only from a search with the given options.
+/// symmetry. The trace then need not be a shortest one, and any other result needs a search with the given options.
 fn search(case: &Case, evidence: &[&str], options: &Options, watch: &dyn Watch) -> Result<Outcome, String> {
     let selected = |name: &str| evidence.contains(&name);
-    let has_finite_trace = |claim: &Claim| !selected(claim.name) || !claim.needs_graph && claim.kind != "can";
-    if !options.symmetry && case.subject.has_symmetry() && case.claims().iter().all(has_finite_trace) {
-        let reduced = case.subject.check(&selected, &Options { symmetry: true, ..options.clone() }, watch)?;
-        if reduced.properties.iter().any(|property| property.counterexample().is_some()) {
-            return Ok(reduced);
-        }
+    let mut claims = case.claims().into_iter().filter(|claim| selected(claim.name));
+    let is_safety = claims.all(|claim| !claim.needs_graph && claim.kind != "can");
+    let reduced = || case.subject.check(&selected, &Options { symmetry: true, ..options.clone() }, watch);
+    // The reduction may refuse a model, or panic in a state that only the bug reaches.
+    if is_safety
+        && !options.symmetry
+        && let Ok(Ok(reduced)) = panics::catch(reduced)
+        && reduced.properties.iter().any(|property| property.counterexample().is_some())
+    {
+        return Ok(reduced);
     }
     case.subject.check(&selected, options, watch)
 }
