@@ -1,4 +1,4 @@
-//! Combines the verdicts on the runs of many seeds (L2 and L5).
+//! Combines the verdicts on simulated runs (L2 and L5) of a system whose whole states are compared.
 
 use super::{EXPLAINED, Fault, Link, Linkage, Plan, judge_seeds};
 use crate::history::Drawing;

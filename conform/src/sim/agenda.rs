@@ -10,7 +10,7 @@ pub(super) struct Agenda<T> {
     slots: Vec<Option<T>>,
 }
 
-/// The time of an entry in nanoseconds, and the number of entries before it.
+/// The time of an entry in nanoseconds, and the number of entries added before it.
 pub(super) type Place = (u64, u64);
 
 /// The order of the slots. It is compiled once for all types of entries.

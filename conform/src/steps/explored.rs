@@ -55,9 +55,7 @@ fn explore<P: Protocol>(
 ) -> Result<(Arc<Cluster<P>>, Judgement), InputError> {
     let (cluster, constants) = build::<P>(plan, P::driven())?;
     let (cluster, asked) = (Arc::new(cluster), asked::<P>(plan, constants));
-    // Each mutant explores the cluster again, most of them to its end.
-    let symmetry = plan.mutant.is_some() && cluster.scenario().rename.is_some();
-    let options = Options { fail_fast: true, symmetry, ..Options::default() };
+    let options = Options { fail_fast: true, ..Options::default() };
     let refused = |why| InputError::new(format!("{}: {why}", P::NAME));
     let outcome = check(&cluster, |name| name == property, &options, watch).map_err(refused)?;
     Ok((cluster, judge(&asked, outcome)))

@@ -1,4 +1,4 @@
-//! Combines the verdicts on the runs of many seeds (L2 and L5).
+//! Combines the verdicts on simulated runs (L2 and L5) of a protocol that is checked step by step.
 
 use super::runs::{Judged, undecided};
 use crate::links::{Link, Linkage, Plan, judge_seeds};

@@ -82,6 +82,8 @@ pub(super) struct Trace<P: Protocol> {
     order: Vec<usize>,
 }
 
+type See<'a, C> = dyn FnMut(&Line<C>, &Node<C>, &Step<C>) -> bool + 'a;
+
 /// Reads a trace. `shown` is the name of its file.
 pub(super) fn read<P: Protocol>(shown: &str, text: &str) -> Result<Trace<P>, FileError> {
     let refuse = |wrong: Wrong| wrong.show(shown, text);
@@ -135,10 +137,7 @@ impl<P: Protocol> Trace<P> {
     ///
     /// # Errors
     /// That event, and what the code does.
-    pub(super) fn replay(
-        &self,
-        see: &mut dyn FnMut(&Line<P::Core>, &Node<P::Core>, &Step<P::Core>) -> bool,
-    ) -> Result<(), (&Line<P::Core>, String)> {
+    pub(super) fn replay(&self, see: &mut See<'_, P::Core>) -> Result<(), (&Line<P::Core>, String)> {
         let mut nodes = Nodes::down(self.cluster.scenario());
         for line in self.order.iter().map(|&index| &self.lines[index]) {
             let Some((before, step)) = nodes.take(line.clock, &line.event) else {
