@@ -168,6 +168,7 @@ impl Expander {
         self.fresh.sort_unstable();
         self.fresh.truncate(usize::try_from(most).unwrap_or(usize::MAX));
         let recording = &mut self.work.recording;
+        // Candidates are recorded only if the graph of steps is kept.
         if !recording.sent.is_empty() {
             let place = |(partition, at): (u32, u32)| (partition, answers[partition as usize].places[at as usize]);
             recording.targets.extend(recording.sent.iter().map(|&sent| place(sent)));

@@ -167,6 +167,11 @@ impl<'a> Found<'a> {
         Ok(Finding::Violated(Box::new(described?)))
     }
 
+    /// Returns the report of a piece that has no results yet.
+    pub(super) fn empty_report(&self) -> Report {
+        Report::new(self.claims.len(), self.any.action_kinds().len())
+    }
+
     /// Returns the inputs of the next round.
     pub(super) fn round(&self) -> Round<'_> {
         Round::new(self.order, self.options, &self.findings, self.stop())

@@ -32,8 +32,12 @@ pub(super) fn initial_states(found: &mut Found<'_>) -> Result<Vec<Initial>, Cras
                 return;
             }
             found.tally.generated += 1;
-            let (number, print) = (distinct.len() as u64, print(model, &found.round(), &state));
-            if number >= limit || !prints.insert(print) {
+            let number = distinct.len() as u64;
+            if number >= limit {
+                return;
+            }
+            let print = print(model, &found.round(), &state);
+            if !prints.insert(print) {
                 return;
             }
             for (claim, divergence) in found.claims.initial_divergences(&state) {

@@ -8,12 +8,10 @@ use super::initial::{Initial, initial_states};
 use super::options::Cut;
 use super::order::Unsteady;
 use super::path::Path;
-use super::report::Report;
 use super::stepper::{AnyStepper, print};
 use super::threads::{self, each};
 use super::visited::{Answer, Batch, Origin, PARTITIONS, Partition, owner};
 use crate::memory;
-use proofmark_vocabulary::Describe;
 use std::collections::VecDeque;
 
 /// A search under way, and at its end what it found.
@@ -44,13 +42,14 @@ impl<'a> Search<'a> {
         let expanders = threads * PIECES_PER_THREAD;
         let partition = || Partition::new(found.round().fingerprinter.is_wide(), found.graph.is_some());
         let answers = || (0..expanders).map(|_| Answer::default()).collect();
-        let report = || Report::new(found.claims.len(), found.any.action_kinds().len());
         Ok(Self {
             stepper,
             pool: threads::start(threads)?,
             partitions: (0..PARTITIONS).map(|_| partition()).collect(),
             answers: (0..PARTITIONS).map(|_| answers()).collect(),
-            expanders: (0..expanders).map(|_| Expander::new(stepper.no_states(), report(), RECENT)).collect(),
+            expanders: (0..expanders)
+                .map(|_| Expander::new(stepper.empty_states(), found.empty_report(), RECENT))
+                .collect(),
             frontier: VecDeque::new(),
             next: VecDeque::new(),
             pieces: if found.options.memory.is_some() { 1 } else { expanders },
@@ -119,7 +118,7 @@ impl<'a> Search<'a> {
         let is_wide = self.found.round().fingerprinter.is_wide();
         let (mut batch, mut answer) = (Batch::default(), Answer::default());
         for states in initial_states(&mut self.found)?.chunks(FULL) {
-            let mut piece = Piece { first: 0, parents: self.stepper.no_states(), children: Vec::new() };
+            let mut piece = Piece { first: 0, parents: self.stepper.empty_states(), children: Vec::new() };
             for &Initial { index, ref state, print } in states {
                 batch.clear();
                 batch.push(print, is_wide, Origin { parent: 0, action: 0 });
@@ -233,7 +232,7 @@ impl<'a> Search<'a> {
         let waiting: Vec<_> = self.frontier.drain(..).chain(self.next.drain(..)).collect();
         let expander = &mut self.expanders[0];
         // It may still have the report of a piece that came after the limit.
-        expander.work.report = Report::new(self.found.claims.len(), self.found.any.action_kinds().len());
+        expander.work.report = self.found.empty_report();
         for piece in waiting {
             expander.load(piece);
             expander.judge_states(self.stepper, &self.found.round());

@@ -24,7 +24,7 @@ use serde::Serialize;
 pub struct Walks {
     /// Seed of all random choices.
     pub seed: u64,
-    /// Number of walks. With `None`, they continue until [`Options::timeout`] or an interruption.
+    /// Number of walks. With `None`, they continue until [`crate::Options::timeout`] or an interruption.
     pub count: Option<u64>,
     /// Maximum number of states in a walk, the initial one included.
     pub length: u64,

@@ -1,6 +1,6 @@
 //! The inner loops of the search: computes the states of a piece, judges them, and generates their successors.
 //!
-//! This is compiled for each model, so it holds only what runs once per state or step.
+//! This is compiled for each model, so everything that does not need the model's type is elsewhere.
 
 use crate::claims::{Claims, Evidence, StepClaim};
 use crate::crash::Question;
@@ -15,7 +15,7 @@ use proofmark_vocabulary::Describe;
 /// A model with its claims, and its type erased.
 pub(super) trait AnyStepper: Sync {
     /// Returns an empty vector for the model's states.
-    fn no_states(&self) -> Box<dyn States>;
+    fn empty_states(&self) -> Box<dyn States>;
 
     /// Replaces `states` with those of a piece, and judges them.
     fn judge_states(&self, piece: Piece, states: &mut dyn States, round: &Round<'_>, work: &mut Work);
@@ -44,7 +44,7 @@ struct Open<'a, D: Describe> {
 }
 
 impl<D: Describe> AnyStepper for Stepper<'_, D> {
-    fn no_states(&self) -> Box<dyn States> {
+    fn empty_states(&self) -> Box<dyn States> {
         Box::new(Vec::<D::State>::new())
     }
 

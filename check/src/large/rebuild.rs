@@ -103,7 +103,7 @@ impl Rebuilder {
         let common = Arc::new(Common { model, order, claims, initial: OnceLock::new() });
         let make = |_| {
             let trail = trail();
-            let expander = Expander::new(trail.stepper().no_states(), common.report(), RECENT);
+            let expander = Expander::new(trail.stepper().empty_states(), common.report(), RECENT);
             Self { common: Arc::clone(&common), trail, expander }
         };
         (0..count).map(make).collect()
@@ -120,7 +120,7 @@ impl Rebuilder {
         let stepper = self.trail.stepper();
         self.expander.load(piece.unwrap_or_else(|| Piece {
             first: 0,
-            parents: stepper.no_states(),
+            parents: stepper.empty_states(),
             children: Vec::new(),
         }));
         if task.has_steps {

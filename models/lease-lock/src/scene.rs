@@ -381,5 +381,5 @@ fn spent(s: &State) -> Value {
         ("delays", spent.delays),
     ];
     let some = fields.into_iter().filter(|(_, often)| *often > 0);
-    Value::fields(some.map(|(name, often)| (name.to_owned(), often.into())))
+    Value::fields(some.map(|(name, often)| (name, often.into())))
 }

@@ -338,7 +338,7 @@ pub(super) fn value(m: &LockService, s: &State) -> Value {
             fields.push(("operation", s.operation.get(c).into()));
             fields.push(("operation_has_seen_a_tick", s.aged.contains(c).into()));
         }
-        record(fields)
+        Value::fields(fields)
     };
     let master = |leases: Map<Option<u8>, u32>| Value::list(leases.values(m.clients));
     let newest = Value::record([
@@ -382,7 +382,7 @@ pub(super) fn value(m: &LockService, s: &State) -> Value {
         fields.push(("log", Value::list(s.log.iter().map(|value| format!("{:?}", super::Command::of_value(value))))));
         fields.push(("knew", Value::list(s.knew.values(usize::from(s.term)))));
     }
-    record(fields)
+    Value::fields(fields)
 }
 
 /// The committed state.
@@ -406,9 +406,5 @@ fn cell(m: &LockService, s: &State) -> Value {
     if m.checkpoints {
         fields.push(("checkpoints", Value::list((0..m.clients).map(|c| s.cell.checkpoints.get(c)))));
     }
-    record(fields)
-}
-
-fn record(fields: Vec<(&str, Value)>) -> Value {
     Value::fields(fields)
 }

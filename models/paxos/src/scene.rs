@@ -146,10 +146,10 @@ pub(super) fn state(m: &Paxos, s: &State) -> Value {
     });
     let places = || m.all_places().flat_map(|(b, slot)| m.all_values().map(move |v| (b, slot, v)));
     let triple = |(b, slot, v): (u8, usize, u8)| vec![("ballot", b.into()), ("slot", slot.into()), ("value", v.into())];
-    let accepts = places().filter(|&(b, slot, v)| m.is_proposed(s, b, slot, v)).map(|at| record(triple(at)));
+    let accepts = places().filter(|&(b, slot, v)| m.is_proposed(s, b, slot, v)).map(|at| Value::fields(triple(at)));
     let accepted = (0..m.servers).flat_map(|a| {
         let by = places().filter(move |&(b, slot, v)| m.is_accepted(s, a, b, slot, v));
-        by.map(move |at| record([vec![("acceptor", a.into())], triple(at)].concat()))
+        by.map(move |at| Value::fields([vec![("acceptor", a.into())], triple(at)].concat()))
     });
     let mut fields = vec![
         ("disk", of_each(&|a| of_record(m, s.disk[a]))),
@@ -175,10 +175,6 @@ pub(super) fn state(m: &Paxos, s: &State) -> Value {
         fields.push(("read", of_read(s)));
         fields.push(("stale", s.stale.into()));
     }
-    record(fields)
-}
-
-fn record(fields: Vec<(&str, Value)>) -> Value {
     Value::fields(fields)
 }
 
