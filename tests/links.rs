@@ -1,5 +1,7 @@
 //! The links of every system: sound code conforms, each mutant is detected, and recorded traces get the right verdict.
 
+mod verified;
+
 use proofmark::registry;
 use proofmark_harness::beside::BesideVerdict;
 use proofmark_harness::check::{Finding, Options};
@@ -12,7 +14,7 @@ use proofmark_harness::steps::REFINES;
 use proofmark_vocabulary::Profile;
 use proptest::prelude::*;
 use serde_json::Value;
-use std::{env, fs};
+use verified::has_verified;
 
 const SEEDS: u64 = 150;
 
@@ -32,16 +34,6 @@ fn sound_code_conforms() {
             assert!(kept.is_none(), "{place}");
         }
     }
-}
-
-/// Returns whether `verify` has passed in this checkout: `VERIFY_OUTPUT` then names a file with its output. The tests
-/// that repeat a part of `verify` rely on that run instead.
-fn has_verified() -> bool {
-    let Some(path) = env::var_os("VERIFY_OUTPUT") else { return false };
-    let output = fs::read_to_string(path).unwrap();
-    let has = |begin: &str| output.lines().any(|line| line.starts_with(begin));
-    assert!(has("mutants: ") && has("ok: all properties hold") && !output.contains("recorded: "), "{output}");
-    true
 }
 
 /// Each mutant of the code is reported by exactly the links and the evidence that it names.

@@ -2,6 +2,8 @@
 //! both engines, with symmetry reduction and on any number of threads. Models have their recorded counts in the one run
 //! of `verify` that `readme.rs` reads.
 
+mod verified;
+
 use proofmark::registry;
 use proofmark_harness::check::{Engine, Options};
 use proofmark_harness::judgement::{Judgement, Verdict};
@@ -39,7 +41,7 @@ fn every_bound_has_recorded_counts() {
 /// states than the recorded ones.
 #[test]
 fn large_clusters_have_their_recorded_counts() {
-    let has_verified = std::env::var_os("VERIFY_OUTPUT").is_some();
+    let has_verified = verified::has_verified();
     for system in registry().systems() {
         let row = &system.cluster;
         let takes_symmetry = |bound: &Bound| row.case(Some(bound.name), &[], None).unwrap().takes_symmetry();
