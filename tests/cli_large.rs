@@ -187,6 +187,7 @@ fn a_lost_host_is_an_error_and_the_search_continues_on_more_processes() {
         lost.errors
     );
     let resumed = run(here.path(), &format!("{EIGHT} --resume saved --processes 3"));
+    assert_eq!((resumed.code, &resumed.json["distinct"]), (Some(0), &1_745_408.into()), "{}", resumed.errors);
     assert_eq!(resumed.result(), run(here.path(), EIGHT).result());
     assert!(resumed.resource("resumed_states") >= 50_000);
 }

@@ -96,22 +96,20 @@ fn symmetry_visits_exactly_the_orbits() {
 
 #[test]
 fn engines_threads_and_symmetry_agree_at_small_bounds() {
-    let registry = registry();
-    let of_row = |row| ci_bounds(row).filter(|bound| is_small(bound)).map(move |bound| (row, bound));
-    let cases: Vec<_> = registry.rows_and_clusters().flat_map(of_row).collect();
-    let compare = |(row, bound): (&Row, &Bound)| {
-        let with = |options: Options| check(row, bound.name, &[], &options);
-        let one = Options { threads: 1, ..Options::default() };
-        let ours = with(one.clone());
-        has_recorded_counts(&ours, bound);
-        is_the_same(ours.clone(), with(Options { threads: 3, ..one.clone() }));
-        agrees_with_stateright(&ours, &with(Options { engine: Engine::Stateright, ..one.clone() }));
-        row.case(Some(bound.name), &[], None).unwrap().takes_symmetry().then(|| {
-            agrees_with_orbits(&ours, &with(Options { symmetry: true, ..one }));
-            row.name
-        })
-    };
-    let symmetric: BTreeSet<_> = cases.into_iter().filter_map(compare).collect();
+    let mut symmetric = BTreeSet::new();
+    for row in registry().rows_and_clusters() {
+        for bound in ci_bounds(row).filter(|bound| is_small(bound)) {
+            let with = |options: Options| check(row, bound.name, &[], &options);
+            let ours = with(Options { threads: 1, ..Options::default() });
+            has_recorded_counts(&ours, bound);
+            is_the_same(ours.clone(), with(Options { threads: 3, ..Options::default() }));
+            agrees_with_stateright(&ours, &with(Options { engine: Engine::Stateright, ..Options::default() }));
+            if row.case(Some(bound.name), &[], None).unwrap().takes_symmetry() {
+                agrees_with_orbits(&ours, &with(Options { symmetry: true, ..Options::default() }));
+                symmetric.insert(row.name);
+            }
+        }
+    }
     assert!(symmetric.contains("raft") && symmetric.contains("single-decree-paxos"), "{symmetric:?}");
 }
 
