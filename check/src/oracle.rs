@@ -11,8 +11,10 @@
 use super::any_model::{AnyAction, AnyModel, AnyState};
 use super::claims::{Claims, DEADLOCK, StepClaim};
 use super::fingerprint::{Fingerprinter, collision_probability};
-use super::order::Order;
+use super::found::Failed;
+use super::order::{Order, Unsteady};
 use super::outcome::{ActionCoverage, Counterexample, Finding, Outcome, PropertyOutcome};
+use super::panics::isolate;
 use super::path::Path;
 use super::{Cut, Fingerprint, Options, Progress, Watch};
 use crate::memory;
@@ -25,14 +27,14 @@ use std::time::{Duration, Instant};
 
 /// Runs Stateright's checker on the model.
 pub(super) fn check(
-    model: &AnyModel,
+    asked: (&AnyModel, Order),
     claims: Claims<AnyModel>,
     options: &Options,
     watch: &dyn Watch,
-) -> Result<Outcome, String> {
+) -> Result<Outcome, Failed> {
     refuse_what_it_lacks(&claims, options)?;
     let started = Instant::now();
-    let oracle = Oracle::new(model, claims);
+    let oracle = Oracle::new(asked, claims);
     let findings = Arc::clone(&oracle.findings);
     // A search that Stateright is told to limit by depth neither judges nor expands the states at the limit;
     // a limit of zero is none.
@@ -68,7 +70,7 @@ pub(super) fn check(
     // Its greatest depth is a race between its threads; that it left states alone is certain.
     let all_expanded = findings.expanded.load(Relaxed) == checker.unique_state_count() as u64;
     let cut = cut.or(options.max_depth.filter(|_| !all_expanded).map(Cut::Depth));
-    Ok(outcome(&checker, cut, started.elapsed()))
+    Ok(outcome(&checker, cut, started.elapsed())?)
 }
 
 fn refuse_what_it_lacks(claims: &Claims<AnyModel>, options: &Options) -> Result<(), String> {
@@ -102,6 +104,7 @@ fn limit_reached(progress: &Progress, findings: &Seen, options: &Options, watch:
 /// The model as Stateright sees it: its conditions are function pointers, so each claim is found by its number.
 struct Oracle {
     model: AnyModel,
+    order: Order,
     claims: Arc<Claims<AnyModel>>,
     findings: Arc<Seen>,
 }
@@ -124,7 +127,7 @@ impl Seen {
 }
 
 impl Oracle {
-    fn new(model: &AnyModel, claims: Claims<AnyModel>) -> Self {
+    fn new((model, order): (&AnyModel, Order), claims: Claims<AnyModel>) -> Self {
         let names = claims.list.iter().map(|claim| claim.name).chain([DEADLOCK]);
         let findings = Seen {
             stopped: AtomicBool::new(false),
@@ -133,7 +136,7 @@ impl Oracle {
             left_boundary: AtomicU64::new(0),
             expanded: AtomicU64::new(0),
         };
-        Self { model: model.clone(), claims: Arc::new(claims), findings: Arc::new(findings) }
+        Self { model: model.clone(), order, claims: Arc::new(claims), findings: Arc::new(findings) }
     }
 
     /// The first step from `state` that violates the claim of steps, with why.
@@ -143,7 +146,7 @@ impl Oracle {
         state: &AnyState,
     ) -> Option<(AnyAction, AnyState, Option<String>)> {
         let mut actions = Vec::new();
-        self.model.actions(state, &mut actions);
+        self.order.list(&self.model, state, &mut actions);
         actions.into_iter().find_map(|action| {
             let next = self.model.next_state(state, action.clone())?;
             let within = self.model.within_boundary(&next);
@@ -169,7 +172,7 @@ impl Model for Oracle {
     fn init_states(&self) -> Vec<Self::State> {
         let fingerprinter = Fingerprinter::new(Fingerprint::Bits64);
         let mut seen = HashSet::new();
-        let mut states = self.model.init_states();
+        let mut states = self.order.initial(&self.model);
         states.retain(|state| self.model.within_boundary(state) && seen.insert(fingerprinter.print(state).low));
         for state in &states {
             for (claim, divergence) in self.claims.initial_divergences(state) {
@@ -177,7 +180,7 @@ impl Model for Oracle {
                 let path = Path::of(vec![(None, state.clone())]);
                 let told = self.claims.told(claim);
                 first.get_or_init(|| {
-                    let shown = path.shows((&self.model, Order::Listed), told, None, Some(divergence));
+                    let shown = path.shows((&self.model, self.order), told, None, Some(divergence));
                     shown.unwrap_or_else(|unsteady| unsteady.give_up())
                 });
                 violated.store(true, Relaxed);
@@ -191,7 +194,7 @@ impl Model for Oracle {
             return;
         }
         self.findings.expanded.fetch_add(1, Relaxed);
-        self.model.actions(state, actions);
+        self.order.list(&self.model, state, actions);
     }
 
     fn next_state(&self, state: &Self::State, action: Self::Action) -> Option<Self::State> {
@@ -260,30 +263,29 @@ const CONDITIONS: usize = 40;
 /// No claim is named so: Stateright knows a property by its name.
 const NEVER_DISCOVERED: &str = "\0every state is explored";
 
-fn outcome(checker: &impl Checker<Oracle>, cut: Option<Cut>, elapsed: Duration) -> Outcome {
+fn outcome(checker: &impl Checker<Oracle>, cut: Option<Cut>, elapsed: Duration) -> Result<Outcome, Unsteady> {
     let oracle = checker.model();
     let seen = &oracle.findings;
     let generated: Vec<_> = seen.generated.iter().map(|count| count.load(Relaxed)).collect();
     let left_boundary = seen.left_boundary.load(Relaxed);
     // Paths are rebuilt by asking the model, which must answer again.
     seen.stopped.store(false, Relaxed);
-    let mut discoveries = checker.discoveries();
+    // Stateright follows the indices of the actions, and panics if one is missing.
+    let mut discoveries = isolate(|| checker.discoveries()).map_err(|_| Unsteady::new("an action is missing"))?;
     let named = (0..oracle.claims.len()).map(|at| (at, oracle.claims.told(at)));
-    let properties = named.map(|(at, (name, kind))| PropertyOutcome {
-        name: name.to_owned(),
-        kind,
-        finding: finding(oracle, at, &mut discoveries, cut.is_none()),
+    let properties = named.map(|(at, (name, kind))| {
+        let finding = finding(oracle, at, &mut discoveries, cut.is_none())?;
         // The oracle asks for a step only whether it strays, and counts no witnesses.
-        witnessed: Vec::new(),
+        Ok(PropertyOutcome { name: name.to_owned(), kind, finding, witnessed: Vec::new() })
     });
-    let properties = properties.collect();
+    let properties = properties.collect::<Result<_, _>>()?;
     let switched_off = oracle.model.switched_off();
     let kinds = oracle.model.action_kinds().iter().zip(generated);
     let distinct = checker.unique_state_count() as u64;
     let initial = oracle.model.init_states();
     let repeated =
         initial.iter().filter(|state| oracle.model.within_boundary(state)).count() - oracle.init_states().len();
-    Outcome {
+    Ok(Outcome {
         properties,
         cut,
         generated: (checker.state_count() + repeated) as u64,
@@ -301,7 +303,7 @@ fn outcome(checker: &impl Checker<Oracle>, cut: Option<Cut>, elapsed: Duration) 
                 switched_off: switched_off.contains(&name),
             })
             .collect(),
-    }
+    })
 }
 
 fn finding(
@@ -309,27 +311,36 @@ fn finding(
     at: usize,
     discoveries: &mut HashMap<&'static str, stateright::Path<AnyState, AnyAction>>,
     exhaustive: bool,
-) -> Finding {
+) -> Result<Finding, Unsteady> {
     let (name, initial, _) = &oracle.findings.violations[at];
     let formula = oracle.claims.list.get(at).map(|claim| &claim.formula);
     if formula.is_some_and(Formula::needs_graph) {
-        return Finding::Unknown;
+        return Ok(Finding::Unknown);
     }
     let is_can = matches!(formula, Some(Formula::Can(_)));
-    match (initial.get(), discoveries.remove(name)) {
+    Ok(match (initial.get(), discoveries.remove(name)) {
         (Some(found), _) => Finding::Violated(Box::new(found.clone())),
         (None, Some(_)) if is_can => Finding::Holds,
-        (None, Some(path)) => Finding::Violated(Box::new(shown(oracle, at, path))),
+        (None, Some(path)) => Finding::Violated(Box::new(shown(oracle, at, path)?)),
         (None, None) if !exhaustive => Finding::Unknown,
         (None, None) if is_can => Finding::Unmet,
         (None, None) => Finding::Holds,
-    }
+    })
 }
 
 /// The path to where the claim fails; for a claim of steps, with the step that violates it.
-fn shown(oracle: &Oracle, at: usize, found: stateright::Path<AnyState, AnyAction>) -> Counterexample {
+fn shown(oracle: &Oracle, at: usize, found: stateright::Path<AnyState, AnyAction>) -> Result<Counterexample, Unsteady> {
+    let found = found.into_vec();
+    // Stateright does not check that the action of an index is enabled and stays within the boundary.
+    let leads_on = |(state, action): &(AnyState, Option<AnyAction>)| {
+        let next = action.clone().map(|action| oracle.model.next_state(state, action));
+        next.is_none_or(|next| next.is_some_and(|next| oracle.model.within_boundary(&next)))
+    };
+    if !found.iter().all(leads_on) {
+        return Err(Unsteady::new("an action is no longer enabled"));
+    }
     let mut led = None;
-    let steps = found.into_vec().into_iter().map(|(state, next)| (std::mem::replace(&mut led, next), state));
+    let steps = found.into_iter().map(|(state, next)| (std::mem::replace(&mut led, next), state));
     let mut path = Path::of(steps.collect());
     let mut explanation = None;
     if let Some((action, next, why)) = oracle.claims.of_step(at).and_then(|claim| oracle.straying(&claim, path.last()))
@@ -337,6 +348,5 @@ fn shown(oracle: &Oracle, at: usize, found: stateright::Path<AnyState, AnyAction
         path.push(action, next);
         explanation = why;
     }
-    let shown = path.shows((&oracle.model, Order::Listed), oracle.claims.told(at), None, explanation);
-    shown.unwrap_or_else(|unsteady| unsteady.give_up())
+    path.shows((&oracle.model, oracle.order), oracle.claims.told(at), None, explanation)
 }

@@ -360,3 +360,40 @@ fn a_model_that_is_no_function_gets_no_verdict() {
         assert_eq!(told.strip_prefix(expected), Some(said), "{how:?}");
     }
 }
+
+/// Adds 1 to 20, of which only 7 and 9 are enabled. It lists them in another order each time.
+struct Rotating(AtomicU64);
+
+impl Model for Rotating {
+    type State = u64;
+    type Action = u64;
+
+    fn init_states(&self) -> Vec<u64> {
+        vec![0]
+    }
+
+    fn actions(&self, _: &u64, actions: &mut Vec<u64>) {
+        let first = self.0.fetch_add(1, Relaxed);
+        actions.extend((first..first + 20).map(|by| by % 20 + 1));
+    }
+
+    fn next_state(&self, &sum: &u64, by: u64) -> Option<u64> {
+        (sum < 40 && matches!(by, 7 | 9)).then_some(sum + by)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("never 27", |_, &sum| sum != 27)]
+    }
+}
+
+/// Stateright rebuilds a trace from the indices of its actions.
+#[test]
+fn both_engines_show_the_trace_of_a_model_whose_actions_change_their_order() {
+    for engine in [Engine::Native, Engine::Stateright] {
+        let model = Arc::new(Plain(Rotating(AtomicU64::new(0))));
+        let outcome = check(&model, |_| true, &Options { engine, ..one_thread() }, &()).unwrap();
+        let steps = &property(&outcome, "never 27").counterexample().expect("9 + 9 + 9 is 27").steps;
+        let actions: Vec<_> = steps.iter().filter_map(|step| step.action.as_deref()).collect();
+        assert_eq!(actions, ["9", "9", "9"], "{engine:?}");
+    }
+}
