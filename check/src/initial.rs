@@ -1,10 +1,11 @@
 //! The initial states of a search.
 
-use crate::any_model::AnyState;
+use crate::any_model::{AnyModel, AnyState};
 use crate::claims::Evidence;
 use crate::crash::Crash;
 use crate::fingerprint::Print;
 use crate::found::Found;
+use crate::order::Order;
 use crate::panics::isolate;
 use crate::stepper::print;
 use proofmark_vocabulary::Model;
@@ -21,31 +22,44 @@ pub(super) struct Initial {
 /// Returns the distinct initial states within the boundary, up to the limit on states. Counts them as generated, and
 /// judges the refinements in them.
 pub(super) fn initial_states(found: &mut Found<'_>) -> Result<Vec<Initial>, Crash> {
-    let (model, order) = (found.any, found.order);
-    let states = isolate(|| order.initial(model));
-    let states = states.map_err(|panic| Crash::during("listing the initial states", panic))?;
+    let asked = (found.any, found.order);
+    let states = within_boundary(asked)?;
+    found.tally.generated += states.len() as u64;
     let limit = found.options.max_states.unwrap_or(u64::MAX).max(1);
-    let (mut prints, mut distinct) = (HashSet::new(), Vec::new());
-    for (index, state) in states.into_iter().enumerate() {
-        let examined = isolate(|| {
-            if !model.within_boundary(&state) {
-                return;
-            }
-            found.tally.generated += 1;
-            let number = distinct.len() as u64;
-            if number >= limit {
-                return;
-            }
-            let print = print(model, &found.round(), &state);
-            if !prints.insert(print) {
-                return;
-            }
-            for (claim, divergence) in found.claims.initial_divergences(&state) {
+    let (round, mut prints, mut distinct) = (found.round(), HashSet::new(), Vec::new());
+    for (index, state) in states {
+        if distinct.len() as u64 >= limit {
+            break;
+        }
+        let print = examine(asked, index, || print(found.any, &round, &state))?;
+        if prints.insert(print) {
+            distinct.push(Initial { index, state, print });
+        }
+    }
+    for (number, Initial { index, state, .. }) in (0..).zip(&distinct) {
+        examine(asked, *index, || {
+            for (claim, divergence) in found.claims.initial_divergences(state) {
                 found.findings.offer(claim, || Evidence::State(number, Some(divergence)));
             }
-            distinct.push(Initial { index, state, print });
-        });
-        examined.map_err(|panic| Crash::in_initial_state((model, order), index, panic))?;
+        })?;
     }
     Ok(distinct)
+}
+
+/// Returns the initial states within the boundary, each with its index among all initial states.
+pub(super) fn within_boundary((model, order): (&AnyModel, Order)) -> Result<Vec<(usize, AnyState)>, Crash> {
+    let states = isolate(|| order.initial(model));
+    let states = states.map_err(|panic| Crash::during("listing the initial states", panic))?;
+    let mut within = Vec::new();
+    for (index, state) in states.into_iter().enumerate() {
+        if examine((model, order), index, || model.within_boundary(&state))? {
+            within.push((index, state));
+        }
+    }
+    Ok(within)
+}
+
+/// Asks the model about the initial state with this index.
+fn examine<T>(asked: (&AnyModel, Order), index: usize, ask: impl FnOnce() -> T) -> Result<T, Crash> {
+    isolate(ask).map_err(|panic| Crash::in_initial_state(asked, index, panic))
 }

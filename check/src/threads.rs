@@ -25,8 +25,16 @@ pub(super) fn each<T: Send>(spread: bool, items: &mut [T], work: &(dyn Fn(usize,
 
 /// Returns the results of `work` in the order of the items. It runs on the pool if there is one.
 pub(super) fn map<T: Send, R: Send>(pool: Option<&ThreadPool>, items: Vec<T>, work: impl Fn(T) -> R + Sync) -> Vec<R> {
+    let mut slots: Vec<_> = items.into_iter().map(|item| (Some(item), None)).collect();
+    let work = &work;
+    run(pool, slots.iter_mut().map(|(item, result)| Box::new(move || *result = item.take().map(work)) as _).collect());
+    slots.into_iter().filter_map(|(_, result)| result).collect()
+}
+
+/// Runs jobs whose types are erased, so that rayon's iterators are compiled once.
+fn run(pool: Option<&ThreadPool>, jobs: Vec<Box<dyn FnOnce() + Send + '_>>) {
     match pool {
-        Some(pool) => pool.install(|| items.into_par_iter().map(&work).collect()),
-        None => items.into_iter().map(work).collect(),
+        Some(pool) => pool.install(|| jobs.into_par_iter().for_each(|job| job())),
+        None => jobs.into_iter().for_each(|job| job()),
     }
 }

@@ -14,9 +14,9 @@ use crate::order::Order;
 use crate::panics::isolate;
 use crate::{
     ActionCoverage, AnyModel, AnyState, Cut, Details, Finding, Options, Outcome, Progress, PropertyOutcome, Watch,
-    memory, threads,
+    initial, memory, threads,
 };
-use proofmark_vocabulary::{Describe, Model};
+use proofmark_vocabulary::Describe;
 use rayon::ThreadPool;
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -78,13 +78,8 @@ pub fn simulate(
 
 /// Returns the initial states within the boundary.
 fn initial_states(model: &AnyModel, order: Order) -> Vec<AnyState> {
-    let states = isolate(|| order.initial(model));
-    let states = states.unwrap_or_else(|panic| Crash::during("listing the initial states", panic).pass_on());
-    let within = states.into_iter().enumerate().filter(|(at, state)| {
-        isolate(|| model.within_boundary(state))
-            .unwrap_or_else(|panic| Crash::in_initial_state((model, order), *at, panic).pass_on())
-    });
-    within.map(|(_, state)| state).collect()
+    let states = initial::within_boundary((model, order)).unwrap_or_else(|crash| crash.pass_on());
+    states.into_iter().map(|(_, state)| state).collect()
 }
 
 /// Returns an order of actions in which a seed gives the same walks on every run. It is the model's own, unless a few
