@@ -295,13 +295,17 @@ pub fn linearize<S: Sequential>(
         }
         open = undecided;
     }
-    Linearizability::Linearizable(merged(history, orders))
+    Linearizability::Linearizable(merged(orders, &|id| history.operations[id.0].invoked))
 }
 
 /// The operations by the part that they concern, in the order of the first operation of each.
 fn parts<S: Sequential>(spec: &S, history: &History<S::Operation, S::Response>) -> Vec<Vec<usize>> {
     let part_of: Option<Vec<Part>> = history.operations.iter().map(|told| spec.part(&told.asked)).collect();
-    let Some(part_of) = part_of else { return vec![(0..history.len()).collect()] };
+    part_of.map_or_else(|| vec![(0..history.len()).collect()], grouped)
+}
+
+/// Returns the indices of equal parts.
+fn grouped(part_of: Vec<Part>) -> Vec<Vec<usize>> {
     let mut known: HashMap<Part, usize, FixedState> = HashMap::default();
     let mut parts: Vec<Vec<usize>> = Vec::new();
     for (operation, part) in part_of.into_iter().enumerate() {
@@ -318,7 +322,7 @@ fn parts<S: Sequential>(spec: &S, history: &History<S::Operation, S::Response>) 
 ///
 /// An operation takes effect at the latest invocation of those before it in its part and its own. That is before it is
 /// answered, since nothing before it was invoked later; and no two operations of different parts share one.
-fn merged<O, R>(history: &History<O, R>, mut orders: Vec<Vec<OperationId>>) -> Vec<OperationId> {
+fn merged(mut orders: Vec<Vec<OperationId>>, invoked: &dyn Fn(OperationId) -> usize) -> Vec<OperationId> {
     if orders.len() == 1 {
         return orders.swap_remove(0);
     }
@@ -326,7 +330,7 @@ fn merged<O, R>(history: &History<O, R>, mut orders: Vec<Vec<OperationId>>) -> V
     for order in orders {
         let mut latest = 0;
         placed.extend(order.into_iter().map(|id| {
-            latest = latest.max(history.operations[id.0].invoked);
+            latest = latest.max(invoked(id));
             (latest, id)
         }));
     }

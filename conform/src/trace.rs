@@ -24,7 +24,7 @@ pub(crate) use read::{read_lines, settings};
 pub use validate::{Allowed, Difference, Explained, Strayed, Validated, explain, validate};
 
 use crate::cluster::{Envelope, Event, Member};
-use crate::mapping::{Mapping, MessageOf, SpecState, initial};
+use crate::mapping::{Field, Mapping, MessageOf, SpecState, initial};
 use proofmark_check::saved::hex;
 use proofmark_core::{Core, NodeId};
 use proofmark_vocabulary::{Constants, Describe, Value};
@@ -138,22 +138,27 @@ impl<'a, M: Mapping> Recorder<'a, M> {
 
     /// A crash or a restart concerns every instance; another event those that it names.
     fn concerned(&self, event: &Event<M::Core>, sent: &[Envelope<MessageOf<M>>]) -> BTreeSet<M::Instance> {
+        let mut concerned = BTreeSet::new();
         match event {
             Event::Crash(_) | Event::Restart(_) | Event::Torn { .. } => {
-                self.said.keys().cloned().chain(self.mapping.only()).collect()
+                concerned.extend(self.said.keys().cloned().chain(self.mapping.only()));
             }
-            _ => named(self.mapping, event, sent).collect(),
+            _ => concerned.extend(named(self.mapping, event, sent)),
         }
+        concerned
     }
 
     fn of_instance(&self, instance: M::Instance, node: NodeId, member: &Member<M::Core>) -> OfInstance<M::Instance> {
         let mut state = self.said.get(&instance).cloned().unwrap_or_else(|| initial(self.mapping));
         self.mapping.holds(&mut state, &instance, node, member);
         let value = self.mapping.spec().value(&state);
-        let fields = self.mapping.fields(node);
-        let fields = fields.iter().filter_map(|field| Some((field.name(), field.of(&value)?))).collect();
-        OfInstance { instance, fields }
+        OfInstance { instance, fields: values_of(&self.mapping.fields(node), &value) }
     }
+}
+
+/// Returns the values of some fields of a state, by name.
+fn values_of(fields: &[Field], state: &Value) -> BTreeMap<String, Value> {
+    fields.iter().filter_map(|field| Some((field.name(), field.of(state)?))).collect()
 }
 
 /// The instances that an event and what was sent in answer name.
@@ -172,7 +177,9 @@ fn named<M: Mapping>(
 
 /// The whole text of a trace.
 pub fn write<C: Core, I: Serialize>(header: &Header, lines: &[Line<C, I>]) -> String {
-    write_lines(header, lines, lines.iter().map(|line| (line.node, line.seq + 1)).collect())
+    let mut nodes = BTreeMap::new();
+    nodes.extend(lines.iter().map(|line| (line.node, line.seq + 1)));
+    write_lines(header, lines, nodes)
 }
 
 /// The whole text of a trace. `nodes` says how many events each node has recorded.

@@ -2,7 +2,7 @@
 
 use super::search::{Piece, Search};
 use super::{Event, History, Linearizability, OperationId, Sequential, Stuck, linearize, parts};
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 
 /// A history that is not linearizable, made of operations of a longer one.
 #[derive(Clone, Debug)]
@@ -40,12 +40,8 @@ where
     let Linearizability::NotLinearizable { stuck } = linearize(spec, history, budget) else { return None };
     let part = parts(spec, history).into_iter().find(|part| part.contains(&stuck.overdue.index()))?;
     let pieces: Vec<_> = part.iter().map(|&operation| Piece::of(history, operation)).collect();
-    let mut judge = Judge { spec, history, budget };
-    let kept = match until_it_fails(&mut judge, &pieces) {
-        Some((pieces, culprit)) => Case { judge, pieces, culprit }.fewest(),
-        None => part.into_iter().collect(),
-    };
-    let operations: Vec<_> = kept.into_iter().map(OperationId).collect();
+    let search = &|pieces, budget: &mut u64| Search::new(spec, history, pieces).run(budget);
+    let operations = fewest(Judge { search, budget }, &pieces);
     let history = history.only(&operations);
     // What was shown of it was shown without the answers that came after the culprit's: with these, less is possible.
     match linearize(spec, &history, budget) {
@@ -54,22 +50,29 @@ where
     }
 }
 
+/// Returns the operations that show why the pieces have no order.
+fn fewest(mut judge: Judge<'_>, pieces: &[Piece]) -> Vec<OperationId> {
+    match until_it_fails(&mut judge, pieces) {
+        Some((pieces, culprit)) => Case { judge, pieces, culprit }.fewest().into_iter().map(OperationId).collect(),
+        None => pieces.iter().map(|piece| OperationId(piece.operation)).collect(),
+    }
+}
+
 /// Judges pieces of a history, within a budget for all of them.
-struct Judge<'a, S: Sequential> {
-    spec: &'a S,
-    history: &'a History<S::Operation, S::Response>,
+struct Judge<'a> {
+    search: &'a dyn Fn(Vec<Piece>, &mut u64) -> Option<bool>,
     budget: u64,
 }
 
-impl<S: Sequential> Judge<'_, S> {
+impl Judge<'_> {
     /// Whether they have an order, if that becomes known.
     fn orders(&mut self, pieces: Vec<Piece>) -> Option<bool> {
-        Search::new(self.spec, self.history, pieces).run(&mut self.budget)
+        (self.search)(pieces, &mut self.budget)
     }
 }
 
 /// The history up to the first response with which it is not linearizable, and the operation that was answered so.
-fn until_it_fails<S: Sequential>(judge: &mut Judge<'_, S>, pieces: &[Piece]) -> Option<(Vec<Piece>, usize)> {
+fn until_it_fails(judge: &mut Judge<'_>, pieces: &[Piece]) -> Option<(Vec<Piece>, usize)> {
     let until = |end: usize| -> Vec<Piece> {
         let begun = pieces.iter().filter(|piece| piece.invoked <= end);
         begun.map(|piece| Piece { answered: piece.answered.filter(|&at| at <= end), ..*piece }).collect()
@@ -88,13 +91,13 @@ fn until_it_fails<S: Sequential>(judge: &mut Judge<'_, S>, pieces: &[Piece]) -> 
 }
 
 /// A history that just became one that cannot be ordered.
-struct Case<'a, S: Sequential> {
-    judge: Judge<'a, S>,
+struct Case<'a> {
+    judge: Judge<'a>,
     pieces: Vec<Piece>,
     culprit: usize,
 }
 
-impl<S: Sequential> Case<'_, S> {
+impl Case<'_> {
     /// The culprit and what shows why there is no order.
     fn fewest(&mut self) -> BTreeSet<usize> {
         let all = self.pieces.iter().map(|piece| piece.operation);
@@ -170,12 +173,16 @@ impl<S: Sequential> Case<'_, S> {
 impl<O: Clone, R: Clone> History<O, R> {
     /// What these operations make alone.
     pub(super) fn only(&self, operations: &[OperationId]) -> Self {
-        let mut names: HashMap<OperationId, Option<OperationId>> = operations.iter().map(|&id| (id, None)).collect();
+        // For each operation that is kept: its new ID, once it is invoked.
+        let mut names: Vec<Option<Option<OperationId>>> = vec![None; self.len()];
+        for id in operations {
+            names[id.0] = Some(None);
+        }
         let mut only = Self::new();
         for event in self.events() {
             let (Event::Invoked(id) | Event::Answered(id)) = event;
             let told = &self.operations[id.0];
-            match (names.get_mut(&id), told.response()) {
+            match (&mut names[id.0], told.response()) {
                 (Some(name @ None), _) => *name = Some(only.ask(told.client, told.asked.clone())),
                 (Some(Some(name)), Some(response)) => drop(only.respond(*name, response.clone())),
                 _ => {}

@@ -127,7 +127,7 @@ impl<'a, S: Sequential> Search<'a, S> {
         };
         // What reads and need not happen makes no difference.
         pieces.retain(|piece| piece.is_owed() || !only_reads(piece));
-        pieces.sort_by_key(|piece| piece.invoked);
+        sort_by_invocation(&mut pieces);
         let reads = pieces.iter().map(only_reads).collect();
         let plan = Plan::of(&pieces);
         let mut search = Self {
@@ -388,6 +388,10 @@ impl<'a, S: Sequential> Search<'a, S> {
         let deadline = self.deadline()?;
         (self.pieces.get(piece)?.invoked < deadline).then_some(piece)
     }
+}
+
+fn sort_by_invocation(pieces: &mut [Piece]) {
+    pieces.sort_by_key(|piece| piece.invoked);
 }
 
 /// What is known of the pieces before the search.

@@ -40,6 +40,12 @@ impl<T> Agenda<T> {
         self.order.first()
     }
 
+    /// Removes the first entry, and returns it with its time.
+    pub(super) fn pop(&mut self) -> Option<(u64, T)> {
+        let (at, slot) = self.order.pop()?;
+        Some((at, self.slots[slot].take()?))
+    }
+
     pub(super) fn remove(&mut self, place: Place) -> Option<T> {
         self.slots[self.order.remove(place)?].take()
     }
@@ -67,6 +73,12 @@ impl Order {
         self.slots.keys().next().copied()
     }
 
+    fn pop(&mut self) -> Option<(u64, usize)> {
+        let ((at, _), slot) = self.slots.pop_first()?;
+        self.free.push(slot);
+        Some((at, slot))
+    }
+
     fn remove(&mut self, place: Place) -> Option<usize> {
         self.slots.remove(&place).inspect(|&slot| self.free.push(slot))
     }
@@ -89,7 +101,7 @@ mod tests {
         agenda.enter(5, 'e');
         assert_eq!(agenda.remove(places[1]), None);
         agenda.cancel(|&entry| entry == 'c');
-        let left: String = std::iter::from_fn(|| agenda.remove(agenda.first()?)).collect();
+        let left: String = std::iter::from_fn(|| Some(agenda.pop()?.1)).collect();
         assert_eq!(left, "dae");
     }
 }

@@ -105,9 +105,9 @@ impl<'a, S: System> Schedule<'a, S> {
 
     /// What is due next; then it is that moment.
     pub(super) fn next(&mut self) -> Option<Due<S::Core>> {
-        let place = self.agenda.first()?;
-        self.now = place.0;
-        self.agenda.remove(place)
+        let (at, due) = self.agenda.pop()?;
+        self.now = at;
+        Some(due)
     }
 
     /// Does what is due: an event of the cluster, or something around it.

@@ -6,10 +6,12 @@ use proofmark_check::saved::Saved;
 use proofmark_core::NodeId;
 use proofmark_input::Kind;
 use proofmark_input::excerpt::{Wrong, describe, first_of, offset, place_of};
+use proofmark_vocabulary::Value;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json};
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::ops::Range;
 
 /// Returns the first line of a trace, before its system is known.
@@ -189,19 +191,30 @@ fn truncated(text: &str) -> Wrong {
 
 /// Whether a line has exactly the fields that its node decides.
 fn names_fields<M: Mapping>(mapping: &M, line: &LineOf<M>) -> Result<(), String> {
-    let expected: BTreeSet<_> = mapping.fields(line.node).iter().map(Field::name).collect();
+    let fields = mapping.fields(line.node);
     for of in &line.instances {
-        let found: BTreeSet<_> = of.fields.keys().cloned().collect();
-        let list = || expected.iter().cloned().collect::<Vec<_>>().join(", ");
-        if let Some(stray) = found.difference(&expected).next() {
-            return Err(format!("unknown field `{stray}` of {}: node {} has {}", of.instance, line.node, list()));
-        }
-        if let Some(missing) = expected.difference(&found).next() {
-            return Err(format!("missing field `{missing}` of {}: node {} has {}", of.instance, line.node, list()));
-        }
+        has_fields(&of.fields, &fields, &of.instance, line.node)?;
     }
     if line.event.node() != line.node {
         return Err(format!("field `node`: this is an event of node {}", line.event.node()));
+    }
+    Ok(())
+}
+
+/// Says which field of an instance is unknown or missing, if any.
+fn has_fields(
+    found: &BTreeMap<String, Value>,
+    expected: &[Field],
+    instance: &dyn Display,
+    node: NodeId,
+) -> Result<(), String> {
+    let expected: BTreeSet<_> = expected.iter().map(Field::name).collect();
+    let list = || expected.iter().cloned().collect::<Vec<_>>().join(", ");
+    if let Some(stray) = found.keys().find(|name| !expected.contains(*name)) {
+        return Err(format!("unknown field `{stray}` of {instance}: node {node} has {}", list()));
+    }
+    if let Some(missing) = expected.iter().find(|name| !found.contains_key(*name)) {
+        return Err(format!("missing field `{missing}` of {instance}: node {node} has {}", list()));
     }
     Ok(())
 }

@@ -158,7 +158,7 @@ fn follow<M: Mapping>(
         followed: BTreeMap::new(),
         down: BTreeSet::new(),
         sent: BTreeSet::new(),
-        gaps: Gaps::of::<M>(lines, nodes),
+        gaps: Gaps::of(&lines.iter().map(|line| (line.node, line.seq)).collect::<Vec<_>>(), nodes),
         seqs: BTreeMap::new(),
         found: Validated::default(),
         cut: false,
@@ -198,16 +198,17 @@ struct Followed<M: Mapping> {
 struct Gaps(BTreeMap<NodeId, Vec<RangeInclusive<usize>>>);
 
 impl Gaps {
-    fn of<M: Mapping>(lines: &[LineOf<M>], nodes: &BTreeMap<NodeId, u64>) -> Self {
+    /// `lines` has the node and the number of each line.
+    fn of(lines: &[(NodeId, u64)], nodes: &BTreeMap<NodeId, u64>) -> Self {
         let mut due: BTreeMap<NodeId, (usize, u64)> = BTreeMap::new();
         let mut gaps = Self::default();
         let mut lost = |node, among| gaps.0.entry(node).or_default().push(among);
-        for (at, line) in lines.iter().enumerate() {
-            let (from, seq) = due.get(&line.node).copied().unwrap_or_default();
-            if line.seq > seq {
-                lost(line.node, from..=at);
+        for (at, &(node, seq)) in lines.iter().enumerate() {
+            let (from, expected) = due.get(&node).copied().unwrap_or_default();
+            if seq > expected {
+                lost(node, from..=at);
             }
-            due.insert(line.node, (at + 1, line.seq.saturating_add(1)));
+            due.insert(node, (at + 1, seq.saturating_add(1)));
         }
         for (&node, &recorded) in nodes {
             let (from, seq) = due.get(&node).copied().unwrap_or_default();
@@ -216,6 +217,11 @@ impl Gaps {
             }
         }
         gaps
+    }
+
+    /// Returns the nodes that may have lost lines between two events.
+    fn nodes_between(&self, since: usize, at: usize) -> Vec<NodeId> {
+        self.0.keys().copied().filter(|&node| self.is_between(node, since, at)).collect()
     }
 
     /// Whether a node may have lost lines between two events.
@@ -235,7 +241,8 @@ impl<M: Mapping> Validator<'_, M> {
             self.down.remove(&line.node);
         }
         let of_all = matches!(line.event, Event::Crash(_) | Event::Restart(_) | Event::Torn { .. });
-        let mut concerned: BTreeSet<M::Instance> = line.instances.iter().map(|of| of.instance.clone()).collect();
+        let mut concerned = BTreeSet::new();
+        concerned.extend(line.instances.iter().map(|of| of.instance.clone()));
         concerned.extend(named(self.mapping, &line.event, &line.sent));
         if of_all {
             concerned.extend(self.followed.keys().cloned());
@@ -284,8 +291,7 @@ impl<M: Mapping> Validator<'_, M> {
 
     fn follow_instance(&mut self, at: usize, line: &LineOf<M>, instance: &M::Instance) -> Result<(), Box<Strayed>> {
         let Followed { states, since } = self.followed.remove(instance).unwrap_or_else(|| self.begun(at));
-        let lossy: BTreeSet<_> =
-            self.gaps.0.keys().copied().filter(|&node| self.gaps.is_between(node, since, at)).collect();
+        let lossy = self.gaps.nodes_between(since, at);
         let states = if lossy.is_empty() { states } else { self.closure(states, &lossy) };
 
         let ways = explanations(self.mapping, &line.event);
@@ -318,7 +324,9 @@ impl<M: Mapping> Validator<'_, M> {
                 }
             }
         }
-        let Some(way) = explained else { return Err(strayed::<M>(at, line, instance, near, !self.cut)) };
+        let Some(way) = explained else {
+            return Err(strayed(at, line.event.in_words(), instance.to_string(), near, !self.cut));
+        };
         let actions = self.explained.is_some().then(|| self.words(way));
         if let (Some(explained), Some(actions), Some(state)) = (&mut self.explained, actions, next.first()) {
             let value = self.mapping.spec().value(state);
@@ -356,7 +364,7 @@ impl<M: Mapping> Validator<'_, M> {
     }
 
     /// The states that actions of these nodes lead to.
-    fn closure(&mut self, states: Vec<SpecState<M>>, nodes: &BTreeSet<NodeId>) -> Vec<SpecState<M>> {
+    fn closure(&mut self, states: Vec<SpecState<M>>, nodes: &[NodeId]) -> Vec<SpecState<M>> {
         let mut states: Distinct<_> = states.into_iter().collect();
         let (spec, mut at, mut actions) = (self.mapping.spec(), 0, Vec::new());
         while let Some(state) = states.all().get(at).cloned().filter(|_| states.all().len() < CLOSURE) {
@@ -421,13 +429,7 @@ impl<M: Mapping> Validator<'_, M> {
     }
 }
 
-fn strayed<M: Mapping>(
-    at: usize,
-    line: &LineOf<M>,
-    instance: &M::Instance,
-    mut near: Vec<Allowed>,
-    certain: bool,
-) -> Box<Strayed> {
+fn strayed(at: usize, event: String, instance: String, mut near: Vec<Allowed>, certain: bool) -> Box<Strayed> {
     near.sort_by_key(|near| near.differences.len());
     let evidence = near.first().and_then(|near| near.differences.first()).map(|difference| difference.variable.clone());
     let text = |near: &Allowed| {
@@ -446,8 +448,8 @@ fn strayed<M: Mapping>(
     Box::new(Strayed {
         certain,
         at,
-        event: line.event.in_words(),
-        instance: Some(instance.to_string()),
+        event,
+        instance: Some(instance),
         evidence: evidence.unwrap_or_else(|| "state".to_owned()),
         nearest,
         allowed: near,
