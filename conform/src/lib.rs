@@ -15,6 +15,7 @@
 
 pub mod beside;
 pub mod cluster;
+mod counts;
 pub mod cover;
 pub mod explain;
 pub mod history;

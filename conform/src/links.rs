@@ -16,6 +16,7 @@ pub(crate) use runs::options;
 pub use runs::{Linkage, Links, Plan};
 pub use seeds::judge_seeds;
 pub(crate) use shrink::fewer;
+pub(crate) use tally::{Judged, Seeds, Shrunk};
 
 use crate::cluster::{Cluster, Envelope, Event, Member, State, System};
 use crate::history::{

@@ -1,5 +1,6 @@
 //! Conformance: whether code does what its model says, as told by the links.
 
+use crate::counts::Counts;
 use crate::history::Drawing;
 use crate::interleave::{self, CaseResult};
 use crate::links::Link;
@@ -121,7 +122,8 @@ impl Conformance {
         seen: BTreeMap<&'static str, u64>,
         expects_all: bool,
     ) {
-        self.witnessed = kinds.iter().map(|&kind| (kind, 0)).chain(seen).collect();
+        self.witnessed = Counts::of_kinds(kinds).0;
+        self.witnessed.extend(seen);
         let silent = self.witnessed.iter().filter(|(_, times)| expects_all && **times == 0);
         self.unwitnessed = silent.map(|(&kind, _)| kind).collect();
     }

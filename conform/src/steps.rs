@@ -24,7 +24,6 @@ mod node;
 mod nodes;
 mod runs;
 mod scenario;
-mod seeds;
 mod shared;
 mod trace;
 

@@ -8,9 +8,11 @@
 use super::runs::{Linkage, Plan, build};
 use super::{Link, Linked, SpecOf};
 use crate::cluster::{Cluster, Event, State, System};
+use crate::counts::Counts;
 use crate::cover::cover;
 use crate::mapping::{Mapping, Refines, SpecAction, SpecState};
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use foldhash::fast::FixedState;
 use proofmark_check::Watch;
 use proofmark_check::distinct::Distinct;
 use proofmark_check::text::plural;
@@ -124,6 +126,9 @@ impl<S: Linked> Graph<S> {
 /// The actions that explain an event, and the state of the code after it.
 type Advance<S> = (Vec<SpecAction<<S as Linked>::Mapping>>, State<<S as System>::Core>);
 
+/// Says whether the actions that explain an event are the ones that a search looks for.
+type IsWanted<'a, S> = dyn Fn(&[SpecAction<<S as Linked>::Mapping>]) -> bool + 'a;
+
 struct Driver<'a, S: Linked> {
     cluster: &'a Cluster<S>,
     refines: Refines<S::Mapping>,
@@ -193,7 +198,7 @@ impl<S: Linked> Driver<'_, S> {
     /// be going on.
     fn try_from_elsewhere(&mut self, start: &State<S::Core>, watch: &dyn Watch) {
         let mut starts = Vec::new();
-        self.search(start, |state| starts.push(state.clone()), |_| false);
+        self.search(start, &mut |state| starts.push(state.clone()), &|_| false);
         while let Some((at, edge)) = self.first_refused() {
             let way = self.way(at, edge as u32);
             for start in &starts {
@@ -244,7 +249,7 @@ impl<S: Linked> Driver<'_, S> {
     /// The actions of an event that begins with this step of the model, and the state of the code after it.
     fn advance(&mut self, state: &State<S::Core>, at: usize, edge: usize) -> Option<Advance<S>> {
         let wanted = self.graph.steps[at][edge].action.clone();
-        self.search(state, |_| (), |actions| actions.first() == Some(&wanted))
+        self.search(state, &mut |_| (), &|actions| actions.first() == Some(&wanted))
     }
 
     /// Looks for an event whose explanation is wanted, behind events that leave the model where it is: breadth first,
@@ -252,10 +257,11 @@ impl<S: Linked> Driver<'_, S> {
     fn search(
         &mut self,
         state: &State<S::Core>,
-        mut passed: impl FnMut(&State<S::Core>),
-        is_wanted: impl Fn(&[SpecAction<S::Mapping>]) -> bool,
+        passed: &mut dyn FnMut(&State<S::Core>),
+        is_wanted: &IsWanted<'_, S>,
     ) -> Option<Advance<S>> {
-        let mut seen = HashSet::from([state.clone()]);
+        let mut seen = HashSet::with_hasher(FixedState::default());
+        seen.insert(state.clone());
         let mut queue = VecDeque::from([(state.clone(), 0)]);
         let mut events = Vec::new();
         while let Some((before, depth)) = queue.pop_front() {
@@ -311,14 +317,14 @@ impl<S: Linked> Driver<'_, S> {
     fn witnessed(&self) -> BTreeMap<&'static str, u64> {
         let spec = self.refines.mapping().spec();
         let off = spec.switched_off();
-        let kinds = spec.action_kinds().iter().filter(|kind| !off.contains(kind));
-        let mut witnessed: BTreeMap<_, _> = kinds.map(|&kind| (kind, 0)).collect();
+        let kinds: Vec<_> = spec.action_kinds().iter().copied().filter(|kind| !off.contains(kind)).collect();
+        let mut witnessed = Counts::of_kinds(&kinds);
         for (steps, driven) in self.graph.steps.iter().zip(&self.driven) {
             for (step, _) in steps.iter().zip(driven).filter(|(_, times)| **times > 0) {
-                *witnessed.entry(self.kind(&step.action)).or_default() += 1;
+                witnessed.add(&[self.kind(&step.action)]);
             }
         }
-        witnessed
+        witnessed.0
     }
 
     /// How many steps are left out, and how many were left open and not driven, by the reason.
@@ -357,9 +363,9 @@ impl<S: Linked> Driver<'_, S> {
         let left_out = std::mem::take(&mut self.graph.not_driven);
         left_out.iter().find_map(|(at, action)| {
             let states = self.reached[*at].clone();
-            let taken = states
-                .iter()
-                .any(|state| self.search(state, |_| (), |actions| actions == std::slice::from_ref(action)).is_some());
+            let taken = states.iter().any(|state| {
+                self.search(state, &mut |_| (), &|actions| actions == std::slice::from_ref(action)).is_some()
+            });
             taken.then(|| {
                 self.divergence(*at, action, "left out", "the mapping leaves this step out, but the code takes it")
             })

@@ -1,6 +1,7 @@
 //! Runs of the simulator, judged as traces (L2) and as histories (L5).
 
 use super::beside::beside;
+use super::shrink::Sought;
 use super::tally::{Judged, Seeds};
 use super::{
     AT_REST, EXPLAINED, Fault, Link, Linked, Observer, Seen, Wrong, drive, judge_history, judge_trace, observe,
@@ -227,8 +228,8 @@ impl<S: Linked> Links for LinksOf<S> {
             system: S::NAME,
             kinds: kinds::<S>(plan)?,
             faults: sim::Fault::of::<S::Core>().collect(),
-            judge: &|seed| judged::<S>(plan, seed, links),
-            shrink: &|seed, fault| shrink::shrink::<S>(plan, seed, fault),
+            judge: &|seed, links| judged::<S>(plan, seed, links),
+            shrink: &|seed, link, found| Ok(shrink::shrink::<S>(plan, seed, Sought { link, found })),
         };
         seeds.judge(plan, links, watch)
     }
@@ -373,9 +374,26 @@ fn read<S: Linked>(shown: &str, text: &str) -> Result<(S, TraceOf<S::Mapping>), 
 
 fn judged<S: Linked>(plan: &Plan<'_>, seed: u64, links: &[Link]) -> Result<Judged, InputError> {
     let run = run(build::<S>(&S::simulated(seed), plan)?, seed);
-    let (faults, found) = run.judge(links);
-    let is_cut = run.cut && !S::comes_to_rest();
-    Ok(Judged { seed, events: run.events.len() as u64, fired: run.fired, is_cut, faults, found })
+    let (faults, validated) = run.judge(links);
+    let cut = if run.cut && !S::comes_to_rest() { links } else { &[] };
+    let judged = Judged { runs: 1, steps: run.events.len() as u64, validated, fired: run.fired, ..Judged::default() };
+    Ok(with_faults(judged, faults, cut))
+}
+
+/// Adds what the links found in a run. `cut` are those whose verdict is incomplete in any case.
+fn with_faults(mut judged: Judged, faults: Vec<Fault>, cut: &[Link]) -> Judged {
+    judged.incomplete.extend(cut);
+    for Fault { link, evidence, event, why, certain, .. } in faults {
+        if certain {
+            let property = if link == Link::L2 { EXPLAINED.to_owned() } else { evidence.clone() };
+            let found =
+                FoundDivergence { property, evidence, event, explanation: Some(why), ..FoundDivergence::default() };
+            judged.divergences.insert(link, found);
+        } else {
+            judged.incomplete.insert(link);
+        }
+    }
+    judged
 }
 
 /// The kinds of action that the model has, but for those that its constants switch off.

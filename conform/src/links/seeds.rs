@@ -12,7 +12,7 @@ use std::time::Instant;
 /// Returns whether the user stopped it.
 ///
 /// # Errors
-/// The first one of `judge`.
+/// The first one of `judge`, unless the runs before it end the search.
 pub fn judge_seeds<R: Send>(
     seeds: &Range<u64>,
     watch: &dyn Watch,
@@ -35,13 +35,23 @@ pub fn judge_seeds<R: Send>(
             memory: memory::resident(),
             elapsed: started.elapsed(),
         });
-        let judged: Vec<_> = batch.into_par_iter().map(&judge).collect();
-        match take(judged.into_iter().collect::<Result<_, _>>()?) {
+        let mut runs: Vec<_> = batch.clone().map(|_| None).collect();
+        let judge = &judge;
+        in_order(batch.zip(&mut runs).map(|(seed, run)| Box::new(move || *run = Some(judge(seed))) as _).collect());
+        let mut judged = Vec::new();
+        let failure = runs.into_iter().flatten().try_for_each(|run| run.map(|run| judged.push(run)));
+        match take(judged) {
             ControlFlow::Continue(so_far) => steps = so_far,
             ControlFlow::Break(()) => break,
         }
+        failure?;
     }
     Ok(false)
+}
+
+/// Starts jobs in their order, on all threads, so that a divergence can spare the work on greater seeds.
+fn in_order(jobs: Vec<Box<dyn FnOnce() + Send + '_>>) {
+    jobs.into_iter().par_bridge().for_each(|job| job());
 }
 
 /// Runs in a batch.

@@ -2,53 +2,59 @@
 //! alike, then fewer events by leaving out what is not needed.
 
 use super::runs::{Built, Plan, build, run};
-use super::{AT_REST, EXPLAINED, Fault, LINEARIZABLE, Link, Linked, draw_history, judge_history, judge_trace, observe};
+use super::{
+    AT_REST, EXPLAINED, LINEARIZABLE, Link, Linked, Shrunk, draw_history, judge_history, judge_trace, observe,
+};
 use crate::cluster::{Event, State, System};
-use crate::history::Drawing;
+use crate::outcome::FoundDivergence;
 use proofmark_check::judgement::Asked;
-use proofmark_check::saved::{self, Saved};
+use proofmark_check::saved;
 use proofmark_check::{Counterexample, Engine, Step};
 use proofmark_core::Core;
-use proofmark_vocabulary::{Describe, Domain, Model, Value};
+use proofmark_vocabulary::{Constant, Describe, Domain, Model, Value};
 
 type Events<S> = Vec<Event<<S as System>::Core>>;
 
-/// A counterexample with its ID, and a picture of what clients see in it, where that is what is wrong.
-pub(super) type Kept = ((String, Saved), Option<Drawing>);
+/// The divergence that a smaller run must still show.
+#[derive(Clone, Copy)]
+pub(super) struct Sought<'a> {
+    pub(super) link: Link,
+    pub(super) found: &'a FoundDivergence,
+}
 
-/// The smallest counterexample that is found; `None` when the plan asks for none.
-pub(super) fn shrink<S: Linked>(plan: &Plan<'_>, seed: u64, fault: &Fault) -> Option<Kept> {
-    // What goes on for ever has no last event to end with.
-    if !plan.shrink || fault.evidence == AT_REST {
+/// Returns the smallest counterexample that is found.
+pub(super) fn shrink<S: Linked>(plan: &Plan<'_>, seed: u64, sought: Sought<'_>) -> Option<Shrunk> {
+    // An endless run has no last event.
+    if sought.found.evidence == AT_REST {
         return None;
     }
     let first = build::<S>(&S::simulated(seed), plan).ok()?;
-    let (built, events) = smaller::<S>(plan, fault).unwrap_or_else(|| {
+    let (built, events) = smaller::<S>(plan, sought).unwrap_or_else(|| {
         let run = run(first, seed);
         (run.built, run.events)
     });
-    let events = fewer(events, |events| strays(&built, events, fault));
-    Some(keep(&built, plan, &events, fault))
+    let events = fewer(events, |events| strays(&built, events, sought));
+    Some(keep(&built, plan, &events, sought))
 }
 
 /// A smaller system that strays alike, with the events of its run: the constants that tell its size are tried from
 /// their least values up.
-fn smaller<S: Linked>(plan: &Plan<'_>, fault: &Fault) -> Option<(Built<S>, Events<S>)> {
-    sizes::<S>().into_iter().find_map(|sizes| {
+fn smaller<S: Linked>(plan: &Plan<'_>, sought: Sought<'_>) -> Option<(Built<S>, Events<S>)> {
+    sizes(&S::constants(), S::sizes()).into_iter().find_map(|sizes| {
         (0..TRIED).find_map(|seed| {
             let changes: Vec<_> = S::simulated(seed).into_iter().chain(sizes.iter().cloned()).collect();
             let run = run(build::<S>(&changes, plan).ok()?, seed);
-            let (faults, _) = run.judge(&[fault.link]);
-            let alike = faults.iter().any(|found| found.evidence == fault.evidence && found.certain);
+            let (faults, _) = run.judge(&[sought.link]);
+            let alike = faults.iter().any(|found| found.evidence == sought.found.evidence && found.certain);
             alike.then_some((run.built, run.events))
         })
     })
 }
 
-/// The small sizes of a system, smallest first.
-fn sizes<S: Linked>() -> Vec<Vec<(&'static str, Value)>> {
+/// Returns the small values of the constants with these names, smallest first.
+fn sizes(constants: &[Constant], names: &[&str]) -> Vec<Vec<(&'static str, Value)>> {
     let mut all: Vec<Vec<(&'static str, i64)>> = vec![Vec::new()];
-    for constant in S::constants().iter().filter(|constant| S::sizes().contains(&constant.name)) {
+    for constant in constants.iter().filter(|constant| names.contains(&constant.name)) {
         let Domain::Integer(least, most) = constant.domain else { continue };
         let values = least.max(1)..=most.min(least.max(1) + SMALL);
         let grown = all.iter().flat_map(|sizes| values.clone().map(|n| [&sizes[..], &[(constant.name, n)]].concat()));
@@ -79,17 +85,17 @@ pub(crate) fn fewer<E: Clone>(events: Vec<E>, strays: impl Fn(&[E]) -> Option<Ve
 }
 
 /// Those of the events that can happen, up to the one that strays; `None` when none does, or not alike.
-fn strays<S: Linked>(built: &Built<S>, events: &[Event<S::Core>], fault: &Fault) -> Option<Vec<Event<S::Core>>> {
+fn strays<S: Linked>(built: &Built<S>, events: &[Event<S::Core>], sought: Sought<'_>) -> Option<Vec<Event<S::Core>>> {
     let (states, mut events) = follow(built, events);
     let seen = observe::<S>(&built.cluster, &built.mapping, &states, &events);
-    if fault.link == Link::L5 {
+    if sought.link == Link::L5 {
         let found = judge_history::<S>(&built.cluster.system().service(), &seen).err()?;
         return found.certain.then_some(events);
     }
     let found = judge_trace::<S>(&built.mapping, &seen).err()?;
     // Its event is the last one; the nodes' starts are lines too.
     events.truncate((found.at? + 1).saturating_sub(states[0].nodes.len()));
-    (found.certain && found.evidence == fault.evidence).then_some(events)
+    (found.certain && found.evidence == sought.found.evidence).then_some(events)
 }
 
 /// The behaviour that the events make, without those that cannot happen.
@@ -122,7 +128,7 @@ fn is_there<C: Core>(state: &State<C>, event: &Event<C>) -> bool {
 }
 
 /// The counterexample of the system's cluster.
-fn keep<S: Linked>(built: &Built<S>, plan: &Plan<'_>, events: &[Event<S::Core>], fault: &Fault) -> Kept {
+fn keep<S: Linked>(built: &Built<S>, plan: &Plan<'_>, events: &[Event<S::Core>], sought: Sought<'_>) -> Shrunk {
     let (states, events) = follow(built, events);
     let step = |event: Option<&Event<S::Core>>, state: &State<S::Core>| Step {
         action: event.map(Event::in_words),
@@ -132,11 +138,11 @@ fn keep<S: Linked>(built: &Built<S>, plan: &Plan<'_>, events: &[Event<S::Core>],
     let actions = std::iter::once(None).chain(events.iter().map(Some));
     let steps: Vec<_> = actions.zip(&states).map(|(event, state)| step(event, state)).collect();
     let seen = observe::<S>(&built.cluster, &built.mapping, &states, &events);
-    let (property, kind, found) = match fault.link {
+    let (property, kind, found) = match sought.link {
         Link::L5 => (LINEARIZABLE, "history", judge_history::<S>(&built.cluster.system().service(), &seen).err()),
         _ => (EXPLAINED, "trace", judge_trace::<S>(&built.mapping, &seen).err()),
     };
-    let why = found.map_or_else(|| fault.why.clone(), |found| found.why);
+    let explanation = found.map(|found| found.why).or_else(|| sought.found.explanation.clone());
     let asked = Asked {
         model: format!("{}.cluster", S::NAME),
         bound: S::bounds()[0].name.to_owned(),
@@ -147,10 +153,10 @@ fn keep<S: Linked>(built: &Built<S>, plan: &Plan<'_>, events: &[Event<S::Core>],
         threads: 1,
         symmetry: false,
     };
-    let found = Counterexample { steps, back_to: None, explanation: Some(why) };
+    let found = Counterexample { steps, back_to: None, explanation };
     let kept = saved::keep(&asked, property, kind, found);
-    let drawing = (fault.link == Link::L5).then(|| draw_history::<S>(&built.cluster.system().service(), &seen));
-    (kept, drawing.flatten())
+    let drawing = (sought.link == Link::L5).then(|| draw_history::<S>(&built.cluster.system().service(), &seen));
+    Shrunk { kept, drawing: drawing.flatten() }
 }
 
 /// How many seeds of each smaller system are tried.

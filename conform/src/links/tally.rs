@@ -1,127 +1,204 @@
-//! Combines the verdicts on simulated runs (L2 and L5) of a system whose whole states are compared.
+//! Combines the verdicts on simulated runs (L2 and L5).
 
-use super::{EXPLAINED, Fault, Link, Linkage, Plan, judge_seeds};
+use super::{Link, Linkage, Plan, judge_seeds};
 use crate::history::Drawing;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use crate::sim::{self, Fired};
+use crate::sim::{Fault, Fired};
 use crate::trace::Validated;
 use proofmark_check::Watch;
 use proofmark_check::saved::Saved;
 use proofmark_input::names::InputError;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Instant;
 
 /// The simulated runs of a system, with its type erased.
-pub(super) struct Seeds<'a> {
-    pub(super) system: &'static str,
-    /// The kinds of the model's actions that its constants do not switch off.
-    pub(super) kinds: Vec<&'static str>,
-    pub(super) faults: Vec<sim::Fault>,
-    /// Judges the run of a seed.
-    pub(super) judge: &'a (dyn Fn(u64) -> Result<Judged, InputError> + Sync),
-    /// Shortens the run of a seed that has a fault.
-    pub(super) shrink: &'a dyn Fn(u64, &Fault) -> Option<Shrunk>,
+pub(crate) struct Seeds<'a> {
+    pub(crate) system: &'static str,
+    /// The kinds of the model's actions that the code has.
+    pub(crate) kinds: Vec<&'static str>,
+    pub(crate) faults: Vec<Fault>,
+    pub(crate) judge: &'a JudgeRun<'a>,
+    pub(crate) shrink: &'a ShrinkRun<'a>,
 }
 
-/// A counterexample with its ID, and the drawing of its history.
-type Shrunk = ((String, Saved), Option<Drawing>);
+/// Judges the run of a seed by some links.
+type JudgeRun<'a> = dyn Fn(u64, &[Link]) -> Result<Judged, InputError> + Sync + 'a;
 
-/// The verdicts of the links on one run.
-pub(super) struct Judged {
-    pub(super) seed: u64,
-    pub(super) events: u64,
-    pub(super) fired: Fired,
-    /// Whether a limit cut a run that need not come to rest.
-    pub(super) is_cut: bool,
-    pub(super) faults: Vec<Fault>,
-    pub(super) found: Validated,
+/// Shortens the run of a seed in which a link found a divergence, if it can be shown as a counterexample.
+type ShrinkRun<'a> = dyn Fn(u64, Link, &FoundDivergence) -> Result<Option<Shrunk>, InputError> + 'a;
+
+/// A shortened run.
+pub(crate) struct Shrunk {
+    /// The counterexample with its ID.
+    pub(crate) kept: (String, Saved),
+    /// The clients' history, if that is what is wrong.
+    pub(crate) drawing: Option<Drawing>,
 }
 
-/// The verdict of one link on some runs.
+/// The verdicts of the links on a run, or on several.
 #[derive(Default)]
-struct Tally {
-    runs: usize,
-    steps: u64,
-    found: Validated,
-    fired: Fired,
-    fault: Option<(u64, Fault)>,
-    uncertain: bool,
+pub(crate) struct Judged {
+    pub(crate) runs: usize,
+    pub(crate) steps: u64,
+    /// Number of steps for which the model has no room.
+    pub(crate) undecided: u64,
+    pub(crate) validated: Validated,
+    pub(crate) fired: Fired,
+    /// The first divergence that each link has found.
+    pub(crate) divergences: BTreeMap<Link, FoundDivergence>,
+    /// The links that reached a limit.
+    pub(crate) incomplete: BTreeSet<Link>,
 }
 
 impl Seeds<'_> {
-    /// Judges the runs of a plan by some links.
-    pub(super) fn judge(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<Linkage>, InputError> {
+    /// Judges the runs of a plan by some links. A link ends with the least seed in which it finds a divergence.
+    pub(crate) fn judge(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<Linkage>, InputError> {
         let started = Instant::now();
-        let mut tallies: BTreeMap<Link, Tally> = links.iter().map(|&link| (link, Tally::default())).collect();
-        let stopped = judge_seeds(&plan.seeds, watch, self.judge, |batch| {
-            for run in &batch {
-                for (link, tally) in &mut tallies {
-                    tally.add(*link, run);
+        let mut tallies: BTreeMap<_, _> = links.iter().map(|&link| (link, Judged::default())).collect();
+        let last_seeds: Vec<_> = links.iter().map(|&link| (link, AtomicU64::new(u64::MAX))).collect();
+        let judge = |seed| {
+            let open = last_seeds.iter().filter(|(_, last)| seed <= last.load(Relaxed));
+            let open: Vec<_> = open.map(|(link, _)| *link).collect();
+            let run = if open.is_empty() { Judged::default() } else { (self.judge)(seed, &open)? };
+            for (_, last) in last_seeds.iter().filter(|(link, _)| run.has_diverged(*link)) {
+                last.fetch_min(seed, Relaxed);
+            }
+            Ok((seed, run))
+        };
+        let stopped = judge_seeds(&plan.seeds, watch, judge, |batch| {
+            for (seed, run) in &batch {
+                for (link, tally) in tallies.iter_mut().filter(|(link, tally)| !tally.has_diverged(**link)) {
+                    tally.add(*link, *seed, run);
                 }
             }
-            if tallies.values().all(|tally| tally.fault.is_some()) {
+            if tallies.iter().all(|(link, tally)| tally.has_diverged(*link)) {
                 return ControlFlow::Break(());
             }
             ControlFlow::Continue(tallies.values().map(|tally| tally.steps).max().unwrap_or_default())
         })?;
         let seconds = started.elapsed().as_secs_f64();
-        Ok(tallies.into_iter().map(|(link, tally)| self.conclude(plan, link, tally, stopped, seconds)).collect())
+        tallies.into_iter().map(|(link, tally)| self.conclude(plan, link, tally, stopped, seconds)).collect()
     }
 
-    fn conclude(&self, plan: &Plan<'_>, link: Link, tally: Tally, stopped: bool, seconds: f64) -> Linkage {
+    fn conclude(
+        &self,
+        plan: &Plan<'_>,
+        link: Link,
+        mut tally: Judged,
+        stopped: bool,
+        seconds: f64,
+    ) -> Result<Linkage, InputError> {
         let mut found = Conformance::begun(self.system, link, tally.runs, tally.steps);
         found.mutant = plan.mutant.map(ToOwned::to_owned);
         found.seconds = seconds;
+        found.divergence = tally.divergences.remove(&link);
         found.count_faults(&self.faults, &tally.fired);
         if link == Link::L2 {
-            found.compared = tally.found.compared;
-            if tally.fault.is_none() {
-                found.count_actions(&self.kinds, tally.found.witnessed, plan.expects_coverage());
+            found.left_out = tally.left_out();
+            found.compared = tally.validated.compared;
+            if found.divergence.is_none() {
+                found.count_actions(&self.kinds, tally.validated.witnessed, plan.expects_coverage());
             }
         }
-        if let Some((seed, fault)) = tally.fault {
-            let (kept, drawing) = (self.shrink)(seed, &fault).unzip();
-            found.verdict = if link == Link::L2 { ConformVerdict::Diverged } else { ConformVerdict::Violated };
-            found.divergence = Some(FoundDivergence {
-                property: if link == Link::L2 { EXPLAINED.to_owned() } else { fault.evidence.clone() },
-                evidence: fault.evidence,
-                at: format!("seed {seed}"),
-                seed: Some(seed),
-                id: kept.as_ref().map(|(id, _)| id.clone()).unwrap_or_default(),
-                event: kept
-                    .as_ref()
-                    .map_or(fault.event, |(_, saved)| saved.steps.last().and_then(|s| s.action.clone())),
-                explanation: kept.as_ref().map_or(Some(fault.why), |(_, saved)| saved.explanation.clone()),
-                events: kept.as_ref().map_or(0, |(_, saved)| saved.steps.len() - 1),
-                drawing: drawing.flatten(),
-            });
-            return (found, kept);
-        }
-        if stopped || tally.uncertain {
-            found.verdict = ConformVerdict::Incomplete;
-        } else if plan.expects_coverage() && found.lacks_coverage() {
-            found.verdict = ConformVerdict::Vacuous;
-        }
-        (found, None)
+        found.verdict = match found.divergence {
+            Some(_) if link == Link::L2 => ConformVerdict::Diverged,
+            Some(_) => ConformVerdict::Violated,
+            None if stopped || tally.incomplete.contains(&link) => ConformVerdict::Incomplete,
+            None if plan.expects_coverage() && found.lacks_coverage() => ConformVerdict::Vacuous,
+            None => ConformVerdict::Ok,
+        };
+        let kept = match found.divergence.as_mut() {
+            Some(divergence) if plan.shrink => self.shorten(link, divergence)?,
+            _ => None,
+        };
+        Ok((found, kept))
+    }
+
+    /// Makes a divergence describe its shortened run, and returns that as a counterexample.
+    fn shorten(&self, link: Link, divergence: &mut FoundDivergence) -> Result<Option<(String, Saved)>, InputError> {
+        let Some(seed) = divergence.seed else { return Ok(None) };
+        let Some(Shrunk { kept, drawing }) = (self.shrink)(seed, link, divergence)? else { return Ok(None) };
+        let (id, saved) = &kept;
+        divergence.id.clone_from(id);
+        divergence.event = saved.steps.last().and_then(|step| step.action.clone());
+        divergence.explanation.clone_from(&saved.explanation);
+        divergence.events = saved.steps.len() - 1;
+        divergence.drawing = drawing;
+        Ok(Some(kept))
     }
 }
 
-impl Tally {
-    /// Adds a run, unless an earlier one has a fault.
-    fn add(&mut self, link: Link, run: &Judged) {
-        if self.fault.is_some() {
-            return;
+impl Judged {
+    /// Returns the number of steps that are not decided, with the reason.
+    pub(crate) fn left_out(&self) -> BTreeMap<&'static str, u64> {
+        let mut left_out = BTreeMap::new();
+        if self.undecided > 0 {
+            left_out.insert("the model has no room for numbers this large", self.undecided);
         }
-        self.runs += 1;
-        self.steps += run.events;
+        left_out
+    }
+
+    fn has_diverged(&self, link: Link) -> bool {
+        self.divergences.contains_key(&link)
+    }
+
+    /// Adds what a link says of the run of a seed.
+    fn add(&mut self, link: Link, seed: u64, run: &Self) {
+        self.runs += run.runs;
+        self.steps += run.steps;
+        self.undecided += run.undecided;
+        self.validated.add(&run.validated);
         self.fired.add(&run.fired);
-        self.found.add(&run.found);
-        self.uncertain |= run.is_cut;
-        match run.faults.iter().find(|fault| fault.link == link) {
-            Some(fault) if fault.certain => self.fault = Some((run.seed, fault.clone())),
-            Some(_) => self.uncertain = true,
-            None => {}
+        self.incomplete.extend(run.incomplete.get(&link));
+        if let Some(found) = run.divergences.get(&link) {
+            let found = FoundDivergence { at: format!("seed {seed}"), seed: Some(seed), ..found.clone() };
+            self.divergences.insert(link, found);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::sync::Mutex;
+
+    /// Judges 100 seeds on one thread. Returns the verdicts, and the links that were asked about each seed.
+    fn judge(run: impl Fn(u64) -> Result<Judged, InputError> + Sync) -> (Vec<Conformance>, Vec<Vec<Link>>) {
+        let asked = Mutex::new(Vec::new());
+        let judge = |seed, links: &[Link]| {
+            asked.lock().unwrap().push(links.to_vec());
+            run(seed)
+        };
+        let found = rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap().install(|| {
+            let shrink = &|_, _, _: &_| Ok(None);
+            let seeds = Seeds { system: "test", kinds: Vec::new(), faults: Vec::new(), judge: &judge, shrink };
+            seeds.judge(&Plan { seeds: 0..100, ..Plan::default() }, &[Link::L2, Link::L5], &())
+        });
+        (found.unwrap().into_iter().map(|(found, _)| found).collect(), asked.into_inner().unwrap())
+    }
+
+    fn diverging(links: &[(Link, bool)]) -> Judged {
+        let divergences = links.iter().filter(|(_, does)| *does).map(|(link, _)| (*link, FoundDivergence::default()));
+        Judged { runs: 1, divergences: divergences.collect(), ..Judged::default() }
+    }
+
+    #[test]
+    fn a_link_is_not_asked_about_seeds_after_its_first_divergence() {
+        let (found, asked) = judge(|seed| Ok(diverging(&[(Link::L2, seed >= 1), (Link::L5, seed >= 3)])));
+        let both = vec![Link::L2, Link::L5];
+        assert_eq!(asked, [both.clone(), both, vec![Link::L5], vec![Link::L5]]);
+        let ends: Vec<_> =
+            found.iter().map(|found| (found.verdict, found.runs, found.divergence.as_ref().unwrap().seed)).collect();
+        assert_eq!(ends, [(ConformVerdict::Diverged, 2, Some(1)), (ConformVerdict::Violated, 4, Some(3))]);
+    }
+
+    #[test]
+    fn a_limit_in_one_run_makes_only_its_link_incomplete() {
+        let cut = |seed| (seed == 40).then_some(Link::L5).into_iter().collect();
+        let (found, _) = judge(|seed| Ok(Judged { incomplete: cut(seed), ..diverging(&[]) }));
+        let ends: Vec<_> = found.iter().map(|found| (found.verdict, found.runs)).collect();
+        assert_eq!(ends, [(ConformVerdict::Ok, 100), (ConformVerdict::Incomplete, 100)]);
     }
 }

@@ -1,8 +1,9 @@
 //! The cluster of the model-driven tests (L3), explored up to the first violation.
 
 use super::links::build;
-use super::missing::{Missing, tally};
+use super::missing::Missing;
 use super::{Cluster, Event, Protocol, REFINES, State, TAKES_ALL};
+use crate::counts::Counts;
 use crate::links::{Link, Linkage, Plan};
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_check::judgement::{Asked, Judgement};
@@ -76,14 +77,14 @@ pub(super) fn refine<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<
 pub(super) fn drive<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<Linkage, InputError> {
     let (cluster, judgement) = explore::<P>(plan, TAKES_ALL, watch)?;
     let mut found = Conformance::begun(P::NAME, Link::L3, 0, 0);
-    let (mut taken, mut left_out) = (Vec::new(), Vec::new());
+    let (mut taken, mut left_out) = (Counts::default(), Counts::default());
     cluster.judge().each_options(|node| {
         found.runs += usize::from(node.events > 0);
         found.steps += node.events;
-        taken.extend(&node.taken);
-        left_out.extend(&node.left_out);
+        taken.add(&node.taken);
+        left_out.add(&node.left_out);
     });
-    (found.witnessed, found.left_out) = (tally(&taken), tally(&left_out));
+    (found.witnessed, found.left_out) = (taken.0, left_out.0);
     Ok(conclude(found, &judgement, &|saved| cluster.missing(&follow(&cluster, saved, |_, _| true))))
 }
 

@@ -3,10 +3,11 @@
 use super::cache::Cache;
 use super::cluster::Cluster;
 use super::code::Code;
-use super::missing::{Missing, Options, tally};
+use super::missing::{Missing, Options};
 use super::node::{SharedNode, Step, sent};
 use super::{Event, MessageOf, ModelAction, ModelState, Node, Protocol, State};
 use crate::cluster::Envelope;
+use crate::counts::Counts;
 use crate::step::{Led, check};
 use proofmark_core::{NodeId, Time};
 use proofmark_vocabulary::{AnyRefinement, Change, Describe, Divergence, Model, Value};
@@ -200,17 +201,8 @@ impl<P: Protocol> AnyRefinement<Cluster<P>> for Refines<P> {
 
     /// Counts the different steps of a node that each kind of action explains.
     fn witnessed(&self) -> Vec<(&'static str, u64)> {
-        let mut explained = Vec::new();
-        self.0.explained.each(|kinds| explained.extend(kinds.iter().flatten()));
-        count_kinds(&self.0.kinds().collect::<Vec<_>>(), &explained)
+        let mut counts = Counts::of_kinds(&self.0.kinds().collect::<Vec<_>>());
+        self.0.explained.each(|kinds| counts.add(kinds.as_deref().unwrap_or_default()));
+        counts.into_list()
     }
-}
-
-/// Returns how often each kind is among the explained ones, by name.
-fn count_kinds(kinds: &[&'static str], explained: &[&'static str]) -> Vec<(&'static str, u64)> {
-    let mut counts = tally(explained);
-    for kind in kinds {
-        counts.entry(kind).or_default();
-    }
-    counts.into_iter().collect()
 }

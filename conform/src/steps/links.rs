@@ -4,10 +4,9 @@ use super::beside::Shown;
 use super::explored::{asked, drive, follow, refine};
 use super::node::sent;
 use super::runs::{judge, run, shortest};
-use super::seeds::{Kept, Seeds};
 use super::{Cluster, Event, Protocol, REFINES, Recorder, trace};
 use crate::beside::Beside;
-use crate::links::{Link, Linkage, Links, Plan, Wrong, planted};
+use crate::links::{Link, Linkage, Links, Plan, Seeds, Shrunk, Wrong, planted};
 use crate::outcome::Conformance;
 use crate::sim;
 use proofmark_check::saved::{self, Saved};
@@ -49,7 +48,7 @@ pub(super) fn build<P: Protocol>(
 
 /// Shortens the run of a seed, and keeps it as a counterexample of the cluster. `None` if it needs a clock, which
 /// clusters do not have.
-fn keep<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Option<Kept>, InputError> {
+fn keep<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Option<Shrunk>, InputError> {
     let (cluster, constants) = build::<P>(plan, P::simulated(seed))?;
     let mut state = cluster.init_states().swap_remove(0);
     let mut steps = vec![Step { action: None, kind: None, state: cluster.value(&state) }];
@@ -68,7 +67,8 @@ fn keep<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Option<Kept>, InputEr
         steps.push(Step { action, kind, state: cluster.value(&state) });
     }
     let found = why.map(|why| Counterexample { steps, back_to: None, explanation: Some(why) });
-    Ok(found.map(|found| saved::keep(&asked::<P>(plan, constants), REFINES, "refinement", found)))
+    let kept = found.map(|found| saved::keep(&asked::<P>(plan, constants), REFINES, "refinement", found));
+    Ok(kept.map(|kept| Shrunk { kept, drawing: None }))
 }
 
 impl<P: Protocol> Links for StepLinks<P> {
@@ -82,8 +82,8 @@ impl<P: Protocol> Links for StepLinks<P> {
             system: P::NAME,
             kinds: cluster::<P>(plan, plan.seeds.start)?.judge().kinds().collect(),
             faults: sim::Fault::of::<P::Core>().collect(),
-            judge: &|seed, compares| Ok(judge(&cluster::<P>(plan, seed)?, seed, compares)),
-            keep: &|seed| keep::<P>(plan, seed),
+            judge: &|seed, links| Ok(judge(&cluster::<P>(plan, seed)?, seed, links)),
+            shrink: &|seed, link, _| if link == Link::L2 { keep::<P>(plan, seed) } else { Ok(None) },
         };
         seeds.judge(plan, links, watch)
     }

@@ -5,7 +5,6 @@ use super::node::SharedNode;
 use super::{Event, ModelAction, ModelState, Protocol};
 use proofmark_core::NodeId;
 use proofmark_vocabulary::{Describe, Model};
-use std::collections::BTreeMap;
 
 /// The steps that the model allows a node without a message, compared with those of the code.
 #[derive(Clone, Default)]
@@ -94,13 +93,4 @@ impl<P: Protocol> Judge<P> {
             .and_then(|after| self.model.scene(state, action, &after).process)
             .is_some_and(|process| self.code.protocol.runs(id, process))
     }
-}
-
-/// Counts how often each text occurs.
-pub(super) fn tally(texts: &[&'static str]) -> BTreeMap<&'static str, u64> {
-    let mut counts = BTreeMap::new();
-    for &text in texts {
-        *counts.entry(text).or_default() += 1;
-    }
-    counts
 }

@@ -6,12 +6,11 @@ use super::node::{Step, sent};
 use super::nodes::Nodes;
 use super::{Cluster, Event, ModelAction, Node, Protocol, REFINES};
 use crate::cluster::{Cluster as SimulatedCluster, Envelope, Event as Happened};
-use crate::links::{Link, options};
+use crate::links::{Judged, Link, options};
 use crate::outcome::FoundDivergence;
-use crate::sim::{self, Fired, Summary};
+use crate::sim::{self, Summary};
 use proofmark_core::{Core, Output, Time};
 use proofmark_vocabulary::Divergence;
-use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
@@ -55,19 +54,6 @@ pub const CALM: Duration = Duration::from_secs(15);
 /// Simulated time until faults cease, at most.
 const FAULTY: Duration = Duration::from_secs(20);
 
-/// The result of a run, or of several.
-#[derive(Default)]
-pub(super) struct Judged {
-    pub(super) runs: usize,
-    pub(super) steps: u64,
-    /// Steps for which the model has no room.
-    pub(super) undecided: u64,
-    pub(super) witnessed: BTreeMap<&'static str, u64>,
-    pub(super) fired: Fired,
-    /// The first step that the model does not have, and what clients must not see.
-    pub(super) faults: BTreeMap<Link, FoundDivergence>,
-}
-
 /// The actions that explain a step, or why there are none.
 type Verdict<P> = Result<Vec<ModelAction<P>>, Divergence>;
 
@@ -105,75 +91,38 @@ impl<P: Protocol> Idle<P> {
 }
 
 impl Judged {
-    /// Counts the verdict on a step of a run. `at` is its place.
-    pub(super) fn step<P: Protocol>(
-        &mut self,
-        judge: &Judge<P>,
-        event: &Event<P::Core>,
-        verdict: Option<&Verdict<P>>,
-        at: impl Fn() -> String,
-    ) {
+    /// Counts the verdict on a step of a run.
+    pub(super) fn step<P: Protocol>(&mut self, judge: &Judge<P>, event: &Event<P::Core>, verdict: Option<&Verdict<P>>) {
         self.steps += 1;
         match verdict {
             None => self.undecided += 1,
             Some(Ok(actions)) => {
                 for action in actions {
-                    self.witness(judge.kind(action), 1);
+                    self.witness(judge.kind(action));
                 }
             }
             Some(Err(why)) => {
                 let steps = self.steps;
-                self.offer(Link::L2, &|| fault(REFINES, at(), steps, event.in_words(), why.to_string()));
+                self.offer(Link::L2, &|| fault(REFINES, steps, event.in_words(), why.to_string()));
             }
         }
     }
 
-    fn witness(&mut self, kind: &'static str, times: u64) {
-        *self.witnessed.entry(kind).or_default() += times;
+    fn witness(&mut self, kind: &'static str) {
+        *self.validated.witnessed.entry(kind).or_default() += 1;
     }
 
-    /// Keeps a fault, unless the link has one.
-    fn offer(&mut self, link: Link, fault: &dyn Fn() -> FoundDivergence) {
-        self.faults.entry(link).or_insert_with(fault);
-    }
-
-    /// Ends the run of a seed. `of_clients` is the verdict of L5: the evidence and the explanation.
-    fn end(&mut self, seed: u64, fired: Fired, of_clients: Result<(), (&'static str, String)>) {
-        if let Err((evidence, why)) = of_clients {
-            let at = format!("seed {seed}");
-            self.faults.insert(Link::L5, fault(evidence, at, self.steps, "the whole run".to_owned(), why));
-        }
-        for fault in self.faults.values_mut() {
-            fault.seed = Some(seed);
-        }
-        self.fired = fired;
-    }
-
-    pub(super) fn add(&mut self, run: &Self) {
-        self.runs += run.runs;
-        self.steps += run.steps;
-        self.undecided += run.undecided;
-        self.fired.add(&run.fired);
-        for (&kind, &times) in &run.witnessed {
-            self.witness(kind, times);
-        }
-        for (&link, fault) in &run.faults {
-            self.offer(link, &|| fault.clone());
-        }
+    /// Keeps a divergence, unless the link has one.
+    fn offer(&mut self, link: Link, divergence: &dyn Fn() -> FoundDivergence) {
+        self.divergences.entry(link).or_insert_with(divergence);
     }
 }
 
-/// Returns the number of steps that are not decided, with the reason.
-pub(super) fn undecided(steps: u64) -> BTreeMap<&'static str, u64> {
-    let reason = "the model has no room for numbers this large";
-    (steps > 0).then_some((reason, steps)).into_iter().collect()
-}
-
-pub(super) fn fault(evidence: &str, at: String, events: u64, event: String, why: String) -> FoundDivergence {
+/// Returns a divergence without its place.
+pub(super) fn fault(evidence: &str, events: u64, event: String, why: String) -> FoundDivergence {
     FoundDivergence {
         property: evidence.to_owned(),
         evidence: evidence.to_owned(),
-        at,
         event: Some(event),
         explanation: Some(why),
         events: events as usize,
@@ -231,30 +180,37 @@ pub(super) fn run<P: Protocol>(
     (nodes.into_all(), summary)
 }
 
-/// Judges the run of a seed. Its steps are compared with the model only if `compares`: that takes most of the time.
-pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, compares: bool) -> Judged {
+/// Judges the run of a seed by some links.
+pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link]) -> Judged {
+    let (compares, watches_clients) = (links.contains(&Link::L2), links.contains(&Link::L5));
     let (mut found, mut steps) = (Judged { runs: 1, ..Judged::default() }, Vec::new());
-    let at = || format!("seed {seed}");
     let mut idle: Vec<_> = cluster.scenario().configs.iter().map(|_| Idle(Vec::new())).collect();
     let (nodes, summary) = run(cluster, seed, &mut |(_, before, event, step)| {
         if compares {
             let verdict = idle[event.node().index()].decide(cluster.judge(), before, &event, step);
-            found.step(cluster.judge(), &event, verdict.as_ref(), at);
+            found.step(cluster.judge(), &event, verdict.as_ref());
         } else {
             found.steps += 1;
         }
-        let reply =
-            |output: &Output<P::Core>| if let Output::Reply(reply) = output { Some(reply.clone()) } else { None };
-        steps.push(Seen { event, replies: step.outputs.iter().filter_map(reply).collect() });
+        if watches_clients {
+            let reply =
+                |output: &Output<P::Core>| if let Output::Reply(reply) = output { Some(reply.clone()) } else { None };
+            steps.push(Seen { event, replies: step.outputs.iter().filter_map(reply).collect() });
+        }
         ControlFlow::Continue(())
     });
-    let judged = if summary.total() >= MOST_EVENTS {
+    let of_clients = if !watches_clients {
+        Ok(())
+    } else if summary.total() >= MOST_EVENTS {
         Err((ENDLESS, format!("the run has {MOST_EVENTS} events after {} s", summary.duration.as_secs())))
     } else {
         cluster.protocol().judge_run(&Run { steps, nodes })
     };
-    found.end(seed, summary.fired, judged);
-    found
+    if let Err((evidence, why)) = of_clients {
+        let events = found.steps;
+        found.offer(Link::L5, &|| fault(evidence, events, "the whole run".to_owned(), why.clone()));
+    }
+    Judged { fired: summary.fired, ..found }
 }
 
 /// The events of the run of a seed up to the first step that the model does not have, without those that are not needed

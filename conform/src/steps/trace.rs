@@ -6,10 +6,10 @@
 use super::links::build;
 use super::node::{Step, sent};
 use super::nodes::Nodes;
-use super::runs::{Judged, fault, undecided};
+use super::runs::fault;
 use super::{Cluster, Event, Node, Protocol, Scenario};
 use crate::cluster::Envelope;
-use crate::links::{Link, Plan};
+use crate::links::{Judged, Link, Plan};
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use crate::trace::{Header, in_header, read_lines, settings, write_lines};
 use proofmark_core::{Core, NodeId, Time};
@@ -158,35 +158,38 @@ impl<P: Protocol> Trace<P> {
     /// Judges the trace (L2).
     pub(super) fn judge(&self) -> Conformance {
         let started = Instant::now();
-        let mut judged = Judged::default();
+        let (mut judged, mut last) = (Judged::default(), (NodeId(0), 0));
         let replayed = self.replay(&mut |line, before, step| {
             let verdict = self.cluster.judge().decide(before, &line.event, step);
-            judged.step(self.cluster.judge(), &line.event, verdict.as_ref(), || line.place());
-            judged.faults.is_empty()
+            judged.step(self.cluster.judge(), &line.event, verdict.as_ref());
+            last = (line.node, line.seq);
+            judged.divergences.is_empty()
         });
-        let repeats = |(line, why): (&Line<P::Core>, String)| {
-            fault(REPEATS, line.place(), judged.steps + 1, line.event.in_words(), why)
-        };
-        let unrepeated = replayed.err().map(repeats);
-        conclude(P::NAME, judged, unrepeated, started)
+        let unrepeated = replayed.err().map(|(line, why)| {
+            last = (line.node, line.seq);
+            fault(REPEATS, judged.steps + 1, line.event.in_words(), why)
+        });
+        conclude(P::NAME, judged, unrepeated, last, started)
     }
 }
 
-/// Returns the verdict on a trace. `unrepeated` is the event with which the code did something else than was recorded.
-fn conclude(system: &str, mut judged: Judged, unrepeated: Option<FoundDivergence>, started: Instant) -> Conformance {
+/// Returns the verdict on a trace that was replayed up to the event `seq` of `node`. `unrepeated` is that event if the
+/// code did something else than was recorded.
+fn conclude(
+    system: &str,
+    mut judged: Judged,
+    unrepeated: Option<FoundDivergence>,
+    (node, seq): (NodeId, u64),
+    started: Instant,
+) -> Conformance {
     let mut found = Conformance::begun(system, Link::L2, 1, judged.steps);
-    found.divergence = judged.faults.remove(&Link::L2).or(unrepeated);
+    let divergence = judged.divergences.remove(&Link::L2).or(unrepeated);
+    found.divergence = divergence.map(|found| FoundDivergence { at: format!("event {seq} of node {node}"), ..found });
     found.verdict = if found.divergence.is_some() { ConformVerdict::Diverged } else { ConformVerdict::Ok };
-    found.left_out = undecided(judged.undecided);
-    found.witnessed = judged.witnessed;
+    found.left_out = judged.left_out();
+    found.witnessed = judged.validated.witnessed;
     found.seconds = started.elapsed().as_secs_f64();
     found
-}
-
-impl<C: Core> Line<C> {
-    fn place(&self) -> String {
-        format!("event {} of node {}", self.seq, self.node)
-    }
 }
 
 /// Returns messages sorted and without repetitions, since the order in which a node sends them does not matter.
