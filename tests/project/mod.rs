@@ -18,16 +18,13 @@ pub(crate) fn build_and_test(source: &Path, to_root: &str) {
     let root_path = root.to_str().expect("cargo takes no other path in a manifest").replace('\\', "/");
     let workspace = fs::read_to_string(root.join("Cargo.toml")).unwrap();
     let (_, profile) = workspace.split_once("[profile.dev]").expect("the workspace has a profile");
-    let (_, package) = manifest.split_once("name = \"").expect("a project has a name");
-    let package = package.split('"').next().unwrap_or_default();
-    // As by default, the project itself is not optimised.
-    let profile = format!("\n[profile.dev]{profile}\n[profile.dev.package.{package}]\nopt-level = 0\n");
-    let manifest = manifest.replace(to_root, &root_path) + &profile;
+    let manifest = manifest.replace(to_root, &root_path) + "\n[profile.dev]" + profile;
     write_if_changed(&directory.join("Cargo.toml"), manifest.as_bytes());
     fs::copy(root.join("Cargo.lock"), directory.join("Cargo.lock")).unwrap();
 
     let output = Command::new(env!("CARGO"))
-        .args(["test", "--offline", "--quiet", "--target-dir"])
+        // As by default, the project itself is not optimised.
+        .args(["test", "--config", "profile.dev.opt-level=0", "--offline", "--quiet", "--target-dir"])
         .arg(target())
         .current_dir(&directory)
         .output()
