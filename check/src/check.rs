@@ -51,10 +51,12 @@ fn check_any(
     if options.symmetry {
         refuse_symmetry(any, &claims)?;
     }
-    in_any_order(&|order, levels| match options.engine {
-        Engine::Native => native(Found::new((any, order), &claims, options, watch), levels),
-        Engine::Stateright => oracle::check((any, order), Claims::new(any, selected), options, watch),
-    })
+    match options.engine {
+        Engine::Native => {
+            in_any_order(&|order, levels| native(Found::new((any, order), &claims, options, watch), levels))
+        }
+        Engine::Stateright => oracle::check(any, selected, options, watch),
+    }
 }
 
 /// One search. It adds the number of states found up to each level, whatever comes of it.

@@ -11,7 +11,6 @@
 use super::any_model::{AnyAction, AnyModel, AnyState};
 use super::claims::{Claims, DEADLOCK, StepClaim};
 use super::fingerprint::{Fingerprinter, collision_probability};
-use super::found::Failed;
 use super::order::{Order, Unsteady};
 use super::outcome::{ActionCoverage, Counterexample, Finding, Outcome, PropertyOutcome};
 use super::panics::isolate;
@@ -25,16 +24,34 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-/// Runs Stateright's checker on the model.
+/// Runs Stateright's checker on the model, for the claims whose names are selected.
+///
+/// Stateright rebuilds a trace from the indices of its actions. If that fails, the model may list them in another order
+/// each time, so it is searched again with sorted actions.
 pub(super) fn check(
-    asked: (&AnyModel, Order),
-    claims: Claims<AnyModel>,
+    model: &AnyModel,
+    selected: &dyn Fn(&str) -> bool,
     options: &Options,
     watch: &dyn Watch,
-) -> Result<Outcome, Failed> {
-    refuse_what_it_lacks(&claims, options)?;
+) -> Result<Outcome, String> {
+    refuse_what_it_lacks(&Claims::new(model, selected), options)?;
+    let search_in = |order| search(Oracle::new((model, order), Claims::new(model, selected)), options, watch);
+    let (first, unsteady) = match search_in(Order::Listed) {
+        (_, Ok(outcome)) => return Ok(outcome),
+        (first, Err(unsteady)) => (first, unsteady),
+    };
+    let outcome = search_in(Order::Sorted).1.unwrap_or_else(|unsteady| unsteady.give_up());
+    // Another order has the same violations.
+    let mut claims = first.violations.iter().zip(&outcome.properties);
+    if claims.any(|((.., violated), again)| violated.load(Relaxed) && matches!(again.finding, Finding::Holds)) {
+        unsteady.give_up();
+    }
+    Ok(outcome)
+}
+
+/// Searches once. Returns what was seen, and the outcome if its traces can be rebuilt.
+fn search(oracle: Oracle, options: &Options, watch: &dyn Watch) -> (Arc<Seen>, Result<Outcome, Unsteady>) {
     let started = Instant::now();
-    let oracle = Oracle::new(asked, claims);
     let findings = Arc::clone(&oracle.findings);
     // A search that Stateright is told to limit by depth neither judges nor expands the states at the limit;
     // a limit of zero is none.
@@ -70,7 +87,7 @@ pub(super) fn check(
     // Its greatest depth is a race between its threads; that it left states alone is certain.
     let all_expanded = findings.expanded.load(Relaxed) == checker.unique_state_count() as u64;
     let cut = cut.or(options.max_depth.filter(|_| !all_expanded).map(Cut::Depth));
-    Ok(outcome(&checker, cut, started.elapsed())?)
+    (findings, outcome(&checker, cut, started.elapsed()))
 }
 
 fn refuse_what_it_lacks(claims: &Claims<AnyModel>, options: &Options) -> Result<(), String> {
@@ -270,8 +287,11 @@ fn outcome(checker: &impl Checker<Oracle>, cut: Option<Cut>, elapsed: Duration) 
     let left_boundary = seen.left_boundary.load(Relaxed);
     // Paths are rebuilt by asking the model, which must answer again.
     seen.stopped.store(false, Relaxed);
-    // Stateright follows the indices of the actions, and panics if one is missing.
-    let mut discoveries = isolate(|| checker.discoveries()).map_err(|_| Unsteady::new("an action is missing"))?;
+    let mut discoveries = match oracle.order {
+        // Stateright panics if the action of an index is missing. A panic of the model recurs in the second search.
+        Order::Listed => isolate(|| checker.discoveries()).map_err(|_| Unsteady::new("an action is missing"))?,
+        Order::Sorted => checker.discoveries(),
+    };
     let named = (0..oracle.claims.len()).map(|at| (at, oracle.claims.told(at)));
     let properties = named.map(|(at, (name, kind))| {
         let finding = finding(oracle, at, &mut discoveries, cut.is_none())?;

@@ -361,6 +361,39 @@ fn a_model_that_is_no_function_gets_no_verdict() {
     }
 }
 
+/// Reaches the state 1 only the first time that it is asked.
+struct Fleeting(AtomicU64);
+
+impl Model for Fleeting {
+    type State = u64;
+    type Action = ();
+
+    fn init_states(&self) -> Vec<u64> {
+        vec![0]
+    }
+
+    fn actions(&self, &state: &u64, actions: &mut Vec<()>) {
+        actions.extend((state == 0).then_some(()));
+    }
+
+    fn next_state(&self, _: &u64, (): ()) -> Option<u64> {
+        Some(self.0.fetch_add(1, Relaxed).min(1) + 1)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("never 1", |_, &state| state != 1)]
+    }
+}
+
+#[test]
+fn a_violation_that_stateright_does_not_find_again_is_no_verdict() {
+    let model = Arc::new(Plain(Fleeting(AtomicU64::new(0))));
+    let options = Options { engine: Engine::Stateright, ..one_thread() };
+    let panic = std::panic::catch_unwind(|| check(&model, |_| true, &options, &())).expect_err("no verdict");
+    let told = panic.downcast_ref::<String>().expect("a text");
+    assert!(told.starts_with("the model gives different results for the same state"), "{told}");
+}
+
 /// Adds 1 to 20, of which only 7 and 9 are enabled. It lists them in another order each time.
 struct Rotating(AtomicU64);
 
