@@ -44,7 +44,7 @@ pub fn catch<T>(work: impl FnOnce() -> T) -> Result<T, String> {
 
 /// A panic that was caught by [`isolate`].
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Caught {
+pub struct Caught {
     said: String,
     /// Source position; `None` without the hook of [`install`].
     place: Option<String>,
@@ -54,7 +54,7 @@ pub(crate) struct Caught {
 ///
 /// # Errors
 /// When `work` panics.
-pub(crate) fn isolate<T>(work: impl FnOnce() -> T) -> Result<T, Caught> {
+pub fn isolate<T>(work: impl FnOnce() -> T) -> Result<T, Caught> {
     let outer = ISOLATED.replace(true);
     let done = panic::catch_unwind(AssertUnwindSafe(work));
     ISOLATED.set(outer);
@@ -66,7 +66,10 @@ pub(crate) fn isolate<T>(work: impl FnOnce() -> T) -> Result<T, Caught> {
 
 impl Caught {
     /// Panics again, with `context` in front of the message.
-    pub(crate) fn pass_on(self, context: &str) -> ! {
+    ///
+    /// # Panics
+    /// Always.
+    pub fn pass_on(self, context: &str) -> ! {
         let Self { said, place } = self;
         let text = format!("{context}{said}");
         if let Some(place) = place {

@@ -138,6 +138,7 @@ impl<'a, M: Mapping> Recorder<'a, M> {
 
     /// A crash or a restart concerns every instance; another event those that it names.
     fn concerned(&self, event: &Event<M::Core>, sent: &[Envelope<MessageOf<M>>]) -> BTreeSet<M::Instance> {
+        // `collect` would compile a sort for each system.
         let mut concerned = BTreeSet::new();
         match event {
             Event::Crash(_) | Event::Restart(_) | Event::Torn { .. } => {
@@ -177,6 +178,7 @@ fn named<M: Mapping>(
 
 /// The whole text of a trace.
 pub fn write<C: Core, I: Serialize>(header: &Header, lines: &[Line<C, I>]) -> String {
+    // `collect` would compile a sort for each system.
     let mut nodes = BTreeMap::new();
     nodes.extend(lines.iter().map(|line| (line.node, line.seq + 1)));
     write_lines(header, lines, nodes)

@@ -375,14 +375,17 @@ fn read<S: Linked>(shown: &str, text: &str) -> Result<(S, TraceOf<S::Mapping>), 
 fn judged<S: Linked>(plan: &Plan<'_>, seed: u64, links: &[Link]) -> Result<Judged, InputError> {
     let run = run(build::<S>(&S::simulated(seed), plan)?, seed);
     let (faults, validated) = run.judge(links);
-    let cut = if run.cut && !S::comes_to_rest() { links } else { &[] };
-    let judged = Judged { runs: 1, steps: run.events.len() as u64, validated, fired: run.fired, ..Judged::default() };
-    Ok(with_faults(judged, faults, cut))
+    let steps = run.events.len() as u64;
+    let mut judged = Judged { runs: 1, steps, validated, fired: run.fired, ..Judged::default() };
+    if run.cut && !S::comes_to_rest() {
+        judged.incomplete.extend(links);
+    }
+    add_faults(&mut judged, faults);
+    Ok(judged)
 }
 
-/// Adds what the links found in a run. `cut` are those whose verdict is incomplete in any case.
-fn with_faults(mut judged: Judged, faults: Vec<Fault>, cut: &[Link]) -> Judged {
-    judged.incomplete.extend(cut);
+/// Adds what the links found in a run. A fault that is not certain makes its link incomplete.
+fn add_faults(judged: &mut Judged, faults: Vec<Fault>) {
     for Fault { link, evidence, event, why, certain, .. } in faults {
         if certain {
             let property = if link == Link::L2 { EXPLAINED.to_owned() } else { evidence.clone() };
@@ -393,7 +396,6 @@ fn with_faults(mut judged: Judged, faults: Vec<Fault>, cut: &[Link]) -> Judged {
             judged.incomplete.insert(link);
         }
     }
-    judged
 }
 
 /// The kinds of action that the model has, but for those that its constants switch off.

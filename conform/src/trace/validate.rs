@@ -198,7 +198,7 @@ struct Followed<M: Mapping> {
 struct Gaps(BTreeMap<NodeId, Vec<RangeInclusive<usize>>>);
 
 impl Gaps {
-    /// `lines` has the node and the number of each line.
+    /// Returns the gaps of a trace, given the node and the number of each line.
     fn of(lines: &[(NodeId, u64)], nodes: &BTreeMap<NodeId, u64>) -> Self {
         let mut due: BTreeMap<NodeId, (usize, u64)> = BTreeMap::new();
         let mut gaps = Self::default();
@@ -241,6 +241,7 @@ impl<M: Mapping> Validator<'_, M> {
             self.down.remove(&line.node);
         }
         let of_all = matches!(line.event, Event::Crash(_) | Event::Restart(_) | Event::Torn { .. });
+        // `collect` would compile a sort for each system.
         let mut concerned = BTreeSet::new();
         concerned.extend(line.instances.iter().map(|of| of.instance.clone()));
         concerned.extend(named(self.mapping, &line.event, &line.sent));
