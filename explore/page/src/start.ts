@@ -24,9 +24,14 @@ export async function begin(session: Session, ui: Ui, recorded: Recorded | null)
   }
   if (recorded) return show(session, recorded);
   window.addEventListener("hashchange", () => {
-    if (location.hash.slice(1) !== written) void open(session, ui);
+    if (hasNewLink()) void open(session, ui);
   });
   await open(session, ui);
+}
+
+/** Whether the address holds a link that the page has neither written nor begun to follow. */
+function hasNewLink(): boolean {
+  return location.hash.slice(1) !== written;
 }
 
 /** An export opens with what was recorded, at its start. */
@@ -42,21 +47,23 @@ async function show(session: Session, { counterexample, case: model, path }: Rec
 
 async function open(session: Session, ui: Ui): Promise<void> {
   refused = null;
-  written = location.hash.slice(1);
+  const hash = location.hash.slice(1);
+  written = hash;
   following += 1;
-  await followOrStart(session, ui);
+  // Links open in order, so that a slow one cannot replace a later one.
+  await session.next(() => followOrStart(session, ui, hash));
   following -= 1;
   entry = session.opened;
   refused = session.notice ? shownBy(session) : null;
 }
 
-async function followOrStart(session: Session, ui: Ui): Promise<void> {
-  if (await session.followHash(location.hash)) return;
+async function followOrStart(session: Session, ui: Ui, hash: string): Promise<void> {
+  if (await session.followHash(hash)) return;
   const refusal = session.notice;
   const start = ui.models?.start;
   if (!start) return;
   const { counterexample, ...asked } = start;
-  const named = new URLSearchParams(location.hash.slice(1)).get("model");
+  const named = new URLSearchParams(hash).get("model");
   const known = ui.models?.models.some((m) => m.name === named);
   if (named !== null && known && refusal) await session.open({ model: named });
   else if (counterexample === null) await session.open(asked);
@@ -77,10 +84,10 @@ export function keepLink(session: Session): (() => void) | undefined {
     if (refused?.every((value, i) => value === shown[i])) return;
     refused = null;
     const link = await session.link();
-    if (following > 0) return;
-    written = link;
-    if (session.opened > entry) history.pushState(null, "", `#${written}`);
-    else history.replaceState(history.state, "", `#${written}`);
+    // The address changes before `hashchange` fires. Writing in between would lose the new link.
+    if (following > 0 || hasNewLink()) return;
+    if (session.opened > entry) history.pushState(null, "", `#${link}`);
+    else history.replaceState(history.state, "", `#${link}`);
     entry = session.opened;
     written = location.hash.slice(1);
   }, 120);

@@ -1,3 +1,5 @@
+import type { Request } from "@playwright/test";
+import { setTimeout as delay } from "node:timers/promises";
 import { inflateRawSync } from "node:zlib";
 import { banner, counterexampleOf, expect, linkOf, offered, open, standsAt, tab, take, test } from "./page";
 
@@ -60,6 +62,40 @@ test("a link that is broken is refused in words, and its model opens at its star
 test("another link in the same tab is followed", async ({ page }) => {
   await open(page);
   await page.evaluate(() => (location.hash = "#model=voting&bound=ci"));
+  await expect(page).toHaveTitle(/voting at ci/);
+});
+
+test("a link is followed even if the page was about to write its address", async ({ page }) => {
+  // The address changes at once and `hashchange` fires later. Here it fires after the page's next write is due.
+  await page.addInitScript(() => {
+    addEventListener("hashchange", (event) => {
+      if (!event.isTrusted) return;
+      event.stopImmediatePropagation();
+      setTimeout(() => dispatchEvent(new HashChangeEvent("hashchange")), 500);
+    });
+  });
+  await open(page);
+  await page.getByRole("tab", { name: "steps" }).evaluate((steps: HTMLElement) => {
+    steps.click();
+    location.hash = "#model=voting&bound=ci";
+  });
+  await expect(page).toHaveTitle(/voting at ci/);
+});
+
+test("the later of two links stays open, even if the earlier one loads slowly", async ({ page }) => {
+  await open(page);
+  const isSlow = (request: Request) => request.postData()?.includes("naive-lock") ?? false;
+  await page.route("**/api/v1/cases", async (route) => {
+    if (isSlow(route.request())) await delay(500);
+    await route.continue();
+  });
+  const [asked, answered] = [page.waitForRequest(isSlow), page.waitForEvent("requestfinished", isSlow)];
+  await page.evaluate(() => (location.hash = "#model=naive-lock&bound=ci"));
+  await asked;
+  await page.evaluate(() => (location.hash = "#model=voting"));
+  await answered;
+  await linkOf(page, /model=voting&bound=ci/);
+  await page.waitForTimeout(400);
   await expect(page).toHaveTitle(/voting at ci/);
 });
 
