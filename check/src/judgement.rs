@@ -32,7 +32,7 @@ pub enum PropertyVerdict {
     /// The property fails, as the bound expects.
     Expected,
     /// Nothing tested the property: no state satisfies a `can` or the condition of a `leads-to`, all behaviours leave
-    /// the model's boundary before it is decided, or an expected failure did not occur.
+    /// the model's boundary before it is decided, the model has no states, or an expected failure did not occur.
     Unmet,
     /// The search was cut before it could tell.
     Unknown,
@@ -161,6 +161,7 @@ impl Judgement {
         stated: impl Fn(&str, &str) -> Option<Place>,
     ) -> Self {
         let mut vacuities = Vec::new();
+        let has_no_states = outcome.cut.is_none() && outcome.distinct == 0;
         let properties: Vec<_> = outcome
             .properties
             .into_iter()
@@ -176,6 +177,7 @@ impl Judgement {
                         vacuities.push(untested(&property.name, property.kind, &property.witnessed));
                         (PropertyVerdict::Unmet, None)
                     }
+                    Finding::Holds if has_no_states => (PropertyVerdict::Unmet, None),
                     Finding::Holds if expected => {
                         vacuities.push(format!("`{}` was expected to fail but holds", property.name));
                         (PropertyVerdict::Unmet, None)
@@ -191,7 +193,7 @@ impl Judgement {
         if properties.is_empty() {
             vacuities.push("there are no properties to check".to_owned());
         }
-        if outcome.cut.is_none() && outcome.distinct == 0 {
+        if has_no_states {
             vacuities.push("the model has no initial state within its boundary".to_owned());
         } else if outcome.cut.is_none() {
             let silent = outcome.actions.iter().filter(|action| action.generated == 0 && !action.switched_off);

@@ -2,7 +2,7 @@ mod advice;
 
 use super::*;
 use clap::CommandFactory;
-use proofmark_check::judgement::{Judgement, Verdict};
+use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{self as check, Engine, Options, Progress, Watch};
 use proofmark_vocabulary::{Model, Plain, Property};
 use std::sync::Arc;
@@ -103,6 +103,7 @@ fn what_checks_nothing_is_vacuous() {
                 "{judgement:?}"
             );
             assert!(judgement.vacuities.iter().any(|said| said == why), "{judgement:?}");
+            assert!(judgement.properties.iter().all(|p| p.verdict != PropertyVerdict::Holds), "{judgement:?}");
         }
         assert_eq!(ends(registry, &["check", "chain", "--quiet"]), exit::VACUOUS);
     }
