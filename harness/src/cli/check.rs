@@ -167,6 +167,7 @@ fn refusal(row: &Row, why: &str, supports: fn(&Case) -> bool) -> Failure {
     let takes_it = |bound: &&Bound| row.case(Some(bound.name), &[], None).is_ok_and(|case| supports(&case));
     let bounds: Vec<_> = row.bounds.iter().filter(takes_it).map(|bound| bound.name).collect();
     Failure::Usage(match bounds.as_slice() {
+        [] if row.bounds.len() == 1 => format!("{why}; leave the option out"),
         [] => format!("{why}; leave the option out: no bound supports it"),
         bounds => {
             format!(

@@ -142,7 +142,7 @@ fn a_refused_symmetry_names_the_bounds_that_take_it() {
     );
     assert_eq!(
         refused(registry.find("chain").unwrap(), "ci"),
-        "--symmetry: chain has no symmetry with these constants; leave the option out: no bound supports it"
+        "--symmetry: chain has no symmetry with these constants; leave the option out"
     );
 }
 
