@@ -173,19 +173,23 @@ impl Case<'_> {
 impl<O: Clone, R: Clone> History<O, R> {
     /// What these operations make alone.
     pub(super) fn only(&self, operations: &[OperationId]) -> Self {
-        // For each operation that is kept: its new ID, once it is invoked.
-        let mut names: Vec<Option<Option<OperationId>>> = vec![None; self.len()];
+        let mut is_kept = vec![false; self.len()];
         for id in operations {
-            names[id.0] = Some(None);
+            is_kept[id.0] = true;
         }
-        let mut only = Self::new();
+        let (mut only, mut new_ids) = (Self::new(), vec![None; self.len()]);
         for event in self.events() {
-            let (Event::Invoked(id) | Event::Answered(id)) = event;
-            let told = &self.operations[id.0];
-            match (&mut names[id.0], told.response()) {
-                (Some(name @ None), _) => *name = Some(only.ask(told.client, told.asked.clone())),
-                (Some(Some(name)), Some(response)) => drop(only.respond(*name, response.clone())),
-                _ => {}
+            match event {
+                Event::Invoked(id) if is_kept[id.0] => {
+                    let told = &self.operations[id.0];
+                    new_ids[id.0] = Some(only.ask(told.client, told.asked.clone()));
+                }
+                Event::Invoked(_) => {}
+                Event::Answered(id) => {
+                    if let Some((new_id, response)) = new_ids[id.0].zip(self.response(id)) {
+                        let _ = only.respond(new_id, response.clone());
+                    }
+                }
             }
         }
         only

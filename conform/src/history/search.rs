@@ -390,6 +390,7 @@ impl<'a, S: Sequential> Search<'a, S> {
     }
 }
 
+/// A function without type parameters, so that the sort is compiled once.
 fn sort_by_invocation(pieces: &mut [Piece]) {
     pieces.sort_by_key(|piece| piece.invoked);
 }

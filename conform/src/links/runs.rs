@@ -408,3 +408,24 @@ pub(super) fn kinds<S: Linked>(plan: &Plan<'_>) -> Result<Vec<&'static str>, Inp
 
 /// How many requests clients make in a run, where they ask at any time.
 const ASKED: usize = 100;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_uncertain_fault_makes_its_link_incomplete_and_is_no_divergence() {
+        let fault = |link, certain| Fault {
+            link,
+            evidence: "order".into(),
+            at: None,
+            event: None,
+            why: String::new(),
+            certain,
+        };
+        let mut judged = Judged::default();
+        add_faults(&mut judged, vec![fault(Link::L2, false), fault(Link::L5, true)]);
+        assert_eq!(Vec::from_iter(judged.incomplete), [Link::L2]);
+        assert_eq!(Vec::from_iter(judged.divergences.into_keys()), [Link::L5]);
+    }
+}

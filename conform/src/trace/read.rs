@@ -191,7 +191,7 @@ fn truncated(text: &str) -> Wrong {
 
 /// Whether a line has exactly the fields that its node decides.
 fn names_fields<M: Mapping>(mapping: &M, line: &LineOf<M>) -> Result<(), String> {
-    let fields = mapping.fields(line.node);
+    let fields = mapping.fields(line.node).iter().map(Field::name).collect();
     for of in &line.instances {
         has_fields(&of.fields, &fields, &of.instance, line.node)?;
     }
@@ -204,11 +204,10 @@ fn names_fields<M: Mapping>(mapping: &M, line: &LineOf<M>) -> Result<(), String>
 /// Says which field of an instance is unknown or missing, if any.
 fn has_fields(
     found: &BTreeMap<String, Value>,
-    expected: &[Field],
+    expected: &BTreeSet<String>,
     instance: &dyn Display,
     node: NodeId,
 ) -> Result<(), String> {
-    let expected: BTreeSet<_> = expected.iter().map(Field::name).collect();
     let list = || expected.iter().cloned().collect::<Vec<_>>().join(", ");
     if let Some(stray) = found.keys().find(|name| !expected.contains(*name)) {
         return Err(format!("unknown field `{stray}` of {instance}: node {node} has {}", list()));
