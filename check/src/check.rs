@@ -4,7 +4,7 @@ use crate::any_model::AnyModel;
 use crate::claims::Claims;
 use crate::found::{Failed, Found};
 use crate::graph::{Classes, GraphClaim};
-use crate::order::Order;
+use crate::retry::{Observed, in_any_order};
 use crate::search::Search;
 use crate::stepper::{AnyStepper, Stepper};
 use crate::{Engine, Options, Outcome, Watch, judge, oracle};
@@ -31,13 +31,13 @@ pub fn check<D: Describe>(
     options: &Options,
     watch: &dyn Watch,
 ) -> Result<Outcome, String> {
-    check_any(&AnyModel::new(Arc::clone(model)), &selected, options, watch, &|found, levels| {
-        native(model.as_ref(), &selected, found, levels)
+    check_any(&AnyModel::new(Arc::clone(model)), &selected, options, watch, &|found, observed| {
+        native(model.as_ref(), &selected, found, observed)
     })
 }
 
-/// Searches once with our own engine, and adds the number of states up to each level.
-type Native<'a> = dyn Fn(Found<'_>, &mut Vec<u64>) -> Result<Outcome, Failed> + 'a;
+/// Searches once with our own engine.
+type Native<'a> = dyn Fn(Found<'_>, &mut Observed) -> Result<Outcome, Failed> + 'a;
 
 fn check_any(
     any: &AnyModel,
@@ -46,51 +46,17 @@ fn check_any(
     watch: &dyn Watch,
     native: &Native<'_>,
 ) -> Result<Outcome, String> {
-    let claims = Claims::new(any, selected);
+    let claims = Arc::new(Claims::new(any, selected));
     claims.refuse_twins()?;
     if options.symmetry {
         refuse_symmetry(any, &claims)?;
     }
     match options.engine {
         Engine::Native => {
-            in_any_order(&|order, levels| native(Found::new((any, order), &claims, options, watch), levels))
+            in_any_order(&|order, observed| native(Found::new((any, order), &claims, options, watch), observed))
         }
-        Engine::Stateright => oracle::check(any, selected, options, watch),
+        Engine::Stateright => oracle::check(any, &claims, options, watch),
     }
-}
-
-/// One search. It adds the number of states found up to each level, whatever comes of it.
-pub(super) type SearchOnce<'a> = dyn Fn(Order, &mut Vec<u64>) -> Result<Outcome, Failed> + 'a;
-
-/// Searches in the model's own order of actions. If the model does not keep to it, searches again with the actions
-/// sorted.
-pub(super) fn in_any_order(search: &SearchOnce<'_>) -> Result<Outcome, String> {
-    let (mut levels, mut levels_again) = (Vec::new(), Vec::new());
-    let mut found = search(Order::Listed, &mut levels);
-    let may_be_order = match &found {
-        Err(Failed::Unsteady(unsteady)) => unsteady.may_be_order,
-        Err(Failed::Crashed(crash)) => crash.is_unsteady,
-        _ => false,
-    };
-    if may_be_order {
-        let sorted = search(Order::Sorted, &mut levels_again);
-        found = match (found, sorted) {
-            // Another order leads to the same states.
-            (Err(Failed::Unsteady(unsteady)), _)
-                if levels.iter().zip(&levels_again).any(|(one, other)| one != other) =>
-            {
-                unsteady.give_up()
-            }
-            // The second search is to find the same steps to the panic on every run. The panic counts without it too.
-            (Err(Failed::Crashed(crash)), Ok(_) | Err(Failed::Refused(_) | Failed::Unsteady(_))) => crash.pass_on(),
-            (_, sorted) => sorted,
-        };
-    }
-    found.map_err(|failed| match failed {
-        Failed::Refused(why) => why,
-        Failed::Unsteady(unsteady) => unsteady.give_up(),
-        Failed::Crashed(crash) => crash.pass_on(),
-    })
 }
 
 pub(super) fn refuse_symmetry(model: &AnyModel, claims: &Claims<AnyModel>) -> Result<(), String> {
@@ -111,21 +77,21 @@ fn native<D: Describe>(
     model: &D,
     selected: &dyn Fn(&str) -> bool,
     found: Found<'_>,
-    levels: &mut Vec<u64>,
+    observed: &mut Observed,
 ) -> Result<Outcome, Failed> {
     let claims = &Claims::new(model, selected);
     let classes = claims.needs_graph().then(|| Classes::new(claims)).transpose()?;
     let of_graph = classes.as_ref().map_or(&[][..], |classes| &classes.claims);
-    search(&Stepper { model, claims, classes: classes.as_ref() }, of_graph, found, levels)
+    search(&Stepper { model, claims, classes: classes.as_ref() }, of_graph, found, observed)
 }
 
 fn search(
     stepper: &dyn AnyStepper,
     of_graph: &[GraphClaim],
     found: Found<'_>,
-    levels: &mut Vec<u64>,
+    observed: &mut Observed,
 ) -> Result<Outcome, Failed> {
-    let (mut found, ended) = Search::new(stepper, found)?.run();
-    levels.append(&mut found.levels);
-    judge::outcome(found, ended?, stepper.witnessed(), of_graph)
+    let (found, ended) = Search::new(stepper, found)?.run();
+    *observed = found.observed();
+    judge::outcome(found, ended?, stepper.witnessed(), of_graph, observed)
 }

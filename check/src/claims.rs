@@ -119,12 +119,12 @@ impl<D: Describe> Claims<D> {
 
     /// Whether evidence for a claim is a violation that `options` does not tolerate.
     pub(super) fn is_intolerable(&self, at: usize, options: &Options) -> bool {
-        match self.list.get(at) {
-            Some(claim) => {
-                !matches!(claim.formula, Formula::Can(_)) && !options.tolerated.iter().any(|name| name == claim.name)
-            }
-            None => !options.tolerated.iter().any(|name| name == DEADLOCK),
-        }
+        !self.is_can(at) && !options.tolerated.iter().any(|name| name == self.told(at).0)
+    }
+
+    /// Whether the claim of that index is a `can`, which holds once there is evidence for it.
+    pub(super) fn is_can(&self, at: usize) -> bool {
+        self.list.get(at).is_some_and(|claim| matches!(claim.formula, Formula::Can(_)))
     }
 }
 

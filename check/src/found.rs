@@ -11,9 +11,10 @@ use super::outcome::{Counterexample, Finding};
 use super::panics::isolate;
 use super::progress::{Details, Progress, Watch};
 use super::report::{Report, Tally};
+use super::retry::{Levels, Observed};
 use super::trace_log::TraceLog;
 use crate::memory;
-use proofmark_vocabulary::{Describe, Formula};
+use proofmark_vocabulary::Describe;
 use std::time::{Duration, Instant};
 
 /// Options and results of a search.
@@ -35,8 +36,7 @@ pub(super) struct Found<'a> {
     pub(super) findings: Findings,
     pub(super) distinct: u64,
     pub(super) depth: u64,
-    /// For each level how many states were found up to it, which does not depend on the order of actions.
-    pub(super) levels: Vec<u64>,
+    pub(super) levels: Levels,
 }
 
 /// Why a search has no result.
@@ -90,7 +90,7 @@ impl<'a> Found<'a> {
             findings: Findings::new(claims.len()),
             distinct: 0,
             depth: 0,
-            levels: Vec::new(),
+            levels: Levels::default(),
         }
     }
 
@@ -136,7 +136,13 @@ impl<'a> Found<'a> {
     /// Begins the next level.
     pub(super) fn begin_level(&mut self) {
         self.depth += 1;
-        self.levels.push(self.distinct);
+        self.levels.advance();
+    }
+
+    /// Returns what a search in another order of actions must find too.
+    pub(super) fn observed(&self) -> Observed {
+        let violated = self.findings.iter().map(|(at, _)| at).filter(|&at| !self.claims.is_can(at));
+        Observed { levels: self.levels.clone(), violated: violated.collect() }
     }
 
     pub(super) fn deep_enough(&self) -> Option<Cut> {
@@ -231,10 +237,7 @@ impl<'a> Found<'a> {
 
     /// Evidence for a `can` is that it holds; for every other claim, that it fails.
     pub(super) fn details(&self) -> Details {
-        let decided = self.findings.iter().map(|(at, _)| {
-            let is_can = self.claims.list.get(at).is_some_and(|claim| matches!(claim.formula, Formula::Can(_)));
-            (self.claims.told(at).0, is_can)
-        });
+        let decided = self.findings.iter().map(|(at, _)| (self.claims.told(at).0, self.claims.is_can(at)));
         Details { actions: self.coverage().collect(), decided: decided.collect() }
     }
 

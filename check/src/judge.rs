@@ -5,24 +5,26 @@ use crate::crash::Question;
 use crate::found::{Failed, Found};
 use crate::graph::{Form, Graph, GraphClaim};
 use crate::path::Path;
+use crate::retry::Observed;
 use crate::scope::Scope;
 use crate::{ActionCoverage, Cut, Details, Finding, Outcome, PropertyOutcome, fingerprint, liveness, memory};
 use proofmark_vocabulary::{Describe, Formula};
 use std::time::{Duration, Instant};
 
 /// Judges every claim once the search has ended. `witnessed` is what [`Claims::witnessed`](crate::claims::Claims)
-/// gives, and `of_behaviours` has the claims that are judged over the graph.
+/// gives, and `of_behaviours` has the claims that are judged over the graph. Their violations are added to `observed`.
 pub(super) fn outcome(
     mut found: Found<'_>,
     mut cut: Option<Cut>,
     witnessed: Vec<Vec<(&'static str, u64)>>,
     of_behaviours: &[GraphClaim],
+    observed: &mut Observed,
 ) -> Result<Outcome, Failed> {
     let graph = found.graph.take();
     let mut properties = safety(&found, witnessed, cut.is_none())?;
     if let Some(graph) = graph.filter(|_| cut != Some(Cut::FirstViolation)) {
         let judged = Liveness { graph: &graph, claims: of_behaviours, found: &found };
-        let stopped = judged.judge(&mut properties, cut.is_none())?;
+        let stopped = judged.judge(&mut properties, cut.is_none(), observed)?;
         cut = cut.or(stopped);
     }
     let switched_off = found.any.switched_off();
@@ -69,7 +71,7 @@ fn safety(
         })
     };
     let of_list = claims.list.iter().enumerate().map(|(at, claim)| {
-        let is_can = matches!(claim.formula, Formula::Can(_));
+        let is_can = claims.is_can(at);
         let finding = match found.findings.get(at) {
             _ if claim.formula.needs_graph() || matches!(claim.formula, Formula::Run(..)) => Finding::Unknown,
             Some(_) if is_can => Finding::Holds,
@@ -102,7 +104,12 @@ struct Liveness<'a, 'b> {
 impl Liveness<'_, '_> {
     /// Judges the claims of behaviours; tells what stopped it. A violation in the part that was explored is
     /// one all the same: a search that was cut is given as much time again to find one.
-    fn judge(&self, properties: &mut [PropertyOutcome], exhaustive: bool) -> Result<Option<Cut>, Failed> {
+    fn judge(
+        &self,
+        properties: &mut [PropertyOutcome],
+        exhaustive: bool,
+        observed: &mut Observed,
+    ) -> Result<Option<Cut>, Failed> {
         if let Some(limit) = self.found.options.memory.filter(|&limit| self.needs_more_than(limit)) {
             return Ok(Some(Cut::Memory(limit)));
         }
@@ -131,6 +138,7 @@ impl Liveness<'_, '_> {
             let outcome = &mut properties[claim.claim];
             outcome.finding = match found {
                 Some(behaviour) => {
+                    observed.violated.push(claim.claim);
                     let question = Question::Counterexample { claim: claim.claim, action: None };
                     self.found.describe(question, behaviour.start.into(), || {
                         let (path, back_to) = Path::along(asked, &self.found.log, &behaviour)?;

@@ -17,9 +17,10 @@ mod runs;
 mod width;
 mod worker;
 
-use crate::check::{in_any_order, refuse_symmetry};
+use crate::check::refuse_symmetry;
 use crate::claims::Claims;
 use crate::found::Found;
+use crate::retry::in_any_order;
 use crate::{AnyModel, Engine, Options, Outcome, Watch};
 use coordinator::Coordinator;
 use proofmark_vocabulary::Describe;
@@ -168,8 +169,8 @@ fn search_any(
         return worker.serve().map(Part::Worker);
     }
     let coordinator = RefCell::new(Coordinator::new(worker, plan));
-    let outcome = in_any_order(&|order, levels| {
-        coordinator.borrow_mut().search(Found::new((model, order), &claims, options, watch), levels)
+    let outcome = in_any_order(&|order, observed| {
+        coordinator.borrow_mut().search(Found::new((model, order), &claims, options, watch), observed)
     });
     coordinator.into_inner().end(outcome).map(|searched| Part::Coordinator(Box::new(searched)))
 }

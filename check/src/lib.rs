@@ -45,6 +45,7 @@ mod path;
 pub mod place;
 mod progress;
 mod report;
+mod retry;
 pub mod saved;
 mod scope;
 mod search;

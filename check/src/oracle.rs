@@ -11,10 +11,12 @@
 use super::any_model::{AnyAction, AnyModel, AnyState};
 use super::claims::{Claims, DEADLOCK, StepClaim};
 use super::fingerprint::{Fingerprinter, collision_probability};
+use super::found::Failed;
 use super::order::{Order, Unsteady};
 use super::outcome::{ActionCoverage, Counterexample, Finding, Outcome, PropertyOutcome};
 use super::panics::isolate;
 use super::path::Path;
+use super::retry::{Observed, in_any_order};
 use super::{Cut, Fingerprint, Options, Progress, Watch};
 use crate::memory;
 use proofmark_vocabulary::{Describe, Formula, Model, Property};
@@ -24,33 +26,22 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-/// Runs Stateright's checker on the model, for the claims whose names are selected.
+/// Runs Stateright's checker on the model.
 ///
 /// Stateright rebuilds a trace from the indices of its actions. If that fails, the model may list them in another order
 /// each time, so it is searched again with sorted actions.
 pub(super) fn check(
     model: &AnyModel,
-    selected: &dyn Fn(&str) -> bool,
+    claims: &Arc<Claims<AnyModel>>,
     options: &Options,
     watch: &dyn Watch,
 ) -> Result<Outcome, String> {
-    refuse_what_it_lacks(&Claims::new(model, selected), options)?;
-    let search_in = |order| search(Oracle::new((model, order), Claims::new(model, selected)), options, watch);
-    let (first, unsteady) = match search_in(Order::Listed) {
-        (_, Ok(outcome)) => return Ok(outcome),
-        (first, Err(unsteady)) => (first, unsteady),
-    };
-    let outcome = search_in(Order::Sorted).1.unwrap_or_else(|unsteady| unsteady.give_up());
-    // Another order has the same violations.
-    let mut claims = first.violations.iter().zip(&outcome.properties);
-    if claims.any(|((.., violated), again)| violated.load(Relaxed) && matches!(again.finding, Finding::Holds)) {
-        unsteady.give_up();
-    }
-    Ok(outcome)
+    refuse_what_it_lacks(claims, options)?;
+    in_any_order(&|order, observed| search(Oracle::new((model, order), Arc::clone(claims)), options, watch, observed))
 }
 
-/// Searches once. Returns what was seen, and the outcome if its traces can be rebuilt.
-fn search(oracle: Oracle, options: &Options, watch: &dyn Watch) -> (Arc<Seen>, Result<Outcome, Unsteady>) {
+/// Searches once.
+fn search(oracle: Oracle, options: &Options, watch: &dyn Watch, observed: &mut Observed) -> Result<Outcome, Failed> {
     let started = Instant::now();
     let findings = Arc::clone(&oracle.findings);
     // A search that Stateright is told to limit by depth neither judges nor expands the states at the limit;
@@ -72,7 +63,7 @@ fn search(oracle: Oracle, options: &Options, watch: &dyn Watch) -> (Arc<Seen>, R
             elapsed: started.elapsed(),
         };
         watch.progress(&progress);
-        cut = cut.or_else(|| limit_reached(&progress, &findings, options, watch));
+        cut = cut.or_else(|| limit_reached(&progress, checker.model(), options, watch));
         if cut.is_some() {
             // From now on the model has no actions, so that the search soon runs dry.
             findings.stopped.store(true, Relaxed);
@@ -87,7 +78,8 @@ fn search(oracle: Oracle, options: &Options, watch: &dyn Watch) -> (Arc<Seen>, R
     // Its greatest depth is a race between its threads; that it left states alone is certain.
     let all_expanded = findings.expanded.load(Relaxed) == checker.unique_state_count() as u64;
     let cut = cut.or(options.max_depth.filter(|_| !all_expanded).map(Cut::Depth));
-    (findings, outcome(&checker, cut, started.elapsed()))
+    observed.violated = findings.violated().collect();
+    Ok(outcome(&checker, cut, started.elapsed())?)
 }
 
 fn refuse_what_it_lacks(claims: &Claims<AnyModel>, options: &Options) -> Result<(), String> {
@@ -105,11 +97,11 @@ fn refuse_what_it_lacks(claims: &Claims<AnyModel>, options: &Options) -> Result<
     Ok(())
 }
 
-fn limit_reached(progress: &Progress, findings: &Seen, options: &Options, watch: &dyn Watch) -> Option<Cut> {
+fn limit_reached(progress: &Progress, oracle: &Oracle, options: &Options, watch: &dyn Watch) -> Option<Cut> {
     if watch.interrupted() {
         return Some(Cut::Interrupted);
     }
-    if options.fail_fast && findings.intolerable(&options.tolerated) {
+    if options.fail_fast && oracle.findings.violated().any(|at| oracle.claims.is_intolerable(at, options)) {
         return Some(Cut::FirstViolation);
     }
     let timeout = options.timeout.filter(|&timeout| progress.elapsed >= timeout).map(Cut::Timeout);
@@ -137,14 +129,14 @@ struct Seen {
 }
 
 impl Seen {
-    fn intolerable(&self, tolerated: &[String]) -> bool {
-        let mut seen = self.violations.iter().filter(|(.., violated)| violated.load(Relaxed));
-        seen.any(|(name, ..)| !tolerated.iter().any(|tolerated| tolerated == name))
+    /// Returns the indices of the violated claims.
+    fn violated(&self) -> impl Iterator<Item = usize> {
+        self.violations.iter().enumerate().filter(|(_, (.., violated))| violated.load(Relaxed)).map(|(at, _)| at)
     }
 }
 
 impl Oracle {
-    fn new((model, order): (&AnyModel, Order), claims: Claims<AnyModel>) -> Self {
+    fn new((model, order): (&AnyModel, Order), claims: Arc<Claims<AnyModel>>) -> Self {
         let names = claims.list.iter().map(|claim| claim.name).chain([DEADLOCK]);
         let findings = Seen {
             stopped: AtomicBool::new(false),
@@ -153,7 +145,7 @@ impl Oracle {
             left_boundary: AtomicU64::new(0),
             expanded: AtomicU64::new(0),
         };
-        Self { model: model.clone(), order, claims: Arc::new(claims), findings: Arc::new(findings) }
+        Self { model: model.clone(), order, claims, findings: Arc::new(findings) }
     }
 
     /// The first step from `state` that violates the claim of steps, with why.
@@ -337,7 +329,7 @@ fn finding(
     if formula.is_some_and(Formula::needs_graph) {
         return Ok(Finding::Unknown);
     }
-    let is_can = matches!(formula, Some(Formula::Can(_)));
+    let is_can = oracle.claims.is_can(at);
     Ok(match (initial.get(), discoveries.remove(name)) {
         (Some(found), _) => Finding::Violated(Box::new(found.clone())),
         (None, Some(_)) if is_can => Finding::Holds,
@@ -350,17 +342,8 @@ fn finding(
 
 /// The path to where the claim fails; for a claim of steps, with the step that violates it.
 fn shown(oracle: &Oracle, at: usize, found: stateright::Path<AnyState, AnyAction>) -> Result<Counterexample, Unsteady> {
-    let found = found.into_vec();
-    // Stateright does not check that the action of an index is enabled and stays within the boundary.
-    let leads_on = |(state, action): &(AnyState, Option<AnyAction>)| {
-        let next = action.clone().map(|action| oracle.model.next_state(state, action));
-        next.is_none_or(|next| next.is_some_and(|next| oracle.model.within_boundary(&next)))
-    };
-    if !found.iter().all(leads_on) {
-        return Err(Unsteady::new("an action is no longer enabled"));
-    }
     let mut led = None;
-    let steps = found.into_iter().map(|(state, next)| (std::mem::replace(&mut led, next), state));
+    let steps = found.into_vec().into_iter().map(|(state, next)| (std::mem::replace(&mut led, next), state));
     let mut path = Path::of(steps.collect());
     let mut explanation = None;
     if let Some((action, next, why)) = oracle.claims.of_step(at).and_then(|claim| oracle.straying(&claim, path.last()))

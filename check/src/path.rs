@@ -90,7 +90,7 @@ impl Path {
     /// their fingerprints, takes the model for a function, and would believe a model that is none.
     ///
     /// # Errors
-    /// When the path does not violate the claim.
+    /// When the path is not one of the model, or does not violate the claim.
     pub(super) fn shows(
         &self,
         (model, order): (&AnyModel, Order),
@@ -98,6 +98,7 @@ impl Path {
         back_to: Option<usize>,
         explanation: Option<String>,
     ) -> Result<Counterexample, Unsteady> {
+        self.check_steps(model)?;
         let states = self.0.iter().map(|(_, state)| state.clone()).collect();
         let actions = self.0.iter().filter_map(|(action, _)| action.clone()).collect();
         let path = behaviour::Path::<AnyModel> { states, actions, back_to };
@@ -110,6 +111,20 @@ impl Path {
             return Err(Unsteady::new(difference));
         }
         Ok(self.describe((model, order), back_to, explanation))
+    }
+
+    /// Checks that each step is enabled and stays within the boundary. Both engines rebuild a path from the indices of
+    /// its actions, which name other actions if the model has changed their order.
+    fn check_steps(&self, model: &AnyModel) -> Result<(), Unsteady> {
+        for ((_, state), (action, _)) in self.0.iter().zip(&self.0[1..]) {
+            if action.clone().and_then(|action| model.next_state(state, action)).is_none() {
+                return Err(Unsteady::new("an action is no longer enabled"));
+            }
+        }
+        if self.0.iter().any(|(_, state)| !model.within_boundary(state)) {
+            return Err(Unsteady::new("a path leaves the model's boundary"));
+        }
+        Ok(())
     }
 
     fn describe(

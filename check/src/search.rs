@@ -220,6 +220,7 @@ impl<'a> Search<'a> {
     fn append(&mut self, mut piece: Piece) {
         piece.first = self.found.distinct;
         self.found.distinct += piece.len() as u64;
+        self.found.levels.add(piece.children.iter().map(|child| child.print));
         let left = match self.next.back_mut() {
             Some(last) => last.join(piece),
             None => Some(piece),

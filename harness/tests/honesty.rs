@@ -3,7 +3,8 @@
 mod common;
 
 use common::{Graph, check_all, one_thread, property, verdict_of};
-use proofmark_harness::check::{Cut, Engine, Finding, Options, check};
+use proofmark_check::panics::catch;
+use proofmark_harness::check::{Cut, Engine, Finding, Options, Outcome, check};
 use proofmark_vocabulary::{Describe, Model, Plain, Property, Value};
 use stateright::{Checker, Representative};
 use std::hash::{Hash, Hasher};
@@ -385,13 +386,104 @@ impl Model for Fleeting {
     }
 }
 
+/// Returns whether a check ends without a verdict because the model is not deterministic.
+fn has_no_verdict(model: impl Describe, engine: Engine) -> bool {
+    let ended = catch(|| check(&Arc::new(model), |_| true, &Options { engine, ..one_thread() }, &()));
+    ended.is_err_and(|told| told.contains("the model gives different results for the same state"))
+}
+
 #[test]
-fn a_violation_that_stateright_does_not_find_again_is_no_verdict() {
-    let model = Arc::new(Plain(Fleeting(AtomicU64::new(0))));
-    let options = Options { engine: Engine::Stateright, ..one_thread() };
-    let panic = std::panic::catch_unwind(|| check(&model, |_| true, &options, &())).expect_err("no verdict");
-    let told = panic.downcast_ref::<String>().expect("a text");
-    assert!(told.starts_with("the model gives different results for the same state"), "{told}");
+fn a_state_that_is_not_found_again_is_no_verdict() {
+    for engine in [Engine::Native, Engine::Stateright] {
+        assert!(has_no_verdict(Plain(Fleeting(AtomicU64::new(0))), engine), "{engine:?}");
+    }
+}
+
+/// Stays in its only state. Its property fails only the first time that it is asked.
+struct Flickering {
+    is_liveness: bool,
+    asked: AtomicU64,
+}
+
+impl Model for Flickering {
+    type State = ();
+    type Action = ();
+
+    fn init_states(&self) -> Vec<()> {
+        vec![()]
+    }
+
+    fn actions(&self, (): &(), _: &mut Vec<()>) {}
+
+    fn next_state(&self, (): &(), (): ()) -> Option<()> {
+        None
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        let kind = if self.is_liveness { Property::eventually } else { Property::always };
+        vec![kind("asked before", |model: &Self, ()| model.asked.fetch_add(1, Relaxed) > 0)]
+    }
+}
+
+#[test]
+fn a_violation_that_is_not_found_again_is_no_verdict() {
+    for (engine, is_liveness) in [(Engine::Native, false), (Engine::Native, true), (Engine::Stateright, false)] {
+        let model = Flickering { is_liveness, asked: AtomicU64::new(0) };
+        assert!(has_no_verdict(Plain(model), engine), "{engine:?}, liveness: {is_liveness}");
+    }
+}
+
+/// Reaches 3 through 1, or through 2, which is beyond its boundary. It lists these in reverse on one call.
+struct Detour {
+    reversed_call: u64,
+    calls: AtomicU64,
+}
+
+impl Model for Detour {
+    type State = u64;
+    type Action = u64;
+
+    fn init_states(&self) -> Vec<u64> {
+        vec![0]
+    }
+
+    fn actions(&self, state: &u64, actions: &mut Vec<u64>) {
+        match state {
+            0 if self.calls.fetch_add(1, Relaxed) == self.reversed_call => actions.extend([2, 1]),
+            0 => actions.extend([1, 2]),
+            1 | 2 => actions.push(3),
+            _ => {}
+        }
+    }
+
+    fn next_state(&self, _: &u64, to: u64) -> Option<u64> {
+        Some(to)
+    }
+
+    fn within_boundary(&self, &state: &u64) -> bool {
+        state != 2
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("never 3", |_, &state| state != 3)]
+    }
+}
+
+#[test]
+fn a_trace_stays_within_the_boundary_whenever_the_order_of_actions_changes() {
+    for engine in [Engine::Native, Engine::Stateright] {
+        for reversed_call in 0..8 {
+            let model = Arc::new(Plain(Detour { reversed_call, calls: AtomicU64::new(0) }));
+            let outcome = check(&model, |_| true, &Options { engine, ..one_thread() }, &()).unwrap();
+            assert_eq!(actions(&outcome, "never 3"), ["1", "3"], "{engine:?}, call {reversed_call}");
+        }
+    }
+}
+
+/// Returns the actions of a property's counterexample.
+fn actions<'a>(outcome: &'a Outcome, name: &str) -> Vec<&'a str> {
+    let steps = &property(outcome, name).counterexample().expect("a counterexample").steps;
+    steps.iter().filter_map(|step| step.action.as_deref()).collect()
 }
 
 /// Adds 1 to 20, of which only 7 and 9 are enabled. It lists them in another order each time.
@@ -425,8 +517,6 @@ fn both_engines_show_the_trace_of_a_model_whose_actions_change_their_order() {
     for engine in [Engine::Native, Engine::Stateright] {
         let model = Arc::new(Plain(Rotating(AtomicU64::new(0))));
         let outcome = check(&model, |_| true, &Options { engine, ..one_thread() }, &()).unwrap();
-        let steps = &property(&outcome, "never 27").counterexample().expect("9 + 9 + 9 is 27").steps;
-        let actions: Vec<_> = steps.iter().filter_map(|step| step.action.as_deref()).collect();
-        assert_eq!(actions, ["9", "9", "9"], "{engine:?}");
+        assert_eq!(actions(&outcome, "never 27"), ["9", "9", "9"], "{engine:?}");
     }
 }

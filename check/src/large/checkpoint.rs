@@ -10,6 +10,7 @@ use super::{Disk, Plan};
 use crate::claims::{Claims, Findings};
 use crate::order::Order;
 use crate::report::Tally;
+use crate::retry::Levels;
 use crate::trace_log::Paths;
 use crate::{AnyModel, Fingerprint, Options};
 use serde::{Deserialize, Serialize};
@@ -47,7 +48,7 @@ pub(super) struct Checkpoint {
     pub(super) depth: u64,
     pub(super) elapsed: Duration,
     pub(super) order: Order,
-    pub(super) levels: Vec<u64>,
+    pub(super) levels: Levels,
     pub(super) tally: Tally,
     pub(super) witnessed: Witnessed,
     pub(super) findings: Findings,

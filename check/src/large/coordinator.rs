@@ -6,7 +6,7 @@ use super::checkpoint::{self, Checkpoint};
 use super::files::Directory;
 use super::frontier::Frontier;
 use super::messages::{Command, Halt, Reply, RunRecords, Witnessed, decode, encode};
-use super::paths::PathPiece;
+use super::paths::{Family, PathPiece};
 use super::rebuild::add_witnessed;
 use super::worker::Worker;
 use super::{Disk, Failure, Plan, Resources, Searched};
@@ -14,6 +14,7 @@ use crate::found::{Failed, Found};
 use crate::frontier::Child;
 use crate::initial::{Initial, initial_states};
 use crate::order::{Order, Unsteady};
+use crate::retry::Observed;
 use crate::{Cut, Outcome, judge};
 use rounds::Rounds;
 use std::time::{Duration, Instant};
@@ -57,10 +58,10 @@ impl<'a> Coordinator<'a> {
         }
     }
 
-    /// Searches once. Adds the number of states up to each level to `levels`.
-    pub(super) fn search(&mut self, mut found: Found<'_>, levels: &mut Vec<u64>) -> Result<Outcome, Failed> {
+    /// Searches once.
+    pub(super) fn search(&mut self, mut found: Found<'_>, observed: &mut Observed) -> Result<Outcome, Failed> {
         let explored = self.start(&mut found).and_then(|()| Rounds::new(self, &mut found).explore());
-        levels.append(&mut found.levels);
+        *observed = found.observed();
         let cut = match explored {
             Ok(cut) => cut,
             Err(Ended::Failed(failed)) => return Err(failed),
@@ -74,7 +75,7 @@ impl<'a> Coordinator<'a> {
                 *count = all.get(*kind).copied().unwrap_or(*count);
             }
         }
-        let mut outcome = judge::outcome(found, cut, witnessed, &[])?;
+        let mut outcome = judge::outcome(found, cut, witnessed, &[], observed)?;
         outcome.elapsed += self.earlier.0;
         Ok(outcome)
     }
@@ -221,6 +222,10 @@ impl<'a> Coordinator<'a> {
         let room = found.options.max_states.map_or(u64::MAX, |limit| limit.max(1).saturating_sub(found.distinct));
         (piece.first, piece.len) = (found.distinct, room.min(piece.len as u64) as usize);
         found.distinct += piece.len as u64;
+        let (mut family, mut families) = (Family::default(), piece.families());
+        while families.read(&mut family) {
+            found.levels.add(family.children.iter().map(|child| child.print));
+        }
         if piece.len > 0 {
             self.frontier.push(piece)?;
         }

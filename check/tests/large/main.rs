@@ -4,11 +4,11 @@ mod checkpoints;
 mod models;
 mod processes;
 
-use models::{Grid, Maze};
+use models::{Fleeting, Grid, Maze};
 use processes::Processes;
 use proofmark_check::large::{Disk, Failure, Plan};
 use proofmark_check::{Cut, Finding, Fingerprint, Options, Outcome, Progress, Watch, check, panics};
-use proofmark_vocabulary::Describe;
+use proofmark_vocabulary::{Describe, Plain};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::sync::Arc;
@@ -136,6 +136,13 @@ fn actions_in_changing_order_are_sorted() {
     let found = Processes(1, None).search(&model, (&options, &resume), &()).unwrap();
     assert_eq!(found.resources.resumed_states, Some(stopped.outcome.distinct));
     assert_eq!(result(&found.outcome), result(&in_memory(&model, &options)));
+}
+
+#[test]
+fn a_state_that_is_not_found_again_is_no_verdict() {
+    let (model, options) = (Arc::new(Plain(Fleeting::default())), Options::default());
+    let told = panics::catch(|| Processes(2, None).search(&model, (&options, &Plan::default()), &())).unwrap_err();
+    assert!(told.contains("the model gives different results for the same state"), "{told}");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use proofmark_vocabulary::{Describe, Model, Plain, Property, Refinement, Temporal, Value};
 use std::collections::HashSet;
 use std::hash::BuildHasher;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// A random graph on the numbers below `size`, with many steps back to old states.
 #[derive(Clone, Copy, Debug)]
@@ -149,5 +150,26 @@ impl Model for Grid {
 
     fn properties(&self) -> Vec<Property<Self>> {
         vec![Property::always("not near the end", |grid: &Self, state| *state != [grid.0 - 3, grid.0 - 7])]
+    }
+}
+
+/// Leads from 0 to 1 the first time that it is asked, and to 2 afterwards.
+#[derive(Default)]
+pub(crate) struct Fleeting(AtomicBool);
+
+impl Model for Fleeting {
+    type State = u8;
+    type Action = ();
+
+    fn init_states(&self) -> Vec<u8> {
+        vec![0]
+    }
+
+    fn actions(&self, _: &u8, actions: &mut Vec<()>) {
+        actions.push(());
+    }
+
+    fn next_state(&self, &state: &u8, (): ()) -> Option<u8> {
+        (state == 0).then(|| 1 + u8::from(self.0.swap(true, Relaxed)))
     }
 }

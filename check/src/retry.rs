@@ -1,0 +1,87 @@
+//! Searches again with sorted actions if a model does not keep its order of actions.
+
+use crate::found::Failed;
+use crate::order::Order;
+use crate::{Finding, Outcome};
+use serde::{Deserialize, Serialize};
+
+/// One search. It records what it observes, even if it fails.
+pub(super) type SearchOnce<'a> = dyn Fn(Order, &mut Observed) -> Result<Outcome, Failed> + 'a;
+
+/// Results of a search that do not depend on the order of actions.
+#[derive(Default)]
+pub(super) struct Observed {
+    pub(super) levels: Levels,
+    /// The indices of the claims that were violated.
+    pub(super) violated: Vec<usize>,
+}
+
+/// For each level, the number of its states and the sum of their short fingerprints, packed into one checksum. The last
+/// level is still being filled.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Levels(Vec<u64>);
+
+/// Searches in the model's own order of actions. If the model does not keep to it, searches again with the actions
+/// sorted.
+///
+/// # Panics
+/// If the model panics, or if the order does not explain why it gave two answers.
+pub(super) fn in_any_order(search: &SearchOnce<'_>) -> Result<Outcome, String> {
+    let (mut first, mut second) = (Observed::default(), Observed::default());
+    let mut found = search(Order::Listed, &mut first);
+    let may_be_order = match &found {
+        Err(Failed::Unsteady(unsteady)) => unsteady.may_be_order,
+        Err(Failed::Crashed(crash)) => crash.is_unsteady,
+        _ => false,
+    };
+    if may_be_order {
+        found = match (found, search(Order::Sorted, &mut second)) {
+            (Err(Failed::Unsteady(unsteady)), sorted) if first.contradicts(&second, sorted.as_ref().ok()) => {
+                unsteady.give_up()
+            }
+            // The second search is to find the same steps to the panic on every run. The panic counts without it too.
+            (Err(Failed::Crashed(crash)), Ok(_) | Err(Failed::Refused(_) | Failed::Unsteady(_))) => crash.pass_on(),
+            (_, sorted) => sorted,
+        };
+    }
+    found.map_err(|failed| match failed {
+        Failed::Refused(why) => why,
+        Failed::Unsteady(unsteady) => unsteady.give_up(),
+        Failed::Crashed(crash) => crash.pass_on(),
+    })
+}
+
+impl Observed {
+    /// Returns whether another search found other states, or rules out a violation that this one found.
+    fn contradicts(&self, other: &Self, outcome: Option<&Outcome>) -> bool {
+        let is_ruled_out = |&claim: &usize| {
+            outcome.is_some_and(|outcome| matches!(outcome.properties[claim].finding, Finding::Holds | Finding::Unmet))
+        };
+        let mut levels = self.levels.complete().iter().zip(other.levels.complete());
+        levels.any(|(one, other)| one != other) || self.violated.iter().any(is_ruled_out)
+    }
+}
+
+impl Levels {
+    /// Adds states to the last level, by their short fingerprints.
+    pub(super) fn add(&mut self, prints: impl Iterator<Item = u32>) {
+        if let Some(last) = self.0.last_mut() {
+            *last = prints.fold(*last, |sum, print| sum.wrapping_add(u64::from(print) << 32 | 1));
+        }
+    }
+
+    /// Marks the last level as complete, and begins the next.
+    pub(super) fn advance(&mut self) {
+        self.0.push(0);
+    }
+
+    fn complete(&self) -> &[u64] {
+        self.0.split_last().map_or(&[], |(_, complete)| complete)
+    }
+}
+
+impl Default for Levels {
+    fn default() -> Self {
+        Self(vec![0])
+    }
+}
