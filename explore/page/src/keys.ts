@@ -1,5 +1,6 @@
 /** What the keys do. The help sheet shows this table, so it cannot differ from what happens. */
 
+import { flushSync } from "svelte";
 import type { Offer } from "./offer.svelte";
 import { tabs, type Session } from "./session.svelte";
 import type { Panel, Ui } from "./ui.svelte";
@@ -124,10 +125,7 @@ function pin({ session }: Reach): void {
 
 function focus(ui: Ui, id: string, panel: Panel = "actions"): void {
   ui.panel = panel;
-  // At once where it is shown already, so that the next letter is not taken for another key.
-  const field = document.getElementById(id);
-  field?.focus();
-  if (field === null || document.activeElement !== field) {
-    requestAnimationFrame(() => document.getElementById(id)?.focus());
-  }
+  // Draw the field at once, so that the next letter is not taken for another key.
+  flushSync();
+  document.getElementById(id)?.focus();
 }

@@ -107,8 +107,8 @@ export class Session {
       const first = model.initial[0];
       if (first === undefined) throw new Error(`${model.model} has no initial state at ${model.bound}`);
       this.notice = null;
-      await this.#begin(model, asked, treeOf(first), 0);
       this.opened += 1;
+      await this.#begin(model, asked, treeOf(first), 0);
     });
   }
 
@@ -153,9 +153,9 @@ export class Session {
         ? { kind: "open", text: `model changed at step ${path.changed.at}: ${path.changed.why}` }
         : null;
       const asked = { model: model.model, bound: model.bound, set: settings(model), mutant: model.mutant };
+      this.opened += 1;
       // It is read from its end, where it fails.
       await this.#begin(model, id === null ? asked : { ...asked, set: {} }, tree, nodes.at(-1) ?? 0);
-      this.opened += 1;
       this.counterexample = { ...rest, id, nodes };
       this.watched = model.claims.some((c) => c.name === rest.property) ? rest.property : null;
     });

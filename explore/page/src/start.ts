@@ -6,16 +6,19 @@ import type { Session } from "./session.svelte";
 import type { Ui } from "./ui.svelte";
 
 /** What this page last wrote into its address, to tell it from a link that is opened. */
-let written: string | null = null;
+let written = "";
 /** What had been opened when the address was last written: what is opened afterwards gets an entry of its own. */
 let entry = 0;
 /** How many links are being followed: meanwhile what is shown is not yet what the address names. */
 let following = 0;
+/** Links open in order, so that a slow one cannot replace a later one. One that is outdated by its turn is skipped. */
+let lastLink: Promise<void> = Promise.resolve();
 /** What a link that fits no longer led to. The link stays in the address until the reader does something. */
 let refused: readonly unknown[] | null = null;
 
 /** Opens what the address names; where it names nothing, or nothing that can be followed, the start. */
 export async function begin(session: Session, ui: Ui, recorded: Recorded | null): Promise<void> {
+  written = location.hash.slice(1);
   try {
     ui.models = await session.server.models();
   } catch (error) {
@@ -50,8 +53,8 @@ async function open(session: Session, ui: Ui): Promise<void> {
   const hash = location.hash.slice(1);
   written = hash;
   following += 1;
-  // Links open in order, so that a slow one cannot replace a later one.
-  await session.next(() => followOrStart(session, ui, hash));
+  lastLink = lastLink.then(() => (hash === written ? followOrStart(session, ui, hash) : undefined));
+  await lastLink;
   following -= 1;
   entry = session.opened;
   refused = session.notice ? shownBy(session) : null;

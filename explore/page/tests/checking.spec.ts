@@ -45,10 +45,13 @@ test("a check is paused, goes on and is stopped, and its counts are live", async
   await sheet.getByRole("button", { name: "pause" }).click();
   await expect(sheet.getByRole("status")).toContainText("no verdict yet: paused");
   await expect(sheet.getByText("not yet checked").first()).toBeVisible();
-  await page.waitForTimeout(600);
-  const paused = await distinct.innerText();
-  await page.waitForTimeout(600);
-  await expect(distinct).toHaveText(paused);
+  // The last counts before the pause may still be on their way.
+  let paused = "";
+  await expect(async () => {
+    paused = await distinct.innerText();
+    await page.waitForTimeout(1000);
+    expect(await distinct.innerText()).toBe(paused);
+  }).toPass({ timeout: 5000 });
   await sheet.getByRole("button", { name: "resume" }).click();
   await expect(distinct).not.toHaveText(paused);
   await sheet.getByRole("button", { name: "stop" }).click();

@@ -12,7 +12,7 @@ test("an integer beyond 2^53 has all its digits in the page, in copies and in li
   await open(page);
   await expect(stateTree(page).getByRole("treeitem").filter({ hasText: "large" })).toContainText(LARGE);
   await page.getByRole("button", { name: "copy the state as JSON" }).click();
-  expect(await page.evaluate(() => navigator.clipboard.readText())).toContain(`"large": ${LARGE}`);
+  await expect.poll(() => page.evaluate(() => navigator.clipboard.readText())).toContain(`"large": ${LARGE}`);
   await page.keyboard.press("f");
   await page.getByRole("button", { name: `large == ${LARGE}`, exact: true }).click();
   await expect(page.getByRole("textbox", { name: "predicate" })).toHaveValue(`large == ${LARGE}`);

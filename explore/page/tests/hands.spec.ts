@@ -192,11 +192,12 @@ test("who asks for less motion gets none", async ({ page }) => {
 });
 
 test("the first load is small, and asks no other host", async ({ page }) => {
-  let bytes = 0;
-  page.on("response", async (response) => {
-    if (!response.url().includes("/api/")) bytes += (await response.request().sizes()).responseBodySize;
+  const sizes: Promise<{ responseBodySize: number }>[] = [];
+  page.on("response", (response) => {
+    if (!response.url().includes("/api/")) sizes.push(response.request().sizes());
   });
   await open(page);
+  const bytes = (await Promise.all(sizes)).reduce((sum, size) => sum + size.responseBodySize, 0);
   expect(bytes).toBeGreaterThan(0);
   expect(bytes).toBeLessThan(700_000);
 });

@@ -1,5 +1,6 @@
 /** What lasts: through a restart of the server, through the browser's way back, and in a link that is broken. */
 
+import { setTimeout as delay } from "node:timers/promises";
 import { banner, counterexampleOf, expect, linkOf, offered, open, standsAt, take, test, type Page } from "./page";
 
 /** From now on the server behaves as if it had been started again: it knows a case once it is asked to open it. */
@@ -93,6 +94,11 @@ test("the browser's way back leads to what was open before, and steps are not in
   await take(page, "acceptor 0 promises ballot 0");
   await linkOf(page, /at=2/);
   const before = await page.evaluate(() => history.length);
+  // Its state arrives after the page has written the address.
+  await page.route("**/api/v1/cases/*/states/**", async (route) => {
+    await delay(300);
+    await route.continue();
+  });
   await page.keyboard.press("x");
   await page
     .getByRole("dialog")

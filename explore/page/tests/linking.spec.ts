@@ -1,5 +1,4 @@
-import type { Request } from "@playwright/test";
-import { setTimeout as delay } from "node:timers/promises";
+import type { Route } from "@playwright/test";
 import { inflateRawSync } from "node:zlib";
 import { banner, counterexampleOf, expect, linkOf, offered, open, standsAt, tab, take, test } from "./page";
 
@@ -84,16 +83,13 @@ test("a link is followed even if the page was about to write its address", async
 
 test("the later of two links stays open, even if the earlier one loads slowly", async ({ page }) => {
   await open(page);
-  const isSlow = (request: Request) => request.postData()?.includes("naive-lock") ?? false;
-  await page.route("**/api/v1/cases", async (route) => {
-    if (isSlow(route.request())) await delay(500);
-    await route.continue();
-  });
-  const [asked, answered] = [page.waitForRequest(isSlow), page.waitForEvent("requestfinished", isSlow)];
+  const held: Route[] = [];
+  await page.route("**/api/v1/cases", (route) => held.push(route), { times: 1 });
   await page.evaluate(() => (location.hash = "#model=naive-lock&bound=ci"));
-  await asked;
+  await expect.poll(() => held.length).toBe(1);
   await page.evaluate(() => (location.hash = "#model=voting"));
-  await answered;
+  await page.waitForTimeout(400);
+  await held[0]?.continue();
   await linkOf(page, /model=voting&bound=ci/);
   await page.waitForTimeout(400);
   await expect(page).toHaveTitle(/voting at ci/);

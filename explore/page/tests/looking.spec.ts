@@ -121,6 +121,7 @@ test("the neighbourhood of a state is drawn by layers, and gone into", async ({ 
   await page.keyboard.press("Enter");
   await standsAt(page, /^[1-9]/);
   await page.getByRole("combobox", { name: "layers" }).selectOption("1");
+  await expect(page.getByText(/states within 1 layer;/)).toBeVisible();
   await page.getByText("as a list").click();
   await page
     .getByRole("button", { name: /layer 1/ })
