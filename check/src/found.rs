@@ -136,7 +136,10 @@ impl<'a> Found<'a> {
     /// Begins the next level.
     pub(super) fn begin_level(&mut self) {
         self.depth += 1;
-        self.levels.advance();
+        // The limit may have cut the initial states, and which ones it kept depends on their order.
+        if self.enough_states().is_none() {
+            self.levels.advance();
+        }
     }
 
     /// Returns what a search in another order of actions must find too.

@@ -172,12 +172,12 @@ impl Judgement {
                         let verdict = if expected { PropertyVerdict::Expected } else { PropertyVerdict::Violated };
                         (verdict, Some(KeptCounterexample { id: id(&property.name, &found), behaviour: *found }))
                     }
+                    Finding::Holds | Finding::Unmet if has_no_states => (PropertyVerdict::Unmet, None),
                     Finding::Unmet if expected && property.kind == "can" => (PropertyVerdict::Expected, None),
                     Finding::Unmet => {
                         vacuities.push(untested(&property.name, property.kind, &property.witnessed));
                         (PropertyVerdict::Unmet, None)
                     }
-                    Finding::Holds if has_no_states => (PropertyVerdict::Unmet, None),
                     Finding::Holds if expected => {
                         vacuities.push(format!("`{}` was expected to fail but holds", property.name));
                         (PropertyVerdict::Unmet, None)

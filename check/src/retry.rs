@@ -1,4 +1,4 @@
-//! Searches again with sorted actions if a model does not keep its order of actions.
+//! Searches again with sorted actions if their order changes between calls.
 
 use crate::found::Failed;
 use crate::order::Order;
@@ -9,20 +9,21 @@ use serde::{Deserialize, Serialize};
 pub(super) type SearchOnce<'a> = dyn Fn(Order, &mut Observed) -> Result<Outcome, Failed> + 'a;
 
 /// Results of a search that do not depend on the order of actions.
-#[derive(Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Observed {
     pub(super) levels: Levels,
     /// The indices of the claims that were violated.
     pub(super) violated: Vec<usize>,
 }
 
-/// For each level, the number of its states and the sum of their short fingerprints, packed into one checksum. The last
-/// level is still being filled.
-#[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Levels(Vec<u64>);
+/// A checksum of each level. Its high half sums the states' short fingerprints, and its low half counts them.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Levels {
+    complete: Vec<u64>,
+    current: u64,
+}
 
-/// Searches in the model's own order of actions. If the model does not keep to it, searches again with the actions
-/// sorted.
+/// Searches in the model's own order of actions. If that changes between calls, searches again with sorted actions.
 ///
 /// # Panics
 /// If the model panics, or if the order does not explain why it gave two answers.
@@ -39,7 +40,7 @@ pub(super) fn in_any_order(search: &SearchOnce<'_>) -> Result<Outcome, String> {
             (Err(Failed::Unsteady(unsteady)), sorted) if first.contradicts(&second, sorted.as_ref().ok()) => {
                 unsteady.give_up()
             }
-            // The second search is to find the same steps to the panic on every run. The panic counts without it too.
+            // The second search only makes the trace reproducible. If it does not panic, report the first panic.
             (Err(Failed::Crashed(crash)), Ok(_) | Err(Failed::Refused(_) | Failed::Unsteady(_))) => crash.pass_on(),
             (_, sorted) => sorted,
         };
@@ -57,31 +58,19 @@ impl Observed {
         let is_ruled_out = |&claim: &usize| {
             outcome.is_some_and(|outcome| matches!(outcome.properties[claim].finding, Finding::Holds | Finding::Unmet))
         };
-        let mut levels = self.levels.complete().iter().zip(other.levels.complete());
+        let mut levels = self.levels.complete.iter().zip(&other.levels.complete);
         levels.any(|(one, other)| one != other) || self.violated.iter().any(is_ruled_out)
     }
 }
 
 impl Levels {
-    /// Adds states to the last level, by their short fingerprints.
+    /// Adds states to the current level, by their short fingerprints.
     pub(super) fn add(&mut self, prints: impl Iterator<Item = u32>) {
-        if let Some(last) = self.0.last_mut() {
-            *last = prints.fold(*last, |sum, print| sum.wrapping_add(u64::from(print) << 32 | 1));
-        }
+        self.current = prints.fold(self.current, |sum, print| sum.wrapping_add(u64::from(print) << 32 | 1));
     }
 
-    /// Marks the last level as complete, and begins the next.
+    /// Marks the current level as complete, and begins the next.
     pub(super) fn advance(&mut self) {
-        self.0.push(0);
-    }
-
-    fn complete(&self) -> &[u64] {
-        self.0.split_last().map_or(&[], |(_, complete)| complete)
-    }
-}
-
-impl Default for Levels {
-    fn default() -> Self {
-        Self(vec![0])
+        self.complete.push(std::mem::take(&mut self.current));
     }
 }

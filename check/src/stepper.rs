@@ -113,7 +113,11 @@ impl<D: Describe> Stepper<'_, D> {
             states.len().is_multiple_of(MANY_STATES) && work.must_stop(&round.stop)
         };
         for (place, parent) in parents.drain(..).enumerate() {
-            if children.first().is_some_and(|child| child.is_initial()) {
+            if let Some(child) = children.first().filter(|child| child.is_initial()) {
+                // A search on disk asks the model for its initial states again.
+                if print(self.model, round, &parent).short() != child.print {
+                    return Err(Unsteady::new("an initial state is missing"));
+                }
                 children = &children[1..];
                 if keep(parent, work) {
                     return Ok(());

@@ -1,6 +1,6 @@
 //! Models that give the same answer in another order each time, or states that are not equal to themselves.
 
-use proofmark_harness::check::{Counterexample, Finding, Options, Outcome, check};
+use proofmark_harness::check::{Counterexample, Cut, Finding, Options, Outcome, check};
 use proofmark_vocabulary::{Describe, Fairness, Formula, Model, Plain, Property, Strength, Temporal, Value};
 use std::collections::{HashMap, HashSet};
 use std::hash::{Hash, Hasher};
@@ -61,6 +61,17 @@ fn actions_from_a_hash_set_are_searched_like_any_others() {
         shown.push(found);
     }
     assert!(shown.iter().all(|found| *found == shown[0]), "the counterexample depends on the run");
+}
+
+/// Which initial states a limit keeps depends on their order. That is no reason to doubt the model.
+#[test]
+fn a_limit_may_cut_initial_states_from_a_hash_set() {
+    let claims = || vec![Property::always("not the first job", |_, state: &Vec<u8>| state[0] == 0)];
+    let options = Options { max_states: Some(2), ..Options::default() };
+    for _ in 0..100 {
+        let outcome = check(&Arc::new(Plain(Jobs { jobs: 3, claims })), |_| true, &options, &()).unwrap();
+        assert_eq!((outcome.cut, outcome.distinct), (Some(Cut::States(2)), 2));
+    }
 }
 
 /// A bag of numbers behind a `HashMap`: equal bags list their members in different orders.

@@ -392,6 +392,7 @@ fn has_no_verdict(model: impl Describe, engine: Engine) -> bool {
     ended.is_err_and(|told| told.contains("the model gives different results for the same state"))
 }
 
+/// Our engine misses the state in its second search, and Stateright's the violation.
 #[test]
 fn a_state_that_is_not_found_again_is_no_verdict() {
     for engine in [Engine::Native, Engine::Stateright] {

@@ -10,7 +10,7 @@ use super::{Disk, Plan};
 use crate::claims::{Claims, Findings};
 use crate::order::Order;
 use crate::report::Tally;
-use crate::retry::Levels;
+use crate::retry::{Levels, Observed};
 use crate::trace_log::Paths;
 use crate::{AnyModel, Fingerprint, Options};
 use serde::{Deserialize, Serialize};
@@ -49,6 +49,8 @@ pub(super) struct Checkpoint {
     pub(super) elapsed: Duration,
     pub(super) order: Order,
     pub(super) levels: Levels,
+    /// If the actions are sorted: what the search in the model's own order observed.
+    pub(super) listed: Option<Observed>,
     pub(super) tally: Tally,
     pub(super) witnessed: Witnessed,
     pub(super) findings: Findings,

@@ -26,6 +26,8 @@ pub(super) struct Coordinator<'a> {
     frontier: Frontier,
     /// Whether a search has started. A second one starts if the model's actions need sorting.
     has_started: bool,
+    /// What the search in the model's own order observed, once it has ended. Checkpoints of the second search keep it.
+    listed: Option<Observed>,
     /// Time and counts of refinements of the runs before the checkpoint.
     earlier: (Duration, Witnessed),
     /// The time for the next checkpoint.
@@ -49,6 +51,7 @@ impl<'a> Coordinator<'a> {
             plan,
             frontier: Frontier::new(None, 0),
             has_started: false,
+            listed: None,
             earlier: Default::default(),
             due: Instant::now(),
             saved_states: None,
@@ -61,7 +64,10 @@ impl<'a> Coordinator<'a> {
     /// Searches once.
     pub(super) fn search(&mut self, mut found: Found<'_>, observed: &mut Observed) -> Result<Outcome, Failed> {
         let explored = self.start(&mut found).and_then(|()| Rounds::new(self, &mut found).explore());
-        *observed = found.observed();
+        *observed = match found.order {
+            Order::Listed => self.listed.get_or_insert_with(|| found.observed()).clone(),
+            Order::Sorted => found.observed(),
+        };
         let cut = match explored {
             Ok(cut) => cut,
             Err(Ended::Failed(failed)) => return Err(failed),
@@ -111,7 +117,9 @@ impl<'a> Coordinator<'a> {
             if checkpoint.order == found.order {
                 return self.restore(found, checkpoint);
             } else if checkpoint.order == Order::Sorted {
-                return Err(Failed::Unsteady(Unsteady::new("its actions were sorted before the checkpoint")).into());
+                self.listed = checkpoint.listed;
+                let unsteady = Unsteady::new("it had other states or violations before the checkpoint");
+                return Err(Failed::Unsteady(unsteady).into());
             }
         }
         self.start_workers(found.order, RunRecords::new(), is_first && matches!(self.plan.disk, Disk::Checkpoint(_)))?;
@@ -177,6 +185,7 @@ impl<'a> Coordinator<'a> {
             elapsed: self.earlier.0 + found.elapsed(),
             order: found.order,
             levels: found.levels.clone(),
+            listed: self.listed.clone(),
             tally: found.tally.clone(),
             findings: found.findings.clone(),
             paths: found.log.paths.clone(),

@@ -4,13 +4,14 @@ mod checkpoints;
 mod models;
 mod processes;
 
-use models::{Fleeting, Grid, Maze};
+use models::{Forgetful, Grid, Maze, Swapping};
 use processes::Processes;
 use proofmark_check::large::{Disk, Failure, Plan};
 use proofmark_check::{Cut, Finding, Fingerprint, Options, Outcome, Progress, Watch, check, panics};
 use proofmark_vocabulary::{Describe, Plain};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
+use std::mem::discriminant;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -94,6 +95,28 @@ proptest! {
     }
 }
 
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 30, rng_seed: RngSeed::Fixed(27), ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_model_that_only_changes_its_order_has_the_same_verdicts(
+        maze in mazes(),
+        options in options(),
+        processes in 1..4_usize,
+    ) {
+        let verdicts = |outcome: &Outcome| {
+            let findings: Vec<_> = outcome.properties.iter().map(|of| discriminant(&of.finding)).collect();
+            // What a cut search finds depends on the order.
+            outcome.cut.is_none().then_some((outcome.distinct, outcome.generated, outcome.depth, findings))
+        };
+        let expected = verdicts(&in_memory(&Arc::new(maze), &options));
+        let model = Arc::new(Maze { shuffles: true, ..maze });
+        let large = Processes(processes, None).search(&model, (&options, &Plan::default()), &()).unwrap();
+        prop_assert_eq!(&verdicts(&large.outcome), &expected);
+        prop_assert_eq!(&verdicts(&in_memory(&model, &options)), &expected);
+    }
+}
+
 #[test]
 fn the_disk_is_used_only_when_memory_is_short_and_traffic_is_small() {
     let (model, directory) = (Arc::new(Maze::new(300_000)), tempfile::tempdir().unwrap());
@@ -139,10 +162,21 @@ fn actions_in_changing_order_are_sorted() {
 }
 
 #[test]
-fn a_state_that_is_not_found_again_is_no_verdict() {
-    let (model, options) = (Arc::new(Plain(Fleeting::default())), Options::default());
-    let told = panics::catch(|| Processes(2, None).search(&model, (&options, &Plan::default()), &())).unwrap_err();
-    assert!(told.contains("the model gives different results for the same state"), "{told}");
+fn initial_states_in_changing_order_are_sorted() {
+    let (model, options) = (Arc::new(Plain(Swapping::default())), Options::default());
+    let found = Processes(1, None).search(&model, (&options, &Plan::default()), &()).unwrap();
+    assert!(found.outcome.properties[0].counterexample().is_some(), "{:?}", found.outcome);
+}
+
+#[test]
+fn a_state_that_is_not_found_again_is_no_verdict_even_after_a_checkpoint() {
+    let (model, options) = (Arc::new(Plain(Forgetful::default())), Options::default());
+    let directory = tempfile::tempdir().unwrap();
+    for disk in [Disk::Checkpoint, Disk::Resume] {
+        let plan = plan(disk(directory.path().to_owned()), 50_000);
+        let told = panics::catch(|| Processes(2, None).search(&model, (&options, &plan), &())).unwrap_err();
+        assert!(told.contains("the model gives different results for the same state"), "{told}");
+    }
 }
 
 #[test]

@@ -13,7 +13,7 @@ pub(crate) struct Maze {
     pub(crate) initial: u64,
     /// About one in this many states violates each property.
     pub(crate) rarity: u64,
-    /// Whether actions are listed in another order each time.
+    /// Whether actions and initial states are listed in another order each time.
     pub(crate) shuffles: bool,
     /// Whether the property panics instead of failing.
     pub(crate) panics: bool,
@@ -28,6 +28,11 @@ impl Maze {
         foldhash::quality::FixedState::with_seed(self.seed).hash_one((state, salt))
     }
 
+    /// Returns the numbers below `count`, shuffled if the maze does that.
+    fn list(&self, count: u64) -> Vec<u64> {
+        if self.shuffles { (0..count).collect::<HashSet<_>>().into_iter().collect() } else { (0..count).collect() }
+    }
+
     fn is_rare(&self, state: u64, salt: u64) -> bool {
         self.hash(state, salt).is_multiple_of(self.rarity)
     }
@@ -38,17 +43,13 @@ impl Model for Maze {
     type Action = u64;
 
     fn init_states(&self) -> Vec<u64> {
-        (0..self.initial).map(|at| self.hash(at, 1000) % self.size).collect()
+        self.list(self.initial).into_iter().map(|at| self.hash(at, 1000) % self.size).collect()
     }
 
     fn actions(&self, &state: &u64, actions: &mut Vec<u64>) {
         // Some indices need two bytes.
         let count = if state.is_multiple_of(97) { 140 } else { 4 };
-        if self.shuffles {
-            actions.extend((0..count).collect::<HashSet<_>>());
-        } else {
-            actions.extend(0..count);
-        }
+        actions.extend(self.list(count));
     }
 
     fn next_state(&self, &state: &u64, action: u64) -> Option<u64> {
@@ -155,9 +156,9 @@ impl Model for Grid {
 
 /// Leads from 0 to 1 the first time that it is asked, and to 2 afterwards.
 #[derive(Default)]
-pub(crate) struct Fleeting(AtomicBool);
+pub(crate) struct Forgetful(AtomicBool);
 
-impl Model for Fleeting {
+impl Model for Forgetful {
     type State = u8;
     type Action = ();
 
@@ -171,5 +172,32 @@ impl Model for Fleeting {
 
     fn next_state(&self, &state: &u8, (): ()) -> Option<u8> {
         (state == 0).then(|| 1 + u8::from(self.0.swap(true, Relaxed)))
+    }
+}
+
+/// Has no steps. Of its initial states, 0 violates its property and 1 is beyond its boundary. They swap on each call.
+#[derive(Default)]
+pub(crate) struct Swapping(AtomicBool);
+
+impl Model for Swapping {
+    type State = u8;
+    type Action = ();
+
+    fn init_states(&self) -> Vec<u8> {
+        if self.0.fetch_not(Relaxed) { vec![1, 0] } else { vec![0, 1] }
+    }
+
+    fn actions(&self, _: &u8, _: &mut Vec<()>) {}
+
+    fn next_state(&self, _: &u8, (): ()) -> Option<u8> {
+        None
+    }
+
+    fn within_boundary(&self, &state: &u8) -> bool {
+        state == 0
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("never 0", |_, &state| state != 0)]
     }
 }
