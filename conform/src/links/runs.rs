@@ -426,6 +426,6 @@ mod tests {
         let mut judged = Judged::default();
         add_faults(&mut judged, vec![fault(Link::L2, false), fault(Link::L5, true)]);
         assert_eq!(Vec::from_iter(judged.incomplete), [Link::L2]);
-        assert_eq!(Vec::from_iter(judged.divergences.into_keys()), [Link::L5]);
+        assert_eq!(judged.divergences.into_keys().collect::<Vec<_>>(), [Link::L5]);
     }
 }
