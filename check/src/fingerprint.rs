@@ -1,6 +1,6 @@
 //! Fingerprints, by which states are told apart.
 
-use super::Fingerprint;
+use super::{AnyState, Fingerprint};
 use foldhash::quality::FixedState;
 use serde::{Deserialize, Serialize};
 use std::hash::{BuildHasher, Hash};
@@ -46,6 +46,11 @@ impl Fingerprinter {
     pub(crate) fn is_wide(&self) -> bool {
         self.high.is_some()
     }
+}
+
+/// Returns the 64-bit fingerprint of a state.
+pub(crate) fn fingerprint(state: &AnyState) -> u64 {
+    Fingerprinter::new(Fingerprint::Bits64).print(state).low
 }
 
 /// The probability that among `distinct` states two share a fingerprint (the birthday bound).

@@ -10,7 +10,7 @@
 
 use super::any_model::{AnyAction, AnyModel, AnyState};
 use super::claims::{Claims, DEADLOCK, StepClaim};
-use super::fingerprint::{Fingerprinter, collision_probability};
+use super::fingerprint::{collision_probability, fingerprint};
 use super::found::Failed;
 use super::order::{Order, Unsteady};
 use super::outcome::{ActionCoverage, Counterexample, Finding, Outcome, PropertyOutcome};
@@ -121,8 +121,8 @@ struct Oracle {
 /// What was seen during the search, by any thread.
 struct Seen {
     stopped: AtomicBool,
-    /// For each claim and for deadlock: its name, the initial state by which it fails, and whether it fails.
-    violations: Vec<(&'static str, OnceLock<Counterexample>, AtomicBool)>,
+    /// For each claim and for deadlock: the initial state by which it fails, and whether it fails.
+    violations: Vec<(OnceLock<Counterexample>, AtomicBool)>,
     generated: Vec<AtomicU64>,
     left_boundary: AtomicU64,
     expanded: AtomicU64,
@@ -131,16 +131,15 @@ struct Seen {
 impl Seen {
     /// Returns the indices of the violated claims.
     fn violated(&self) -> impl Iterator<Item = usize> {
-        self.violations.iter().enumerate().filter(|(_, (.., violated))| violated.load(Relaxed)).map(|(at, _)| at)
+        self.violations.iter().enumerate().filter(|(_, (_, violated))| violated.load(Relaxed)).map(|(at, _)| at)
     }
 }
 
 impl Oracle {
     fn new((model, order): (&AnyModel, Order), claims: Arc<Claims<AnyModel>>) -> Self {
-        let names = claims.list.iter().map(|claim| claim.name).chain([DEADLOCK]);
         let findings = Seen {
             stopped: AtomicBool::new(false),
-            violations: names.map(|name| (name, OnceLock::new(), AtomicBool::new(false))).collect(),
+            violations: (0..claims.len()).map(|_| (OnceLock::new(), AtomicBool::new(false))).collect(),
             generated: model.action_kinds().iter().map(|_| AtomicU64::new(0)).collect(),
             left_boundary: AtomicU64::new(0),
             expanded: AtomicU64::new(0),
@@ -179,13 +178,12 @@ impl Model for Oracle {
     /// The initial states within the boundary, each once: Stateright expands one that is repeated twice, and
     /// cannot find its way back to one that comes after another beyond the boundary.
     fn init_states(&self) -> Vec<Self::State> {
-        let fingerprinter = Fingerprinter::new(Fingerprint::Bits64);
         let mut seen = HashSet::new();
         let mut states = self.order.initial(&self.model);
-        states.retain(|state| self.model.within_boundary(state) && seen.insert(fingerprinter.print(state).low));
+        states.retain(|state| self.model.within_boundary(state) && seen.insert(fingerprint(state)));
         for state in &states {
             for (claim, divergence) in self.claims.initial_divergences(state) {
-                let (_, first, violated) = &self.findings.violations[claim];
+                let (first, violated) = &self.findings.violations[claim];
                 let path = Path::of(vec![(None, state.clone())]);
                 let told = self.claims.told(claim);
                 first.get_or_init(|| {
@@ -240,7 +238,7 @@ impl Model for Oracle {
 /// once, at the first state: Stateright would keep the last.
 fn holds<const CLAIM: usize>(oracle: &Oracle, state: &AnyState) -> bool {
     let Seen { violations, stopped, .. } = oracle.findings.as_ref();
-    let (.., violated) = &violations[CLAIM];
+    let (_, violated) = &violations[CLAIM];
     let formula = oracle.claims.list.get(CLAIM).map(|claim| &claim.formula);
     if let Some(Formula::Can(holds)) = formula {
         return holds(&oracle.model, state);
@@ -324,13 +322,13 @@ fn finding(
     discoveries: &mut HashMap<&'static str, stateright::Path<AnyState, AnyAction>>,
     exhaustive: bool,
 ) -> Result<Finding, Unsteady> {
-    let (name, initial, _) = &oracle.findings.violations[at];
+    let (initial, _) = &oracle.findings.violations[at];
     let formula = oracle.claims.list.get(at).map(|claim| &claim.formula);
     if formula.is_some_and(Formula::needs_graph) {
         return Ok(Finding::Unknown);
     }
     let is_can = oracle.claims.is_can(at);
-    Ok(match (initial.get(), discoveries.remove(name)) {
+    Ok(match (initial.get(), discoveries.remove(oracle.claims.told(at).0)) {
         (Some(found), _) => Finding::Violated(Box::new(found.clone())),
         (None, Some(_)) if is_can => Finding::Holds,
         (None, Some(path)) => Finding::Violated(Box::new(shown(oracle, at, path)?)),

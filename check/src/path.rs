@@ -1,9 +1,8 @@
 //! From what the search recorded back to a behaviour in words.
 
 use super::any_model::{AnyAction, AnyModel, AnyState};
-use super::fingerprint::Fingerprinter;
+use super::fingerprint::fingerprint;
 use super::liveness::Behaviour;
-use super::options::Fingerprint;
 use super::order::{Order, Unsteady};
 use super::outcome::{Counterexample, Step};
 use super::trace_log::TraceLog;
@@ -118,11 +117,10 @@ impl Path {
     /// Checks that each action leads to the next state, within the boundary. A path is rebuilt from the indices of its
     /// actions, which name other actions if their order has changed.
     fn check_steps(&self, model: &AnyModel) -> Result<(), Unsteady> {
-        let fingerprinter = Fingerprinter::new(Fingerprint::Bits64);
         for ((_, before), (action, after)) in self.0.iter().zip(&self.0[1..]) {
             let next = action.clone().and_then(|action| model.next_state(before, action));
             let next = next.ok_or_else(|| Unsteady::new("an action is no longer enabled"))?;
-            if fingerprinter.print(&next) != fingerprinter.print(after) {
+            if fingerprint(&next) != fingerprint(after) {
                 return Err(Unsteady::new("an action leads to another state"));
             }
         }

@@ -49,7 +49,7 @@ pub(super) struct Checkpoint {
     pub(super) elapsed: Duration,
     pub(super) order: Order,
     pub(super) levels: Levels,
-    /// If the actions are sorted: what the search in the model's own order observed.
+    /// Observations of the first search, if this is the sorted one.
     pub(super) listed: Option<Observed>,
     pub(super) tally: Tally,
     pub(super) witnessed: Witnessed,

@@ -26,7 +26,7 @@ pub(super) struct Coordinator<'a> {
     frontier: Frontier,
     /// Whether a search has started. A second one starts if the model's actions need sorting.
     has_started: bool,
-    /// What the search in the model's own order observed, once it has ended. Checkpoints of the second search keep it.
+    /// Observations of the first search, once it has ended. Checkpoints of the sorted search keep them.
     listed: Option<Observed>,
     /// Time and counts of refinements of the runs before the checkpoint.
     earlier: (Duration, Witnessed),

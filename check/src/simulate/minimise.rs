@@ -1,10 +1,11 @@
 //! Shortens a counterexample. Each candidate is replayed on the model and judged before it is accepted.
 
 use super::lasso::MAX_LOOP;
-use super::trace::{MAX_SEARCHED, Trace, fingerprint};
+use super::trace::{MAX_SEARCHED, Trace};
 use super::walker::formula;
 use crate::claims::Claims;
 use crate::distinct::same;
+use crate::fingerprint::fingerprint;
 use crate::order::Order;
 use crate::panics::isolate;
 use crate::{AnyAction, AnyModel, AnyState};

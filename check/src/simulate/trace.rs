@@ -2,9 +2,8 @@
 
 use crate::behaviour::{self, Replay};
 use crate::claims::Claims;
-use crate::fingerprint::Fingerprinter;
 use crate::path::Path;
-use crate::{AnyAction, AnyModel, AnyState, Fingerprint};
+use crate::{AnyAction, AnyModel, AnyState};
 
 /// A path or a lasso of the model.
 pub(super) type Trace = behaviour::Path<AnyModel>;
@@ -49,9 +48,4 @@ impl Trace {
         let actions = std::iter::once(None).chain(self.actions.iter().cloned().map(Some));
         Path::of(actions.zip(self.states.iter().cloned()).collect())
     }
-}
-
-/// Returns the 64-bit fingerprint of a state.
-pub(super) fn fingerprint(state: &AnyState) -> u64 {
-    Fingerprinter::new(Fingerprint::Bits64).print(state).low
 }

@@ -3,9 +3,10 @@
 use super::Walks;
 use super::choice::{Choices, Taken};
 use super::lasso::lassos;
-use super::trace::{Trace, fingerprint};
+use super::trace::Trace;
 use crate::claims::Claims;
 use crate::distinct::same;
+use crate::fingerprint::fingerprint;
 use crate::order::Order;
 use crate::panics::{Caught, isolate};
 use crate::{AnyAction, AnyModel, AnyState, Options};
