@@ -389,7 +389,7 @@ impl Model for Fleeting {
 /// Returns whether a check ends without a verdict because the model is not deterministic.
 fn has_no_verdict(model: impl Describe, engine: Engine) -> bool {
     let ended = catch(|| check(&Arc::new(model), |_| true, &Options { engine, ..one_thread() }, &()));
-    ended.is_err_and(|told| told.contains("the model gives different results for the same state"))
+    ended.is_err_and(|told| told.starts_with("the model gives different results for the same state"))
 }
 
 /// Our engine misses the state in its second search, and Stateright's the violation.

@@ -52,6 +52,8 @@ test("a check is paused, goes on and is stopped, and its counts are live", async
     await page.waitForTimeout(1000);
     expect(await distinct.innerText()).toBe(paused);
   }).toPass({ timeout: 5000 });
+  await page.waitForTimeout(600);
+  await expect(distinct).toHaveText(paused);
   await sheet.getByRole("button", { name: "resume" }).click();
   await expect(distinct).not.toHaveText(paused);
   await sheet.getByRole("button", { name: "stop" }).click();
