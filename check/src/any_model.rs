@@ -1,11 +1,13 @@
 //! A model with its type erased. What need not be as fast as the search (replay, the explorer, Stateright's checker) is
 //! compiled once for this type, instead of once for each model.
 
+use crate::state_text::digest;
 use proofmark_vocabulary::{
     ActionPredicate, AnyRefinement, Clause, Describe, Divergence, Fairness, Formula, Model, RunPredicate, Scene,
     StatePredicate, StepPredicate, Temporal, Value,
 };
 use std::any::Any;
+use std::cell::LazyCell;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -41,8 +43,31 @@ impl AnyModel {
 
 impl AnyState {
     /// Erases the type of a state.
-    pub(crate) fn new<S: PartialEq + Hash + Debug + Send + Sync + 'static>(state: S) -> Self {
+    pub(crate) fn new<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static>(state: S) -> Self {
         Self(Arc::new(state))
+    }
+
+    /// Returns a copy of a state.
+    pub(crate) fn copy_of(state: &dyn ErasedState) -> Self {
+        innermost(state).copy()
+    }
+
+    /// Returns the state without its type.
+    pub(crate) fn erased(&self) -> &dyn ErasedState {
+        &*self.0
+    }
+
+    /// Returns whether a state equals this one, which [`Self::copy_of`] made.
+    pub(crate) fn is(&self, state: &dyn ErasedState) -> bool {
+        Self::equal_to(state)(self)
+    }
+
+    /// Returns a test for copies of a state. States that are not equal to themselves, such as those with a NaN, are
+    /// compared by their text.
+    pub(crate) fn equal_to(state: &dyn ErasedState) -> impl Fn(&Self) -> bool {
+        let state = innermost(state);
+        let text = LazyCell::new(move || (!state.is_itself()).then(|| digest(state)));
+        move |copy| state.equals(copy) || text.is_some_and(|text| !copy.0.is_itself() && text == digest(copy))
     }
 
     /// Returns the state itself.
@@ -149,6 +174,10 @@ impl Describe for AnyModel {
     fn canonical(&self, state: &AnyState) -> Option<AnyState> {
         self.0.canonical(state)
     }
+
+    fn hash_omits(&self) -> Option<&'static str> {
+        self.0.hash_omits()
+    }
 }
 
 /// The methods of [`Describe`], for any type of states and actions.
@@ -175,6 +204,7 @@ trait ErasedModel: Any + Send + Sync {
     fn forbids_deadlock(&self) -> bool;
     fn may_end(&self, state: &AnyState) -> bool;
     fn canonical(&self, state: &AnyState) -> Option<AnyState>;
+    fn hash_omits(&self) -> Option<&'static str>;
 }
 
 impl<D: Describe> ErasedModel for D {
@@ -268,6 +298,10 @@ impl<D: Describe> ErasedModel for D {
     fn canonical(&self, state: &AnyState) -> Option<AnyState> {
         Describe::canonical(self, state.get()).map(AnyState::new)
     }
+
+    fn hash_omits(&self) -> Option<&'static str> {
+        Describe::hash_omits(self)
+    }
 }
 
 fn formula<D: Describe>(of: Formula<D>) -> Formula<AnyModel> {
@@ -326,12 +360,24 @@ impl<D: Describe> AnyRefinement<AnyModel> for OfRefinement<D> {
     }
 }
 
-trait ErasedState: Any + Debug + Send + Sync {
+/// A state of any model.
+pub(crate) trait ErasedState: Any + Debug + Send + Sync {
+    fn copy(&self) -> AnyState;
+    fn is_itself(&self) -> bool;
     fn equals(&self, other: &AnyState) -> bool;
     fn hash_into(&self, hasher: &mut dyn Hasher);
 }
 
-impl<S: PartialEq + Hash + Debug + Send + Sync + 'static> ErasedState for S {
+impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> ErasedState for S {
+    fn copy(&self) -> AnyState {
+        AnyState::new(self.clone())
+    }
+
+    #[expect(clippy::eq_op, reason = "a NaN is not equal to itself")]
+    fn is_itself(&self) -> bool {
+        self == self
+    }
+
     fn equals(&self, other: &AnyState) -> bool {
         self == other.get::<S>()
     }
@@ -339,6 +385,11 @@ impl<S: PartialEq + Hash + Debug + Send + Sync + 'static> ErasedState for S {
     fn hash_into(&self, mut hasher: &mut dyn Hasher) {
         self.hash(&mut hasher);
     }
+}
+
+/// Returns the state of the model itself, however often its type was erased.
+fn innermost(state: &dyn ErasedState) -> &dyn ErasedState {
+    (state as &dyn Any).downcast_ref::<AnyState>().map_or(state, |outer| innermost(outer.erased()))
 }
 
 trait ErasedAction: Any + Debug + Send + Sync {

@@ -1,9 +1,7 @@
 //! Judges whether a behaviour violates a property, from the behaviour alone.
 
-use crate::distinct::same;
+use crate::distinct::{Distinct, same};
 use proofmark_vocabulary::{Change, Describe, Fairness, Formula, Strength, Temporal};
-use std::collections::HashMap;
-use std::hash::{BuildHasher, RandomState};
 
 /// Result of replaying a stored counterexample.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -225,10 +223,8 @@ fn reaches<D: Describe>(
     goal: impl Fn(&D::State) -> bool,
     most: usize,
 ) -> Option<bool> {
-    let hasher = RandomState::new();
-    // Stateright's states need not be `Eq`, so a map of states is one of hashes.
-    let mut seen: HashMap<u64, Vec<D::State>> = HashMap::from([(hasher.hash_one(from), vec![from.clone()])]);
-    let (mut queue, mut count) = (vec![from.clone()], 1);
+    let mut seen = Distinct::of([from.clone()]);
+    let mut queue = vec![from.clone()];
     while let Some(state) = queue.pop() {
         if goal(&state) {
             return Some(true);
@@ -237,16 +233,13 @@ fn reaches<D: Describe>(
             if !model.within_boundary(&next) {
                 return Some(true);
             }
-            let alike = seen.entry(hasher.hash_one(&next)).or_default();
-            if alike.iter().any(|known| same(known, &next)) {
-                continue;
+            let known = seen.all().len();
+            if seen.insert(next) as usize == known {
+                if known >= most {
+                    return None;
+                }
+                queue.push(seen.all()[known].clone());
             }
-            count += 1;
-            if count > most {
-                return None;
-            }
-            alike.push(next.clone());
-            queue.push(next);
         }
     }
     Some(false)

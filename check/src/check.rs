@@ -2,14 +2,18 @@
 
 use crate::any_model::AnyModel;
 use crate::claims::Claims;
+use crate::compare::Key;
+use crate::compare::table::{MOST_ALIKE, Table, WhileUsable};
 use crate::found::{Failed, Found};
 use crate::graph::{Classes, GraphClaim};
-use crate::retry::{Observed, in_any_order};
+use crate::retry::{Merged, Observed, Steady, in_any_order};
 use crate::search::Search;
 use crate::stepper::{AnyStepper, Stepper};
-use crate::{Engine, Options, Outcome, Watch, judge, oracle};
+use crate::{Compared, Comparison, Cut, Engine, Options, Outcome, Settings, Watch, judge, oracle};
 use proofmark_vocabulary::{Describe, Model};
+use std::cell::Cell;
 use std::sync::Arc;
+use std::time::Instant;
 
 /// Numbers of states are `u64` and indices are made of them.
 const _: () = assert!(usize::BITS == 64, "state spaces are indexed by 64 bits");
@@ -31,32 +35,112 @@ pub fn check<D: Describe>(
     options: &Options,
     watch: &dyn Watch,
 ) -> Result<Outcome, String> {
-    check_any(&AnyModel::new(Arc::clone(model)), &selected, options, watch, &|found, observed| {
-        native(model.as_ref(), &selected, found, observed)
+    check_with(model, &selected, &options.clone().into(), watch).map(|(outcome, _)| outcome)
+}
+
+/// Checks like [`check`] with all settings, and also returns how states were told apart.
+///
+/// If [`Comparison::unresolved`] has a reason, the outcome is cut by [`Cut::States`].
+///
+/// # Panics
+/// As `check` does.
+///
+/// # Errors
+/// As `check` has them.
+pub fn check_with<D: Describe>(
+    model: &Arc<D>,
+    selected: &dyn Fn(&str) -> bool,
+    settings: &Settings,
+    watch: &dyn Watch,
+) -> Result<(Outcome, Comparison), String> {
+    check_any(&AnyModel::new(Arc::clone(model)), selected, settings, watch, &|found, observed| {
+        native(model.as_ref(), selected, found, observed)
     })
 }
 
 /// Searches once with our own engine.
-type Native<'a> = dyn Fn(Found<'_>, &mut Observed) -> Result<Outcome, Failed> + 'a;
+type Native<'a> = dyn Fn(Found<'_>, &mut Observed) -> Result<(Outcome, Compared), Failed> + 'a;
 
 fn check_any(
     any: &AnyModel,
     selected: &dyn Fn(&str) -> bool,
-    options: &Options,
+    Settings { options, exact }: &Settings,
     watch: &dyn Watch,
     native: &Native<'_>,
-) -> Result<Outcome, String> {
+) -> Result<(Outcome, Comparison), String> {
     let claims = Arc::new(Claims::new(any, selected));
     claims.refuse_twins()?;
     if options.symmetry {
         refuse_symmetry(any, &claims)?;
     }
-    match options.engine {
-        Engine::Native => {
-            in_any_order(&|order, observed| native(Found::new((any, order), &claims, options, watch), observed))
-        }
-        Engine::Stateright => oracle::check(any, &claims, options, watch),
+    let hash_omits = any.hash_omits().filter(|_| !exact);
+    if let Some(omitted) = hash_omits {
+        refuse_omission(omitted, &claims)?;
     }
+    let (started, compared) = (Instant::now(), Cell::new(Compared::None));
+    let search = |table: Option<&Arc<Table>>, watch: &dyn Watch| match options.engine {
+        Engine::Native => in_any_order(&|order, observed| {
+            let key = table.map_or(Key::Hash, |table| Key::Exact(table));
+            let (outcome, states) =
+                native(Found::new((any, order, key), &claims, options, (watch, started)), observed)?;
+            compared.set(states);
+            Ok(outcome)
+        }),
+        Engine::Stateright => oracle::check((any, table), &claims, options, watch),
+    };
+    let exactly = || exactly(&|table, watch| search(Some(table), watch), watch);
+    // Stateright's search has no levels to sample, so it compares all states.
+    if *exact || options.engine == Engine::Stateright && hash_omits.is_none() {
+        return exactly();
+    }
+    let merged = match search(None, watch)? {
+        Ok(outcome) => {
+            return Ok((outcome, Comparison { compared: compared.get(), hash_omits, ..Comparison::default() }));
+        }
+        Err(merged) => merged,
+    };
+    let (outcome, mut comparison) = exactly()?;
+    match merged {
+        Merged::Certainly(collision) => comparison.collision = Some(collision),
+        Merged::Perhaps(unsteady) if comparison.collision.is_none() && outcome.cut.is_none() => unsteady.give_up(),
+        Merged::Perhaps(_) => {}
+    }
+    Ok((outcome, comparison))
+}
+
+/// Searches once with the fingerprints of a table.
+type WithTable<'a> = dyn Fn(&Arc<Table>, &dyn Watch) -> Result<Steady, String> + 'a;
+
+/// Searches with a table of all states.
+fn exactly(search: &WithTable<'_>, watch: &dyn Watch) -> Result<(Outcome, Comparison), String> {
+    let mut table = Arc::new(Table::new(true));
+    let mut ended = search(&table, &WhileUsable(&table, watch))?;
+    if table.may_have_duplicates() {
+        table = Arc::new(Table::new(false));
+        ended = search(&table, &WhileUsable(&table, watch))?;
+    }
+    let Ok(mut outcome) = ended else { unreachable!("an exact search has no sample") };
+    let is_unresolved = table.is_crowded() && outcome.cut == Some(Cut::Interrupted) && !watch.interrupted();
+    if is_unresolved {
+        outcome.cut = Some(Cut::States(outcome.distinct));
+    }
+    let unresolved = is_unresolved.then(|| {
+        format!(
+            "more than {MOST_ALIKE} unequal states have the same hash, and their Debug text cannot tell them apart: \
+             make Hash cover the variables that == compares"
+        )
+    });
+    Ok((outcome, Comparison { compared: Compared::All, hash_omits: None, collision: table.collision(), unresolved }))
+}
+
+/// Refuses liveness properties of a model whose `Hash` omits variables: a loop of its search need not be a behaviour.
+fn refuse_omission(omitted: &str, claims: &Claims<AnyModel>) -> Result<(), String> {
+    let Some(claim) = claims.list.iter().find(|claim| claim.formula.needs_graph()) else { return Ok(()) };
+    Err(format!(
+        "`{}` is a liveness property, which cannot be checked while Hash omits {omitted} and == does not: make \
+         PartialEq omit the same and remove the declaration, or use --exact",
+        claim.name
+    ))
 }
 
 pub(super) fn refuse_symmetry(model: &AnyModel, claims: &Claims<AnyModel>) -> Result<(), String> {
@@ -78,7 +162,7 @@ fn native<D: Describe>(
     selected: &dyn Fn(&str) -> bool,
     found: Found<'_>,
     observed: &mut Observed,
-) -> Result<Outcome, Failed> {
+) -> Result<(Outcome, Compared), Failed> {
     let claims = &Claims::new(model, selected);
     let classes = claims.needs_graph().then(|| Classes::new(claims)).transpose()?;
     let of_graph = classes.as_ref().map_or(&[][..], |classes| &classes.claims);
@@ -90,8 +174,9 @@ fn search(
     of_graph: &[GraphClaim],
     found: Found<'_>,
     observed: &mut Observed,
-) -> Result<Outcome, Failed> {
+) -> Result<(Outcome, Compared), Failed> {
     let (found, ended) = Search::new(stepper, found)?.run();
     *observed = found.observed();
-    judge::outcome(found, ended?, stepper.witnessed(), of_graph, observed)
+    let compared = found.compared();
+    Ok((judge::outcome(found, ended?, stepper.witnessed(), of_graph, observed)?, compared))
 }

@@ -1,36 +1,59 @@
 //! Equality of states, and a set that keeps the order of insertion.
 
+pub(crate) mod index;
+
+use crate::state_text::digest;
 use foldhash::fast::FixedState;
-use std::collections::HashMap;
+use index::Index;
+use std::fmt::Debug;
 use std::hash::{BuildHasher, Hash};
 
-/// Returns whether two states are equal. A state that is not equal to itself, such as one with a NaN, is compared by
-/// its hash, as the search compares all states.
+/// Returns whether two states are equal. States that are not equal to themselves, such as those with a NaN, are compared
+/// by their hashes.
 pub fn same<S: PartialEq + Hash>(one: &S, other: &S) -> bool {
     #[expect(clippy::eq_op, reason = "a NaN is not equal to itself")]
-    let is_itself = one == one;
+    let is_itself = |state: &S| state == state;
     let hash = |state| FixedState::default().hash_one(state);
-    one == other || (!is_itself && hash(one) == hash(other))
+    one == other || (!is_itself(one) && !is_itself(other) && hash(one) == hash(other))
 }
 
 /// A set that numbers its values in the order of insertion. It finds them by hash and compares them with `==`, since a
 /// model's states need not be `Eq`.
 pub struct Distinct<T> {
     values: Vec<T>,
-    places: HashMap<u64, Vec<u32>, FixedState>,
+    index: Index,
+    /// Returns a digest of a value's text, if it has one.
+    digest: Option<fn(&T) -> u64>,
 }
 
 impl<T: Hash + PartialEq> Distinct<T> {
+    /// Returns the set of these values. Unlike a collected set, it stays fast if many values have one hash, since it
+    /// then looks them up by their `Debug` text.
+    pub fn of(values: impl IntoIterator<Item = T>) -> Self
+    where
+        T: Debug,
+    {
+        Self::with(values, Some(|value| digest(value)))
+    }
+
+    fn with(values: impl IntoIterator<Item = T>, digest: Option<fn(&T) -> u64>) -> Self {
+        let mut distinct = Self { values: Vec::new(), index: Index::default(), digest };
+        for value in values {
+            distinct.insert(value);
+        }
+        distinct
+    }
+
     /// Returns the index of a value, after adding it if it is new.
     pub fn insert(&mut self, value: T) -> u32 {
-        let alike = self.places.entry(self.places.hasher().hash_one(&value)).or_default();
-        let known = alike.iter().copied().find(|&place| same(&self.values[place as usize], &value));
-        known.unwrap_or_else(|| {
-            let place = self.values.len() as u32;
-            alike.push(place);
-            self.values.push(value);
-            place
-        })
+        let (values, next) = (&self.values, self.values.len());
+        let at = |place: Option<usize>| place.map_or(&value, |place| &values[place]);
+        let digests = self.digest.map(|digest| move |place| digest(at(place)));
+        let is_equal = |place| same(&value, &values[place]);
+        let hash = FixedState::default().hash_one(&value);
+        let known = self.index.find_or_add(hash, next, &is_equal, digests.as_ref().map(|digests| digests as _));
+        self.values.extend(known.is_none().then_some(value));
+        known.unwrap_or(next) as u32
     }
 
     /// Returns all values.
@@ -46,10 +69,6 @@ impl<T: Hash + PartialEq> Distinct<T> {
 
 impl<T: Hash + PartialEq> FromIterator<T> for Distinct<T> {
     fn from_iter<I: IntoIterator<Item = T>>(values: I) -> Self {
-        let mut distinct = Self { values: Vec::new(), places: HashMap::default() };
-        for value in values {
-            distinct.insert(value);
-        }
-        distinct
+        Self::with(values, None)
     }
 }

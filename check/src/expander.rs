@@ -1,6 +1,8 @@
 //! Expands a piece of the frontier, and makes the next pieces of its new successors.
 
 use super::claims::Findings;
+use super::compare::Key;
+use super::compare::sample::{Rate, Selected};
 use super::crash::{Panicked, Question};
 use super::fingerprint::{Fingerprinter, Print};
 use super::frontier::{Child, FULL, Piece, States};
@@ -20,6 +22,9 @@ use std::time::{Duration, Instant};
 pub(super) struct Round<'a> {
     pub(super) order: Order,
     pub(super) fingerprinter: Fingerprinter,
+    pub(super) key: Key<'a>,
+    /// The rule that selects successors for the sample.
+    pub(super) rate: Rate,
     pub(super) symmetry: bool,
     /// Claims that have a finding are not judged again.
     pub(super) findings: &'a Findings,
@@ -27,9 +32,14 @@ pub(super) struct Round<'a> {
 }
 
 impl<'a> Round<'a> {
-    pub(super) fn new(order: Order, options: &Options, findings: &'a Findings, stop: Stop<'a>) -> Self {
+    pub(super) fn new(
+        (order, key, rate): (Order, Key<'a>, Rate),
+        options: &Options,
+        findings: &'a Findings,
+        stop: Stop<'a>,
+    ) -> Self {
         let fingerprinter = Fingerprinter::new(options.fingerprint);
-        Self { order, fingerprinter, symmetry: options.symmetry, findings, stop }
+        Self { order, fingerprinter, key, rate, symmetry: options.symmetry, findings, stop }
     }
 }
 
@@ -74,6 +84,7 @@ pub(super) struct Work {
     /// The candidates for each partition.
     pub(super) batches: Vec<Batch>,
     recent: Recent,
+    pub(super) selected: Selected,
     pub(super) report: Report,
     pub(super) recording: Recording,
     /// Number of the state that the model is asked about.
@@ -110,6 +121,7 @@ impl Expander {
         let work = Work {
             batches: (0..PARTITIONS).map(|_| Batch::default()).collect(),
             recent: Recent(vec![Print { low: 0, high: 0 }; recent]),
+            selected: Selected::new(Rate::NONE),
             report,
             recording: Recording::default(),
             number: 0,
@@ -134,6 +146,7 @@ impl Expander {
     /// Returns early if the round is stopped or the model panics; the report then says so.
     pub(super) fn expand(&mut self, stepper: &dyn AnyStepper, round: &Round<'_>) {
         let first = self.work.number;
+        self.work.selected = Selected::new(round.rate);
         self.judge_states(stepper, round);
         if self.work.report.panicked.is_none() {
             let expanded = isolate(|| stepper.expand_states(first, self.states.as_ref(), round, &mut self.work));

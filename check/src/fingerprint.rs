@@ -1,8 +1,10 @@
 //! Fingerprints, by which states are told apart.
 
+use super::state_text::digest;
 use super::{AnyState, Fingerprint};
 use foldhash::quality::FixedState;
 use serde::{Deserialize, Serialize};
+use std::fmt::Debug;
 use std::hash::{BuildHasher, Hash};
 
 /// A state's fingerprint: 64 bits, and 64 more where they are asked for.
@@ -18,6 +20,13 @@ impl Print {
     #[inline]
     pub(crate) fn short(self) -> u32 {
         (self.low >> 32) as u32
+    }
+
+    /// Returns a fingerprint of the same width that depends on the state's `Debug` text too.
+    pub(crate) fn with_text(self, state: &dyn Debug) -> Self {
+        let text = digest(state);
+        let [low, high] = SEEDS.map(|seed| FixedState::with_seed(seed).hash_one((self, text)));
+        Self { low: low.max(1), high: if self.high == 0 { 0 } else { high } }
     }
 }
 

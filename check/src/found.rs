@@ -2,6 +2,8 @@
 
 use super::any_model::AnyModel;
 use super::claims::{Claims, Findings};
+use super::compare::sample::Sample;
+use super::compare::{Collision, Compared, Key};
 use super::crash::{Crash, Panicked, Question};
 use super::expander::{Round, Stop};
 use super::graph::Graph;
@@ -21,9 +23,12 @@ use std::time::{Duration, Instant};
 pub(super) struct Found<'a> {
     pub(super) any: &'a AnyModel,
     pub(super) order: Order,
+    pub(super) key: Key<'a>,
+    pub(super) sample: Sample,
     pub(super) claims: &'a Claims<AnyModel>,
     pub(super) options: &'a Options,
     pub(super) watch: &'a dyn Watch,
+    /// The start of the check, which may have searched before.
     started: Instant,
     /// How many states were expanded.
     pub(super) explored: u64,
@@ -46,6 +51,10 @@ pub(super) enum Failed {
     Refused(String),
     /// The model did not give the same answer twice.
     Unsteady(Unsteady),
+    /// Two unequal states have one fingerprint.
+    Collided(Collision),
+    /// A behaviour in the graph is not one of the model. Two states outside the sample may have one fingerprint.
+    Misled(Unsteady),
     /// The model panicked.
     Crashed(Crash),
 }
@@ -70,18 +79,21 @@ impl From<Unsteady> for Failed {
 
 impl<'a> Found<'a> {
     pub(super) fn new(
-        (any, order): (&'a AnyModel, Order),
+        (any, order, key): (&'a AnyModel, Order, Key<'a>),
         claims: &'a Claims<AnyModel>,
         options: &'a Options,
-        watch: &'a dyn Watch,
+        (watch, started): (&'a dyn Watch, Instant),
     ) -> Self {
+        let needs_sample = !matches!(key, Key::Exact(_)) && any.hash_omits().is_none();
         Self {
             any,
             order,
+            key,
+            sample: if needs_sample { Sample::new(options.memory) } else { Sample::none() },
             claims,
             options,
             watch,
-            started: Instant::now(),
+            started,
             explored: 0,
             tally: Tally::new(any.action_kinds().len()),
             resident: memory::resident(),
@@ -98,6 +110,9 @@ impl<'a> Found<'a> {
     pub(super) fn refuse_failure(&self, report: &mut Report) -> Result<(), Failed> {
         if let Some(panicked) = report.panicked.take() {
             return Err(self.crash(panicked).into());
+        }
+        if let Some(collision) = report.collision.take() {
+            return Err(Failed::Collided(collision));
         }
         report.unsteady.take().map_or(Ok(()), |unsteady| Err(unsteady.into()))
     }
@@ -136,6 +151,7 @@ impl<'a> Found<'a> {
     /// Begins the next level.
     pub(super) fn begin_level(&mut self) {
         self.depth += 1;
+        self.sample.begin_level(self.distinct - self.explored);
         // The limit may have cut the initial states, and which ones it kept depends on their order.
         if self.enough_states().is_none() {
             self.levels.advance();
@@ -146,6 +162,16 @@ impl<'a> Found<'a> {
     pub(super) fn observed(&self) -> Observed {
         let violated = self.findings.iter().map(|(at, _)| at).filter(|&at| !self.claims.is_can(at));
         Observed { levels: self.levels.clone(), violated: violated.collect() }
+    }
+
+    /// Returns which states were compared with `==`.
+    pub(super) fn compared(&self) -> Compared {
+        match self.key {
+            Key::Exact(_) => Compared::All,
+            _ if self.any.hash_omits().is_some() => Compared::None,
+            _ if self.sample.is_complete() => Compared::All,
+            _ => Compared::Sample,
+        }
     }
 
     pub(super) fn deep_enough(&self) -> Option<Cut> {
@@ -183,7 +209,7 @@ impl<'a> Found<'a> {
 
     /// Returns the inputs of the next round.
     pub(super) fn round(&self) -> Round<'_> {
-        Round::new(self.order, self.options, &self.findings, self.stop())
+        Round::new((self.order, self.key, self.sample.rate()), self.options, &self.findings, self.stop())
     }
 
     pub(super) fn stop(&self) -> Stop<'a> {

@@ -2,12 +2,13 @@
 
 use crate::any_model::{AnyModel, AnyState};
 use crate::claims::Evidence;
+use crate::compare::sample::Selected;
 use crate::crash::Crash;
 use crate::fingerprint::Print;
-use crate::found::Found;
+use crate::found::{Failed, Found};
 use crate::order::Order;
 use crate::panics::isolate;
-use crate::stepper::print;
+use crate::stepper::print_and_offer;
 use proofmark_vocabulary::Model;
 use std::collections::HashSet;
 
@@ -21,20 +22,24 @@ pub(super) struct Initial {
 
 /// Returns the distinct initial states within the boundary, up to the limit on states. Counts them as generated, and
 /// judges the refinements in them.
-pub(super) fn initial_states(found: &mut Found<'_>) -> Result<Vec<Initial>, Crash> {
+pub(super) fn initial_states(found: &mut Found<'_>) -> Result<Vec<Initial>, Failed> {
     let asked = (found.any, found.order);
     let states = within_boundary(asked)?;
     found.tally.generated += states.len() as u64;
     let limit = found.options.max_states.unwrap_or(u64::MAX).max(1);
     let (round, mut prints, mut distinct) = (found.round(), HashSet::new(), Vec::new());
+    let mut selected = Selected::new(round.rate);
     for (index, state) in states {
         if distinct.len() as u64 >= limit {
             break;
         }
-        let print = examine(asked, index, || print(found.any, &round, &state))?;
+        let print = examine(asked, index, || print_and_offer(found.any, &round, &state, Some(&mut selected)))?;
         if prints.insert(print) {
             distinct.push(Initial { index, state, print });
         }
+    }
+    if let Some(collision) = found.sample.merge(selected) {
+        return Err(Failed::Collided(collision));
     }
     for (number, Initial { index, state, .. }) in (0..).zip(&distinct) {
         examine(asked, *index, || {

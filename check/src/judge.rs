@@ -7,7 +7,7 @@ use crate::graph::{Form, Graph, GraphClaim};
 use crate::path::Path;
 use crate::retry::Observed;
 use crate::scope::Scope;
-use crate::{ActionCoverage, Cut, Details, Finding, Outcome, PropertyOutcome, fingerprint, liveness, memory};
+use crate::{ActionCoverage, Compared, Cut, Details, Finding, Outcome, PropertyOutcome, fingerprint, liveness, memory};
 use proofmark_vocabulary::{Describe, Formula};
 use std::time::{Duration, Instant};
 
@@ -43,7 +43,10 @@ pub(super) fn outcome(
         left_boundary: found.left_boundary(),
         state_bytes: found.any.state_bytes() as u64,
         elapsed: found.elapsed(),
-        collision_probability: fingerprint::collision_probability(found.distinct, found.options.fingerprint),
+        collision_probability: match found.compared() {
+            Compared::All => 0.0,
+            _ => fingerprint::collision_probability(found.distinct, found.options.fingerprint),
+        },
         properties,
         actions: actions.collect(),
     })
@@ -140,11 +143,15 @@ impl Liveness<'_, '_> {
                 Some(behaviour) => {
                     observed.violated.push(claim.claim);
                     let question = Question::Counterexample { claim: claim.claim, action: None };
-                    self.found.describe(question, behaviour.start.into(), || {
+                    let shown = self.found.describe(question, behaviour.start.into(), || {
                         let (path, back_to) = Path::along(asked, &self.found.log, &behaviour)?;
                         let explanation = matches!(claim.form, Form::AlwaysCan { .. })
                             .then(|| "no allowed behaviour from the last state reaches the goal".to_owned());
                         path.shows(asked, self.found.claims.told(claim.claim), back_to, explanation)
+                    });
+                    shown.map_err(|failed| match failed {
+                        Failed::Unsteady(why) if self.found.compared() == Compared::Sample => Failed::Misled(why),
+                        failed => failed,
                     })?
                 }
                 None if !exhaustive => Finding::Unknown,

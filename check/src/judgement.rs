@@ -98,7 +98,7 @@ pub struct Judgement {
     pub peak_memory_bytes: u64,
     /// Bytes of a state, without what it keeps on the heap.
     pub state_bytes: u64,
-    /// The probability that two distinct states shared a fingerprint.
+    /// The probability that two distinct states shared a fingerprint: see [`Outcome::collision_probability`].
     pub collision_probability: f64,
     /// The properties, in the model's order.
     pub properties: Vec<JudgedProperty>,

@@ -13,15 +13,17 @@ mod messages;
 mod partition;
 mod paths;
 mod rebuild;
+mod recheck;
 mod runs;
 mod width;
 mod worker;
 
 use crate::check::refuse_symmetry;
 use crate::claims::Claims;
+use crate::compare::Key;
 use crate::found::Found;
-use crate::retry::in_any_order;
-use crate::{AnyModel, Engine, Options, Outcome, Watch};
+use crate::retry::{Merged, in_any_order};
+use crate::{AnyModel, Comparison, Engine, Options, Outcome, Watch};
 use coordinator::Coordinator;
 use proofmark_vocabulary::Describe;
 use rebuild::MakeRebuilders;
@@ -30,7 +32,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use worker::Worker;
 
 /// The most processes of a search: each needs a partition of the visited set.
@@ -103,6 +105,8 @@ pub struct Searched {
     pub outcome: Outcome,
     /// The failure that ended the search, if one did. [`Outcome::cut`] has no variant for it, and says `Interrupted`.
     pub failure: Option<Failure>,
+    /// How states were told apart. After a collision, their `Debug` text is part of their fingerprints.
+    pub comparison: Comparison,
     /// Memory, disk and network use.
     pub resources: Resources,
     /// Number of distinct states in the last checkpoint.
@@ -169,9 +173,22 @@ fn search_any(
         return worker.serve().map(Part::Worker);
     }
     let coordinator = RefCell::new(Coordinator::new(worker, plan));
-    let outcome = in_any_order(&|order, observed| {
-        coordinator.borrow_mut().search(Found::new((model, order), &claims, options, watch), observed)
-    });
+    let started = Instant::now();
+    let outcome = loop {
+        let key = if coordinator.borrow().has_collision() { Key::Text } else { Key::Hash };
+        let ended = in_any_order(&|order, observed| {
+            coordinator
+                .borrow_mut()
+                .search(Found::new((model, order, key), &claims, options, (watch, started)), observed)
+        });
+        match ended {
+            Ok(Ok(outcome)) => break Ok(outcome),
+            // This happens at most once: a search by text reports a collision in its outcome.
+            Ok(Err(Merged::Certainly(collision))) => coordinator.borrow_mut().start_over(collision),
+            Ok(Err(Merged::Perhaps(unsteady))) => unsteady.give_up(),
+            Err(refused) => break Err(refused),
+        }
+    };
     coordinator.into_inner().end(outcome).map(|searched| Part::Coordinator(Box::new(searched)))
 }
 

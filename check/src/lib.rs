@@ -6,7 +6,7 @@
 //!
 //! | module | what it has |
 //! | --- | --- |
-//! | (root) | [`check()`], its [`Options`] and its [`Outcome`] |
+//! | (root) | [`check()`] and [`check_with`], their [`Settings`] and their [`Outcome`] |
 //! | [`large`] | the same search on disk, with checkpoints and on several processes |
 //! | [`simulate`] | random walks, for models that are too large to search |
 //! | [`judgement`] | what an outcome means at a bound |
@@ -22,6 +22,7 @@ mod any_model;
 pub mod behaviour;
 mod check;
 mod claims;
+mod compare;
 mod components;
 mod crash;
 pub mod distinct;
@@ -61,9 +62,10 @@ mod visited;
 pub mod walk;
 
 pub use any_model::{AnyAction, AnyModel, AnyState};
-pub use check::check;
+pub use check::{check, check_with};
 pub use claims::{twin, two_of_one_name};
-pub use options::{Cut, Engine, Fingerprint, Options};
+pub use compare::{Collision, Compared, Comparison};
+pub use options::{Cut, Engine, Fingerprint, Options, Settings};
 pub use outcome::{ActionCoverage, Counterexample, Finding, Outcome, PropertyOutcome, Step};
 pub use progress::{Details, Progress, Watch};
 pub use scope::{LEFT, PENDING};

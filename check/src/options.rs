@@ -27,6 +27,17 @@ pub struct Options {
     pub tolerated: Vec<String>,
 }
 
+/// All settings of a search. Unlike [`Options`], this type may get further fields.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Settings {
+    /// The engine and the limits.
+    pub options: Options,
+    /// Whether all states are kept in memory and compared with `==`, even if the model declares that its `Hash` omits
+    /// variables. By default, a large search compares only a sample.
+    pub exact: bool,
+}
+
 /// A search engine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Engine {
@@ -77,6 +88,12 @@ impl Default for Options {
             fail_fast: false,
             tolerated: Vec::new(),
         }
+    }
+}
+
+impl From<Options> for Settings {
+    fn from(options: Options) -> Self {
+        Self { options, exact: false }
     }
 }
 

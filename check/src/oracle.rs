@@ -7,37 +7,43 @@
 //! Stateright knows properties of states alone. So a claim of steps is given to it as one of states, that each step
 //! from the state satisfies the claim: then it has a path to where the claim fails, as for any other. This makes
 //! every successor once more for each such claim.
+//!
+//! Stateright tells states apart by their hash alone. So each state is hashed as its number in a table of all states.
 
 use super::any_model::{AnyAction, AnyModel, AnyState};
 use super::claims::{Claims, DEADLOCK, StepClaim};
-use super::fingerprint::{collision_probability, fingerprint};
+use super::compare::table::Table;
+use super::fingerprint::{Print, collision_probability, fingerprint};
 use super::found::Failed;
 use super::order::{Order, Unsteady};
 use super::outcome::{ActionCoverage, Counterexample, Finding, Outcome, PropertyOutcome};
 use super::panics::isolate;
 use super::path::Path;
-use super::retry::{Observed, in_any_order};
+use super::retry::{Observed, Steady, in_any_order};
 use super::{Cut, Fingerprint, Options, Progress, Watch};
 use crate::memory;
 use proofmark_vocabulary::{Describe, Formula, Model, Property};
 use stateright::Checker;
 use std::collections::{HashMap, HashSet};
+use std::hash::{Hash, Hasher};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-/// Runs Stateright's checker on the model.
+/// Runs Stateright's checker on the model. Without a table, it tells states apart by their own `Hash`.
 ///
 /// Stateright rebuilds a trace from the indices of its actions. If that fails, the model may list them in another order
 /// each time, so it is searched again with sorted actions.
 pub(super) fn check(
-    model: &AnyModel,
+    (model, table): (&AnyModel, Option<&Arc<Table>>),
     claims: &Arc<Claims<AnyModel>>,
     options: &Options,
     watch: &dyn Watch,
-) -> Result<Outcome, String> {
+) -> Result<Steady, String> {
     refuse_what_it_lacks(claims, options)?;
-    in_any_order(&|order, observed| search(Oracle::new((model, order), Arc::clone(claims)), options, watch, observed))
+    in_any_order(&|order, observed| {
+        search(Oracle::new((model, order), table.cloned(), Arc::clone(claims)), options, watch, observed)
+    })
 }
 
 /// Searches once.
@@ -114,8 +120,29 @@ fn limit_reached(progress: &Progress, oracle: &Oracle, options: &Options, watch:
 struct Oracle {
     model: AnyModel,
     order: Order,
+    table: Option<Arc<Table>>,
     claims: Arc<Claims<AnyModel>>,
     findings: Arc<Seen>,
+}
+
+/// A state that is hashed and compared by a number.
+#[derive(Clone, Debug)]
+struct Numbered {
+    /// `None` beyond the model's boundary.
+    number: Option<u64>,
+    state: AnyState,
+}
+
+impl PartialEq for Numbered {
+    fn eq(&self, other: &Self) -> bool {
+        self.number == other.number
+    }
+}
+
+impl Hash for Numbered {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.number.hash(hasher);
+    }
 }
 
 /// What was seen during the search, by any thread.
@@ -136,7 +163,7 @@ impl Seen {
 }
 
 impl Oracle {
-    fn new((model, order): (&AnyModel, Order), claims: Arc<Claims<AnyModel>>) -> Self {
+    fn new((model, order): (&AnyModel, Order), table: Option<Arc<Table>>, claims: Arc<Claims<AnyModel>>) -> Self {
         let findings = Seen {
             stopped: AtomicBool::new(false),
             violations: (0..claims.len()).map(|_| (OnceLock::new(), AtomicBool::new(false))).collect(),
@@ -144,7 +171,15 @@ impl Oracle {
             left_boundary: AtomicU64::new(0),
             expanded: AtomicU64::new(0),
         };
-        Self { model: model.clone(), order, claims, findings: Arc::new(findings) }
+        Self { model: model.clone(), order, table, claims, findings: Arc::new(findings) }
+    }
+
+    fn numbered(&self, state: AnyState) -> Numbered {
+        let number = self.model.within_boundary(&state).then(|| {
+            let hashed = Print { low: fingerprint(&state), high: 0 };
+            self.table.as_ref().map_or(hashed, |table| table.print(hashed, state.erased())).low
+        });
+        Numbered { number, state }
     }
 
     /// The first step from `state` that violates the claim of steps, with why.
@@ -172,16 +207,17 @@ impl Oracle {
 }
 
 impl Model for Oracle {
-    type State = AnyState;
+    type State = Numbered;
     type Action = AnyAction;
 
     /// The initial states within the boundary, each once: Stateright expands one that is repeated twice, and
     /// cannot find its way back to one that comes after another beyond the boundary.
     fn init_states(&self) -> Vec<Self::State> {
         let mut seen = HashSet::new();
-        let mut states = self.order.initial(&self.model);
-        states.retain(|state| self.model.within_boundary(state) && seen.insert(fingerprint(state)));
-        for state in &states {
+        let mut states: Vec<_> =
+            self.order.initial(&self.model).into_iter().map(|state| self.numbered(state)).collect();
+        states.retain(|state| state.number.is_some_and(|number| seen.insert(number)));
+        for Numbered { state, .. } in &states {
             for (claim, divergence) in self.claims.initial_divergences(state) {
                 let (first, violated) = &self.findings.violations[claim];
                 let path = Path::of(vec![(None, state.clone())]);
@@ -201,12 +237,12 @@ impl Model for Oracle {
             return;
         }
         self.findings.expanded.fetch_add(1, Relaxed);
-        self.order.list(&self.model, state, actions);
+        self.order.list(&self.model, &state.state, actions);
     }
 
     fn next_state(&self, state: &Self::State, action: Self::Action) -> Option<Self::State> {
-        let next = self.model.next_state(state, action.clone())?;
-        if !self.model.within_boundary(&next) {
+        let next = self.numbered(self.model.next_state(&state.state, action.clone())?);
+        if next.number.is_none() {
             self.findings.left_boundary.fetch_add(1, Relaxed);
             return Some(next);
         }
@@ -217,7 +253,7 @@ impl Model for Oracle {
     }
 
     fn within_boundary(&self, state: &Self::State) -> bool {
-        self.model.within_boundary(state)
+        state.number.is_some()
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -236,7 +272,7 @@ impl Model for Oracle {
 
 /// Whether the claim of that number holds in a state, or of the steps from it, as a function pointer. It fails but
 /// once, at the first state: Stateright would keep the last.
-fn holds<const CLAIM: usize>(oracle: &Oracle, state: &AnyState) -> bool {
+fn holds<const CLAIM: usize>(oracle: &Oracle, Numbered { state, .. }: &Numbered) -> bool {
     let Seen { violations, stopped, .. } = oracle.findings.as_ref();
     let (_, violated) = &violations[CLAIM];
     let formula = oracle.claims.list.get(CLAIM).map(|claim| &claim.formula);
@@ -259,7 +295,7 @@ fn holds<const CLAIM: usize>(oracle: &Oracle, state: &AnyState) -> bool {
 /// A function pointer for each of [`CONDITIONS`] claims.
 macro_rules! conditions {
     ($($claim:literal)*) => {
-        fn condition(claim: usize) -> fn(&Oracle, &AnyState) -> bool {
+        fn condition(claim: usize) -> fn(&Oracle, &Numbered) -> bool {
             [$(holds::<$claim>),*][claim]
         }
     };
@@ -304,7 +340,11 @@ fn outcome(checker: &impl Checker<Oracle>, cut: Option<Cut>, elapsed: Duration) 
         left_boundary,
         state_bytes: oracle.model.state_bytes() as u64,
         elapsed,
-        collision_probability: collision_probability(distinct, Fingerprint::Bits64),
+        // Stateright keeps fingerprints of the numbers. If it has as many as the table, none have collided.
+        collision_probability: match &oracle.table {
+            Some(table) if table.len() == distinct => 0.0,
+            _ => collision_probability(distinct, Fingerprint::Bits64),
+        },
         actions: kinds
             .map(|(&name, generated)| ActionCoverage {
                 name,
@@ -319,7 +359,7 @@ fn outcome(checker: &impl Checker<Oracle>, cut: Option<Cut>, elapsed: Duration) 
 fn finding(
     oracle: &Oracle,
     at: usize,
-    discoveries: &mut HashMap<&'static str, stateright::Path<AnyState, AnyAction>>,
+    discoveries: &mut HashMap<&'static str, stateright::Path<Numbered, AnyAction>>,
     exhaustive: bool,
 ) -> Result<Finding, Unsteady> {
     let (initial, _) = &oracle.findings.violations[at];
@@ -339,9 +379,9 @@ fn finding(
 }
 
 /// The path to where the claim fails; for a claim of steps, with the step that violates it.
-fn shown(oracle: &Oracle, at: usize, found: stateright::Path<AnyState, AnyAction>) -> Result<Counterexample, Unsteady> {
+fn shown(oracle: &Oracle, at: usize, found: stateright::Path<Numbered, AnyAction>) -> Result<Counterexample, Unsteady> {
     let mut led = None;
-    let steps = found.into_vec().into_iter().map(|(state, next)| (std::mem::replace(&mut led, next), state));
+    let steps = found.into_vec().into_iter().map(|(state, next)| (std::mem::replace(&mut led, next), state.state));
     let mut path = Path::of(steps.collect());
     let mut explanation = None;
     if let Some((action, next, why)) = oracle.claims.of_step(at).and_then(|claim| oracle.straying(&claim, path.last()))

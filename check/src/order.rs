@@ -44,6 +44,9 @@ impl Order {
         let mut states = model.init_states();
         if self == Order::Sorted {
             states.sort_by_cached_key(hash);
+            for alike in states.chunk_by_mut(|one, other| hash(one) == hash(other)) {
+                alike.sort_by_cached_key(state_text::digest);
+            }
         }
         states
     }

@@ -22,7 +22,8 @@ pub struct Outcome {
     pub state_bytes: u64,
     /// Duration of the search.
     pub elapsed: Duration,
-    /// The probability that two distinct states shared a fingerprint, so that one was not explored.
+    /// The probability that two distinct states shared a fingerprint by chance, so that one was not explored. It is
+    /// zero if all states were compared with `==`, and otherwise assumes that their `Hash` covers all variables.
     pub collision_probability: f64,
     /// The properties, in the model's order.
     pub properties: Vec<PropertyOutcome>,

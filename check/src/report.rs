@@ -1,6 +1,7 @@
 //! Results of expanding one piece of the frontier, apart from the new states.
 
 use crate::claims::Findings;
+use crate::compare::Collision;
 use crate::crash::Panicked;
 use crate::order::Unsteady;
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,8 @@ pub(super) struct Report {
     pub(super) stopped: bool,
     /// The reason, if the model gave another answer than before.
     pub(super) unsteady: Option<Unsteady>,
+    /// Two unequal states of one fingerprint, one of which is a successor in this piece.
+    pub(super) collision: Option<Collision>,
     /// The panic of the model that ended the piece.
     pub(super) panicked: Option<Panicked>,
 }
@@ -43,6 +46,7 @@ impl Report {
             taken: 0,
             stopped: false,
             unsteady: None,
+            collision: None,
             panicked: None,
         }
     }

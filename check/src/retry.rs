@@ -1,8 +1,8 @@
 //! Searches again with sorted actions if their order changes between calls.
 
 use crate::found::Failed;
-use crate::order::Order;
-use crate::{Finding, Outcome};
+use crate::order::{Order, Unsteady};
+use crate::{Collision, Finding, Outcome};
 use serde::{Deserialize, Serialize};
 
 /// One search. It records what it observes, even if it fails.
@@ -23,11 +23,22 @@ pub(super) struct Levels {
     current: u64,
 }
 
+/// The end of a search in a steady order.
+pub(super) type Steady = Result<Outcome, Merged>;
+
+/// Evidence that a search has taken unequal states for one.
+pub(super) enum Merged {
+    /// Two such states.
+    Certainly(Collision),
+    /// A behaviour in its graph that is not one of the model.
+    Perhaps(Unsteady),
+}
+
 /// Searches in the model's own order of actions. If that changes between calls, searches again with sorted actions.
 ///
 /// # Panics
 /// If the model panics, or if the order does not explain why it gave two answers.
-pub(super) fn in_any_order(search: &SearchOnce<'_>) -> Result<Outcome, String> {
+pub(super) fn in_any_order(search: &SearchOnce<'_>) -> Result<Steady, String> {
     let (mut first, mut second) = (Observed::default(), Observed::default());
     let mut found = search(Order::Listed, &mut first);
     let may_be_order = match &found {
@@ -37,6 +48,8 @@ pub(super) fn in_any_order(search: &SearchOnce<'_>) -> Result<Outcome, String> {
     };
     if may_be_order {
         found = match (found, search(Order::Sorted, &mut second)) {
+            // The order then decides which of the two states is explored, which explains any difference.
+            (_, merged @ Err(Failed::Collided(_) | Failed::Misled(_))) => merged,
             (Err(Failed::Unsteady(unsteady)), sorted) if first.contradicts(&second, sorted.as_ref().ok()) => {
                 unsteady.give_up()
             }
@@ -45,8 +58,10 @@ pub(super) fn in_any_order(search: &SearchOnce<'_>) -> Result<Outcome, String> {
             (_, sorted) => sorted,
         };
     }
-    found.map_err(|failed| match failed {
-        Failed::Refused(why) => why,
+    found.map(Ok).or_else(|failed| match failed {
+        Failed::Collided(collision) => Ok(Err(Merged::Certainly(collision))),
+        Failed::Misled(unsteady) => Ok(Err(Merged::Perhaps(unsteady))),
+        Failed::Refused(why) => Err(why),
         Failed::Unsteady(unsteady) => unsteady.give_up(),
         Failed::Crashed(crash) => crash.pass_on(),
     })

@@ -1,6 +1,5 @@
 //! The search: rounds of expanding, absorbing and collecting, level by level.
 
-use super::crash::Crash;
 use super::expander::Expander;
 use super::found::{Failed, Found};
 use super::frontier::{Child, FULL, Piece};
@@ -114,7 +113,7 @@ impl<'a> Search<'a> {
     }
 
     /// Numbers the initial states.
-    fn start(&mut self) -> Result<(), Crash> {
+    fn start(&mut self) -> Result<(), Failed> {
         let is_wide = self.found.round().fingerprinter.is_wide();
         let (mut batch, mut answer) = (Batch::default(), Answer::default());
         for states in initial_states(&mut self.found)?.chunks(FULL) {
@@ -203,6 +202,7 @@ impl<'a> Search<'a> {
                 }
                 continue;
             }
+            expander.work.report.collision = self.found.sample.merge(expander.work.selected.take());
             self.found.refuse_failure(&mut expander.work.report)?;
             self.found.take_expanded(&mut expander.work.report);
             self.found.log.append(&expander.records);

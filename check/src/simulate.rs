@@ -15,7 +15,7 @@ mod walker;
 
 pub use run::simulate;
 
-use crate::Outcome;
+use crate::{Comparison, Outcome};
 use serde::Serialize;
 
 /// Seed, number and length of random walks.
@@ -45,6 +45,9 @@ pub struct Simulated {
     pub outcome: Outcome,
     /// Reason why the result is incomplete, as a clause.
     pub reason: String,
+    /// How states were told apart. After a collision in the first walks, their `Debug` text is part of their
+    /// fingerprints. No violation depends on that, but the number of distinct states does.
+    pub comparison: Comparison,
     /// Figures that only a simulation has.
     pub summary: Summary,
 }

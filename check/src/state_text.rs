@@ -1,7 +1,10 @@
 //! States of plain models, which are known by their `Debug` text alone. A hash set or a hash map lists its members there in
 //! another order each time.
 
+mod digest;
 mod tree;
+
+pub(crate) use digest::digest;
 
 use proofmark_vocabulary::{Change, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,6 +27,11 @@ pub fn changes(before: &str, after: &str) -> Option<Vec<Change>> {
 /// Returns the value that a text of `{:#?}` shows: structs as records, and so on. A text that cannot be read stays a text.
 pub fn structured(text: &str) -> Value {
     Tree::read(text).map_or_else(|| Value::Text(text.to_owned()), |tree| whole(&tree))
+}
+
+/// Returns a text of `{:#?}` on one line, with the members of sets and maps sorted.
+pub(crate) fn on_one_line(text: &str) -> String {
+    Tree::read(text).map_or_else(|| text.lines().map(str::trim).collect::<Vec<_>>().join(" "), |tree| tree.to_string())
 }
 
 fn whole(tree: &Tree<'_>) -> Value {

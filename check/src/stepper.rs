@@ -3,6 +3,7 @@
 //! This is compiled for each model, so everything that does not need the model's type is elsewhere.
 
 use crate::claims::{Claims, Evidence, StepClaim};
+use crate::compare::sample::Selected;
 use crate::crash::Question;
 use crate::expander::{Round, Work};
 use crate::fingerprint::Print;
@@ -221,7 +222,8 @@ impl<D: Describe> Stepper<'_, D> {
                 }
                 work.question = Question::Action(index);
             }
-            work.push(round, print(model, round, next), Origin { parent, action: index as u32 }, label);
+            let print = print_and_offer(model, round, next, Some(&mut work.selected));
+            work.push(round, print, Origin { parent, action: index as u32 }, label);
         }
         if let Some(claim) = open.of_deadlock.filter(|_| is_final) {
             work.question = Question::End { claim };
@@ -238,12 +240,24 @@ impl<D: Describe> Stepper<'_, D> {
 /// Returns the fingerprint of a state or, with symmetry, of its representative.
 #[inline]
 pub(super) fn print<D: Describe>(model: &D, round: &Round<'_>, state: &D::State) -> Print {
-    if round.symmetry
-        && let Some(representative) = model.canonical(state)
-    {
-        return round.fingerprinter.print(&representative);
+    print_and_offer(model, round, state, None)
+}
+
+/// Returns the same, and offers the state or its representative to the sample.
+#[inline]
+pub(super) fn print_and_offer<D: Describe>(
+    model: &D,
+    round: &Round<'_>,
+    state: &D::State,
+    selected: Option<&mut Selected>,
+) -> Print {
+    let representative = if round.symmetry { model.canonical(state) } else { None };
+    let state = representative.as_ref().unwrap_or(state);
+    let print = round.key.refine(round.fingerprinter.print(state), state);
+    if let Some(selected) = selected {
+        selected.offer(print, state);
     }
-    round.fingerprinter.print(state)
+    print
 }
 
 /// After this many states, the clock is read and perhaps the memory is measured.

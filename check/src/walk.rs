@@ -1,8 +1,10 @@
 //! States that are explored on demand, numbered in the order in which they are reached.
 
 use crate::Fingerprint;
+use crate::distinct::index::Index;
 use crate::distinct::same;
 use crate::fingerprint::Fingerprinter;
+use crate::state_text::digest;
 use proofmark_vocabulary::{Change, Clause, Describe, Formula, Scene, Temporal, Value};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
@@ -22,8 +24,19 @@ pub trait Walk: Send {
     /// The state with that fingerprint, if it was met.
     fn find(&self, fingerprint: u64) -> Option<StateId>;
 
-    /// The fingerprint of a state, the same on every run of the same model.
+    /// The fingerprint of a state, which no other state of the walk has. It is the same on every run of the same model,
+    /// unless [`Self::has_collisions`]: then it is one of [`Self::aliases`], depending on the order of the walk.
     fn fingerprint(&self, id: StateId) -> u64;
+
+    /// Returns whether two unequal states with the same hash were reached.
+    fn has_collisions(&self) -> bool {
+        false
+    }
+
+    /// Returns the fingerprints of a state that are the same on every run: of its hash, and of its hash and its text.
+    fn aliases(&self, id: StateId) -> [u64; 2] {
+        [self.fingerprint(id); 2]
+    }
 
     /// The fields of a state.
     fn value(&self, id: StateId) -> Value;
@@ -162,8 +175,9 @@ pub struct Space<D: Describe> {
     fingerprints: Vec<u64>,
     /// Actions and edges of the states that were expanded.
     expanded: Vec<Option<Expanded<D::Action>>>,
-    /// The states of each fingerprint: more than one where two states share it.
-    by_fingerprint: HashMap<u64, Vec<StateId>>,
+    by_hash: Index,
+    /// The states that were not the first with their hash, by their fingerprints.
+    collided: HashMap<u64, StateId>,
     /// The actions that the model names in some state that was looked at, by their words.
     actions: BTreeMap<String, D::Action>,
     /// Which states were looked at for that: those before this one.
@@ -189,7 +203,8 @@ impl<D: Describe> Space<D> {
             states: Vec::new(),
             fingerprints: Vec::new(),
             expanded: Vec::new(),
-            by_fingerprint: HashMap::new(),
+            by_hash: Index::default(),
+            collided: HashMap::new(),
             actions: BTreeMap::new(),
             looked_at: 0,
             claims,
@@ -208,13 +223,21 @@ impl<D: Describe> Space<D> {
 
     /// The number of a state, a new one if it was not met before.
     fn meet(&mut self, state: D::State) -> StateId {
-        let fingerprint = self.fingerprinter.print(&state).low;
-        let alike = self.by_fingerprint.entry(fingerprint).or_default();
-        if let Some(&known) = alike.iter().find(|&&id| same(&self.states[id], &state)) {
+        let (hashed, states, id) = (self.fingerprinter.print(&state), &self.states, self.states.len());
+        let is_equal = |known: StateId| self.model.hash_omits().is_some() || same(&state, &states[known]);
+        let digests = |known: Option<StateId>| digest(known.map_or(&state, |known| &states[known]));
+        if let Some(known) = self.by_hash.find_or_add(hashed.low, id, &is_equal, Some(&digests)) {
             return known;
         }
-        let id = self.states.len();
-        alike.push(id);
+        let mut fingerprint = hashed.low;
+        if self.by_hash.first(hashed.low) != Some(id) {
+            fingerprint = hashed.with_text(&state).low;
+            // The text may omit the difference too.
+            if self.collided.contains_key(&fingerprint) {
+                fingerprint = self.fingerprinter.print(&(fingerprint, id)).low;
+            }
+            self.collided.insert(fingerprint, id);
+        }
         self.states.push(state);
         self.fingerprints.push(fingerprint);
         self.expanded.push(None);
@@ -269,11 +292,20 @@ impl<D: Describe> Walk for Space<D> {
     }
 
     fn find(&self, fingerprint: u64) -> Option<StateId> {
-        self.by_fingerprint.get(&fingerprint)?.first().copied()
+        self.by_hash.first(fingerprint).or_else(|| self.collided.get(&fingerprint).copied())
     }
 
     fn fingerprint(&self, id: StateId) -> u64 {
         self.fingerprints[id]
+    }
+
+    fn has_collisions(&self) -> bool {
+        !self.collided.is_empty()
+    }
+
+    fn aliases(&self, id: StateId) -> [u64; 2] {
+        let hashed = self.fingerprinter.print(&self.states[id]);
+        [hashed.low, hashed.with_text(&self.states[id]).low]
     }
 
     fn value(&self, id: StateId) -> Value {

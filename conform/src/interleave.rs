@@ -216,7 +216,7 @@ impl Counter {
     }
 
     /// A history was seen; tells whether for the first time, since no other need be judged. Histories are told apart by
-    /// 128 bits of their hash.
+    /// 128 bits of their hash, so their `Hash` must cover all that the check of a history reads.
     pub fn history(&self, history: &impl Hash) -> bool {
         let print = SEEDS.map(|seed| FixedState::with_seed(seed).hash_one(history));
         let mut histories = self.0.histories.lock().unwrap_or_else(PoisonError::into_inner);

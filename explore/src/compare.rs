@@ -24,12 +24,10 @@ pub struct Compared {
 /// The first state, breadth first, that both variants reach and whose steps differ. An initial state that one of them
 /// alone has is no such state: `None` is answered where they share none.
 pub fn compare(here: &mut Leased<'_>, there: &mut dyn Walk, budget: &Budget) -> Option<Compared> {
-    let shared: Vec<_> = here
-        .initial()
-        .iter()
-        .copied()
-        .filter(|&id| there.find(here.fingerprint(id)).is_some_and(|other| there.initial().contains(&other)))
-        .collect();
+    // The state of the other variant that is the same as each.
+    let mut twins = HashMap::new();
+    pair(&mut twins, (&***here, here.initial()), (there, there.initial()));
+    let shared: Vec<_> = here.initial().iter().copied().filter(|id| twins.contains_key(id)).collect();
     if shared.is_empty() {
         return None;
     }
@@ -42,9 +40,6 @@ pub fn compare(here: &mut Leased<'_>, there: &mut dyn Walk, budget: &Budget) -> 
         exhaustive: false,
     };
     let mut breadth = Breadth::from(&***here, &shared);
-    // The state of the other variant that is the same as each.
-    let mut twins: HashMap<StateId, StateId> =
-        shared.iter().filter_map(|&id| Some((id, there.find(here.fingerprint(id))?))).collect();
     loop {
         compared.looked_at = breadth.len();
         let Some((place, id)) = breadth.take() else {
@@ -57,38 +52,48 @@ pub fn compare(here: &mut Leased<'_>, there: &mut dyn Walk, budget: &Budget) -> 
         Leased::bump(here);
         let twin = twins[&id];
         let (edges, others) = (here.edges(id), there.edges(twin));
-        let ours = told(&***here, id, &edges);
-        let others_told = told(there, twin, &others);
-        if ours != others_told {
+        let name = naming(&***here, there);
+        if told(&***here, id, &edges, name) != told(there, twin, &others, name) {
             let (start, way) = breadth.way(place);
             compared.path = Some((start, way.into_iter().collect()));
             part(
                 &mut compared,
                 here.steps(id),
                 there.steps(twin),
-                |step| (print_of(&***here, step), step.action.clone()),
-                |step| (print_of(there, step), step.action.clone()),
+                |step| (step.to.map(|to| name(&***here, to)), step.action.clone()),
+                |step| (step.to.map(|to| name(there, to)), step.action.clone()),
             );
             return Some(compared);
         }
-        for &edge in edges.iter() {
-            let Some(to) = edge.to() else { continue };
-            if breadth.offer(to, Some((place, edge)))
-                && let Some(other) = there.find(here.fingerprint(to))
-            {
-                twins.insert(to, other);
-            }
-        }
+        let is_new = |edge: &Edge| edge.to().filter(|&to| breadth.offer(to, Some((place, *edge))));
+        let new: Vec<_> = edges.iter().filter_map(is_new).collect();
+        let theirs: Vec<_> = others.iter().filter_map(|edge| edge.to()).collect();
+        pair(&mut twins, (&***here, &new), (there, &theirs));
     }
 }
 
-/// What can happen in a state, by the words of the action and the fingerprint of where it leads.
-fn told(walk: &dyn Walk, id: StateId, edges: &[Edge]) -> HashSet<(String, Option<u64>)> {
-    edges.iter().map(|&edge| (walk.action(id, edge).0, edge.to().map(|to| walk.fingerprint(to)))).collect()
+/// Returns a name that a state has in both variants.
+type Naming = fn(&dyn Walk, StateId) -> u64;
+
+/// Chooses the names of states. After a collision, fingerprints depend on the order in which each walk met its states.
+fn naming(here: &dyn Walk, there: &dyn Walk) -> Naming {
+    if here.has_collisions() || there.has_collisions() {
+        |walk, id| walk.aliases(id)[1]
+    } else {
+        |walk, id| walk.fingerprint(id)
+    }
 }
 
-fn print_of(walk: &dyn Walk, step: &Step) -> Option<u64> {
-    step.to.map(|to| walk.fingerprint(to))
+/// Records for some states of the first variant which of some states of the second is the same.
+fn pair(twins: &mut HashMap<StateId, StateId>, here: (&dyn Walk, &[StateId]), there: (&dyn Walk, &[StateId])) {
+    let name = naming(here.0, there.0);
+    let theirs: HashMap<_, _> = there.1.iter().map(|&id| (name(there.0, id), id)).collect();
+    twins.extend(here.1.iter().filter_map(|&id| Some((id, *theirs.get(&name(here.0, id))?))));
+}
+
+/// Returns the steps from a state, by the words of the action and the name of the state that it leads to.
+fn told(walk: &dyn Walk, id: StateId, edges: &[Edge], name: Naming) -> HashSet<(String, Option<u64>)> {
+    edges.iter().map(|&edge| (walk.action(id, edge).0, edge.to().map(|to| name(walk, to)))).collect()
 }
 
 type Told = (Option<u64>, String);

@@ -173,15 +173,19 @@ impl Desk {
 
     /// Checks an open case whose check has begun, to its end, on the thread that calls.
     pub fn check(&self, open: &Open, options: &Options) {
-        let checked = proofmark_check::panics::catch(|| open.case.check(options, &open.live));
+        let checked = proofmark_check::panics::catch(|| open.case.check_with(&options.clone().into(), &open.live));
         let judged = match checked {
             Ok(judged) => judged,
             Err(said) => Err(format!("internal error while checking: {said}")),
         };
-        if let Ok(judgement) = &judged {
+        if let Ok((judgement, _)) = &judged {
             self.keep(judgement);
         }
-        open.live.end(&open.case, judged.as_ref().map_err(Clone::clone));
+        let judged = judged
+            .as_ref()
+            .map_err(Clone::clone)
+            .map(|(judgement, comparison)| (judgement, comparison.is_hash_partial().then(|| comparison.to_string())));
+        open.live.end_with(&open.case, judged);
     }
 
     fn keep(&self, judgement: &Judgement) {

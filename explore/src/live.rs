@@ -78,10 +78,18 @@ impl Live {
 
     /// Ends with a judgement, or with the reason why there is none.
     pub fn end(&self, case: &Case, judged: Result<&Judgement, String>) {
+        self.end_with(case, judged.map(|judgement| (judgement, None)));
+    }
+
+    /// Ends like [`Self::end`], and appends a remark to the words of the verdict.
+    pub(super) fn end_with(&self, case: &Case, judged: Result<(&Judgement, Option<String>), String>) {
         let mut steering = self.steering.lock().unwrap_or_else(PoisonError::into_inner);
         *steering = Steering::Idle;
         self.told.send_modify(|told| match judged {
-            Ok(judgement) => show(told, case, judgement),
+            Ok((judgement, remark)) => {
+                show(told, case, judgement);
+                told.words = Some([words(judgement)].into_iter().chain(remark).collect::<Vec<_>>().join("; "));
+            }
             Err(why) => (told.state, told.error) = ("failed", Some(why)),
         });
     }
@@ -193,7 +201,6 @@ fn show(told: &mut CheckView, case: &Case, judgement: &Judgement) {
     };
     told.properties = judgement.properties.iter().map(property).collect();
     told.verdict = Some(verdict(judgement.verdict).to_owned());
-    told.words = Some(words(judgement));
 }
 
 /// A verdict with the bound that it is of.

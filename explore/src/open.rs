@@ -79,7 +79,10 @@ impl Open {
         }
         let mut walk = self.walk();
         let is = |walk: &dyn Walk, id: StateId, name: &Option<String>| {
-            name.as_ref().is_none_or(|name| name_of(walk.fingerprint(id)).starts_with(name.as_str()))
+            let Some(name) = name else { return true };
+            let fits = |fingerprint| name_of(fingerprint).starts_with(name.as_str());
+            // The server that made the link may have met states of one hash in another order.
+            fits(walk.fingerprint(id)) || walk.aliases(id).into_iter().any(fits)
         };
         let initial = walk.initial().to_vec();
         let Some(&first) = initial.first() else {

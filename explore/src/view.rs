@@ -1,6 +1,7 @@
 //! What the explorer's server says and is asked, as JSON: version 1 of its API.
 //!
 //! A state is named by its fingerprint, 16 hexadecimal digits that are the same on every run of the same model.
+//! Unequal states with the same hash get different names too; links to them work on every run.
 
 mod check;
 mod graph;

@@ -21,8 +21,8 @@ pub use proofmark_report as report;
 /// Searches the states of a model and judges its properties.
 pub mod check {
     pub use proofmark_check::{
-        ActionCoverage, Counterexample, Cut, Details, Engine, Finding, Fingerprint, Options, Outcome, Progress,
-        PropertyOutcome, Step, Watch, check,
+        ActionCoverage, Collision, Compared, Comparison, Counterexample, Cut, Details, Engine, Finding, Fingerprint,
+        Options, Outcome, Progress, PropertyOutcome, Settings, Step, Watch, check, check_with,
     };
 }
 

@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`check`] | any Stateright model |
 //! | [`check_with`] | the same, with limits of your own |
+//! | [`check_exactly`] | the same, and compares all states with `==` even if they are many |
 //! | [`check_bounds`] | a [`Catalogued`] model, at all bounds of the profile `ci` |
 //! | [`check_bound`] | the same, at one bound |
 //! | [`conform`] | code against its model |
@@ -18,7 +19,7 @@
 use crate::cli::trace::MOST_STATES;
 use crate::cli::{behaviour, human};
 use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
-use proofmark_check::{Options, Step, memory, panics};
+use proofmark_check::{Options, Settings, Step, memory, panics};
 use proofmark_conform::links::{Link, Linkage, Linked, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_export::write_trace_page;
@@ -48,12 +49,29 @@ pub fn check<M: Checkable>(model: M) {
 /// Unless the verdict is *ok*. A check that reached a limit is *incomplete*.
 #[track_caller]
 pub fn check_with<M: Checkable>(model: M, options: &Options) {
+    check_plain(model, options.clone().into());
+}
+
+/// Checks a Stateright model as [`check_with`] does, but keeps all states in memory and compares them with `==`. By
+/// default, a large search compares only a sample.
+///
+/// # Panics
+/// Unless the verdict is *ok*.
+#[track_caller]
+pub fn check_exactly<M: Checkable>(model: M, options: &Options) {
+    let mut settings = Settings::from(options.clone());
+    settings.exact = true;
+    check_plain(model, settings);
+}
+
+#[track_caller]
+fn check_plain<M: Checkable>(model: M, settings: Settings) {
     let path = std::any::type_name::<M>().split('<').next().unwrap_or_default();
     let name = path.rsplit("::").next().unwrap_or_default();
     let model = Mutex::new(Some(model));
     let take = move || model.lock().unwrap_or_else(PoisonError::into_inner).take().expect("a model is made once");
     let registry = Registry::new().plain(name, "", take);
-    let judgement = judge(&registry.rows()[0], None, options);
+    let judgement = judge(&registry.rows()[0], None, settings);
     accept(name, &judgement, &in_a_program("model", "check"));
 }
 
@@ -77,7 +95,7 @@ pub fn check_bounds<M: Catalogued>() {
 #[track_caller]
 pub fn check_bound<M: Catalogued>(bound: &str) {
     let registry = Registry::new().model::<M>();
-    let judgement = judge(&registry.rows()[0], Some(bound), &Options { fail_fast: true, ..Options::default() });
+    let judgement = judge(&registry.rows()[0], Some(bound), failing_fast());
     let next = in_a_program("model", &format!("check {} --bound {bound}", M::NAME));
     accept(&human::title(&judgement), &judgement, &next);
 }
@@ -97,8 +115,7 @@ pub fn conform<S: Linked>() {
     let bounds = system.cluster.bounds.iter().filter(|bound| bound.profile == Profile::Ci);
     let mut explored = Vec::new();
     for bound in bounds {
-        let options = Options { fail_fast: true, ..Options::default() };
-        let judgement = judge(&system.cluster, Some(bound.name), &options);
+        let judgement = judge(&system.cluster, Some(bound.name), failing_fast());
         accept(&human::title(&judgement), &judgement, &next);
         explored.push(judgement);
     }
@@ -148,12 +165,20 @@ pub fn trace(registry: &Registry, model: &str, files: &[impl AsRef<Path>]) {
 
 /// Checks a model at a bound, the first where none is named.
 #[track_caller]
-fn judge(row: &Row, bound: Option<&str>, options: &Options) -> Judgement {
-    in_turn(row.name, || {
+fn judge(row: &Row, bound: Option<&str>, mut settings: Settings) -> Judgement {
+    let (judgement, comparison) = in_turn(row.name, || {
         let case = row.case(bound, &[], None).map_err(|refused| refused.to_string())?;
-        let memory = options.memory.or_else(memory::safe_share);
-        case.check(&Options { memory, ..options.clone() }, &())
-    })
+        settings.options.memory = settings.options.memory.or_else(memory::safe_share);
+        case.check_with(&settings, &())
+    });
+    if comparison.is_hash_partial() {
+        eprintln!("warning: {}: {}", row.name, comparison.lines().join("\n  "));
+    }
+    judgement
+}
+
+fn failing_fast() -> Settings {
+    Options { fail_fast: true, ..Options::default() }.into()
 }
 
 /// Does work that takes all processors, when no other such work is under way in this process.

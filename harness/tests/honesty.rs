@@ -345,6 +345,15 @@ impl Model for Inconstant {
     }
 }
 
+/// A search by hashes alone finds a loop from 0 to 1.
+#[test]
+fn states_with_one_hash_close_no_loop() {
+    let model = Arc::new(Plain(Inconstant { how: Fickle::Hash, asked: AtomicU64::new(0) }));
+    let outcome = check(&model, |_| true, &one_thread(), &()).unwrap();
+    assert_eq!(outcome.distinct, 10);
+    assert!(outcome.properties.iter().all(|property| matches!(property.finding, Finding::Holds)));
+}
+
 /// The search makes states again from actions; what it finds of a model that answers otherwise then is no verdict.
 #[test]
 fn a_model_that_is_no_function_gets_no_verdict() {
@@ -352,7 +361,6 @@ fn a_model_that_is_no_function_gets_no_verdict() {
         (Fickle::Actions, "an action is missing"),
         (Fickle::Steps, "an action leads to another state"),
         (Fickle::Enabled, "an action is no longer enabled"),
-        (Fickle::Hash, "the behaviour that violates `some 1 or 9` does not return to where it was"),
     ] {
         let model = Arc::new(Plain(Inconstant { how, asked: AtomicU64::new(0) }));
         let panic = std::panic::catch_unwind(|| check(&model, |_| true, &one_thread(), &())).expect_err("no verdict");

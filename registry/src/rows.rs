@@ -10,7 +10,7 @@ use proofmark_check::judgement::{Asked, Judgement};
 use proofmark_check::memory;
 use proofmark_check::place::Place;
 use proofmark_check::saved;
-use proofmark_check::{Counterexample, Options, Outcome, Watch, twin, two_of_one_name};
+use proofmark_check::{Comparison, Counterexample, Options, Outcome, Settings, Watch, twin, two_of_one_name};
 use proofmark_conform::cluster::Cluster;
 use proofmark_conform::interleave::{self, Interleavings};
 use proofmark_conform::links::{CodeMutant, Link, Linked, Links, links_of};
@@ -18,7 +18,7 @@ use proofmark_conform::outside::{Event, Traces, header};
 use proofmark_conform::steps::{self, Protocol};
 use proofmark_input::names::choose;
 use proofmark_vocabulary::{
-    Bound, Catalogued, Checkable, Constant, ConstantError, Constants, Plain, Profile, PropertySet, Value,
+    Bound, Catalogued, Checkable, Constant, ConstantError, Constants, HashOmits, Plain, Profile, PropertySet, Value,
 };
 use std::any::Any;
 use std::collections::BTreeSet;
@@ -179,11 +179,44 @@ impl Registry {
     #[must_use]
     #[track_caller]
     pub fn plain_with<M: Checkable>(
-        mut self,
+        self,
         name: &'static str,
         about: &'static str,
         constants: Vec<(Constant, Value)>,
         model: impl Fn(&Constants) -> M + Send + Sync + 'static,
+    ) -> Self {
+        self.single(
+            name,
+            about,
+            constants,
+            Box::new(move |constants, _| Ok(Box::new(Arc::new(Plain(model(constants)))))),
+        )
+    }
+
+    /// Adds a model like [`Registry::plain_with`], and declares that its states' `Hash` omits some variables on purpose,
+    /// such as "the history". States that differ only there count as one, and the output says so.
+    #[must_use]
+    #[track_caller]
+    pub fn plain_omitting<M: Checkable>(
+        self,
+        name: &'static str,
+        about: &'static str,
+        omitted: &'static str,
+        constants: Vec<(Constant, Value)>,
+        model: impl Fn(&Constants) -> M + Send + Sync + 'static,
+    ) -> Self {
+        let model = move |constants: &Constants| Arc::new(HashOmits::new(model(constants), omitted));
+        self.single(name, about, constants, Box::new(move |constants, _| Ok(Box::new(model(constants)))))
+    }
+
+    /// Adds a model with the single bound `ci`.
+    #[track_caller]
+    fn single(
+        mut self,
+        name: &'static str,
+        about: &'static str,
+        constants: Vec<(Constant, Value)>,
+        build: Box<Build>,
     ) -> Self {
         let ci = Bound {
             name: "ci",
@@ -202,7 +235,7 @@ impl Registry {
             mutants: Vec::new(),
             target: (name, Link::Model),
             added_in: Location::caller().file(),
-            build: Box::new(move |constants, _| Ok(Box::new(Arc::new(Plain(model(constants)))))),
+            build,
         });
         self
     }
@@ -477,8 +510,21 @@ impl Case {
     /// # Errors
     /// When the options do not fit the model: nothing was explored.
     pub fn check(&self, options: &Options, watch: &dyn Watch) -> Result<Judgement, String> {
+        self.check_with(&options.clone().into(), watch).map(|(judgement, _)| judgement)
+    }
+
+    /// Checks the model with all settings, and also returns how states were told apart.
+    ///
+    /// # Errors
+    /// When the settings do not fit the model: nothing was explored.
+    pub fn check_with(&self, settings: &Settings, watch: &dyn Watch) -> Result<(Judgement, Comparison), String> {
         let selected = |name: &str| self.bound.properties.includes(name);
-        Ok(self.judge(options, self.subject.check(&selected, &self.options(options), watch)?))
+        let mut at_bound = settings.clone();
+        at_bound.options = self.options(&settings.options);
+        let (outcome, comparison) = self.subject.check_with(&selected, &at_bound, watch)?;
+        let mut judgement = self.judge(&settings.options, outcome);
+        judgement.cut = comparison.unresolved.clone().or(judgement.cut);
+        Ok((judgement, comparison))
     }
 
     /// Returns the options for this bound: a failure that it expects is no reason to stop.

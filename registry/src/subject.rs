@@ -4,7 +4,7 @@ use crate::replay::{self, Missed, Played, Replay, Script};
 use proofmark_check::large::{self, Network, Part, Plan};
 use proofmark_check::saved::Saved;
 use proofmark_check::walk::{Space, Walk};
-use proofmark_check::{self as check, AnyModel, Options, Outcome, Watch};
+use proofmark_check::{self as check, AnyModel, Comparison, Options, Outcome, Settings, Watch};
 use proofmark_vocabulary::{Describe, Model};
 use std::sync::Arc;
 
@@ -30,6 +30,22 @@ pub trait Subject: Send + Sync {
     /// Returns the model for everything that need not be as fast as the search.
     fn model(&self) -> AnyModel;
 
+    /// Explores the model with all settings: see [`check::check_with`].
+    ///
+    /// # Errors
+    /// When the settings do not fit the model: nothing was explored.
+    fn check_with(
+        &self,
+        selected: &dyn Fn(&str) -> bool,
+        settings: &Settings,
+        watch: &dyn Watch,
+    ) -> Result<(Outcome, Comparison), String> {
+        if settings.exact {
+            return Err("this implementation of `Subject` has no exact mode: implement `check_with`".to_owned());
+        }
+        Ok((self.check(selected, &settings.options, watch)?, Comparison::default()))
+    }
+
     /// Explores the model with a disk or with other processes: see [`large::search`].
     ///
     /// # Errors
@@ -48,6 +64,15 @@ pub trait Subject: Send + Sync {
 impl<D: Describe> Subject for Arc<D> {
     fn check(&self, selected: &dyn Fn(&str) -> bool, options: &Options, watch: &dyn Watch) -> Result<Outcome, String> {
         check::check(self, selected, options, watch)
+    }
+
+    fn check_with(
+        &self,
+        selected: &dyn Fn(&str) -> bool,
+        settings: &Settings,
+        watch: &dyn Watch,
+    ) -> Result<(Outcome, Comparison), String> {
+        check::check_with(self, selected, settings, watch)
     }
 
     fn model(&self) -> AnyModel {

@@ -418,6 +418,11 @@ fn figures(check: &Checked) -> Vec<Figure> {
     };
     let measured = |name, value, note: &str| Figure { name, value, note: note.to_owned(), differs: false };
     let threads = words::plural(judgement.threads, "thread", "threads");
+    let compared = match judgement.collision_probability {
+        0.0 if judgement.complete => "all states were compared",
+        0.0 => "",
+        _ => "not all states were compared",
+    };
     vec![
         counted("Distinct states", judgement.distinct, |counts| counts.distinct),
         counted("Generated states", judgement.generated, |counts| counts.generated),
@@ -425,7 +430,7 @@ fn figures(check: &Checked) -> Vec<Figure> {
         measured("Time", words::duration(judgement.seconds), &format!("{threads}, {} engine", judgement.engine)),
         measured("Generated per second", words::rate(judgement.generated, judgement.seconds), ""),
         measured("Peak memory", words::bytes(judgement.peak_memory_bytes), ""),
-        measured("Probability of a missed state", words::probability(judgement.collision_probability), ""),
+        measured("Probability of a missed state", words::probability(judgement.collision_probability), compared),
     ]
 }
 

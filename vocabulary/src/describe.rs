@@ -124,6 +124,14 @@ pub trait Describe: Checkable {
         let _ = state;
         None
     }
+
+    /// The variables that the state's `Hash` omits on purpose, in words, such as "the history". States that differ only
+    /// there count as one, as with a view in TLC. That is sound only if no guard and no property reads them.
+    ///
+    /// With `None`, the checker keeps unequal states apart even if they have the same hash.
+    fn hash_omits(&self) -> Option<&'static str> {
+        None
+    }
 }
 
 /// A plain Stateright model, checked as it is: its states and actions are shown by their `Debug` text, its
@@ -171,6 +179,67 @@ impl<M: Checkable> Describe for Plain<M> {
 
     fn claims(&self) -> Vec<Temporal<Self>> {
         self.0.properties().into_iter().map(|p| state_claim(&p, |plain: &Self| &plain.0)).collect()
+    }
+}
+
+/// A plain Stateright model whose states' `Hash` omits variables on purpose: see [`Describe::hash_omits`].
+#[derive(Clone, Debug)]
+pub struct HashOmits<M> {
+    plain: Plain<M>,
+    variables: &'static str,
+}
+
+impl<M> HashOmits<M> {
+    /// Declares that the model's `Hash` omits these variables, such as "the history".
+    pub fn new(model: M, variables: &'static str) -> Self {
+        Self { plain: Plain(model), variables }
+    }
+}
+
+impl<M: Model> Model for HashOmits<M> {
+    type State = M::State;
+    type Action = M::Action;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        self.plain.init_states()
+    }
+
+    fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
+        self.plain.actions(state, actions);
+    }
+
+    fn next_state(&self, last_state: &Self::State, action: Self::Action) -> Option<Self::State> {
+        self.plain.next_state(last_state, action)
+    }
+
+    fn within_boundary(&self, state: &Self::State) -> bool {
+        self.plain.within_boundary(state)
+    }
+}
+
+impl<M: Checkable> Describe for HashOmits<M> {
+    fn action_kinds(&self) -> &'static [&'static str] {
+        self.plain.action_kinds()
+    }
+
+    fn action_kind(&self, action: &Self::Action) -> usize {
+        self.plain.action_kind(action)
+    }
+
+    fn action_in_words(&self, action: &Self::Action) -> String {
+        self.plain.action_in_words(action)
+    }
+
+    fn value(&self, state: &Self::State) -> Value {
+        self.plain.value(state)
+    }
+
+    fn claims(&self) -> Vec<Temporal<Self>> {
+        self.plain.0.properties().into_iter().map(|p| state_claim(&p, |model: &Self| &model.plain.0)).collect()
+    }
+
+    fn hash_omits(&self) -> Option<&'static str> {
+        Some(self.variables)
     }
 }
 

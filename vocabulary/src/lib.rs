@@ -21,7 +21,7 @@ mod value;
 pub use bits::BitSet;
 pub use catalogue::{Bound, Catalogued, Counts, Mutant, Profile, PropertySet};
 pub use constants::{Constant, ConstantError, Constants, Domain};
-pub use describe::{Checkable, Describe, Plain};
+pub use describe::{Checkable, Describe, HashOmits, Plain};
 pub use property::{
     ActionPredicate, Fairness, Formula, RunPredicate, StatePredicate, StepPredicate, Strength, Temporal,
 };

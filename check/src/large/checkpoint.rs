@@ -12,7 +12,7 @@ use crate::order::Order;
 use crate::report::Tally;
 use crate::retry::{Levels, Observed};
 use crate::trace_log::Paths;
-use crate::{AnyModel, Fingerprint, Options};
+use crate::{AnyModel, Collision, Fingerprint, Options};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -48,6 +48,8 @@ pub(super) struct Checkpoint {
     pub(super) depth: u64,
     pub(super) elapsed: Duration,
     pub(super) order: Order,
+    /// The collision that has ended a search by hash, if this is the search by text.
+    pub(super) collision: Option<Collision>,
     pub(super) levels: Levels,
     /// Observations of the first search, if this is the sorted one.
     pub(super) listed: Option<Observed>,

@@ -5,17 +5,20 @@ mod rounds;
 use super::checkpoint::{self, Checkpoint};
 use super::files::Directory;
 use super::frontier::Frontier;
-use super::messages::{Command, Halt, Reply, RunRecords, Witnessed, decode, encode};
+use super::messages::{Command, Halt, Method, Reply, RunRecords, Witnessed, decode, encode};
 use super::paths::{Family, PathPiece};
 use super::rebuild::add_witnessed;
+use super::recheck::recheck;
 use super::worker::Worker;
 use super::{Disk, Failure, Plan, Resources, Searched};
+use crate::fingerprint::collision_probability;
 use crate::found::{Failed, Found};
 use crate::frontier::Child;
 use crate::initial::{Initial, initial_states};
 use crate::order::{Order, Unsteady};
 use crate::retry::Observed;
-use crate::{Cut, Outcome, judge};
+use crate::{Collision, Compared, Comparison, Cut, Outcome, judge};
+use proofmark_vocabulary::Describe;
 use rounds::Rounds;
 use std::time::{Duration, Instant};
 
@@ -24,10 +27,11 @@ pub(super) struct Coordinator<'a> {
     worker: Worker<'a>,
     plan: &'a Plan,
     frontier: Frontier,
-    /// Whether a search has started. A second one starts if the model's actions need sorting.
+    /// Whether a search has started. Another starts if the model's actions need sorting, or if states collide.
     has_started: bool,
     /// Observations of the first search, once it has ended. Checkpoints of the sorted search keep them.
     listed: Option<Observed>,
+    comparison: Comparison,
     /// Time and counts of refinements of the runs before the checkpoint.
     earlier: (Duration, Witnessed),
     /// The time for the next checkpoint.
@@ -52,6 +56,7 @@ impl<'a> Coordinator<'a> {
             frontier: Frontier::new(None, 0),
             has_started: false,
             listed: None,
+            comparison: Comparison::default(),
             earlier: Default::default(),
             due: Instant::now(),
             saved_states: None,
@@ -61,6 +66,16 @@ impl<'a> Coordinator<'a> {
         }
     }
 
+    /// Returns whether an earlier search has taken unequal states for one.
+    pub(super) fn has_collision(&self) -> bool {
+        self.comparison.collision.is_some()
+    }
+
+    /// Forgets what the searches before a collision have observed.
+    pub(super) fn start_over(&mut self, collision: Collision) {
+        (self.comparison.collision, self.listed) = (Some(collision), None);
+    }
+
     /// Searches once.
     pub(super) fn search(&mut self, mut found: Found<'_>, observed: &mut Observed) -> Result<Outcome, Failed> {
         let explored = self.start(&mut found).and_then(|()| Rounds::new(self, &mut found).explore());
@@ -68,8 +83,23 @@ impl<'a> Coordinator<'a> {
             Order::Listed => self.listed.get_or_insert_with(|| found.observed()).clone(),
             Order::Sorted => found.observed(),
         };
+        self.comparison.hash_omits = found.any.hash_omits();
+        self.comparison.compared = if found.any.hash_omits().is_some() { Compared::None } else { Compared::Sample };
+        let explored = explored.and_then(|cut| {
+            if matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_) | Cut::FirstViolation))
+                && recheck(&found).map_err(Failed::Collided)?
+            {
+                self.comparison.compared = Compared::All;
+            }
+            Ok(cut)
+        });
         let cut = match explored {
             Ok(cut) => cut,
+            Err(Ended::Failed(Failed::Collided(collision))) if self.has_collision() => {
+                (self.comparison.collision, self.comparison.unresolved) =
+                    (Some(collision), Some(UNRESOLVED.to_owned()));
+                Some(Cut::States(found.distinct))
+            }
             Err(Ended::Failed(failed)) => return Err(failed),
             Err(Ended::Halted(halt)) => Some(self.cut_by(halt, &found)),
         };
@@ -81,8 +111,13 @@ impl<'a> Coordinator<'a> {
                 *count = all.get(*kind).copied().unwrap_or(*count);
             }
         }
+        let width = found.options.fingerprint;
         let mut outcome = judge::outcome(found, cut, witnessed, &[], observed)?;
         outcome.elapsed += self.earlier.0;
+        outcome.collision_probability = match self.comparison.compared {
+            Compared::All => 0.0,
+            _ => collision_probability(outcome.distinct, width),
+        };
         Ok(outcome)
     }
 
@@ -92,7 +127,8 @@ impl<'a> Coordinator<'a> {
         let _ = self.tell(&Command::End(outcome.as_ref().err().cloned()));
         let resources =
             Resources { processes: self.worker.size(), resumed_states: self.resumed_states, ..self.resources };
-        Ok(Searched { outcome: outcome?, failure: self.failure, resources, saved_states: self.saved_states })
+        let Self { failure, comparison, saved_states, .. } = self;
+        Ok(Searched { outcome: outcome?, failure, comparison, resources, saved_states })
     }
 
     fn cut_by(&mut self, halt: Halt, found: &Found<'_>) -> Cut {
@@ -114,16 +150,21 @@ impl<'a> Coordinator<'a> {
         (self.earlier, self.resumed_states) = Default::default();
         if let Disk::Resume(directory) = &self.plan.disk {
             let checkpoint = Checkpoint::read(directory, &self.worker.identity).map_err(Failed::Refused)?;
-            if checkpoint.order == found.order {
+            if let Some(collision) = checkpoint.collision.clone().filter(|_| !self.has_collision()) {
+                return Err(Failed::Collided(collision).into());
+            }
+            // A checkpoint from before a collision lacks states.
+            let is_valid = checkpoint.collision.is_some() == self.has_collision();
+            if is_valid && checkpoint.order == found.order {
                 return self.restore(found, checkpoint);
-            } else if checkpoint.order == Order::Sorted {
+            } else if is_valid && checkpoint.order == Order::Sorted {
                 self.listed = checkpoint.listed;
                 let unsteady = Unsteady::new("it had other states or violations before the checkpoint");
                 return Err(Failed::Unsteady(unsteady).into());
             }
         }
-        self.start_workers(found.order, RunRecords::new(), is_first && matches!(self.plan.disk, Disk::Checkpoint(_)))?;
-        let initial = initial_states(found).map_err(Failed::Crashed)?;
+        self.start_workers(found, RunRecords::new(), is_first && matches!(self.plan.disk, Disk::Checkpoint(_)))?;
+        let initial = initial_states(found)?;
         for number in found.findings.iter().map(|(_, evidence)| evidence.state()) {
             found.log.paths.insert(number, (initial[number as usize].index, Vec::new()));
         }
@@ -146,8 +187,10 @@ impl<'a> Coordinator<'a> {
         Ok(())
     }
 
-    fn start_workers(&mut self, order: Order, runs: RunRecords, is_new: bool) -> Result<(), Ended> {
-        match self.tell(&Command::Start { identity: self.worker.identity.clone(), order, runs, is_new }) {
+    fn start_workers(&mut self, found: &Found<'_>, runs: RunRecords, is_new: bool) -> Result<(), Ended> {
+        let compares = found.any.hash_omits().is_none();
+        let method = Method { order: found.order, by_text: self.has_collision(), compares };
+        match self.tell(&Command::Start { identity: self.worker.identity.clone(), method, runs, is_new }) {
             Ok(_) => Ok(()),
             Err(Halt::Disk(error)) => Err(Failed::Refused(error).into()),
             Err(halt) => Err(halt.into()),
@@ -156,7 +199,7 @@ impl<'a> Coordinator<'a> {
 
     fn restore(&mut self, found: &mut Found<'_>, checkpoint: Checkpoint) -> Result<(), Ended> {
         self.frontier.restore(checkpoint.frontier).map_err(Failed::Refused)?;
-        self.start_workers(found.order, checkpoint.runs, false)?;
+        self.start_workers(found, checkpoint.runs, false)?;
         (found.distinct, found.explored, found.depth) = (checkpoint.distinct, checkpoint.explored, checkpoint.depth);
         (found.levels, found.tally) = (checkpoint.levels, checkpoint.tally);
         (found.findings, found.log.paths) = (checkpoint.findings, checkpoint.paths);
@@ -184,6 +227,7 @@ impl<'a> Coordinator<'a> {
             depth: found.depth,
             elapsed: self.earlier.0 + found.elapsed(),
             order: found.order,
+            collision: self.comparison.collision.clone(),
             levels: found.levels.clone(),
             listed: self.listed.clone(),
             tally: found.tally.clone(),
@@ -253,6 +297,9 @@ impl<'a> Coordinator<'a> {
         first_halt(&replies).map_or(Ok(replies), Err)
     }
 }
+
+const UNRESOLVED: &str = "unequal states have the same hash and the same Debug text, which a search on disk or on several \
+    processes cannot tell apart: make Hash cover the variables that == compares, or search in memory";
 
 /// Returns the first failure of a worker.
 fn first_halt(replies: &[Reply]) -> Option<Halt> {

@@ -16,12 +16,12 @@ use std::collections::BTreeMap;
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) enum Command {
     /// Begin a search with these runs, by partition. With `is_new`, there must be no checkpoint yet.
-    Start { identity: Identity, order: Order, runs: RunRecords, is_new: bool },
+    Start { identity: Identity, method: Method, runs: RunRecords, is_new: bool },
     /// Add the fingerprints of the initial states.
     Insert(Vec<Print>),
     /// Judge the states of the pieces. With `has_steps`, also send their successors to the partitions. `workers` has
     /// the worker of each piece of the round, in the order of the search.
-    Expand { pieces: Vec<PathPiece>, workers: Vec<u8>, findings: Findings, has_steps: bool },
+    Expand { pieces: Vec<PathPiece>, workers: Vec<u8>, findings: Findings, has_steps: bool, level: Level },
     /// Find out which tentative states are new.
     Confirm,
     /// Return the new states of this number of pieces, the oldest first.
@@ -34,6 +34,24 @@ pub(super) enum Command {
     Count,
     /// Leave the search. With the error, if it was refused.
     End(Option<String>),
+}
+
+/// The way in which all workers search.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(super) struct Method {
+    pub(super) order: Order,
+    /// Whether a state's `Debug` text is part of its fingerprint.
+    pub(super) by_text: bool,
+    /// Whether a sample of the states is compared with `==`.
+    pub(super) compares: bool,
+}
+
+/// The level that is being expanded.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(super) struct Level {
+    pub(super) depth: u64,
+    /// Number of states that wait to be expanded.
+    pub(super) width: u64,
 }
 
 /// The answer to a command. Fields that the command does not ask for are empty.

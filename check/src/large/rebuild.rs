@@ -4,6 +4,8 @@ use super::messages::Witnessed;
 use super::paths::{Family, PathPiece};
 use crate::any_model::{AnyModel, AnyState};
 use crate::claims::{Claims, Findings};
+use crate::compare::Key;
+use crate::compare::sample::Sample;
 use crate::crash::{Panicked, Question};
 use crate::expander::{Expander, Round, Stop};
 use crate::frontier::{Child, Piece, States};
@@ -15,7 +17,7 @@ use crate::stepper::{AnyStepper, Stepper};
 use crate::trace_log::take;
 use proofmark_vocabulary::Describe;
 use std::collections::BTreeMap;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 /// Makes a number of rebuilders.
 pub(super) type MakeRebuilders<'a> = dyn Fn(Order, usize) -> Vec<Rebuilder> + 'a;
@@ -30,6 +32,9 @@ pub(super) struct Rebuilder {
 /// The inputs of a round.
 pub(super) struct Task<'a> {
     pub(super) options: &'a Options,
+    pub(super) key: Key<'a>,
+    /// Rounds are long, so each piece is merged into the sample at once.
+    pub(super) sample: &'a Mutex<Sample>,
     pub(super) findings: &'a Findings,
     pub(super) stop: Stop<'a>,
     /// Whether successors are generated.
@@ -111,7 +116,8 @@ impl Rebuilder {
 
     /// Judges the states of a piece, and generates their successors if the task says so.
     pub(super) fn expand(&mut self, paths: &PathPiece, task: &Task<'_>) -> Report {
-        let round = Round::new(self.common.order, task.options, task.findings, task.stop);
+        let sample = || task.sample.lock().unwrap_or_else(PoisonError::into_inner);
+        let round = Round::new((self.common.order, task.key, sample().rate()), task.options, task.findings, task.stop);
         let (piece, unsteady, panic) = match isolate(|| self.trail.piece(&self.common, paths, task.kept)) {
             Ok(Ok(piece)) => (Some(piece), None, None),
             Ok(Err(unsteady)) => (None, Some(unsteady), None),
@@ -125,6 +131,7 @@ impl Rebuilder {
         }));
         if task.has_steps {
             self.expander.expand(stepper.as_ref(), &round);
+            self.expander.work.report.collision = sample().merge(self.expander.work.selected.take());
         } else {
             self.expander.judge_states(stepper.as_ref(), &round);
         }

@@ -5,22 +5,23 @@ mod round;
 use super::budget::Budget;
 use super::checkpoint::{self, Identity};
 use super::files::{Directory, Usage};
-use super::messages::{Bits, Command, Halt, Reply, RunRecords, decode, encode};
+use super::messages::{Bits, Command, Halt, Method, Reply, RunRecords, decode, encode};
 use super::partition::Spilling;
 use super::paths::PathPiece;
 use super::rebuild::{Kept, MakeRebuilders, Rebuilder, add_witnessed};
 use super::runs::Runs;
 use super::width::Width;
 use super::{Failure, Network, Plan, Resources};
+use crate::compare::Key;
+use crate::compare::sample::Sample;
 use crate::fingerprint::Print;
 use crate::frontier::Child;
-use crate::order::Order;
 use crate::visited::{PARTITIONS, owner, owner_of_short};
 use crate::{Options, Watch, memory, threads};
 use rayon::ThreadPool;
 use round::Grace;
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// The part of a search that runs in every process.
 pub(super) struct Worker<'a> {
@@ -35,6 +36,11 @@ pub(super) struct Worker<'a> {
     width: Width,
     pool: Option<ThreadPool>,
     rebuilders: Vec<Rebuilder>,
+    key: Key<'static>,
+    /// A sample of the successors that this process has generated. States cannot be sent to another.
+    sample: Mutex<Sample>,
+    /// The depth of the level that the sample is in.
+    depth: u64,
     /// The own partitions, with their indices.
     partitions: Vec<(usize, Spilling)>,
     /// Expanded pieces with their tentative children, the oldest first.
@@ -66,6 +72,9 @@ impl<'a> Worker<'a> {
             usage: Arc::default(),
             width: Width::of(options.fingerprint),
             rebuilders: Vec::new(),
+            key: Key::Hash,
+            sample: Mutex::new(Sample::none()),
+            depth: 0,
             partitions: Vec::new(),
             pending: VecDeque::new(),
             pending_bytes: 0,
@@ -111,12 +120,15 @@ impl<'a> Worker<'a> {
     /// Follows a command. After a failure it still takes part in each exchange, since the others wait for it.
     fn follow(&mut self, command: Command, reply: &mut Reply) -> Result<(), Halt> {
         match command {
-            Command::Start { identity, order, runs, is_new } => {
+            Command::Start { identity, method, runs, is_new } => {
                 self.refuse_other_search(&identity, is_new)?;
-                self.start(order, &runs)?;
+                self.start(method, &runs)?;
             }
             Command::Insert(prints) => self.insert(&prints)?,
-            Command::Expand { pieces, workers, findings, has_steps } => {
+            Command::Expand { pieces, workers, findings, has_steps, level } => {
+                if std::mem::replace(&mut self.depth, level.depth) != level.depth {
+                    self.sample.get_mut().unwrap_or_else(PoisonError::into_inner).begin_level(level.width);
+                }
                 self.round(pieces, &workers, (&findings, has_steps), reply)?;
             }
             Command::Confirm => self.confirm()?,
@@ -168,7 +180,10 @@ impl<'a> Worker<'a> {
         }
     }
 
-    fn start(&mut self, order: Order, runs: &RunRecords) -> Result<(), String> {
+    fn start(&mut self, Method { order, by_text, compares }: Method, runs: &RunRecords) -> Result<(), String> {
+        self.key = if by_text { Key::Text } else { Key::Hash };
+        self.sample = Mutex::new(if compares { Sample::partial(self.options.memory) } else { Sample::none() });
+        self.depth = 0;
         self.grace.restart(self.options.timeout);
         self.partitions.clear();
         self.pending.clear();

@@ -9,19 +9,21 @@ use super::walker::{Panic, Plan, Walked};
 use super::{Minimised, Simulated, Summary, Walks};
 use crate::behaviour::Replay;
 use crate::claims::Claims;
+use crate::compare::Key;
+use crate::compare::table::Table;
 use crate::crash::Crash;
 use crate::order::Order;
 use crate::panics::isolate;
 use crate::{
-    ActionCoverage, AnyModel, AnyState, Cut, Details, Finding, Options, Outcome, Progress, PropertyOutcome, Watch,
-    initial, memory, threads,
+    ActionCoverage, AnyModel, AnyState, Collision, Compared, Comparison, Cut, Details, Finding, Options, Outcome,
+    Progress, PropertyOutcome, Watch, initial, memory, threads,
 };
 use proofmark_vocabulary::Describe;
 use rayon::ThreadPool;
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-/// Number of walks that test whether the model lists its actions in a stable order.
+/// Number of walks that test whether the model lists its actions in a stable order, and whether its states collide.
 const TRIAL_WALKS: u64 = 8;
 
 /// Maximum number of states in such a walk.
@@ -52,10 +54,12 @@ pub fn simulate(
     let pool = threads::pool(options.threads.max(1))?;
     let started = Instant::now();
     let must_stop = &|| watch.interrupted() || options.timeout.is_some_and(|timeout| started.elapsed() >= timeout);
-    let order = stable_order(model, options, walks, must_stop);
+    let (order, collision) = try_walks(model, options, walks, must_stop);
+    let key = if collision.is_some() { Key::Text } else { Key::Hash };
     let initial = &initial_states(model, order);
     let open = (0..claims.len()).collect();
-    let mut plan = Plan { model, order, claims, options, walks, initial, open, taken: Taken::default(), must_stop };
+    let mut plan =
+        Plan { model, order, key, claims, options, walks, initial, open, taken: Taken::default(), must_stop };
     let mut simulation = Simulation {
         watch,
         started,
@@ -73,7 +77,7 @@ pub fn simulate(
         plan.taken.clone_from(&simulation.totals.taken);
     };
     simulation.report(&plan);
-    Ok(simulation.finish(&plan, cut))
+    Ok(simulation.finish(&plan, cut, collision))
 }
 
 /// Returns the initial states within the boundary.
@@ -82,20 +86,29 @@ fn initial_states(model: &AnyModel, order: Order) -> Vec<AnyState> {
     states.into_iter().map(|(_, state)| state).collect()
 }
 
-/// Returns an order of actions in which a seed gives the same walks on every run. It is the model's own, unless a few
-/// walks differ when they are repeated, as they do if it collects its actions in a `HashSet`.
-fn stable_order(model: &AnyModel, options: &Options, walks: &Walks, must_stop: &(dyn Fn() -> bool + Sync)) -> Order {
+/// Runs a few walks twice, to choose the order of actions and to look for unequal states with the same hash.
+///
+/// A seed must give the same walks on every run. So the order is the model's own unless the walks differ when they are
+/// repeated, as they do if it collects its actions in a `HashSet`.
+fn try_walks(
+    model: &AnyModel,
+    options: &Options,
+    walks: &Walks,
+    must_stop: &(dyn Fn() -> bool + Sync),
+) -> (Order, Option<Collision>) {
     let claims = &Claims::new(model, &|_| false);
     let walks = &Walks { length: walks.length.min(TRIAL_LENGTH), ..*walks };
+    let table = Table::new(true);
+    let key = if model.hash_omits().is_some() { Key::Hash } else { Key::Exact(&table) };
     let trial = || {
         let (order, taken) = (Order::Listed, Taken::default());
         let initial = &initial_states(model, order);
-        let plan = Plan { model, order, claims, options, walks, initial, open: Vec::new(), taken, must_stop };
+        let plan = Plan { model, order, key, claims, options, walks, initial, open: Vec::new(), taken, must_stop };
         let count = if initial.is_empty() { 0 } else { TRIAL_WALKS };
         (1..=count).map(|number| plan.walk(number).prints).collect::<Vec<_>>()
     };
     let (first, second) = (trial(), trial());
-    if first == second { Order::Listed } else { Order::Sorted }
+    (if first == second { Order::Listed } else { Order::Sorted }, table.collision())
 }
 
 /// A simulation in progress.
@@ -245,7 +258,7 @@ impl Simulation<'_> {
         });
     }
 
-    fn finish(self, plan: &Plan<'_>, cut: Cut) -> Simulated {
+    fn finish(self, plan: &Plan<'_>, cut: Cut, collision: Option<Collision>) -> Simulated {
         let Self { started, totals, findings, minimised, .. } = self;
         let mut witnessed = plan.claims.witnessed().into_iter();
         let properties = findings.into_iter().enumerate().map(|(claim, finding)| {
@@ -285,7 +298,10 @@ impl Simulation<'_> {
             distinct_is_estimate: totals.states.is_estimate(),
             violations: minimised.into_values().collect(),
         };
-        Simulated { outcome, reason, summary }
+        let hash_omits = plan.model.hash_omits();
+        let compared = if hash_omits.is_some() { Compared::None } else { Compared::Sample };
+        let comparison = Comparison { compared, hash_omits, collision, unresolved: None };
+        Simulated { outcome, reason, comparison, summary }
     }
 }
 

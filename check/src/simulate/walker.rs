@@ -5,8 +5,9 @@ use super::choice::{Choices, Taken};
 use super::lasso::lassos;
 use super::trace::Trace;
 use crate::claims::Claims;
+use crate::compare::Key;
 use crate::distinct::same;
-use crate::fingerprint::fingerprint;
+use crate::fingerprint::{Print, fingerprint};
 use crate::order::Order;
 use crate::panics::{Caught, isolate};
 use crate::{AnyAction, AnyModel, AnyState, Options};
@@ -22,6 +23,7 @@ const UNIFORM_EVERY: u64 = 4;
 pub(super) struct Plan<'a> {
     pub(super) model: &'a AnyModel,
     pub(super) order: Order,
+    pub(super) key: Key<'a>,
     pub(super) claims: &'a Claims<AnyModel>,
     pub(super) options: &'a Options,
     pub(super) walks: &'a Walks,
@@ -75,6 +77,10 @@ impl Plan<'_> {
         let Walker { trace, action, claim, walked, .. } = walk;
         Walked { panic: caught.map(|caught| Panic { trace, action, claim, caught }), ..walked }
     }
+
+    fn fingerprint(&self, state: &AnyState) -> u64 {
+        self.key.refine(Print { low: fingerprint(state), high: 0 }, state.erased()).low
+    }
 }
 
 /// A walk in progress.
@@ -94,7 +100,7 @@ struct Walker<'a> {
 
 impl Walker<'_> {
     fn run(&mut self) {
-        self.walked.prints.push(fingerprint(self.trace.current()));
+        self.walked.prints.push(self.plan.fingerprint(self.trace.current()));
         self.judge_trace(|formula| matches!(formula, Some(Formula::Refinement(_))));
         self.judge_state();
         while (self.trace.states.len() as u64) < self.plan.walks.length && self.advance() {
@@ -139,7 +145,7 @@ impl Walker<'_> {
             self.walked.steps += 1;
             self.walked.taken.add(kind, 1);
             self.judge_step(&action, &next);
-            let print = fingerprint(&next);
+            let print = self.plan.fingerprint(&next);
             if self.walked.prints.last() != Some(&print) || !same(self.trace.current(), &next) {
                 self.walked.prints.push(print);
                 self.trace.push(action, next);

@@ -95,7 +95,7 @@ impl<S: Linked> Graph<S> {
             left_out: BTreeMap::new(),
             cut: false,
         };
-        let mut states: Distinct<_> = spec.init_states().into_iter().collect();
+        let mut states = Distinct::of(spec.init_states());
         let mut actions = Vec::new();
         while graph.steps.len() < states.all().len() && !graph.cut {
             let at = graph.steps.len();

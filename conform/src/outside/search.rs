@@ -226,10 +226,9 @@ impl<'a> Search<'a> {
 
     /// Returns the states that are possible after an event.
     fn explain(&mut self, before: &[AnyState], event: &Event, keeps_all: bool) -> Result<Vec<Possible>, Nearest> {
-        let mut found =
-            Explanations { event, after: std::iter::empty().collect(), ways: Vec::new(), nearest: Nearest::default() };
+        let mut found = Explanations { event, after: Distinct::of([]), ways: Vec::new(), nearest: Nearest::default() };
         // The states before it, and those to which steps without an event lead, each with the step.
-        let mut reached: Distinct<AnyState> = before.iter().cloned().collect();
+        let mut reached = Distinct::of(before.iter().cloned());
         let mut steps: Vec<Option<(usize, AnyAction)>> = vec![None; reached.all().len()];
         let (mut next, mut end_of_level) = (0, steps.len());
         while next < reached.all().len() {

@@ -13,7 +13,7 @@ pub(super) struct Code<P: Protocol> {
     pub(super) protocol: P,
     pub(super) scenario: Scenario<P::Core>,
     /// A step depends only on the node and the event, and many states of a cluster share a node.
-    steps: Cache<Event<P::Core>, Option<Known<P::Core>>>,
+    steps: Cache<P::Core, Event<P::Core>, Option<Known<P::Core>>>,
     pub(super) nodes: Pool<Node<P::Core>>,
     pub(super) messages: Pool<Envelope<MessageOf<P>>>,
 }
@@ -45,7 +45,7 @@ impl<P: Protocol> Code<P> {
         event: &Event<P::Core>,
         read: impl FnOnce(&Known<P::Core>) -> R,
     ) -> Option<R> {
-        self.steps.get(node.digest(), event, || self.compute(node, event), |known| known.as_ref().map(read))
+        self.steps.get(node, event, || self.compute(node, event), |known| known.as_ref().map(read))
     }
 
     fn compute(&self, node: &Node<P::Core>, event: &Event<P::Core>) -> Option<Known<P::Core>> {

@@ -20,9 +20,9 @@ pub(super) struct Judge<P: Protocol> {
     /// The model's initial state, in which every variable that no node holds stays.
     pub(super) initial: ModelState<P>,
     /// The kinds of the actions that explain a step.
-    explained: Cache<Event<P::Core>, Explained>,
+    explained: Cache<P::Core, Event<P::Core>, Explained>,
     /// The steps that the model allows each node, and whether the code takes them.
-    options: Cache<NodeId, Options>,
+    options: Cache<P::Core, NodeId, Options>,
 }
 
 /// The property that every step of the code is one of the model's.
@@ -168,7 +168,7 @@ impl<P: Protocol> Judge<P> {
 impl<P: Protocol> Judge<P> {
     /// Returns the first step that the model allows a node and the code does not take.
     pub(super) fn missing(&self, id: NodeId, node: &SharedNode<P::Core>) -> Option<Missing> {
-        self.options.get(node.digest(), &id, || self.options_of(id, node), |options| options.missing.clone())
+        self.options.get(node, &id, || self.options_of(id, node), |options| options.missing.clone())
     }
 
     /// Shows what the model allows each node that was asked about.
@@ -196,7 +196,7 @@ impl<P: Protocol> AnyRefinement<Cluster<P>> for Refines<P> {
         }
         let node = before.shared(event.node());
         let verdict = |explained: &Explained| explained.as_ref().map(drop).map_err(Clone::clone);
-        self.0.explained.get(node.digest(), event, || self.0.judge(node, event), verdict)
+        self.0.explained.get(node, event, || self.0.judge(node, event), verdict)
     }
 
     /// Counts the different steps of a node that each kind of action explains.

@@ -366,7 +366,7 @@ impl<M: Mapping> Validator<'_, M> {
 
     /// The states that actions of these nodes lead to.
     fn closure(&mut self, states: Vec<SpecState<M>>, nodes: &[NodeId]) -> Vec<SpecState<M>> {
-        let mut states: Distinct<_> = states.into_iter().collect();
+        let mut states = Distinct::of(states);
         let (spec, mut at, mut actions) = (self.mapping.spec(), 0, Vec::new());
         while let Some(state) = states.all().get(at).cloned().filter(|_| states.all().len() < CLOSURE) {
             spec.actions(&state, &mut actions);

@@ -99,6 +99,9 @@ pub(super) struct Verify {
     /// Time limit for the whole run, such as 20m; what was not checked by then is reported as incomplete
     #[arg(long, value_name = "DUR", value_parser = duration)]
     pub(super) timeout: Option<Duration>,
+    /// Check models and clusters of code as `check --exact` does
+    #[arg(long)]
+    pub(super) exact: bool,
 }
 
 /// Which bounds `verify` checks.
@@ -141,6 +144,9 @@ pub(super) struct Conform {
     /// Plant a bug in the code; L1 uses the mutant's bound
     #[arg(long, value_name = "NAME")]
     pub mutant: Option<String>,
+    /// Search the clusters of L1 as `check --exact` does
+    #[arg(long, conflicts_with = "trace")]
+    pub(super) exact: bool,
     /// Validate recorded traces instead; the first line of each names its system
     #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with_all = ["link", "seeds", "seed", "set", "mutant", "all"])]
     pub(super) trace: Vec<PathBuf>,
@@ -260,6 +266,9 @@ pub(super) struct Check {
     /// Treat states as equal that a symmetry of the model maps onto each other
     #[arg(long)]
     pub(super) symmetry: bool,
+    /// Keep all states in memory and compare them with ==, instead of a sample in large searches
+    #[arg(long, conflicts_with_all = ["simulate", "spill", "checkpoint", "resume", "processes", "hosts"])]
+    pub(super) exact: bool,
     /// Bits of a state's fingerprint
     #[arg(long, value_enum, default_value_t)]
     fingerprint: FingerprintArg,
@@ -377,6 +386,7 @@ impl Check {
         if self.fingerprint == FingerprintArg::Bits128 {
             limits.push("--fingerprint 128".to_owned());
         }
+        limits.extend(self.exact.then(|| "--exact".to_owned()));
         limits.extend(self.walks().map(|walks| format!("--simulate --seed {}", walks.seed)));
         limits.extend(self.simulation.walks.map(|walks| format!("--walks {walks}")));
         // Any directory will do, and a checkpoint could not be written twice.

@@ -6,7 +6,7 @@ use super::large::Large;
 use super::session::Session;
 use super::{Ended, Failure, exit, interrupt, simulate};
 use proofmark_check::judgement::{Judgement, PropertyVerdict};
-use proofmark_check::{Cut, Options, Watch};
+use proofmark_check::{Cut, Settings, Watch};
 use proofmark_conform::links::Link;
 use proofmark_registry::{Case, InputError, MutantRow, Registry, Row};
 use proofmark_vocabulary::Bound;
@@ -35,8 +35,10 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Check) -> Ended {
     }
     session.refuse_unwritable()?;
     session.limits = asked.limits();
+    session.exact = asked.exact;
 
     let options = asked.options();
+    let settings = session.settings(&options);
     let large = asked.scale.option().map(|_| Large::connect(&asked.scale, &options)).transpose();
     if large.is_err() && interrupt::by_user() {
         return Ok(exit::INTERRUPTED);
@@ -57,7 +59,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Check) -> Ended {
         let checked = session.check_with(row, case, |watch| match (&mut large, asked.walks()) {
             (Some(large), _) => large.check(case, &options, watch),
             (None, Some(walks)) => simulate::check(case, &options, &walks, watch),
-            (None, None) => in_memory(case, &options, watch),
+            (None, None) => in_memory(case, &settings, watch),
         });
         let Some((judgement, extra)) = session.attempt(checked) else { continue };
         let planted = mutant.as_deref().map(|mutant| row.mutant(mutant)).transpose()?;
@@ -76,10 +78,15 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Check) -> Ended {
 }
 
 /// Searches in memory, and says what to do if that is too small.
-fn in_memory(case: &Case, options: &Options, watch: &dyn Watch) -> Result<(Judgement, Extra), String> {
-    let (judgement, mut extra) = (case.check(options, watch)?, Extra::default());
-    if options.memory.is_some_and(|limit| judgement.cut == Some(Cut::Memory(limit).to_string())) {
-        let advice = if of_behaviours(case).is_empty() { "--spill DIR continues on disk" } else { "try --simulate" };
+fn in_memory(case: &Case, settings: &Settings, watch: &dyn Watch) -> Result<(Judgement, Extra), String> {
+    let (judgement, comparison) = case.check_with(settings, watch)?;
+    let mut extra = Extra { comparison, ..Extra::default() };
+    if settings.options.memory.is_some_and(|limit| judgement.cut == Some(Cut::Memory(limit).to_string())) {
+        let advice = match of_behaviours(case).as_slice() {
+            _ if settings.exact => "without --exact, the search keeps only fingerprints",
+            [] => "--spill DIR continues on disk",
+            _ => "try --simulate",
+        };
         extra.remarks.push(format!("the states do not fit into memory; {advice}"));
     }
     Ok((judgement, extra))

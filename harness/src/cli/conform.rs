@@ -22,6 +22,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Conform) -> Ended {
     if !asked.trace.is_empty() {
         return traces(session, asked);
     }
+    session.exact = asked.exact;
     let registry = session.registry;
     let mut systems: Vec<&SystemRow> = Vec::new();
     for name in asked.systems.iter().filter(|name| services::names(registry).all(|known| known != *name)) {

@@ -4,7 +4,7 @@ use super::behaviour;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain, plain_lines};
 use anstyle::Style;
 use proofmark_check::judgement::{JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
-use proofmark_check::{LEFT, PENDING};
+use proofmark_check::{Comparison, LEFT, PENDING};
 use proofmark_registry::Case;
 use proofmark_report::words::{bytes, changes, count, duration, plural, probability, rate};
 use proofmark_vocabulary::Value;
@@ -13,6 +13,8 @@ use std::fmt::Write as _;
 /// Results of a check that a judgement has no fields for.
 #[derive(Default)]
 pub(super) struct Extra {
+    /// How states were told apart.
+    pub(super) comparison: Comparison,
     /// Lines below the figures.
     pub(super) remarks: Vec<String>,
     /// Whether the steps of each action are shown even if all were taken.
@@ -37,7 +39,7 @@ pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement, extr
     for line in remarks(judgement) {
         out.line(format_args!("  {line}"));
     }
-    for line in &extra.remarks {
+    for line in extra.comparison.lines().iter().chain(&extra.remarks) {
         out.line(format_args!("  {}", plain(line)));
     }
     if !judgement.properties.is_empty() {

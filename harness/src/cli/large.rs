@@ -84,6 +84,8 @@ impl Large {
             extra.lost = Some(format!("{error}; {advice}"));
         }
         let mut judgement = case.judge(options, searched.outcome);
+        judgement.cut = searched.comparison.unresolved.clone().or(judgement.cut);
+        extra.comparison = searched.comparison;
         if let Some(failure) = searched.failure {
             (judgement.cut, judgement.interrupted) = (Some(failure.to_string()), false);
         }
@@ -105,7 +107,11 @@ impl Large {
         let per_state = |all: u64| all as f64 / searched.outcome.distinct.max(1) as f64;
         remarks.extend(used.resumed_states.map(|saved| format!("resumed from a checkpoint of {}", states(saved))));
         if matches!(self.plan.disk, Disk::Resume(_)) && used.resumed_states.is_none() {
-            remarks.push("the search has started again, because the order of the model's actions changes".to_owned());
+            let why = match searched.comparison.collision {
+                Some(_) => "its checkpoint lacks states",
+                None => "the order of the model's actions changes",
+            };
+            remarks.push(format!("the search has started again, because {why}"));
         }
         if used.peak_disk_bytes >= 1 << 20 {
             let (peak, each) = (bytes(used.peak_disk_bytes), per_state(used.peak_disk_bytes));

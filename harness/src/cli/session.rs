@@ -2,11 +2,11 @@
 
 use super::args::{Everywhere, Format};
 use super::human::Extra;
-use super::output::{BAD, DOUBT, Output, note};
+use super::output::{BAD, DOUBT, Output, note, plain};
 use super::watch::Watcher;
 use super::{Failure, exit, human, interrupt, panics, tell};
-use proofmark_check::Options;
 use proofmark_check::judgement::Judgement;
+use proofmark_check::{Compared, Comparison, Options, Settings};
 use proofmark_conform::outcome::Conformance;
 use proofmark_explore::Desk;
 use proofmark_explore::view::StartView;
@@ -46,6 +46,10 @@ pub(super) struct Session<'a> {
     undone: Option<String>,
     /// Limits that applied to every check.
     pub(super) limits: Vec<String>,
+    /// Whether searches keep all states and compare them with `==`.
+    pub(super) exact: bool,
+    /// The states that each search has compared.
+    pub(super) compared: Vec<Compared>,
 }
 
 impl<'a> Session<'a> {
@@ -67,6 +71,8 @@ impl<'a> Session<'a> {
             mutants: Vec::new(),
             undone: None,
             limits: Vec::new(),
+            exact: false,
+            compared: Vec::new(),
         }
     }
 
@@ -102,10 +108,26 @@ impl<'a> Session<'a> {
         self.attempt(made).transpose()
     }
 
-    /// Checks a case, keeps its counterexamples and remembers it for the report. Printing is the caller's.
-    pub(super) fn check(&mut self, row: &Row, case: &Case, options: &Options) -> Result<Judgement, Failure> {
-        let checked = self.check_with(row, case, |watcher| Ok((case.check(options, watcher)?, Extra::default())));
-        checked.map(|(judgement, _)| judgement)
+    /// Returns the settings of a search with these options.
+    pub(super) fn settings(&self, options: &Options) -> Settings {
+        let mut settings = Settings::from(options.clone());
+        settings.exact = self.exact;
+        settings
+    }
+
+    /// Checks a case, keeps its counterexamples and remembers it for the report. The caller prints the verdict, and this
+    /// warns if the model's `Hash` omits anything.
+    pub(super) fn check(&mut self, row: &Row, case: &Case, options: &Options) -> Result<(Judgement, Extra), Failure> {
+        let settings = self.settings(options);
+        let (judgement, extra) = self.check_with(row, case, |watcher| {
+            let (judgement, comparison) = case.check_with(&settings, watcher)?;
+            Ok((judgement, Extra { comparison, ..Extra::default() }))
+        })?;
+        if extra.comparison.is_hash_partial() {
+            let lines: Vec<_> = extra.comparison.lines().iter().map(|line| plain(line)).collect();
+            note(format_args!("warning: {}: {}", human::title(&judgement), lines.join("\n  ")));
+        }
+        Ok((judgement, extra))
     }
 
     /// Checks a case like [`Self::check`], by another method.
@@ -125,10 +147,15 @@ impl<'a> Session<'a> {
             Err(panicked) => return Err(Failure::Internal(format!("while checking {label}: {panicked}"))),
         };
         self.keep(&judgement);
+        self.compared.push(extra.comparison.compared);
+        let mut purpose = case.bound.about.to_owned();
+        if extra.comparison.is_hash_partial() {
+            purpose = format!("{}. Note: {}.", purpose.trim_end_matches('.'), extra.comparison);
+        }
         let checked = Checked {
             judgement: judgement.clone(),
             about: row.about.to_owned(),
-            purpose: case.bound.about.to_owned(),
+            purpose,
             constants: case.bound.constants.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect(),
             recorded: case.bound.counts,
         };
@@ -146,7 +173,7 @@ impl<'a> Session<'a> {
 
     /// Explores a cluster and keeps its counterexamples. It is a link's, and not among the checks of models.
     pub(super) fn explore(&mut self, row: &Row, case: &Case, options: &Options) -> Result<Judgement, Failure> {
-        let judgement = self.check(row, case, options)?;
+        let (judgement, _) = self.check(row, case, options)?;
         self.checks.pop();
         Ok(judgement)
     }
@@ -223,11 +250,12 @@ impl<'a> Session<'a> {
         struct Line<'a> {
             #[serde(flatten)]
             judgement: &'a Judgement,
+            comparison: &'a Comparison,
             #[serde(flatten)]
             extra: &'a serde_json::Map<String, serde_json::Value>,
         }
         if self.json() {
-            return self.json_line(&Line { judgement, extra: &extra.json });
+            return self.json_line(&Line { judgement, comparison: &extra.comparison, extra: &extra.json });
         }
         if self.everywhere.quiet {
             human::quiet(&mut self.out, judgement);

@@ -6,6 +6,7 @@ use super::mutants::Shown;
 use super::output::{BAD, DOUBT, GOOD, STRONG};
 use super::session::Session;
 use super::{Ended, Failure, conform, exit, human, interrupt, mutants, panics};
+use proofmark_check::Compared;
 use proofmark_check::judgement::{PropertyVerdict, Verdict, violation_code};
 use proofmark_conform::links::{Link, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
@@ -22,6 +23,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: Verify) -> Ended {
     if let Some(time) = asked.timeout {
         interrupt::limit(time);
     }
+    session.exact = asked.exact;
     let profile = match asked.profile {
         ProfileArg::Ci => Profile::Ci,
         ProfileArg::Deep => Profile::Deep,
@@ -86,10 +88,10 @@ fn check(session: &mut Session<'_>, cases: &[(&Row, Case)]) -> Result<(u8, usize
         }
         tried += 1;
         let checked = session.check(row, case, &defaults());
-        let Some(judgement) = session.attempt(checked) else { continue };
+        let Some((judgement, extra)) = session.attempt(checked) else { continue };
         code = exit::worse(code, judgement.exit_code());
         if session.json() {
-            session.json_line(&judgement)?;
+            session.show(&judgement, &extra, None)?;
         } else if !session.everywhere.quiet {
             human::brief(&mut session.out, &session.program, &judgement, width, Some(case));
         } else if judgement.verdict != Verdict::Ok {
@@ -97,6 +99,17 @@ fn check(session: &mut Session<'_>, cases: &[(&Row, Case)]) -> Result<(u8, usize
         }
     }
     Ok((code, tried))
+}
+
+/// Returns in how many searches all states were compared with `==`, and in how many a sample.
+fn compared(searches: &[Compared]) -> String {
+    let kinds = [(Compared::All, "all"), (Compared::Sample, "a sample"), (Compared::None, "none")];
+    let parts = kinds.into_iter().filter_map(|(kind, words)| {
+        let number = searches.iter().filter(|&&search| search == kind).count();
+        (number > 0).then(|| format!("{words} in {}", plural(number, "search", "searches")))
+    });
+    let parts: Vec<_> = parts.collect();
+    format!("states compared with ==: {}", if parts.is_empty() { "none".to_owned() } else { parts.join(", ") })
 }
 
 /// What was verified, and at which bounds.
@@ -129,6 +142,7 @@ fn summary(session: &mut Session<'_>, planted: usize, pinned: usize, code: u8) {
     let seconds = duration(session.seconds());
     let done = if code == exit::OK { "verified" } else { "checked" };
     let program = session.program.clone();
+    let compared = compared(&session.compared);
     let out = &mut session.out;
     out.line("");
     out.line(format_args!(
@@ -156,6 +170,7 @@ fn summary(session: &mut Session<'_>, planted: usize, pinned: usize, code: u8) {
         let _ = write!(told, ", {other} neither");
     }
     out.line(told);
+    out.line(compared);
     for Conformance { system, link, verdict, steps, .. } in &conformances {
         if *verdict == ConformVerdict::Ok {
             out.line(format_args!(

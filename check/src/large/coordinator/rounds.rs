@@ -3,7 +3,7 @@
 use super::{Coordinator, Ended, first_halt};
 use crate::Cut;
 use crate::found::Found;
-use crate::large::messages::{Command, Halt, Load};
+use crate::large::messages::{Command, Halt, Level, Load};
 use crate::large::paths::PathPiece;
 use crate::report::Report;
 use std::collections::VecDeque;
@@ -91,10 +91,10 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         let before = self.pending.len();
         let load = self.expand(true)?;
         self.tentative += load.tentative;
-        let has_news = self
-            .pending
-            .range(before..)
-            .any(|(_, report)| report.stopped || report.unsteady.is_some() || report.named_states().next().is_some());
+        let has_news = self.pending.range(before..).any(|(_, report)| {
+            let has_failed = report.unsteady.is_some() || report.collision.is_some();
+            report.stopped || has_failed || report.named_states().next().is_some()
+        });
         let ends = has_news
             || load.is_full
             || self.coordinator.frontier.is_level_done()
@@ -115,8 +115,9 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         let taken = pieces.len();
         let (workers, shares) = deal(pieces, size);
         let findings = &self.found.findings;
+        let level = Level { depth: self.found.depth, width: self.found.distinct - self.found.explored };
         let command =
-            |pieces| Command::Expand { pieces, workers: workers.clone(), findings: findings.clone(), has_steps };
+            |pieces| Command::Expand { pieces, workers: workers.clone(), findings: findings.clone(), has_steps, level };
         let replies = self.coordinator.ask(shares.into_iter().map(command))?;
         let halt = first_halt(&replies);
         let (mut load, mut reports) = (Load::default(), Vec::new());

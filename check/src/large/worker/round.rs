@@ -73,7 +73,15 @@ impl Worker<'_> {
             self.kept = self.kept.split_off(&oldest);
         }
         let stop = Stop { watch: &self.grace, deadline: self.grace.deadline, memory: self.options.memory };
-        let task = Task { options: self.options, findings, stop, has_steps, kept: &self.kept };
+        let task = Task {
+            options: self.options,
+            key: self.key,
+            sample: &self.sample,
+            findings,
+            stop,
+            has_steps,
+            kept: &self.kept,
+        };
         let (width, budget, tables) = (self.width, self.budget, self.table_bytes());
         let keeps = |piece: &PathPiece| piece.bytes() > piece.len * LONG_PATHS && budget.may_keep_states(tables);
         let shares = pieces.chunks(pieces.len().div_ceil(self.rebuilders.len()));

@@ -1,0 +1,134 @@
+//! Compares states whose fingerprints match, and searches again if two of them are unequal.
+//!
+//! A `Hash` may omit variables, or feed the same bytes for different values. A search by fingerprints alone then takes
+//! unequal states for one, whatever the width of the fingerprints.
+
+pub(crate) mod sample;
+pub(crate) mod table;
+
+use crate::any_model::ErasedState;
+use crate::fingerprint::Print;
+use crate::state_text;
+use serde::{Deserialize, Serialize};
+use std::fmt::{self, Debug};
+use table::Table;
+
+/// How a search has told states apart. Serialised, it is the field `comparison` of `--format json`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Comparison {
+    /// The states that were compared with `==` when their fingerprints matched.
+    pub compared: Compared,
+    /// The variables that the model's `Hash` omits on purpose, if the search has relied on that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hash_omits: Option<&'static str>,
+    /// Two unequal states with the same fingerprint, if the search met any. It then kept such states apart.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub collision: Option<Collision>,
+    /// The reason why such states could not be kept apart. The search is then incomplete.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unresolved: Option<String>,
+}
+
+/// The states that a search has compared with `==`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Compared {
+    /// All states that it found.
+    All,
+    /// A sample of them.
+    Sample,
+    /// No states.
+    #[default]
+    None,
+}
+
+/// Two unequal states with the same fingerprint.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Collision {
+    /// The `Debug` text of both, each on one line. With symmetry, these are representatives.
+    pub states: [String; 2],
+    /// The paths of the fields that differ, as far as the texts show them.
+    pub differences: Vec<String>,
+}
+
+/// The source of a state's fingerprint in one search.
+#[derive(Clone, Copy)]
+pub(crate) enum Key<'a> {
+    /// Its `Hash`.
+    Hash,
+    /// Its `Hash` and its `Debug` text. This needs no memory, and all processes agree on it.
+    Text,
+    /// Its number in a table of all states.
+    Exact(&'a Table),
+}
+
+impl Comparison {
+    /// Returns whether the model's `Hash` is known to omit anything, on purpose or not.
+    pub fn is_hash_partial(&self) -> bool {
+        self.collision.is_some() || self.hash_omits.is_some()
+    }
+
+    /// Returns the result in words, in one line for each sentence and each state.
+    pub fn lines(&self) -> Vec<String> {
+        let summary = match (self.hash_omits, self.compared) {
+            (Some(omitted), _) => Some(format!(
+                "the model declares that its Hash omits {omitted}; states that differ only there count as one"
+            )),
+            (None, Compared::All) => Some("all states were compared with ==".to_owned()),
+            (None, Compared::Sample) => Some("a sample of the states was compared with ==".to_owned()),
+            (None, Compared::None) => None,
+        };
+        let Some(Collision { states, differences }) = &self.collision else { return summary.into_iter().collect() };
+        let mut lines = vec!["these two states are unequal but have the same hash:".to_owned()];
+        lines.extend(states.iter().map(|state| format!("  {}", shortened(state))));
+        if states[0] == states[1] {
+            lines.push("their Debug text omits the difference too".to_owned());
+        } else if !differences.is_empty() {
+            lines.push(format!("they differ in {}", shortened(&differences.join(", "))));
+        }
+        if self.unresolved.is_none() {
+            lines.push("such states were kept apart; a Hash that covers all variables would be faster".to_owned());
+            lines.extend(summary);
+        }
+        lines
+    }
+}
+
+/// Writes [`Comparison::lines`] on one line.
+impl fmt::Display for Comparison {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let lines = self.lines();
+        f.write_str(&lines.iter().map(|line| line.trim_start()).collect::<Vec<_>>().join("; ").replacen(":;", ":", 1))
+    }
+}
+
+impl Collision {
+    pub(crate) fn of(one: &dyn Debug, other: &dyn Debug) -> Self {
+        let texts = [one, other].map(|state| format!("{state:#?}"));
+        let changes = state_text::changes(&texts[0], &texts[1]).unwrap_or_default();
+        let differences = changes.into_iter().map(|change| change.path).filter(|path| !path.is_empty()).collect();
+        Self { states: texts.map(|text| state_text::on_one_line(&text)), differences }
+    }
+}
+
+impl Key<'_> {
+    /// Returns the fingerprint of a state, given the one that its `Hash` yields.
+    #[inline]
+    pub(crate) fn refine(self, print: Print, state: &dyn ErasedState) -> Print {
+        match self {
+            Key::Hash => print,
+            Key::Text => print.with_text(state),
+            Key::Exact(table) => table.print(print, state),
+        }
+    }
+}
+
+/// Cuts a long text for the screen. The JSON output has all of it.
+fn shortened(text: &str) -> String {
+    text.char_indices().nth(LONGEST_LINE).map_or_else(|| text.to_owned(), |(end, _)| format!("{} ...", &text[..end]))
+}
+
+const LONGEST_LINE: usize = 2000;

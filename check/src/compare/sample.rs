@@ -1,0 +1,213 @@
+//! The states that a search keeps in order to compare them with later ones of the same fingerprint.
+//!
+//! It keeps all states until they fill the sample's capacity. From then on it keeps those whose fingerprint ends in a
+//! number of zeros, so that colliding states are chosen together. That number is chosen anew for each level.
+
+use super::Collision;
+use crate::any_model::{AnyState, ErasedState};
+use crate::fingerprint::Print;
+use crate::panics::isolate;
+use foldhash::fast::FixedState;
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+
+/// The sample of a search. Its content depends only on the sequence of the pieces that it has merged.
+pub(crate) struct Sample {
+    rate: Rate,
+    /// Bytes that the states may occupy.
+    budget: usize,
+    /// The states that were first found in the current level.
+    level: ByPrint<AnyState>,
+    earlier: ByPrint<AnyState>,
+    /// Number of levels that have begun.
+    levels: u64,
+}
+
+/// The rule that selects states.
+#[derive(Clone, Copy)]
+pub(crate) struct Rate {
+    /// The bits that are zero in a selected fingerprint.
+    mask: u64,
+    /// The mask that selects [`PER_LEVEL`] states of a level as wide as the previous one.
+    expected: u64,
+    /// Number of states that fit into the budget.
+    capacity: usize,
+    /// Whether all states so far were selected and kept.
+    is_complete: bool,
+}
+
+/// The selected successors of one piece.
+pub(crate) struct Selected {
+    rate: Rate,
+    /// The first state of each fingerprint, and the first one that is unequal to it.
+    states: ByPrint<(AnyState, Option<AnyState>)>,
+}
+
+type ByPrint<T> = HashMap<Print, T, FixedState>;
+
+impl Sample {
+    /// Returns a sample that begins with all states. `memory` is the limit of the process.
+    pub(crate) fn new(memory: Option<u64>) -> Self {
+        let rate = Rate { mask: 0, expected: 0, capacity: MOST_STATES, is_complete: true };
+        let budget = memory.map_or(MOST_BYTES, |limit| MOST_BYTES.min((limit / 16) as usize));
+        Self { rate, budget, level: ByPrint::default(), earlier: ByPrint::default(), levels: 0 }
+    }
+
+    /// Returns a sample that has only some states of each level from the start.
+    pub(crate) fn partial(memory: Option<u64>) -> Self {
+        let sample = Self::new(memory);
+        Self { rate: Rate { is_complete: false, ..sample.rate }, ..sample }
+    }
+
+    /// Returns a sample that selects no state.
+    pub(crate) fn none() -> Self {
+        Self { rate: Rate::NONE, ..Self::new(None) }
+    }
+
+    pub(crate) fn rate(&self) -> Rate {
+        self.rate
+    }
+
+    /// Returns whether all states were compared.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.rate.is_complete
+    }
+
+    /// Returns whether a state of this fingerprint is kept.
+    pub(crate) fn contains(&self, print: Print) -> bool {
+        self.level.contains_key(&print) || self.earlier.contains_key(&print)
+    }
+
+    /// Prepares for the successors of a level of `width` states.
+    pub(crate) fn begin_level(&mut self, width: u64) {
+        if self.rate.capacity == 0 {
+            return;
+        }
+        if self.levels < WEIGHED_EVERY || self.levels.is_multiple_of(WEIGHED_EVERY) {
+            self.weigh();
+        }
+        self.levels += 1;
+        // The level that has just ended stays whole, since a state often collides with its parent.
+        if !self.rate.is_complete && self.earlier.len() > self.rate.capacity / 2 {
+            let mut mask = 0;
+            while self.earlier.len() > self.rate.capacity / 4 {
+                mask = mask << 1 | 1;
+                self.earlier.retain(|print, _| print.low & mask == 0);
+            }
+        }
+        self.earlier.extend(std::mem::take(&mut self.level));
+        (self.rate.mask, self.rate.expected) = (0, width.div_ceil(PER_LEVEL).next_power_of_two() - 1);
+    }
+
+    /// Compares the states of the next piece with each other and with those before them, and keeps the new ones.
+    pub(crate) fn merge(&mut self, mut piece: Selected) -> Option<Collision> {
+        // The piece was expanded before those ahead of it were merged, which may have lowered the rate.
+        piece.rate = Rate { mask: piece.rate.mask | self.rate.mask, ..self.rate };
+        if self.rate.mask != 0 {
+            piece.states.retain(|&print, _| self.rate.selects(print));
+        }
+        piece.rate.fit(&mut piece.states, 0);
+        let mut least: Option<(Print, AnyState, AnyState)> = None;
+        for (print, (state, second)) in piece.states {
+            let known =
+                self.earlier.get(&print).unwrap_or_else(|| self.level.entry(print).or_insert_with(|| state.clone()));
+            let unequal = if known.is(state.erased()) { second } else { Some(state) };
+            if let Some(unequal) = unequal.filter(|_| least.as_ref().is_none_or(|least| print < least.0)) {
+                least = Some((print, known.clone(), unequal));
+            }
+        }
+        if piece.rate.mask != self.rate.mask {
+            self.level.retain(|&print, _| piece.rate.selects(print));
+        }
+        self.rate = piece.rate;
+        self.rate.fit(&mut self.level, self.earlier.len());
+        least.map(|(_, one, other)| Collision::of(&one, &other))
+    }
+
+    /// Lowers the capacity if states have grown. The length of its text stands for what a state has on the heap.
+    fn weigh(&mut self) {
+        let Some((_, state)) = self.level.iter().min_by_key(|(print, _)| **print) else { return };
+        let bytes = OVERHEAD + size_of_val(state.erased()) + isolate(|| format!("{state:?}").len()).unwrap_or(0);
+        self.rate.capacity = self.rate.capacity.min((self.budget / bytes).max(LEAST_STATES));
+    }
+}
+
+impl Rate {
+    /// No fingerprint is zero, so this selects none.
+    pub(crate) const NONE: Self = Self { mask: u64::MAX, expected: 0, capacity: 0, is_complete: false };
+
+    #[inline]
+    fn selects(self, print: Print) -> bool {
+        print.low & self.mask == 0
+    }
+
+    /// Halves the rate until the states of a level fit beside `earlier` ones, and drops those that it deselects.
+    ///
+    /// Each level begins at the full rate and gives it up after a few states. So a level that is far narrower than
+    /// the one before it has a sample too, and a wide one costs little.
+    fn fit<T>(&mut self, states: &mut ByPrint<T>, earlier: usize) {
+        self.is_complete &= self.mask == 0 && states.len() + earlier <= self.capacity;
+        while !self.is_complete && states.len() > self.room() {
+            self.mask = self.mask << 1 | 1;
+            states.retain(|&print, _| self.selects(print));
+        }
+    }
+
+    /// Returns the number of states that a level may have at this rate.
+    fn room(self) -> usize {
+        (self.capacity / 8).min(if self.mask < self.expected { FEW_STATES } else { usize::MAX })
+    }
+}
+
+impl Selected {
+    pub(crate) fn new(rate: Rate) -> Self {
+        Self { rate, states: ByPrint::default() }
+    }
+
+    /// Keeps a copy of a state if its fingerprint is selected.
+    #[inline]
+    pub(crate) fn offer(&mut self, print: Print, state: &dyn ErasedState) {
+        if self.rate.selects(print) {
+            self.add(print, state);
+        }
+    }
+
+    /// Returns the states, and selects no further ones.
+    pub(crate) fn take(&mut self) -> Self {
+        std::mem::replace(self, Self::new(Rate::NONE))
+    }
+
+    fn add(&mut self, print: Print, state: &dyn ErasedState) {
+        match self.states.entry(print) {
+            Entry::Vacant(entry) => {
+                entry.insert((AnyState::copy_of(state), None));
+                self.rate.fit(&mut self.states, 0);
+            }
+            Entry::Occupied(mut entry) => {
+                let (first, second) = entry.get_mut();
+                if second.is_none() && !first.is(state) {
+                    *second = Some(AnyState::copy_of(state));
+                }
+            }
+        }
+    }
+}
+
+/// A search compares all its states if they are no more than these, and if they fit into [`MOST_BYTES`].
+pub(crate) const MOST_STATES: usize = 1 << 16;
+const MOST_BYTES: usize = 64 << 20;
+
+/// The capacity for states of any size.
+const LEAST_STATES: usize = 16;
+
+/// A larger search compares between half this number and this number of states in each level.
+const PER_LEVEL: u64 = 1024;
+
+/// Number of states after which a level gives up a rate that is higher than expected.
+const FEW_STATES: usize = 64;
+
+/// Bytes of an entry and of its allocation.
+const OVERHEAD: usize = 96;
+
+/// A state is weighed in each of this number of first levels, and then once in as many.
+const WEIGHED_EVERY: u64 = 64;

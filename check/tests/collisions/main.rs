@@ -1,0 +1,260 @@
+//! Unequal states with the same hash are kept apart by every engine, or the search is incomplete.
+
+mod grants;
+mod large;
+mod models;
+#[path = "../large/processes.rs"]
+mod processes;
+mod tally;
+mod timers;
+
+use models::{Graph, Text};
+use proofmark_check::distinct::Distinct;
+use proofmark_check::simulate::{Walks, simulate};
+use proofmark_check::walk::{Space, Walk};
+use proofmark_check::{AnyModel, Compared, Comparison, Cut, Engine, Finding, Options, Outcome, Settings, check_with};
+use proofmark_vocabulary::{Describe, HashOmits, Model, Plain};
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+fn searched<D: Describe>(model: &Arc<D>, options: Options, exact: bool) -> (Outcome, Comparison) {
+    let mut settings = Settings::from(options);
+    settings.exact = exact;
+    check_with(model, &|_| true, &settings, &()).unwrap()
+}
+
+fn by_default<D: Describe>(model: D) -> (Outcome, Comparison) {
+    searched(&Arc::new(model), Options::default(), false)
+}
+
+fn threads(threads: usize) -> Options {
+    Options { threads, ..Options::default() }
+}
+
+/// Returns the number of states, and the number of steps to the violation of the first property.
+fn counts(outcome: &Outcome) -> (u64, Option<usize>) {
+    assert_eq!(outcome.cut, None);
+    (outcome.distinct, outcome.properties[0].counterexample().map(|found| found.steps.len() - 1))
+}
+
+/// Returns all of an outcome that must not depend on the hash.
+fn result(outcome: Outcome) -> String {
+    format!("{:#?}", Outcome { elapsed: Duration::ZERO, collision_probability: 0.0, ..outcome })
+}
+
+/// Checks a model with each engine that gives a verdict, and counts its states with the others.
+fn is_violated_in_every_engine<D: Describe>(model: D, states: u64, steps: usize) -> Comparison {
+    let model = Arc::new(model);
+    for engine in [Engine::Native, Engine::Stateright] {
+        for (count, exact) in [(1, false), (3, false), (1, true)] {
+            let (outcome, comparison) = searched(&model, Options { engine, ..threads(count) }, exact);
+            assert_eq!(counts(&outcome), (states, Some(steps)), "{engine:?}");
+            assert_eq!((comparison.compared, outcome.collision_probability), (Compared::All, 0.0));
+            assert!(comparison.collision.is_some());
+        }
+    }
+    for processes in [1, 2, 5] {
+        let searched = large::spilled(&model, processes);
+        assert_eq!(counts(&searched.outcome), (states, Some(steps)), "{processes} processes");
+        assert_eq!(searched.comparison.compared, Compared::All);
+    }
+    let any = AnyModel::new(Arc::clone(&model));
+    let simulated = simulate(&any, &|_| true, &threads(2), &Walks::default(), &()).unwrap();
+    assert_eq!(simulated.outcome.distinct, states);
+
+    let mut space = Space::of(Arc::clone(&model));
+    assert_eq!(space.look_around(100), (states as usize, true));
+    assert!((0..space.met()).all(|id| space.find(space.fingerprint(id)) == Some(id)));
+    searched(&model, threads(1), false).1
+}
+
+#[test]
+fn sets_that_hash_no_length_are_kept_apart() {
+    let comparison = is_violated_in_every_engine(Plain(grants::Grants), 3, 1);
+    assert_eq!(
+        comparison.lines(),
+        [
+            "these two states are unequal but have the same hash:",
+            "  [{7}, {}]",
+            "  [{}, {7}]",
+            "they differ in [0], [1]",
+            "such states were kept apart; a Hash that covers all variables would be faster",
+            "all states were compared with ==",
+        ]
+    );
+}
+
+#[test]
+fn timers_of_different_actors_are_kept_apart() {
+    is_violated_in_every_engine(Plain(timers::model()), 4, 1);
+}
+
+#[test]
+fn a_field_that_the_hash_omits_counts() {
+    let comparison = is_violated_in_every_engine(Plain(tally::Tally), 4, 3);
+    assert_eq!(comparison.collision.unwrap().differences, ["votes['a']"]);
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 120, rng_seed: RngSeed::Fixed(41), ..ProptestConfig::default() })]
+
+    /// Counts, verdicts and counterexamples are those of the same model with a complete `Hash`.
+    #[test]
+    fn the_hash_changes_no_result(
+        (seed, size, bad, goal) in (any::<u64>(), 2..1500_u64, 0..1500_u64, prop::option::of(0..20_u64)),
+        hashes in prop_oneof![1..4_u64, 4..3000_u64],
+        text in prop_oneof![Just(Text::Value), Just(Text::Hashed), Just(Text::NoiseFrom(0))],
+        (count, exact, symmetry) in (1..4_usize, any::<bool>(), prop::bool::weighted(0.3)),
+        max_states in prop::option::weighted(0.3, 1..500_u64),
+    ) {
+        let goal = goal.filter(|_| !symmetry);
+        let graph = || Graph { bad, goal, text, is_symmetric: symmetry, ..Graph::random(seed, size) };
+        let options = Options { symmetry, max_states, ..threads(count) };
+        let (expected, comparison) = searched(&Arc::new(graph()), options.clone(), false);
+        prop_assert_eq!((comparison.compared, comparison.collision), (Compared::All, None));
+        let (found, _) = searched(&Arc::new(graph().hashing(move |value| value % hashes)), options, exact);
+        prop_assert_eq!(result(found), result(expected));
+    }
+}
+
+/// The first 500 levels, with 125,000 states, have no collision.
+#[test]
+fn collisions_that_begin_deep_in_a_large_search_are_noticed_alike_on_any_number_of_threads() {
+    const SIDE: u64 = 600;
+    let hashed = |at| if at / SIDE + at % SIDE == 700 && at % SIDE == 300 { at + SIDE - 1 } else { at };
+    let graph = Arc::new(Graph { bad: 400 * SIDE + 300, ..Graph::square(SIDE).hashing(hashed) });
+    let found = [1, 2, 5].map(|count| searched(&graph, threads(count), false));
+    for (outcome, comparison) in &found {
+        assert_eq!(counts(outcome), (SIDE * SIDE, Some(700)));
+        assert_eq!(comparison, &found[0].1);
+    }
+    let (outcome, comparison) = by_default(Graph::square(SIDE));
+    assert_eq!((comparison.compared, comparison.collision), (Compared::Sample, None));
+    assert!(outcome.collision_probability > 0.0);
+}
+
+/// The collision closes a loop that the model does not have. The sample has long dropped its first state.
+#[test]
+fn a_collision_outside_the_sample_gives_no_false_lasso() {
+    const SIDE: u64 = 600;
+    let hashed = |at| if at == 500 * SIDE + 500 { 250 * SIDE + 251 } else { at };
+    let (outcome, comparison) =
+        by_default(Graph { goal: Some(SIDE * SIDE - 1), ..Graph::square(SIDE).hashing(hashed) });
+    assert_eq!(counts(&outcome), (SIDE * SIDE, None));
+    assert!(matches!(outcome.properties[1].finding, Finding::Holds) && comparison.collision.is_some());
+}
+
+/// Returns a binary tree whose 131,072 leaves lead to the two numbers after them.
+fn funnel() -> Graph {
+    const END: u64 = (1 << 18) - 1;
+    Graph::new(|at| match at {
+        END.. => Vec::new(),
+        _ if 2 * at + 1 >= END => vec![END + at % 2],
+        _ => vec![2 * at + 1, 2 * at + 2],
+    })
+}
+
+#[test]
+fn a_wide_level_with_few_collisions_has_a_sample() {
+    // Of the leaves, one in fifty has the hash of its sibling.
+    let graph = Arc::new(funnel().hashing(|at| if at > 1 << 17 && at % 50 == 0 { at - 1 } else { at }));
+    let found = [1, 4].map(|count| searched(&graph, threads(count), false));
+    assert_eq!(counts(&found[0].0), ((1 << 18) + 1, None));
+    assert_eq!(found[0].1, found[1].1);
+}
+
+#[test]
+fn a_narrow_level_after_a_wide_one_has_a_sample() {
+    let (outcome, _) = by_default(Graph { bad: 1 << 18, ..funnel().hashing(|at| at.min((1 << 18) - 1)) });
+    assert_eq!(counts(&outcome), ((1 << 18) + 1, Some(18)));
+}
+
+#[test]
+fn the_exact_mode_finds_one_collision_among_ten_million_states() {
+    const SIDE: u64 = 3163;
+    const BAD: u64 = 1500 * SIDE + 1600;
+    let graph = Graph { bad: BAD, ..Graph::square(SIDE).hashing(|at| if at == BAD { 700 * SIDE + 900 } else { at }) };
+    let (outcome, comparison) = searched(&Arc::new(graph), Options::default(), true);
+    assert_eq!(counts(&outcome), (10_004_569, Some(3100)));
+    assert_eq!(
+        comparison.collision.unwrap().states.into_iter().collect::<HashSet<_>>(),
+        ["4746100", "2215000"].map(String::from).into()
+    );
+}
+
+/// Comparing each state with all others would take 10^10 comparisons, and the search would give up long before.
+#[test]
+fn states_that_all_collide_are_found_by_their_text() {
+    let (outcome, _) = by_default(Graph::square(320).hashing(|_| 0));
+    assert_eq!(counts(&outcome), (320 * 320, None));
+
+    let graph = Graph::new(|_| (0..20_000).collect()).hashing(|_| 0);
+    let state = graph.init_states()[0];
+    let states = || (0..20_000).filter_map(|to| graph.next_state(&state, to));
+    assert_eq!(Distinct::of(states().chain(states())).all().len(), 20_000);
+}
+
+#[test]
+fn equal_states_whose_texts_begin_to_differ_are_counted_once() {
+    let (outcome, _) = by_default(Graph { text: Text::NoiseFrom(500), ..Graph::square(30).hashing(|_| 0) });
+    assert_eq!(counts(&outcome), (900, None));
+}
+
+#[test]
+fn too_many_states_that_only_equality_tells_apart_make_the_search_incomplete() {
+    let graph = Arc::new(Graph { text: Text::Hashed, ..Graph::square(1000).hashing(|_| 0) });
+    for engine in [Engine::Native, Engine::Stateright] {
+        let (outcome, comparison) = searched(&graph, Options { engine, ..Options::default() }, false);
+        assert_eq!(outcome.cut, Some(Cut::States(outcome.distinct)));
+        assert!(matches!(outcome.properties[0].finding, Finding::Unknown));
+        assert!(comparison.unresolved.unwrap().contains("make Hash cover the variables that == compares"));
+    }
+}
+
+#[test]
+fn a_model_may_declare_that_its_hash_omits_variables() {
+    let model = Arc::new(HashOmits::new(tally::Tally, "the votes"));
+    for engine in [Engine::Native, Engine::Stateright] {
+        let options = Options { engine, ..Options::default() };
+        let (outcome, comparison) = searched(&model, options.clone(), false);
+        assert_eq!(counts(&outcome), (1, None));
+        assert_eq!(
+            comparison.lines(),
+            ["the model declares that its Hash omits the votes; states that differ only there count as one"]
+        );
+        assert_eq!(counts(&searched(&model, options, true).0), (4, Some(3)));
+    }
+    let spilled = large::spilled(&model, 2);
+    assert_eq!((counts(&spilled.outcome), spilled.comparison.hash_omits), ((1, None), Some("the votes")));
+    assert_eq!(Space::of(model).look_around(100), (1, true));
+}
+
+#[test]
+fn liveness_is_refused_if_the_hash_omits_variables_on_purpose() {
+    let graph = Arc::new(Graph { goal: Some(3), hash_omits: Some("the row"), ..Graph::square(2).hashing(|at| at % 2) });
+    let refused = check_with(&graph, &|_| true, &Settings::default(), &()).unwrap_err();
+    assert!(refused.starts_with("`arrives` is a liveness property"), "{refused}");
+    assert!(matches!(searched(&graph, Options::default(), true).0.properties[1].finding, Finding::Holds));
+}
+
+/// The first state of a hash gets its plain fingerprint, so the order of the walk decides on the names.
+#[test]
+fn a_state_has_the_same_aliases_in_any_order_of_a_walk() {
+    let graph = Arc::new(
+        Graph::new(|at| if at < 3 { vec![2 * at + 1, 2 * at + 2] } else { Vec::new() }).hashing(|at| at.min(3)),
+    );
+    let walks = [[1, 2], [2, 1]].map(|order| {
+        let mut space = Space::of(Arc::clone(&graph));
+        for id in [0].into_iter().chain(order) {
+            space.edges(id);
+        }
+        space
+    });
+    for id in 0..7 {
+        let twin = (0..7).find(|&twin| walks[1].value(twin) == walks[0].value(id)).unwrap();
+        assert!(walks[1].aliases(twin).contains(&walks[0].fingerprint(id)));
+    }
+}
