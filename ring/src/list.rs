@@ -6,22 +6,33 @@
 //! | Named fields | `cache-1 weight=2 domain=rack-1` |
 //! | Several addresses | `a:11211,b:11211` |
 //! | Table with a header row | `host,port,weight,zone` |
-//! | nginx | `server [2001:db8::1]:8080 weight=2;` |
-//! | twemproxy | `- 10.0.0.1:6379:2 shard-1` |
+//! | URLs | `redis://10.0.0.1:6379/0` |
+//! | Variables | `MEMCACHED_SERVERS=a:11211,b:11211` |
+//! | nginx | `upstream app { server [2001:db8::1]:8080 weight=2; }` |
+//! | `HAProxy` | `server cache-1 10.0.0.1:80 check weight 2` |
+//! | twemproxy | `servers: ["10.0.0.1:6379:2 shard-1"]` |
 //!
-//! A missing server moves keys, so nothing is dropped silently. A line is blank, a comment or a header, or it yields
-//! members, or it is reported in [`ServerList::ignored`], or it is an error.
+//! A missing server moves keys, so nothing is dropped silently. In a plain list, a line is blank, a comment or a
+//! header, or it yields members, or it is reported in [`ServerList::ignored`], or it is an error. In a configuration
+//! file, the same holds for everything that declares a server of the pool.
 
 mod address;
+mod collector;
 mod entry;
 mod fields;
+mod haproxy;
+mod lines;
+mod nginx;
+mod pool;
+mod secrets;
 mod table;
+mod twemproxy;
+mod url;
+mod variables;
 
-use crate::{Member, Ring};
-use entry::Entry;
-use std::collections::HashMap;
+use crate::Member;
+use collector::Collector;
 use std::fmt;
-use table::Header;
 
 /// Largest length of a list, in bytes.
 pub const MAX_LEN: usize = 16 << 20;
@@ -44,7 +55,7 @@ pub struct ServerList {
 pub struct Ignored {
     /// The line number, counted from 1.
     pub line: usize,
-    /// The text that was not used. It may contain control characters.
+    /// The text that was not used, with credentials replaced by `***`. It may contain control characters.
     pub text: String,
     /// The reason, for users.
     pub reason: &'static str,
@@ -72,94 +83,56 @@ pub struct ParseError {
 /// ```
 ///
 /// # Errors
-/// If a server has an invalid or ambiguous field or is listed twice, if there are several pools, or if a limit is
-/// exceeded.
+/// If a server has an invalid or ambiguous field or is listed twice, if a configuration file is malformed or has
+/// several pools (see [`parse_pool`]), or if a limit is exceeded.
 pub fn parse(text: &str) -> Result<ServerList, ParseError> {
+    read(text, None)
+}
+
+/// Parses one pool of a configuration file: an nginx `upstream`, a `backend` or `listen` section of `HAProxy`, a
+/// twemproxy pool, or a variable. A list without named pools is read as by [`parse`].
+///
+/// ```
+/// let text = "upstream web { server a:80; } upstream cache { server b:11211; }";
+/// assert_eq!(proofmark_ring::list::parse_pool(text, "cache")?.members[0].name(), "b:11211");
+/// # Ok::<(), proofmark_ring::list::ParseError>(())
+/// ```
+///
+/// # Errors
+/// If no pool or more than one has this name, and for the mistakes that [`parse`] refuses in this pool.
+pub fn parse_pool(text: &str, name: &str) -> Result<ServerList, ParseError> {
+    read(text, Some(name))
+}
+
+fn read(text: &str, pool: Option<&str>) -> Result<ServerList, ParseError> {
     if text.len() > MAX_LEN {
-        return Err(ParseError { line: 1, message: format!("the list is larger than {} MiB", MAX_LEN >> 20) });
+        return Err(ParseError::new(1, format!("the list is larger than {} MiB", MAX_LEN >> 20)));
     }
-    let mut parser = Parser::default();
-    for line in text.lines().flat_map(|line| line.split('\r')) {
-        parser.line += 1;
-        // Files that were concatenated can have a byte order mark on any line.
-        let line = fields::strip_comment(line.trim_start_matches('\u{feff}'));
-        parser.read(line).map_err(|message| ParseError { line: parser.line, message })?;
+    let text = &normalize(text);
+    let mut out = Collector::default();
+    if haproxy::matches(text) {
+        haproxy::read(text, pool, &mut out)?;
+    } else if nginx::matches(text) {
+        nginx::read(text, pool, &mut out)?;
+    } else if twemproxy::matches(text) {
+        twemproxy::read(text, pool, &mut out)?;
+    } else if variables::matches(text) {
+        variables::read(text, pool, &mut out)?;
+    } else {
+        lines::read(text, &mut out)?;
     }
-    Ok(parser.list)
+    Ok(out.finish())
 }
 
-#[derive(Default)]
-struct Parser {
-    list: ServerList,
-    line: usize,
-    /// The line of each member, by name.
-    lines: HashMap<String, usize>,
-    header: Option<Header>,
-    /// The line that starts an nginx `upstream` block or a twemproxy `servers:` list.
-    pool: Option<usize>,
+/// Ends each line with LF, and removes byte order marks, which concatenated files can have on any line.
+fn normalize(text: &str) -> String {
+    let lines = text.lines().flat_map(|line| line.split('\r'));
+    lines.flat_map(|line| [line.trim_start_matches('\u{feff}'), "\n"]).collect()
 }
 
-impl Parser {
-    fn read(&mut self, line: &str) -> Result<(), String> {
-        let Some(first) = fields::words(line).next() else { return Ok(()) };
-        if let Some((header, unknown)) = Header::parse(line)? {
-            self.header = Some(header);
-            return unknown.iter().try_for_each(|title| self.record(title, Entry::Ignored("unknown column")));
-        }
-        if let Some(header) = &self.header {
-            return self.record(line, header.row(line)?);
-        }
-        let starts_block = first.eq_ignore_ascii_case("upstream");
-        if starts_block || first.eq_ignore_ascii_case("server") || first.starts_with('{') {
-            return line.split_inclusive(['{', '}', ';']).try_for_each(|statement| self.read_nginx(statement));
-        }
-        if fields::words(line).nth(1).is_some() && fields::words(line).all(address::has_port) {
-            return fields::words(line).try_for_each(|word| self.record(word, entry::plain(word, false)?));
-        }
-        if line.trim().eq_ignore_ascii_case("servers:") {
-            self.start_pool()?;
-        }
-        self.record(line, entry::plain(line, false)?)
-    }
-
-    fn read_nginx(&mut self, statement: &str) -> Result<(), String> {
-        let mut words = fields::words(statement);
-        let Some(directive) = words.next() else { return Ok(()) };
-        if directive.eq_ignore_ascii_case("server") {
-            return self.record(statement, entry::nginx(words, self.pool.is_some())?);
-        }
-        if directive.eq_ignore_ascii_case("upstream") && (statement.ends_with('{') || words.count() == 1) {
-            self.start_pool()?;
-        }
-        self.record(statement, Entry::NOT_A_SERVER)
-    }
-
-    fn start_pool(&mut self) -> Result<(), String> {
-        match self.pool.replace(self.line) {
-            Some(first) => Err(format!("a second pool starts here, after that in line {first}; keep only one")),
-            None => Ok(()),
-        }
-    }
-
-    fn record(&mut self, text: &str, entry: Entry) -> Result<(), String> {
-        match entry {
-            Entry::Server(member) => {
-                if let Some(first) = self.lines.insert(member.name().to_owned(), self.line) {
-                    return Err(format!("{:?} is already in line {first}; list it once, with a weight", member.name()));
-                }
-                if self.list.members.len() == Ring::MAX_MEMBERS {
-                    return Err(format!("the list has more than {} servers", Ring::MAX_MEMBERS));
-                }
-                self.list.members.push(member);
-            }
-            Entry::Ignored(reason) => {
-                if self.list.ignored.len() == MAX_IGNORED {
-                    return Err(format!("more than {MAX_IGNORED} lines are not servers; is this a server list?"));
-                }
-                self.list.ignored.push(Ignored { line: self.line, text: text.trim().to_owned(), reason });
-            }
-        }
-        Ok(())
+impl ParseError {
+    fn new(line: usize, message: impl Into<String>) -> Self {
+        Self { line, message: message.into() }
     }
 }
 

@@ -20,6 +20,9 @@ pub(crate) struct Ring {
     #[arg(long, global = true, value_name = "N", value_parser = value_parser!(u32).range(1..))]
     #[arg(default_value_t = proofmark_ring::Ring::DEFAULT_VIRTUAL_NODES, display_order = 100)]
     pub(crate) virtual_nodes: u32,
+    /// Upstream, backend, pool or variable to read from files that have several
+    #[arg(long, global = true, value_name = "NAME", display_order = 99)]
+    pub(crate) pool: Option<String>,
     /// Output format
     #[arg(long, global = true, value_enum, default_value_t = Format::Text, display_order = 101)]
     pub(crate) format: Format,
@@ -99,5 +102,6 @@ pub(crate) enum Format {
     Json,
 }
 
-const LISTS: &str = "A list has one server per line: host:port [weight [failure domain]]. CSV files, nginx upstream \
-    blocks, twemproxy pools and ketama lists are read too. Lines that are ignored are reported on standard error.";
+const LISTS: &str = "A list has one server per line: host:port [weight [failure domain]]. CSV files, URLs, \
+    .env files, ketama lists and the configurations of nginx, HAProxy and twemproxy are read too. Lines that are \
+    ignored are reported on standard error.";

@@ -3,25 +3,28 @@
 use crate::args::Change;
 use crate::output::note;
 use crate::{Failure, Result};
-use proofmark_ring::list::{self, Ignored};
+use proofmark_ring::list::{self, Ignored, ParseError, ServerList};
 use proofmark_ring::{Member, Ring};
 use std::path::Path;
 
 /// Builds rings, and reports and remembers the lines that were ignored.
 pub(crate) struct Input {
     pub(crate) virtual_nodes: u32,
+    pool: Option<String>,
     /// Each ignored line with its file or option.
     pub(crate) ignored: Vec<(String, Ignored)>,
 }
 
 impl Input {
-    pub(crate) fn new(virtual_nodes: u32) -> Self {
-        Self { virtual_nodes, ignored: Vec::new() }
+    pub(crate) fn new(virtual_nodes: u32, pool: Option<String>) -> Self {
+        Self { virtual_nodes, pool, ignored: Vec::new() }
     }
 
     pub(crate) fn ring(&mut self, path: &Path) -> Result<Ring> {
         let source = path.display().to_string();
-        let members = self.members(&source, &read(path)?)?;
+        let text = read(path)?;
+        let list = self.pool.as_ref().map_or_else(|| list::parse(&text), |pool| list::parse_pool(&text, pool));
+        let members = self.members(&source, list)?;
         Ring::with_virtual_nodes(members, self.virtual_nodes)
             .map_err(|error| Failure::Usage(format!("{source}: {error}")))
     }
@@ -37,6 +40,8 @@ impl Input {
         let mut members = ring.members().to_vec();
         for name in &change.remove {
             let Some(at) = find(&members, name) else {
+                // A URL may have credentials before the host and in the query.
+                let name = name.rsplit('@').next().and_then(|rest| rest.split('?').next()).unwrap_or_default();
                 return Err(Failure::Usage(format!(
                     "--remove: no server is named {name}; `ring show` lists the names"
                 )));
@@ -44,14 +49,14 @@ impl Input {
             members.remove(at);
         }
         for server in &change.add {
-            members.extend(self.members("--add", server)?);
+            members.extend(self.members("--add", list::parse(server))?);
         }
         let changed = Ring::with_virtual_nodes(members, self.virtual_nodes);
         changed.map(Some).map_err(|error| Failure::Usage(format!("after the change: {error}")))
     }
 
-    fn members(&mut self, source: &str, text: &str) -> Result<Vec<Member>> {
-        let list = list::parse(text).map_err(|error| Failure::Usage(format!("{source}: {error}")))?;
+    fn members(&mut self, source: &str, list: std::result::Result<ServerList, ParseError>) -> Result<Vec<Member>> {
+        let list = list.map_err(|error| Failure::Usage(format!("{source}: {error}")))?;
         for ignored in list.ignored {
             let Ignored { line, text, reason, .. } = &ignored;
             note(

@@ -43,7 +43,7 @@ pub fn main() -> ExitCode {
 }
 
 fn run(args: &args::Ring) -> Result<()> {
-    let mut input = Input::new(args.virtual_nodes);
+    let mut input = Input::new(args.virtual_nodes, args.pool.clone());
     let report = match &args.command {
         Command::Show { list } => show::run(&mut input, list),
         Command::Owner(owner) => owner::run(&mut input, owner),

@@ -32,6 +32,42 @@ fn ignored_lines_are_reported_in_both_formats() {
 }
 
 #[test]
+fn ordinary_lists_give_their_servers() {
+    let files = Files::new();
+    for (name, servers, ignored) in [
+        ("nginx-server-name.conf", "10.0.0.1:8080 1, 10.0.0.2:8080 1", &[][..]),
+        ("twemproxy-sentinels.yml", "shard-1 1, shard-2 1", &["sentinels"]),
+        ("servers.env", "cache-a.example:11211 1, cache-b.example:11211 1, cache-c.example:11211 1", &[]),
+        ("name-and-address.csv", "10.0.0.1:11211 1, 10.0.0.2:11211 2", &["Hostname", "Notes"]),
+        ("urls.txt", "10.0.0.1:6379 1, 10.0.0.2:6379 1", &[]),
+        ("haproxy.cfg", "10.0.0.1:80 10, 10.0.0.2:80 20", &[]),
+        ("no-ports.txt", "10.0.0.1 1, 10.0.0.2 1, 10.0.0.3 1", &[]),
+    ] {
+        files.write(name, fs::read(format!("{}/tests/lists/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap());
+        let shown = files.json(&format!("show {name}"));
+        let show = |server: &Value| format!("{} {}", server["name"].as_str().unwrap(), server["weight"]);
+        assert_eq!(items(&shown["servers"]).map(show).collect::<Vec<_>>().join(", "), servers, "{name}");
+        assert_eq!(items(&shown["ignored"]).map(|line| &line["text"]).collect::<Vec<_>>(), ignored, "{name}");
+    }
+}
+
+#[test]
+fn a_pool_is_chosen_in_both_lists_of_a_change() {
+    let files = Files::new();
+    files.write("old", "upstream web { server w:1; }\nupstream cache { server a:1; server b:1; }");
+    files.write("new", "backend cache\n server a a:1\nbackend web\n server w w:1");
+    let Run { code, err, .. } = files.run("show old");
+    assert!(code == 2 && err.contains("line 2") && err.contains("--pool: \"web\", \"cache\""), "{err}");
+    assert_eq!(files.json("diff old --to new --pool cache"), files.json("diff old --remove b:1 --pool cache"));
+}
+
+#[test]
+fn a_server_that_is_not_found_is_named_without_its_password() {
+    let Run { code, err, .. } = Files::new().run("diff list --remove redis://me:hunter2@d:1?password=hunter2");
+    assert!(code == 2 && err.contains("no server is named d:1;"), "{err}");
+}
+
+#[test]
 fn diff_lists_exactly_the_keys_whose_owner_changes() {
     let files = Files::new();
     files.write("new", "a:1\nc:1 2\nd:1");

@@ -1,6 +1,7 @@
 //! Recognises addresses and gives each one a single spelling.
 
 use super::fields::{quote, whole_number};
+
 use std::net::Ipv6Addr;
 
 /// The first field of a server's line.
@@ -20,6 +21,9 @@ impl<'a> Address<'a> {
             return Ok(Some(Self { host: path.to_owned(), port: None, weight }));
         }
         if let Some(path) = field.strip_prefix("unix:").or(field.strip_prefix("UNIX:")) {
+            if path.starts_with("//") && path.contains([':', '@', '?']) {
+                return Err("the URL of a socket has credentials or a query; write only its path".to_owned());
+            }
             return Ok(Some(Self { host: format!("unix:{path}"), port: None, weight: None }));
         }
         // The last groups may be a port and a weight, or part of the address.
@@ -66,6 +70,18 @@ impl<'a> Address<'a> {
 /// Returns whether a field is `host:port` or `host:port:weight`.
 pub(super) fn has_port(field: &str) -> bool {
     matches!(Address::parse(field), Ok(Some(Address { port: Some(_), .. })))
+}
+
+/// Returns whether a field is an address that cannot be an ordinary word.
+pub(super) fn is_address(field: &str) -> bool {
+    matches!(Address::parse(field), Ok(Some(address)) if !address.is_word())
+}
+
+/// Puts an IPv6 address in brackets, for formats in which it is followed by a fixed number of fields.
+pub(super) fn bracket_ipv6(field: &str, fields_after: usize) -> String {
+    let end = field.rmatch_indices(':').take(fields_after).last().map_or(field.len(), |(at, _)| at);
+    let (host, rest) = field.split_at(end);
+    if host.parse::<Ipv6Addr>().is_ok() { format!("[{host}]{rest}") } else { field.to_owned() }
 }
 
 /// Returns the canonical host at the start of a field, and the rest of the field.

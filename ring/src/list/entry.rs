@@ -1,6 +1,6 @@
 //! Reads one server from a line or from an nginx statement.
 
-use super::address::Address;
+use super::address::{self, Address};
 use super::fields::{self, is_number, is_one_of, quote};
 use crate::Member;
 
@@ -12,6 +12,12 @@ pub(super) enum Entry {
 
 impl Entry {
     pub(super) const NOT_A_SERVER: Self = Self::Ignored("not a server address");
+}
+
+/// Returns the message for a field that is no address, in a place where there must be one.
+pub(super) fn not_an_address(field: &str) -> String {
+    let remedy = if field.contains(['$', '{', '<']) { "fill in the variables first" } else { "write host:port" };
+    format!("{} is not a server address; {remedy}", quote(field))
 }
 
 /// The settings of a server that were read so far.
@@ -55,6 +61,9 @@ pub(super) fn plain(line: &str, accept_word: bool) -> Result<Entry, String> {
             }
             address.set_port(number)?;
         }
+        if let Some(other) = positional.next_if(|word| address::is_address(word)) {
+            return Err(format!("{} follows another address; give each a port, or a line of its own", quote(other)));
+        }
         positional.next().map(|weight| settings.set_weight(weight)).transpose()?;
         // A number here may be the rest of a weight such as 1,000.
         positional.next_if(|word| !is_number(word)).map(|domain| settings.set_domain(domain)).transpose()?;
@@ -66,12 +75,8 @@ pub(super) fn plain(line: &str, accept_word: bool) -> Result<Entry, String> {
     }
 }
 
-/// Reads the words after nginx's `server`.
-pub(super) fn nginx<'a>(mut words: impl Iterator<Item = &'a str>, accept_word: bool) -> Result<Entry, String> {
-    let address = words.next().map_or(Ok(None), Address::parse)?;
-    let Some(address) = address.filter(|address| accept_word || !address.is_word()) else {
-        return Ok(Entry::NOT_A_SERVER);
-    };
+/// Reads the address and the parameters that follow nginx's `server`.
+pub(super) fn nginx<'a>(address: &Address, words: impl Iterator<Item = &'a str>) -> Result<Entry, String> {
     let mut settings = Settings::default();
     address.weight.map(|weight| settings.set_weight(weight)).transpose()?;
     for word in words {
@@ -117,8 +122,8 @@ impl Settings {
             Some((key, value)) if is_one_of(key, DOMAIN) => self.set_domain(value)?,
             Some((key, _)) if is_one_of(key, UNRELATED) => {}
             Some((key, _)) => return Err(format!("unknown setting {}; use weight= or domain=", quote(key))),
-            None if is_one_of(word, &["down", "drain"]) => self.inactive = Some("the server is out of service"),
-            None if is_one_of(word, &["backup"]) => self.inactive = Some("the server is a backup"),
+            None if is_one_of(word, &["down", "drain"]) => self.inactive = Some(OUT_OF_SERVICE),
+            None if is_one_of(word, &["backup"]) => self.inactive = Some(BACKUP),
             None => return Ok(is_one_of(word, &["resolve"])),
         }
         Ok(true)
@@ -129,8 +134,12 @@ fn is_setting(word: &str) -> bool {
     word.split_once('=').is_some_and(|(key, _)| is_one_of(key, WEIGHT) || is_one_of(key, DOMAIN))
 }
 
+/// Reasons why a server takes no keys.
+pub(super) const OUT_OF_SERVICE: &str = "the server is out of service";
+pub(super) const BACKUP: &str = "the server is a backup";
+
 /// Names of settings and columns.
 pub(super) const WEIGHT: &[&str] = &["weight"];
 pub(super) const DOMAIN: &[&str] = &["domain", "failure_domain", "zone", "az", "rack"];
 /// Parameters of nginx that do not affect placement.
-const UNRELATED: &[&str] = &["max_conns", "max_fails", "fail_timeout", "slow_start", "route", "service"];
+const UNRELATED: &[&str] = &["max_conns", "max_fails", "fail_timeout", "slow_start", "route", "service", "sid"];

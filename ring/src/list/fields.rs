@@ -1,5 +1,6 @@
 //! Splits a line into fields. Separators and `#` have no meaning inside double quotes.
 
+use super::secrets;
 use std::str::FromStr;
 
 /// Separators other than spaces, in the order in which a header is searched for them.
@@ -18,6 +19,11 @@ pub(super) fn strip_comment(line: &str) -> &str {
         at_boundary = !quoted && (c.is_whitespace() || matches!(c, ';' | '{' | '}'));
     }
     line
+}
+
+/// Returns the lines that are neither blank nor comments, without comments and surrounding spaces.
+pub(super) fn code_lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().map(|line| strip_comment(line).trim()).filter(|line| !line.is_empty())
 }
 
 /// Returns the fields that are not empty, whatever separates them.
@@ -44,8 +50,9 @@ pub(super) fn is_one_of(field: &str, names: &[&str]) -> bool {
     names.iter().any(|name| name.eq_ignore_ascii_case(field))
 }
 
-/// Returns the start of a field, quoted and escaped for a message.
+/// Returns the start of a field, quoted and escaped for a message, and without credentials.
 pub(super) fn quote(field: &str) -> String {
+    let field = secrets::hide(field);
     let end = field.floor_char_boundary(80);
     format!("{:?}{}", &field[..end], if end < field.len() { "..." } else { "" })
 }

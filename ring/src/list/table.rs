@@ -1,9 +1,9 @@
 //! Reads tables whose header row names the columns.
 
-use super::address::{Address, has_port};
+use super::address::{self, Address, has_port};
 use super::entry::{self, Entry, Settings};
 use super::fields::{self, DELIMITERS, is_number, is_one_of};
-use std::net::Ipv6Addr;
+use super::url;
 
 /// The layout of a table.
 pub(super) struct Header {
@@ -16,8 +16,6 @@ pub(super) struct Header {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Column {
     Address,
-    /// Holds the address if no other column does.
-    Name,
     Port,
     Weight,
     Domain,
@@ -29,11 +27,9 @@ impl Header {
         let delimiter = DELIMITERS.into_iter().find(|&delimiter| line.trim().contains(delimiter));
         let mut titles: Vec<_> = split(line, delimiter).take(MAX_COLUMNS).collect();
         while titles.pop_if(|title| title.is_empty()).is_some() {}
-        let mut columns: Vec<_> = titles.iter().map(|title| Column::named(title)).collect();
-        let name = if columns.contains(&Some(Column::Address)) { None } else { Some(Column::Address) };
-        for column in columns.iter_mut().filter(|column| **column == Some(Column::Name)) {
-            *column = name;
-        }
+        let ranked: Vec<_> = titles.iter().map(|title| Column::named(title)).collect();
+        let is_best = |&(column, rank): &(Column, u8)| ranked.iter().flatten().all(|&(c, r)| c != column || r >= rank);
+        let columns: Vec<_> = ranked.iter().map(|named| named.filter(is_best).map(|(column, _)| column)).collect();
 
         // Leading columns without a title are a margin or hold row numbers.
         let named = titles.iter().zip(&columns).skip_while(|(title, _)| title.is_empty());
@@ -50,11 +46,16 @@ impl Header {
         }
     }
 
-    pub(super) fn row(&self, line: &str) -> Result<Entry, String> {
+    /// Returns whether there is only a column of addresses, so that rows are read like the lines of a plain list.
+    pub(super) fn is_single_column(&self) -> bool {
+        self.columns.len() == 1
+    }
+
+    pub(super) fn row(&self, line: &str, accept_urls: bool) -> Result<Entry, String> {
         if fields::words(line).next().is_some_and(|first| is_one_of(first, &["total", "totals", "sum"])) {
             return Ok(Entry::Ignored("a row of totals"));
         }
-        if self.columns.len() == 1 {
+        if self.is_single_column() {
             return entry::plain(line, fields::words(line).nth(1).is_none());
         }
         let cell = |wanted| {
@@ -62,9 +63,17 @@ impl Header {
             split(line, self.delimiter).nth(at).filter(|cell| !cell.is_empty())
         };
         let Some(host) = cell(Column::Address) else { return Ok(Entry::NOT_A_SERVER) };
-        // The port has its own column, so an IPv6 address needs no brackets.
-        let is_ipv6 = self.columns.contains(&Some(Column::Port)) && host.parse::<Ipv6Addr>().is_ok();
-        let host = if is_ipv6 { format!("[{host}]") } else { host.to_owned() };
+        let mut settings = Settings::default();
+        let host = if accept_urls && url::is_url(host) {
+            let Some(url) = url::parse(host)? else { return Ok(url::LINK) };
+            url.weight.map(|weight| settings.set_weight(weight)).transpose()?;
+            url.address.to_owned()
+        } else if self.columns.contains(&Some(Column::Port)) {
+            // The port has its own column, so an IPv6 address needs no brackets.
+            address::bracket_ipv6(host, 0)
+        } else {
+            host.to_owned()
+        };
         let Some(mut address) = Address::parse(&host)? else { return Ok(Entry::NOT_A_SERVER) };
         if address.is_word() && split(line, self.delimiter).nth(1).is_none() {
             return Ok(Entry::NOT_A_SERVER);
@@ -73,7 +82,6 @@ impl Header {
             return Err(format!("the row has more fields than the {} of the header", self.columns.len()));
         }
 
-        let mut settings = Settings::default();
         cell(Column::Port).map(|port| address.set_port(port)).transpose()?;
         address.weight.into_iter().chain(cell(Column::Weight)).try_for_each(|weight| settings.set_weight(weight))?;
         cell(Column::Domain).map(|domain| settings.set_domain(domain)).transpose()?;
@@ -82,17 +90,30 @@ impl Header {
 }
 
 impl Column {
-    fn named(title: &str) -> Option<Self> {
+    /// Returns the meaning of a title, and its rank. Of several columns with one meaning, the lowest rank is read.
+    fn named(title: &str) -> Option<(Self, u8)> {
         let title = title.replace([' ', '-'], "_");
         let titles = [
-            (Self::Address, &["address", "addr", "host", "hostname", "host:port", "ip", "ip_address", "server"][..]),
-            (Self::Name, &["name", "node", "member"]),
-            (Self::Port, &["port"]),
-            (Self::Weight, entry::WEIGHT),
-            (Self::Domain, entry::DOMAIN),
+            (Self::Address, 0, &["address", "addr", "host:port", "ip", "ip_address"][..]),
+            (Self::Address, 1, &["host", "hostname"]),
+            (Self::Address, 2, &["server"]),
+            (Self::Address, 3, &["name", "node", "member"]),
+            (Self::Port, 0, &["port"]),
+            (Self::Weight, 0, entry::WEIGHT),
+            (Self::Domain, 0, entry::DOMAIN),
+            (Self::Domain, 1, &["availability_zone"]),
         ];
-        titles.into_iter().find(|(_, names)| is_one_of(&title, names)).map(|(column, _)| column)
+        titles.into_iter().find(|(.., names)| is_one_of(&title, names)).map(|(column, rank, _)| (column, rank))
     }
+}
+
+/// Returns the reason why the column with this title is not read.
+pub(super) fn unused(title: &str) -> Entry {
+    Entry::Ignored(match Column::named(title) {
+        Some((Column::Address, _)) => "another column has the address",
+        Some(_) => "another column has the failure domain",
+        None => "unknown column",
+    })
 }
 
 fn split(line: &str, delimiter: Option<char>) -> Box<dyn Iterator<Item = &str> + '_> {

@@ -1,9 +1,16 @@
 //! Server lists in each format, with mistakes, and at random.
 
+#[path = "../common/mod.rs"]
 mod common;
+mod generated;
+mod haproxy;
+mod nginx;
+mod twemproxy;
+mod urls;
+mod variables;
 
 use common::{members, seeded};
-use proofmark_ring::list::{MAX_IGNORED, MAX_LEN, parse};
+use proofmark_ring::list::{MAX_IGNORED, MAX_LEN, ServerList, parse, parse_pool};
 use proofmark_ring::{Member, Ring};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
@@ -38,28 +45,36 @@ fn addresses_get_one_spelling() {
 }
 
 #[test]
-fn an_nginx_upstream_block_is_read() {
-    let text = "upstream app {
-        hash $request_uri consistent;
-        server app1 weight=5;  server 10.0.0.2:8080 max_fails=3 fail_timeout=30s;#old
-        server unix:/run/App.sock;
-        server spare.example.com backup;
-        server [::1]:8080 down;
-    }
-    server { listen 127.0.0.1:80; }";
-    assert_eq!(read(text), ("app1 5, 10.0.0.2:8080 1, unix:/run/App.sock 1".into(), vec![1, 2, 5, 6, 7, 8, 8, 8]));
-    assert_eq!(read("upstream app { server a:1; server b:1 weight=2; }").0, "a:1 1, b:1 2");
+fn a_table_with_several_columns_for_one_purpose_uses_the_most_exact() {
+    assert_eq!(read("Hostname,IP Address,Availability Zone\na,10.0.0.1,x"), ("10.0.0.1 1 x".into(), vec![1]));
+    assert_eq!(read("server,host,Availability Zone,rack\nfirst,a:1,x,y"), ("a:1 1 y".into(), vec![1, 1]));
+    assert_eq!(read("host,ip\na,10.0.0.1\nb,"), ("10.0.0.1 1".into(), vec![1, 3]));
 }
 
 #[test]
-fn a_twemproxy_pool_is_read() {
-    let text = "cache:
-      listen: 127.0.0.1:22121
-      servers:
-       - 10.0.0.1:6379:2
-       - \"10.0.0.2:6379:1 Shard-2\"
-       - /run/redis.sock:3";
-    assert_eq!(read(text), ("10.0.0.1:6379 2, shard-2 1, /run/redis.sock 3".into(), vec![1, 2, 3]));
+fn addresses_without_ports_share_a_line_only_if_they_cannot_describe_one_server() {
+    assert_eq!(read("# caches\n10.0.0.1, [::1];10.0.0.3").0, "10.0.0.1 1, [::1] 1, 10.0.0.3 1");
+    assert_eq!(read("a.example b.example").0, "a.example 1, b.example 1");
+    for text in ["10.0.0.1 a.example", "10.0.0.1,192.0.2.1\n10.0.0.2,192.0.2.2", "10.0.0.1,10.0.0.2:80"] {
+        assert_refused(text, 1, "give each a port");
+    }
+}
+
+#[test]
+fn titles_do_not_turn_a_plain_list_into_another_format() {
+    for title in
+        ["Servers:", "upstream servers", "backend servers", "server list 2024", "ttl=5", "https://wiki.example"]
+    {
+        assert_eq!(read(&format!("{title}\na:1 2\nb:1")), ("a:1 2, b:1 1".into(), vec![1]), "{title}");
+    }
+    assert_eq!(read("server a:1 weight=2\nb:1\nserver c:1 down"), ("a:1 2, b:1 1".into(), vec![3]));
+    assert_eq!(read("servers:\n- [::1]:1:2\n- b:1"), ("[::1]:1 2, b:1 1".into(), vec![1]));
+    assert_eq!(read("Server list\nserver a:1;"), ("a:1 1".into(), vec![1]));
+    assert_eq!(read("Servers:\n--------\na:1"), ("a:1 1".into(), vec![1, 2]));
+    assert_eq!(read("Servers:\n[::1]:1"), ("[::1]:1 1".into(), vec![1]));
+    assert_eq!(read("pool:\n listen: {{ ip }}:1\n servers:\n - a:1:2"), ("a:1 2".into(), vec![1, 2, 3]));
+    assert_eq!(read("sep=,\nweight,host\n2,a"), ("a 2".into(), vec![1]));
+    assert_eq!(read_pool("a:1", "any"), read("a:1"));
 }
 
 #[test]
@@ -92,9 +107,7 @@ fn mistakes_are_errors_that_name_the_line_and_the_cause() {
         ("2001:db8::1:80", "in brackets"),
         ("server a:1 weight 2;", "unknown parameter \"weight\""),
         ("a:1\nA:01", "already in line 2"),
-        ("upstream a {\nupstream b {", "a second pool"),
-        ("servers:\nservers:", "a second pool"),
-        ("host,ip", "the column \"ip\" repeats"),
+        ("address,ip", "the column \"ip\" repeats"),
         ("host,port\na:1,2", "two ports"),
         ("host,weight\na:1,2,5", "more fields"),
         ("a:1 \u{1b}[2J", "\"\\u{1b}[2J\""),
@@ -111,6 +124,7 @@ fn limits_are_enforced() {
     assert!(message(" ".repeat(MAX_LEN + 1)).contains("16 MiB"));
     assert!(message("word\n".repeat(MAX_IGNORED + 1)).contains("more than 1000 lines"));
     assert!(message(format!("{}:1", "a".repeat(511))).contains("513 bytes"));
+    assert!(message(format!("upstream a {{{}}}", ";".repeat(1_000_000))).contains("more than 1000000 parts"));
     assert!(
         message((0..=Ring::MAX_MEMBERS).map(|n| format!("h{n}:1")).collect::<Vec<_>>().join("\n")).contains("65536")
     );
@@ -204,7 +218,20 @@ fn fragments() -> impl Strategy<Value = String> {
 
 /// Returns the members as text, and the numbers of the ignored lines.
 fn read(text: &str) -> (String, Vec<usize>) {
-    let list = parse(text).unwrap_or_else(|error| panic!("{text}: {error}"));
+    summary(&parse(text).unwrap_or_else(|error| panic!("{text}: {error}")))
+}
+
+fn read_pool(text: &str, pool: &str) -> (String, Vec<usize>) {
+    summary(&parse_pool(text, pool).unwrap_or_else(|error| panic!("{text}: {error}")))
+}
+
+#[track_caller]
+fn assert_refused(text: &str, line: usize, cause: &str) {
+    let error = parse(text).expect_err(text);
+    assert!(error.line == line && error.message.contains(cause), "{text}: {error}");
+}
+
+fn summary(list: &ServerList) -> (String, Vec<usize>) {
     let show = |member: &Member| format!("{} {} {}", member.name(), member.weight(), member.domain().unwrap_or(""));
     let members: Vec<_> = list.members.iter().map(|member| show(member).trim_end().to_owned()).collect();
     (members.join(", "), list.ignored.iter().map(|ignored| ignored.line).collect())
