@@ -38,7 +38,7 @@ fn ordinary_lists_give_their_servers() {
         ("nginx-server-name.conf", "10.0.0.1:8080 1, 10.0.0.2:8080 1", &[][..]),
         ("twemproxy-sentinels.yml", "shard-1 1, shard-2 1", &["sentinels"]),
         ("servers.env", "cache-a.example:11211 1, cache-b.example:11211 1, cache-c.example:11211 1", &[]),
-        ("name-and-address.csv", "10.0.0.1:11211 1, 10.0.0.2:11211 2", &["Hostname", "Notes"]),
+        ("name-and-address.csv", "10.0.0.1:11211 1, 10.0.0.2:11211 2", &["Hostname", "Availability Zone", "Notes"]),
         ("urls.txt", "10.0.0.1:6379 1, 10.0.0.2:6379 1", &[]),
         ("haproxy.cfg", "10.0.0.1:80 10, 10.0.0.2:80 20", &[]),
         ("no-ports.txt", "10.0.0.1 1, 10.0.0.2 1, 10.0.0.3 1", &[]),

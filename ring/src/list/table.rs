@@ -101,7 +101,6 @@ impl Column {
             (Self::Port, 0, &["port"]),
             (Self::Weight, 0, entry::WEIGHT),
             (Self::Domain, 0, entry::DOMAIN),
-            (Self::Domain, 1, &["availability_zone"]),
         ];
         titles.into_iter().find(|(.., names)| is_one_of(&title, names)).map(|(column, rank, _)| (column, rank))
     }

@@ -46,7 +46,7 @@ fn addresses_get_one_spelling() {
 
 #[test]
 fn a_table_with_several_columns_for_one_purpose_uses_the_most_exact() {
-    assert_eq!(read("Hostname,IP Address,Availability Zone\na,10.0.0.1,x"), ("10.0.0.1 1 x".into(), vec![1]));
+    assert_eq!(read("Hostname,IP Address,Zone\na,10.0.0.1,x"), ("10.0.0.1 1 x".into(), vec![1]));
     assert_eq!(read("server,host,Availability Zone,rack\nfirst,a:1,x,y"), ("a:1 1 y".into(), vec![1, 1]));
     assert_eq!(read("host,ip\na,10.0.0.1\nb,"), ("10.0.0.1 1".into(), vec![1, 3]));
 }
