@@ -90,6 +90,13 @@ macro_rules! call {
 }
 use call;
 
+impl ClientError {
+    /// Returns the error for a call that has failed for this reason, but may take effect nevertheless.
+    pub(crate) fn into_unknown(self) -> Self {
+        if matches!(self, Self::Unknown(_)) { self } else { Self::Unknown(self.to_string()) }
+    }
+}
+
 impl Default for ClientOptions {
     fn default() -> Self {
         Self { tls: None, timeout: Duration::from_secs(10), attempt_timeout: Duration::from_secs(2) }

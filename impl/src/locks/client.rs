@@ -76,7 +76,7 @@ pub enum Error {
     /// The lock was not granted in time.
     #[error("the lock is taken")]
     Taken,
-    /// The session has expired or was closed.
+    /// The session has expired or was closed. The request may have taken effect before that.
     #[error("the session is lost")]
     SessionLost,
     /// An argument is wrong, or beyond a limit.
@@ -85,7 +85,8 @@ pub enum Error {
     /// The service has too many sessions, requests for locks, or data.
     #[error("the lock service is full; close some sessions, or clear the data of some locks")]
     Full,
-    /// The cluster is unavailable, or has rejected the request. A write of data may still take effect.
+    /// The cluster is unavailable, or has rejected the request. After [`kv::ClientError::Unknown`], the request may
+    /// have taken effect, or still do so.
     #[error(transparent)]
     Cluster(#[from] kv::ClientError),
 }
@@ -135,6 +136,8 @@ impl Client {
     }
 
     /// Asks for a lock. Requests are served in their order. Dropping the future leaves the queue.
+    ///
+    /// A request that fails is withdrawn in the background. Until then, it may hold the lock or wait for it.
     pub async fn lock_with(&self, name: &str, options: LockOptions) -> Result<Guard> {
         let acquire = options.request(name);
         acquire.validate().map_err(Error::Invalid)?;
@@ -148,7 +151,7 @@ impl Client {
         timeout(limit.saturating_sub(start.elapsed()), self.acquire(acquire)).await.map_err(|_| {
             match self.status() {
                 Status::Held => Error::Taken,
-                _ => kv::ClientError::Unavailable("the lease was not renewed during the wait".to_owned()).into(),
+                _ => kv::ClientError::Unknown("the lease was not renewed during the wait".to_owned()).into(),
             }
         })?
     }

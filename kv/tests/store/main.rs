@@ -28,6 +28,7 @@ mod examples;
 mod faults;
 mod formats;
 mod gaps;
+mod in_doubt;
 mod lock_command;
 mod locks;
 mod operations;

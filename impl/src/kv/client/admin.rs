@@ -87,14 +87,19 @@ impl Client {
             return Err(Rejection::Members(format!("node {id} does not answer: {problem}")).into());
         }
         let (deadline, mut backoff) = (after(self.router.options.timeout), Backoff::default());
-        while self.member_list().await?.log.leader != Some(id) {
-            if Instant::now() >= deadline {
-                return Err(ClientError::Unknown(format!("node {id} has not become the leader")));
+        let mut has_begun = false;
+        let transfer = async {
+            while self.member_list().await?.log.leader != Some(id) {
+                if Instant::now() >= deadline {
+                    return Err(ClientError::Unknown(format!("node {id} has not become the leader")));
+                }
+                self.call(Request::MoveLeader(id)).await?;
+                has_begun = true;
+                backoff.wait().await;
             }
-            self.call(Request::MoveLeader(id)).await?;
-            backoff.wait().await;
-        }
-        Ok(())
+            Ok(())
+        };
+        transfer.await.map_err(|error| if has_begun { error.into_unknown() } else { error })
     }
 
     /// Returns the contents of a snapshot file with all writes that were acknowledged before this call.

@@ -71,6 +71,14 @@ impl Router {
                 Ok(Err(error @ (ClientError::Rejected(Rejection::SessionExpired) | ClientError::Refused(_)))) => {
                     break error;
                 }
+                // Without a session, the answer to a repetition says nothing about the attempts before it.
+                Ok(Err(error)) if call.session.is_none() => break error,
+                Ok(Ok(Response::Lock(service::Response::Full)))
+                    if attempts.in_doubt > 0
+                        && matches!(*call.request, Request::Lock(service::Request::Write { .. })) =>
+                {
+                    return Err(ClientError::Unknown("the lock service is full".to_owned()));
+                }
                 Ok(result) => return result,
                 // An attempt that the deadline cuts short says less than an earlier one.
                 Err(_) if Instant::now() >= deadline && attempts.problems.contains_key(&route.address) => {}
@@ -81,11 +89,7 @@ impl Router {
                 break ClientError::Unavailable(problems.collect::<Vec<_>>().join("; "));
             }
         };
-        Err(if attempts.in_doubt > 0 && call.session.is_some() {
-            ClientError::Unknown(error.to_string())
-        } else {
-            error
-        })
+        Err(if attempts.in_doubt > 0 && has_effect(&call) { error.into_unknown() } else { error })
     }
 
     /// Sends a call once. Returns its result, or the reason to try again.
@@ -161,6 +165,14 @@ impl Route {
     fn to(address: String) -> Arc<Self> {
         Arc::new(Self { address, connection: OnceCell::new() })
     }
+}
+
+/// Returns whether a call changes something that its caller can observe. The sessions that the client opens for its
+/// own writes do not count: if that fails, the write is never sent.
+fn has_effect(call: &Call) -> bool {
+    call.session.is_some()
+        || matches!(&*call.request, Request::MoveLeader(_))
+        || matches!(&*call.request, Request::Lock(request) if request.writes())
 }
 
 pub(super) const NO_ANSWER: &str = "no answer in time";

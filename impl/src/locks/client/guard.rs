@@ -1,6 +1,7 @@
 //! A lock that was granted.
 
 use super::{Client, Error, Result, Status, failure};
+use crate::kv::ClientError;
 use crate::locks::service::{Phase, Request, Response, Ticket};
 use crate::replicated::Bytes;
 use std::fmt;
@@ -59,8 +60,9 @@ impl Guard {
     /// Replaces the lock's data, which stays until a holder replaces it again. Empty data takes no space.
     ///
     /// # Errors
-    /// If the lock is shared or lost, or the data has more than 1 KiB. If the cluster is unavailable, the write may
-    /// still take effect, but not after a later write or the release.
+    /// If the lock is shared or lost, or the data has more than 1 KiB. After [`ClientError::Unknown`], the write may
+    /// still take effect, but not after a later write or the release. After [`Error::SessionLost`], it may have taken
+    /// effect before the session ended.
     pub async fn set_data(&mut self, data: impl Into<Bytes>) -> Result<()> {
         self.writes += 1;
         let data = data.into();
@@ -77,12 +79,15 @@ impl Guard {
     /// Releases the lock, and waits until the service has confirmed that.
     ///
     /// # Errors
-    /// If the session was lost before, or the cluster is unavailable. The release then continues in the background.
+    /// If the session was lost before, or the cluster has not confirmed the release. In that case it continues in the
+    /// background, so the error is [`ClientError::Unknown`].
     pub async fn release(self) -> Result<()> {
         self.client.keeper.session.lock().release(self.ticket);
-        match self.client.keeper.complete(self.ticket, false).await? {
-            Response::Over => Ok(()),
-            other => Err(failure(&other)),
+        match self.client.keeper.complete(self.ticket, false).await {
+            Ok(Response::Over) => Ok(()),
+            Ok(other) => Err(failure(&other)),
+            Err(Error::Cluster(error)) => Err(ClientError::into_unknown(error).into()),
+            Err(error) => Err(error),
         }
     }
 }
