@@ -12,6 +12,8 @@ mod local;
 mod lock;
 mod output;
 mod serve;
+#[cfg(unix)]
+mod signals;
 mod txn;
 
 use clap::{CommandFactory, Parser};
@@ -74,7 +76,7 @@ pub fn main() -> ExitCode {
             #[cfg(unix)]
             Cli::Lock(lock) => runtime.block_on(lock.run()),
             #[cfg(unix)]
-            Cli::Fence(fence) => Err(fence.run()),
+            Cli::Fence(fence) => runtime.block_on(fence.run()),
         };
         // A name lookup or a read of standard input may still block.
         runtime.shutdown_background();

@@ -1,22 +1,22 @@
 //! `lock`: runs a command while it holds a lock, or shows the state of one.
 
 mod job;
-mod signals;
 mod status;
 
 use crate::args::{Connection, bytes};
 use crate::output::escape;
+use crate::signals::{SIGNALLED, Signals, die_by, exit_code, shell};
 use crate::{Exit, Failure, Result, note};
 use humantime::parse_duration;
 use job::{End, Job};
-use nix::sys::signal::Signal;
+use nix::sys::signal::Signal::{SIGCONT, SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGSTOP, SIGTERM};
+use nix::sys::signal::Signal::{SIGTSTP, SIGTTIN, SIGTTOU};
 use proofmark_impl::locks::client::{Client, Error, Guard, LockOptions, Mode, Options, Status};
 use proofmark_impl::locks::service::check_data;
 use proofmark_impl::replicated::Bytes;
-use signals::Signals;
 use std::ffi::OsString;
 use std::os::unix::process::CommandExt;
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::time::Duration;
 
 /// Run a command while holding a distributed lock
@@ -75,7 +75,9 @@ impl Lock {
         let mut options = Options::default();
         (options.lease, options.grace, options.network) = (self.lease, self.grace, self.connection.options()?);
         let client = Client::connect(&self.connection.endpoints, options).await?;
-        let mut signals = Signals::listen()?;
+        // The signals of job control get no effect, since they would stop the renewals but not the command.
+        Signals::catch([SIGTSTP, SIGTTIN, SIGTTOU].map(|signal| signal as i32))?;
+        let mut signals = Signals::catch([SIGINT, SIGTERM, SIGQUIT, SIGHUP].map(|signal| signal as i32))?;
         let result = self.hold(&client, request, &mut signals).await;
         // A signal during an outage gives up the release.
         tokio::select! {
@@ -115,7 +117,7 @@ impl Lock {
     }
 }
 
-/// Lets a command run only while its lock is held.
+/// Lets a command run only while its lock is held, and says so where the system does not permit that.
 async fn supervise(mut job: Job, guard: &Guard, signals: &mut Signals) -> Result<End> {
     let (mut is_paused, lost) = (false, |text: &str| Err(Failure(Exit::Lost, text.to_owned())));
     loop {
@@ -123,28 +125,45 @@ async fn supervise(mut job: Job, guard: &Guard, signals: &mut Signals) -> Result
         tokio::select! {
             biased;
             status = guard.endangered(), if !is_paused => {
-                job.signal(Signal::SIGSTOP);
+                job.signal(SIGSTOP);
                 is_paused = true;
                 if status == Status::Jeopardy {
-                    note("the lease may have expired; the command is paused");
+                    note(&match job.check_permission() {
+                        Ok(()) => "the lease may have expired; the command is paused".to_owned(),
+                        Err(cause) => format!("warning: the lease may have expired; the command still runs: {cause}"),
+                    });
                 }
             }
             recovered = guard.recovered(), if is_paused => {
                 if recovered.is_err() {
-                    return lost(if job.has_ended() { LOST_AFTER_EXIT } else { LOST });
+                    let has_ended = job.has_ended();
+                    job.signal(SIGKILL);
+                    return match job.check_permission() {
+                        Ok(()) => lost(if has_ended { LOST_AFTER_EXIT } else { LOST }),
+                        Err(cause) => lost(&format!("the lock is lost; the command still runs: {cause}")),
+                    };
                 }
                 note("the lease is renewed; the command continues");
-                job.signal(Signal::SIGCONT);
+                job.signal(SIGCONT);
                 is_paused = false;
             }
-            end = job.wait(), if !is_paused => return Ok(end?),
-            signal = signals.next() => {
-                if is_paused {
-                    return lost("interrupted without a lease; the command was killed");
+            end = job.wait(), if !is_paused => {
+                job.signal(SIGKILL);
+                if let Err(cause) = job.check_permission() {
+                    note(&format!("warning: the command has left processes that run on without the lock: {cause}"));
                 }
-                job.signal(signal);
-                // A command that is stopped would not get it.
-                job.signal(Signal::SIGCONT);
+                return Ok(end?);
+            }
+            signal = signals.next() => {
+                match job.check_permission() {
+                    Ok(()) if is_paused => return lost("interrupted without a lease; the command was killed"),
+                    Ok(()) => {}
+                    // Giving up would release the lock under a command that runs.
+                    Err(cause) => note(&format!("warning: the signal cannot reach the whole command: {cause}")),
+                }
+                if !is_paused {
+                    job.pass_on(signal);
+                }
             }
         }
     }
@@ -152,17 +171,16 @@ async fn supervise(mut job: Job, guard: &Guard, signals: &mut Signals) -> Result
 
 /// Ends as the command has. A shell continues its script after Ctrl-C unless both it and its child have got `SIGINT`.
 fn exit_like(end: End) -> ExitCode {
-    let code = match end {
-        End::Exit(code) => code,
-        End::CtrlC | End::Signal(Signal::SIGINT) => {
+    match end {
+        End::Exit(code) => exit_code(code),
+        End::CtrlC => {
             // Only a new program is rid of the signal's handler.
-            let script = if matches!(end, End::CtrlC) { "kill -INT 0" } else { "kill -INT $$; exit 130" };
-            let _ = Command::new("/bin/sh").args(["-c", script]).exec();
-            SIGNALLED + Signal::SIGINT as i32
+            let _ = shell("kill -INT 0").exec();
+            exit_code(SIGNALLED + SIGINT as i32)
         }
-        End::Signal(signal) => SIGNALLED + signal as i32,
-    };
-    ExitCode::from(code.to_le_bytes()[0])
+        End::Signal(signal) if signal == SIGINT as i32 => die_by(signal),
+        End::Signal(signal) => exit_code(SIGNALLED + signal),
+    }
 }
 
 impl From<Error> for Failure {
@@ -177,14 +195,13 @@ impl From<Error> for Failure {
     }
 }
 
-/// The exit code after a signal is this plus its number, as in a shell.
-const SIGNALLED: i32 = 128;
 const LOST: &str = "the lock is lost; the command was killed";
 const LOST_AFTER_EXIT: &str = "the lock is lost; the command has ended, but may have run without it";
 
 const HELP: &str = "\
 The command gets PROOFMARK_LOCK and PROOFMARK_SEQUENCER in its environment.
 If this process is paused, the command can outlast the lock; `fence` protects from that.
+Processes of another user, as under `sudo`, cannot be paused or killed; run `lock` as that user.
 
 Example:
   proofmark lock backup --wait 1m -- ./backup.sh

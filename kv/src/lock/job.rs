@@ -2,12 +2,14 @@
 //!
 //! The command leads the group, so that programs such as `timeout`, which make themselves leaders, stay in it.
 
+use crate::signals::{self, shell};
 use crate::{Result, cannot_run, note};
-use nix::sys::signal::{SigSet, Signal, killpg};
-use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
+use nix::errno::Errno;
+use nix::sys::signal::{SigSet, Signal, kill, killpg};
 use nix::unistd::{Pid, getpgrp, tcgetpgrp, tcsetpgrp};
+use rustix::process::{WaitOptions, WaitStatus, waitpid};
 use std::ffi::OsString;
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
@@ -29,15 +31,15 @@ pub(super) struct Job {
 #[derive(Clone, Copy)]
 pub(super) enum End {
     Exit(i32),
-    Signal(Signal),
+    Signal(i32),
     /// Ctrl-C, which has reached only the command, since it had the terminal.
     CtrlC,
 }
 
 impl Job {
     pub(super) fn start(command: &[OsString], environment: [(&str, &str); 2]) -> Result<Self> {
-        let (changes, mut shell) = (unix::signal(SignalKind::child())?, Command::new("/bin/sh"));
-        shell.args(["-c", WATCHDOG]).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+        let (changes, mut shell) = (unix::signal(SignalKind::child())?, shell(WATCHDOG));
+        shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
         let watchdog = shell.process_group(0).spawn().map_err(|error| cannot_run("/bin/sh".as_ref(), &error))?;
         let child = Command::new(&command[0]).args(&command[1..]).envs(environment).process_group(0).spawn();
         let id = Pid::from_raw(child.map_err(|error| cannot_run(&command[0], &error))?.id().cast_signed());
@@ -48,9 +50,33 @@ impl Job {
         Ok(job)
     }
 
+    /// Signals those processes of the group that permit it. [`Self::check_permission`] tells whether all do.
     pub(super) fn signal(&self, signal: Signal) {
         // The group may be empty.
         let _ = killpg(self.id, signal);
+    }
+
+    /// Passes on a signal that this process has received.
+    pub(super) fn pass_on(&self, signal: i32) {
+        signals::send(-self.id.as_raw(), signal);
+        // A command that is stopped would not get it.
+        self.signal(Signal::SIGCONT);
+    }
+
+    /// Fails with the cause if a live process of the group does not accept signals from this one.
+    ///
+    /// The result of `killpg` is not enough: on Linux, it succeeds if it reaches any process, such as the shell that
+    /// has started `sudo`, and fails for a process of another user that has already ended.
+    pub(super) fn check_permission(&self) -> std::result::Result<(), String> {
+        let probe = killpg(self.id, None);
+        let members = if probe == Err(Errno::ESRCH) { Vec::new() } else { members(self.id) };
+        let refusing = members.iter().find(|(id, is_alive)| *is_alive && kill(*id, None) == Err(Errno::EPERM));
+        let target = match refusing {
+            Some((id, _)) => format!("process {id}"),
+            None if members.is_empty() && probe == Err(Errno::EPERM) => format!("process group {}", self.id),
+            None => return Ok(()),
+        };
+        Err(format!("no permission to signal {target}; end it as its user, and run `lock` as that user"))
     }
 
     /// Waits until the command ends. Meanwhile, it lends it the terminal on demand, and undoes Ctrl-Z, after which no
@@ -64,24 +90,31 @@ impl Job {
                 self.wants_terminal = false;
                 self.signal(Signal::SIGCONT);
             }
-            match waitpid(self.id, Some(WaitPidFlag::WNOHANG | WaitPidFlag::WUNTRACED))? {
-                WaitStatus::Stopped(_, Signal::SIGTSTP) => self.signal(Signal::SIGCONT),
-                WaitStatus::Stopped(_, Signal::SIGTTIN | Signal::SIGTTOU) => self.ask_for_terminal(),
-                WaitStatus::StillAlive => tokio::select! {
+            let Some(status) = self.status(WaitOptions::NOHANG | WaitOptions::UNTRACED)? else {
+                tokio::select! {
                     _ = self.changes.recv() => {}
                     () = tokio::time::sleep(Duration::from_millis(100)), if self.wants_terminal => {}
-                },
-                status => self.take_status(status),
+                }
+                continue;
+            };
+            match status.stopping_signal().map(Signal::try_from) {
+                Some(Ok(Signal::SIGTSTP)) => self.signal(Signal::SIGCONT),
+                Some(Ok(Signal::SIGTTIN | Signal::SIGTTOU)) => self.ask_for_terminal(),
+                _ => self.take_status(status),
             }
         }
     }
 
     /// Returns whether the command has ended, without continuing it.
     pub(super) fn has_ended(&mut self) -> bool {
-        if let Ok(status) = waitpid(self.id, Some(WaitPidFlag::WNOHANG)) {
+        if let Ok(Some(status)) = self.status(WaitOptions::NOHANG) {
             self.take_status(status);
         }
         self.end.is_some()
+    }
+
+    fn status(&self, options: WaitOptions) -> io::Result<Option<WaitStatus>> {
+        Ok(waitpid(rustix::process::Pid::from_raw(self.id.as_raw()), options)?.map(|(_, status)| status))
     }
 
     fn ask_for_terminal(&mut self) {
@@ -92,11 +125,10 @@ impl Job {
     }
 
     fn take_status(&mut self, status: WaitStatus) {
-        self.end = match status {
-            WaitStatus::Exited(_, code) => Some(End::Exit(code)),
-            WaitStatus::Signaled(_, Signal::SIGINT, _) if pass_terminal(self.id, getpgrp()) => Some(End::CtrlC),
-            WaitStatus::Signaled(_, signal, _) => Some(End::Signal(signal)),
-            _ => None,
+        self.end = match status.terminating_signal() {
+            Some(signal) if signal == Signal::SIGINT as i32 && pass_terminal(self.id, getpgrp()) => Some(End::CtrlC),
+            Some(signal) => Some(End::Signal(signal)),
+            None => status.exit_status().map(End::Exit),
         };
     }
 }
@@ -105,12 +137,26 @@ impl Drop for Job {
     /// Kills all that is left, and takes the terminal back.
     fn drop(&mut self) {
         self.signal(Signal::SIGKILL);
-        if self.end.is_none() {
-            let _ = waitpid(self.id, None);
+        // A command that cannot be killed might never end.
+        if self.end.is_none() && kill(self.id, Signal::SIGKILL).is_ok() {
+            let _ = self.status(WaitOptions::empty());
         }
         pass_terminal(self.id, getpgrp());
         let _ = self.watchdog.kill().and_then(|()| self.watchdog.wait());
     }
+}
+
+/// Returns the processes of a group that Linux's `/proc` shows, and whether each is alive.
+fn members(group: Pid) -> Vec<(Pid, bool)> {
+    let member = |entry: fs::DirEntry| {
+        let id = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?);
+        let stat = fs::read(entry.path().join("stat")).ok()?;
+        // The state, the parent and the group follow the program's name, which is in parentheses and can be any bytes.
+        let mut fields = str::from_utf8(stat.rsplit(|byte| *byte == b')').next()?).ok()?.split_whitespace();
+        let is_alive = !matches!(fields.next()?, "Z" | "X");
+        (fields.nth(1)?.parse() == Ok(group.as_raw())).then_some((id, is_alive))
+    };
+    fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(member).collect()
 }
 
 /// Moves the terminal from one process group to another, and returns whether the first had it.

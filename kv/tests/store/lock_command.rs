@@ -22,7 +22,7 @@ async fn hold(shell: &Shell, options: &str) -> (Process, String) {
 }
 
 /// Waits until a process is in one of these states of `ps`. One that is gone counts as a zombie, `Z`.
-async fn wait_for_state(process: &str, states: &str) {
+pub(crate) async fn wait_for_state(process: &str, states: &str) {
     wait_until(async || {
         let output = tokio::process::Command::new("ps").args(["-o", "stat=", "-p", process]).output().await.unwrap();
         states.contains(String::from_utf8_lossy(&output.stdout).trim().chars().next().unwrap_or('Z'))
@@ -164,12 +164,87 @@ async fn a_command_borrows_the_terminal_and_ctrl_c_ends_the_calling_script() {
     assert_eq!(view_with(&cluster, "a", |_| true).await.holders, None);
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test]
-async fn a_fence_admits_one_command_at_a_time() {
-    let shell = Shell::new(&[]);
-    let mut first = shell.start("fence f --sequencer 1 -- sh -c 'echo inside; sleep 0.5; echo first >> order'");
-    first.prints("inside").await;
-    shell.run("fence f --sequencer 2 -- sh -c 'echo second >> order'", 0).await;
-    assert_eq!(first.exit().await, Some(0));
-    assert_eq!(fs::read_to_string(shell.directory.path().join("order")).unwrap(), "first\nsecond\n");
+async fn a_real_time_signal_gives_128_plus_its_number() {
+    let (_cluster, shell) = start().await;
+    for signal in [35, 64] {
+        assert_eq!(shell.run(&format!("lock a -- sh -c 'kill -{signal} $$'"), 128 + signal).await, "");
+    }
+}
+
+/// Commands under `sudo` refuse signals in the same way.
+#[cfg(target_os = "linux")]
+mod another_user {
+    use super::*;
+    use std::io::Write;
+    use tokio::process::Command;
+
+    #[tokio::test]
+    async fn a_command_that_refuses_signals_is_not_reported_as_paused_or_killed() {
+        if !rustix::process::geteuid().is_root() {
+            return run_as_root().await;
+        }
+        // `killpg` fails for the first command. For the second it succeeds, since it reaches the shell.
+        tokio::join!(lose_the_lock(format!("exec {OTHER}")), lose_the_lock(format!("{OTHER}; true")));
+
+        let (_cluster, shell) = start().await;
+        let mut holder = lock(&shell, &format!("{OTHER} & until [ -e end ]; do sleep 0.05; done; exit 3"));
+        let other = process_of(&holder).await;
+        fs::write(shell.directory.path().join("end"), "").unwrap();
+        assert_eq!(holder.exit().await, Some(3));
+        send(other, Signal::KILL);
+        assert_has(&holder.output(), &format!("run on without the lock: no permission to signal process {other}"));
+
+        let mut holder = lock(&shell, &format!("exec {OTHER}"));
+        send(process_of(&holder).await, Signal::TERM);
+        assert_eq!(holder.exit().await, Some(143));
+        assert!(!holder.output().contains("warning"), "{}", holder.output());
+    }
+
+    async fn lose_the_lock(script: String) {
+        let (mut cluster, shell) = start().await;
+        let mut holder = lock(&shell, &script);
+        let other = process_of(&holder).await;
+        let cause = format!("the command still runs: no permission to signal process {other}");
+        cluster.node(1).stop().await;
+        assert_has(&holder.prints("the lease may have expired").await, "warning: ");
+        holder.prints(&format!("the lease may have expired; {cause}")).await;
+        send(holder.id(), Signal::TERM);
+        holder.prints("the signal cannot reach the whole command").await;
+
+        send(holder.id(), Signal::STOP);
+        cluster.node(1).resume();
+        shell.run("lock a --timeout 40s -- true", 0).await;
+        assert_eq!(holder.stop(Signal::CONT).await, Some(76));
+        wait_for_state(&other.to_string(), "SR").await;
+        send(other, Signal::KILL);
+        let output = holder.output();
+        assert_has(&output, &format!("the lock is lost; {cause}"));
+        assert!(!output.contains("paused") && !output.contains("killed"), "{output}");
+    }
+
+    /// Starts `lock` without the capability to signal other users' processes.
+    fn lock(shell: &Shell, script: &str) -> Process {
+        let mut setpriv = Command::new("setpriv");
+        setpriv.args(["--bounding-set=-kill", "--inh-caps=-kill", env!("CARGO_BIN_EXE_proofmark-kv")]);
+        shell.start_with(setpriv, &format!("lock a --lease 2s -- sh -c {}", shlex::try_quote(script).unwrap()))
+    }
+
+    async fn process_of(holder: &Process) -> i32 {
+        let output = holder.prints(" started").await;
+        output.lines().find_map(|line| line.strip_suffix(" started")).unwrap().parse().unwrap()
+    }
+
+    /// Only root can start processes of two users. CI has `sudo`, which `.ci/install-tools` needs too.
+    async fn run_as_root() {
+        if std::env::var_os("CI").is_none() {
+            return std::io::stderr().write_all(b"not tested: commands of another user need root\n").unwrap();
+        }
+        let mut sudo = Command::new("sudo");
+        let output = sudo.arg("-n").arg(std::env::current_exe().unwrap()).arg("another_user").output().await.unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+
+    const OTHER: &str = "setpriv --reuid=65534 sh -c 'echo $$ started; exec sleep 100'";
 }

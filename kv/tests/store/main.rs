@@ -26,6 +26,7 @@ mod cluster;
 mod commands;
 mod examples;
 mod faults;
+mod fence_command;
 mod formats;
 mod gaps;
 mod in_doubt;

@@ -4,7 +4,7 @@ use crate::cluster::{in_time, wait_for};
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs::{self, File};
 use std::path::PathBuf;
-use std::process::Stdio;
+use std::process::{ExitStatus, Stdio};
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
@@ -26,9 +26,13 @@ impl Shell {
     }
 
     pub(crate) fn start(&self, line: &str) -> Process {
+        self.start_with(Command::new(env!("CARGO_BIN_EXE_proofmark-kv")), line)
+    }
+
+    /// Starts a command that has been prepared, with further arguments.
+    pub(crate) fn start_with(&self, mut command: Command, line: &str) -> Process {
         let log = self.directory.path().join(format!("{}.out", fastrand::u64(..)));
         let file = File::create(&log).unwrap();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_proofmark-kv"));
         command
             .args(shlex::split(line).unwrap())
             .current_dir(&self.directory)
@@ -64,7 +68,11 @@ impl Process {
     }
 
     pub(crate) async fn exit(&mut self) -> Option<i32> {
-        in_time(self.child.wait()).await.unwrap().code()
+        self.status().await.code()
+    }
+
+    pub(crate) async fn status(&mut self) -> ExitStatus {
+        in_time(self.child.wait()).await.unwrap()
     }
 
     pub(crate) async fn stop(&mut self, signal: Signal) -> Option<i32> {

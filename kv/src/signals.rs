@@ -1,0 +1,69 @@
+//! The signals that `lock` and `fence` pass on to their commands.
+//!
+//! They are plain numbers here, since `nix` has no values for real-time signals.
+
+use nix::sys::signal::Signal;
+use std::io;
+use std::os::unix::process::CommandExt;
+use std::process::{Command, ExitCode};
+use std::task::Poll;
+use tokio::signal::unix::{self, SignalKind};
+
+pub(crate) struct Signals(Vec<(i32, unix::Signal)>);
+
+impl Signals {
+    /// Catches signals until this process ends. Ignored ones stay so, and the command inherits that, as `nohup` needs.
+    pub(crate) fn catch(signals: impl IntoIterator<Item = i32>) -> io::Result<Self> {
+        let ignored = ignored();
+        let caught = signals.into_iter().filter(|signal| ignored >> (signal - 1) & 1 == 0);
+        let streams = caught.map(|signal| Ok((signal, unix::signal(SignalKind::from_raw(signal))?)));
+        streams.collect::<io::Result<_>>().map(Self)
+    }
+
+    /// Waits for a signal. It is safe to cancel.
+    pub(crate) async fn next(&mut self) -> i32 {
+        std::future::poll_fn(|context| {
+            let mut ready = self
+                .0
+                .iter_mut()
+                .filter_map(|(signal, stream)| stream.poll_recv(context).is_ready().then_some(*signal));
+            ready.next().map_or(Poll::Pending, Poll::Ready)
+        })
+        .await
+    }
+}
+
+/// Sends a signal to a process, or to a process group if `target` is negative. Failures are ignored.
+pub(crate) fn send(target: i32, signal: i32) {
+    if let Ok(signal) = Signal::try_from(signal) {
+        let _ = nix::sys::signal::kill(nix::unistd::Pid::from_raw(target), signal);
+    } else {
+        let _ = shell(&format!("kill -{signal} {target} 2>/dev/null")).status();
+    }
+}
+
+/// Ends this process by a signal, without a core dump. If that is impossible, it returns the signal's exit code.
+pub(crate) fn die_by(signal: i32) -> ExitCode {
+    // Only a new program is rid of the signal's handler.
+    let _ = shell(&format!("ulimit -c 0; kill -{signal} $$; exit {}", SIGNALLED + signal)).exec();
+    exit_code(SIGNALLED + signal)
+}
+
+pub(crate) fn exit_code(code: i32) -> ExitCode {
+    ExitCode::from(code.to_le_bytes()[0])
+}
+
+pub(crate) fn shell(script: &str) -> Command {
+    let mut shell = Command::new("/bin/sh");
+    shell.args(["-c", script]);
+    shell
+}
+
+/// Returns a bit for each signal that this process ignores. Only Linux tells that without unsafe code.
+fn ignored() -> u128 {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    status.lines().find_map(|line| u128::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok()).unwrap_or(0)
+}
+
+/// The exit code after a signal is this plus its number, as in a shell.
+pub(crate) const SIGNALLED: i32 = 128;

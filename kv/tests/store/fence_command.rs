@@ -1,0 +1,145 @@
+//! The processes and signals of the command `fence`.
+
+use crate::cluster::wait_until;
+use crate::process::{Process, Shell, send};
+use rustix::process::{Pid, Signal, kill_process_group};
+use std::fs::{self, File, TryLockError};
+use std::os::unix::fs::PermissionsExt;
+use std::os::unix::process::ExitStatusExt;
+use std::time::Duration;
+use tokio::process::Command;
+
+/// Starts a script inside the fence, and waits until it prints `inside`. `fence` leads a process group.
+async fn enter(shell: &Shell, script: &str) -> Process {
+    let mut fence = Command::new("env");
+    // Tests in the background of a shell ignore some signals, and the script would inherit that.
+    fence.args(cfg!(target_os = "linux").then_some("--default-signal")).arg(env!("CARGO_BIN_EXE_proofmark-kv"));
+    fence.args(["fence", "f", "--sequencer", "1", "--", "bash", "-c", script]).process_group(0);
+    let process = shell.start_with(fence, "");
+    process.prints("inside").await;
+    process
+}
+
+/// Waits until `fence` has finished starting a script with [`TRAP`]. It passes signals on only then.
+async fn wait_for_setup(fence: &Process) {
+    send(fence.id(), Signal::USR1);
+    fence.prints("signalled").await;
+}
+
+/// Checks that the next holder's command runs only after [`WRITE`] has ended.
+async fn assert_next_holder_waits(shell: &Shell) {
+    let path = |name| shell.directory.path().join(name);
+    let mut next = shell.start("fence f --sequencer 2 -- sh -c 'echo second >> order'");
+    tokio::time::sleep(Duration::from_millis(300)).await;
+    let is_closed = matches!(File::open(path("f")).unwrap().try_lock(), Err(TryLockError::WouldBlock));
+    fs::write(path("go"), "").unwrap();
+    assert!(is_closed, "the fence is open while its command runs");
+    assert_eq!(next.exit().await, Some(0));
+    assert_eq!(fs::read_to_string(path("order")).unwrap(), "first\nsecond\n");
+}
+
+#[tokio::test]
+async fn the_fence_stays_closed_whatever_the_command_does_with_its_descriptors() {
+    for prelude in [":", CLOSE, REPLACE] {
+        let shell = Shell::new(&[]);
+        let mut first = enter(&shell, &format!("{prelude}; {WRITE}")).await;
+        assert_next_holder_waits(&shell).await;
+        assert_eq!(first.exit().await, Some(0));
+    }
+}
+
+#[tokio::test]
+async fn the_fence_stays_closed_when_the_parent_is_killed() {
+    for prelude in [Some(":"), cfg!(target_os = "linux").then_some(CLOSE)].into_iter().flatten() {
+        let shell = Shell::new(&[]);
+        let mut first = enter(&shell, &format!("{TRAP}; {prelude}; {WRITE}")).await;
+        wait_for_setup(&first).await;
+        assert_eq!(first.stop(Signal::KILL).await, None);
+        assert_next_holder_waits(&shell).await;
+    }
+}
+
+/// `lock` kills the group. A command under `sudo` survives that, like one that has left the group.
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn the_fence_stays_closed_when_the_command_survives_its_process_group() {
+    let shell = Shell::new(&[]);
+    let script = format!("{TRAP}; {CLOSE}; {WRITE}");
+    let mut first = enter(&shell, &format!("exec setsid bash -c {}", shlex::try_quote(&script).unwrap())).await;
+    wait_for_setup(&first).await;
+    kill_process_group(Pid::from_raw(first.id()).unwrap(), Signal::KILL).unwrap();
+    assert_eq!(first.exit().await, None);
+    assert_next_holder_waits(&shell).await;
+}
+
+#[tokio::test]
+async fn a_background_process_keeps_the_fence_closed_after_the_command_has_ended() {
+    for prelude in [":", REPLACE] {
+        let shell = Shell::new(&[]);
+        let mut first = enter(&shell, &format!("{prelude}; ( ({WRITE}) & ); exit 3")).await;
+        assert_eq!(first.exit().await, Some(3));
+        assert_next_holder_waits(&shell).await;
+    }
+}
+
+#[tokio::test]
+async fn each_signal_reaches_the_command_once() {
+    let shell = Shell::new(&[]);
+    let script = "for s in HUP INT QUIT USR1 TERM; do trap \"echo $s >> got\" $s; done; mkfifo idle; echo inside; \
+                  while [ -e f ] && [ ! -e go ]; do read -t 0.05 <> idle; done; exit 7";
+    let (mut fence, mut expected) = (enter(&shell, script).await, String::new());
+    let got = || fs::read_to_string(shell.directory.path().join("got")).unwrap_or_default();
+    let group = Pid::from_raw(fence.id()).unwrap();
+    for (signal, name) in [(Signal::HUP, "HUP"), (Signal::INT, "INT"), (Signal::QUIT, "QUIT"), (Signal::TERM, "TERM")] {
+        send(fence.id(), signal);
+        expected.extend([name, "\n"]);
+        wait_until(async || got().len() >= expected.len()).await;
+
+        // While `fence` is stopped, the command handles the group's signal. So a second one cannot merge with it.
+        send(fence.id(), Signal::STOP);
+        kill_process_group(group, signal).unwrap();
+        expected.extend([name, "\n"]);
+        wait_until(async || got().len() >= expected.len()).await;
+        send(fence.id(), Signal::CONT);
+        send(fence.id(), Signal::USR1);
+        expected += "USR1\n";
+        wait_until(async || got().len() >= expected.len()).await;
+        assert_eq!(got(), expected);
+    }
+    fs::write(shell.directory.path().join("go"), "").unwrap();
+    assert_eq!((fence.exit().await, got()), (Some(7), expected));
+}
+
+#[tokio::test]
+async fn fence_ends_by_the_signal_that_has_ended_its_command() {
+    let shell = Shell::new(&[]);
+    let real_time = cfg!(target_os = "linux").then_some(40);
+    for signal in [Signal::INT, Signal::TERM, Signal::USR2].map(Signal::as_raw).into_iter().chain(real_time) {
+        let mut fence = enter(&shell, "exec sh -c 'echo inside; exec sleep 100'").await;
+        Command::new("sh").args(["-c", &format!("kill -{signal} {}", fence.id())]).status().await.unwrap();
+        assert_eq!(fence.status().await.signal(), Some(signal));
+        // The command has ended too, or this would wait.
+        shell.run("fence f --sequencer 1 -- true", 0).await;
+    }
+    for signal in [Signal::KILL, Signal::PIPE, Signal::SEGV].map(Signal::as_raw) {
+        let mut fence = enter(&shell, &format!("echo inside; ulimit -c 0; kill -{signal} $$")).await;
+        assert_eq!((fence.status().await.signal(), fence.output()), (Some(signal), "inside\n".to_owned()));
+    }
+}
+
+#[tokio::test]
+async fn a_script_needs_no_interpreter_line() {
+    let shell = Shell::new(&[]);
+    let script = shell.directory.path().join("script");
+    // A descriptor of this process could live on in another test's child, and make the script busy.
+    Command::new("sh").args(["-c", r#"echo 'echo "$1"; exit 5' > "$0""#]).arg(&script).status().await.unwrap();
+    fs::set_permissions(script, fs::Permissions::from_mode(0o755)).unwrap();
+    assert_eq!(shell.run("fence f --sequencer 1 -- ./script 'a b'", 5).await, "a b\n");
+}
+
+/// Writes when the test lets it. It also ends if the test's directory is removed.
+const WRITE: &str = "echo inside; while [ -e f ] && [ ! -e go ]; do sleep 0.05; done; echo first >> order";
+const TRAP: &str = "trap 'echo signalled' USR1";
+/// Closes the inherited descriptors, as `ssh` does.
+const CLOSE: &str = r#"for n in {3..64}; do eval "exec $n>&-"; done"#;
+const REPLACE: &str = "exec 3>log 4>log 5>log 6>log 7>log 8>log 9>log";
