@@ -1,7 +1,13 @@
 //! A fence in an object store with conditional writes, such as S3, Google Cloud Storage or Azure Blob Storage.
 //!
 //! Each object begins with the greatest sequencer that has written it. A write succeeds only if the object is still the
-//! version whose sequencer was checked. This example keeps its objects in memory:
+//! version whose sequencer was checked. Never delete such an object, since its fence would be lost.
+//!
+//! `object_store` repeats a PUT after a server error, although the PUT may have succeeded. The repetition then fails
+//! its condition, just as if another writer had come first. So an object also lists its latest updates, which tells the
+//! two cases apart.
+//!
+//! This example keeps its objects in memory:
 //!
 //! ```sh
 //! cargo run -p proofmark-kv --example fenced_object
@@ -27,46 +33,86 @@ async fn main() -> Result<()> {
     Ok(())
 }
 
-/// Changes the contents of an object, unless the sequencer is stale. A holder that only reads must write the same
-/// contents back, so that former holders are rejected from then on.
+/// Changes the contents of an object at most once, unless the sequencer is stale. A holder that only reads must write
+/// the same contents back, so that former holders are rejected from then on.
+///
+/// After the error `Stale`, the change has not been made. After any other error it may have been, or still be.
 async fn update(
     store: &dyn ObjectStore,
     path: &Path,
     sequencer: u64,
     change: impl AsyncFn(&[u8]) -> Vec<u8>,
 ) -> Result<()> {
+    let id = fastrand::u64(1..);
+    let (mut condition, mut object) = read(store, path).await?;
     loop {
-        let (condition, object) = match store.get_opts(path, GetOptions::default()).await {
-            Ok(found) => {
-                let version = UpdateVersion { e_tag: found.meta.e_tag.clone(), version: found.meta.version.clone() };
-                (PutMode::Update(version), found.bytes().await?)
-            }
-            Err(object_store::Error::NotFound { .. }) => (PutMode::Create, 0_u64.to_be_bytes().to_vec().into()),
-            Err(error) => return Err(error.into()),
-        };
-        let (greatest, contents) = object.split_first_chunk().ok_or("the object has no sequencer")?;
-        Mark::new(u64::from_be_bytes(*greatest)).admit(sequencer)?;
-        let changed = [&sequencer.to_be_bytes()[..], &change(contents).await].concat();
-        match store.put_opts(path, changed.into(), condition.into()).await {
+        Mark::new(object.sequencer).admit(sequencer)?;
+        let mut updates = object.updates;
+        updates.rotate_right(1);
+        updates[0] = id;
+        let changed = Object { sequencer, updates, contents: change(&object.contents).await };
+        match store.put_opts(path, changed.encode().into(), condition.into()).await {
             Err(object_store::Error::Precondition { .. } | object_store::Error::AlreadyExists { .. }) => {}
             result => return Ok(result.map(drop)?),
+        }
+        let predecessor = object.updates[0];
+        (condition, object) = read(store, path).await?;
+        if object.updates.contains(&id) {
+            return Ok(());
+        }
+        // If the list still has the update before this one, it would also have this one.
+        if !object.updates.contains(&predecessor) {
+            return Err(format!("{path} has changed too often to tell whether the update was made; read it").into());
         }
     }
 }
 
-#[tokio::test]
-async fn a_holder_that_is_paused_between_its_check_and_its_write_is_rejected() {
-    for exists in [false, true] {
-        let (store, path) = (InMemory::new(), Path::from("report"));
-        if exists {
-            update(&store, &path, 1, async |_| Vec::new()).await.unwrap();
+/// Returns an object, and the condition for a write that replaces exactly this version.
+async fn read(store: &dyn ObjectStore, path: &Path) -> Result<(PutMode, Object)> {
+    match store.get_opts(path, GetOptions::default()).await {
+        Ok(found) => {
+            let version = UpdateVersion { e_tag: found.meta.e_tag.clone(), version: found.meta.version.clone() };
+            let object = Object::decode(&found.bytes().await?).ok_or_else(|| format!("{path} has no fence"))?;
+            Ok((PutMode::Update(version), object))
         }
-        let paused = update(&store, &path, 1, async |_| {
-            update(&store, &path, 2, async |_| b"new".to_vec()).await.unwrap();
-            b"old".to_vec()
-        });
-        assert_eq!(paused.await.unwrap_err().to_string(), "sequencer 1 is stale: the fence has admitted 2");
-        let object = store.get_opts(&path, GetOptions::default()).await.unwrap().bytes().await.unwrap();
-        assert_eq!(&object[8..], b"new");
+        Err(object_store::Error::NotFound { .. }) => Ok((PutMode::Create, Object::default())),
+        Err(error) => Err(error.into()),
     }
 }
+
+/// An object. It is stored as [`MAGIC`] and these fields, with each number in 8 big-endian bytes.
+#[derive(Default)]
+struct Object {
+    sequencer: u64,
+    /// The random IDs of the latest updates, newest first, and then zeros. They also make each version's `ETag` unique
+    /// where that is a hash of the bytes, so that a delayed PUT cannot match a later version.
+    updates: [u64; 16],
+    contents: Vec<u8>,
+}
+
+impl Object {
+    fn encode(&self) -> Vec<u8> {
+        let numbers = [MAGIC, self.sequencer].into_iter().chain(self.updates);
+        numbers.flat_map(u64::to_be_bytes).chain(self.contents.iter().copied()).collect()
+    }
+
+    /// Also reads the first format, which has only the sequencer before the contents.
+    fn decode(mut bytes: &[u8]) -> Option<Self> {
+        let mut number = || Some(u64::from_be_bytes(bytes.split_off(..8)?.try_into().ok()?));
+        let mut object = Self { sequencer: number()?, ..Self::default() };
+        if object.sequencer == MAGIC {
+            object.sequencer = number()?;
+            for id in &mut object.updates {
+                *id = number()?;
+            }
+        }
+        Some(Self { contents: bytes.to_vec(), ..object })
+    }
+}
+
+/// A number beyond any sequencer, so a program that knows only the first format leaves the object alone.
+const MAGIC: u64 = u64::from_be_bytes(*b"fenced-2");
+
+#[cfg(test)]
+#[path = "fenced_object/tests.rs"]
+mod tests;

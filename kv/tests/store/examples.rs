@@ -113,25 +113,49 @@ async fn the_fence_in_postgres_rejects_a_former_holder() {
     };
     let postgres = Postgres::start(programs).await;
     postgres.run(&fs::read_to_string(example("fence.sql")).unwrap()).await.unwrap();
-    postgres.run("CREATE TABLE writes (sequencer bigint)").await.unwrap();
-    let write = |sequencer| format!("SELECT enter_fence('a', {sequencer}); INSERT INTO writes VALUES ({sequencer});");
-    postgres.run(&write(1)).await.unwrap();
+    postgres.run("CREATE TABLE counter AS SELECT 0 AS value").await.unwrap();
+    a_sequencer_is_admitted_only_after_its_commit(&postgres).await;
+    a_rollback_does_not_reopen_the_fence(&postgres).await;
+    the_next_holder_waits_for_an_open_transaction(&postgres).await;
+}
 
-    // The former holder comes while the next one's transaction is still open.
-    let mut next = postgres.psql().stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
-    let mut input = next.stdin.take().unwrap();
-    input.write_all(format!("BEGIN; {}\n", write(2)).as_bytes()).await.unwrap();
-    postgres.wait_for_session("state = 'idle in transaction' AND query LIKE 'INSERT%'").await;
+async fn a_sequencer_is_admitted_only_after_its_commit(postgres: &Postgres) {
+    for (sql, error) in [
+        ("BEGIN; SELECT enter_fence('a', 1); SELECT value FROM counter; ROLLBACK", "first run CALL advance_fence"),
+        ("BEGIN; CALL advance_fence('a', 1); ROLLBACK", "invalid transaction termination"),
+        ("CALL advance_fence('a', NULL)", "null value"),
+    ] {
+        assert_has(&postgres.run(sql).await.unwrap_err(), error);
+    }
+    for _ in 0..2 {
+        postgres.run("CALL advance_fence('a', 1)").await.unwrap();
+    }
+    for sql in ["SELECT enter_fence('a', 2)", "SELECT enter_fence('b', 1)", "SELECT enter_fence('a', NULL)"] {
+        assert_has(&postgres.run(sql).await.unwrap_err(), "first run CALL advance_fence");
+    }
+}
+
+async fn a_rollback_does_not_reopen_the_fence(postgres: &Postgres) {
+    postgres.run("CALL advance_fence('a', 2)").await.unwrap();
+    let read = postgres.run("BEGIN; SELECT enter_fence('a', 2); SELECT value FROM counter; ROLLBACK").await;
+    assert_eq!(read.unwrap(), "0");
+    for late in ["SELECT enter_fence('a', 1); UPDATE counter SET value = 10", "CALL advance_fence('a', 1)"] {
+        assert_has(&postgres.run(late).await.unwrap_err(), "sequencer 1 of lock a is stale");
+    }
+    assert_eq!(postgres.run("SELECT enter_fence('a', 2); SELECT value FROM counter").await.unwrap(), "0");
+}
+
+async fn the_next_holder_waits_for_an_open_transaction(postgres: &Postgres) {
+    let mut former = postgres.psql().stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
+    let mut input = former.stdin.take().unwrap();
+    input.write_all(b"BEGIN; SELECT enter_fence('a', 2);\n").await.unwrap();
+    postgres.wait_for_session("state = 'idle in transaction' AND query LIKE 'SELECT enter%'").await;
     let commit = async {
         postgres.wait_for_session("wait_event_type = 'Lock'").await;
-        input.write_all(b"COMMIT;\n").await.unwrap();
+        input.write_all(b"UPDATE counter SET value = 1; COMMIT;\n").await.unwrap();
     };
-    let late = write(1);
-    let (late, ()) = tokio::join!(postgres.run(&late), commit);
-    assert_has(&late.unwrap_err(), "sequencer 1 of lock a is stale");
-
-    postgres.run(&write(2)).await.unwrap();
-    assert_eq!(postgres.run("SELECT sequencer FROM writes ORDER BY 1").await.unwrap(), "1\n2\n2");
+    tokio::join!(postgres.run("CALL advance_fence('a', 3)"), commit).0.unwrap();
+    assert_eq!(postgres.run("SELECT enter_fence('a', 3); SELECT value FROM counter").await.unwrap(), "1");
 }
 
 const NOBODY: u32 = 65_534;
