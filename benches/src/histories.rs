@@ -68,7 +68,7 @@ pub struct Judge {
     #[arg(long)]
     pub by: Checked,
     /// How many seconds it may take before it is stopped.
-    #[arg(long, default_value_t = 120)]
+    #[arg(long, default_value_t = 120, value_parser = clap::value_parser!(u64).range(1..))]
     pub limit: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Reads what users give: files that any editor or program has written, names and constants.
+//! Reads what users give: files that any editor or program has written, names, constants, durations and sizes.
 //!
 //! An error says what is wrong, shows where, and says what to do or what there is instead.
 
@@ -7,5 +7,6 @@
 pub mod excerpt;
 pub mod names;
 mod read;
+pub mod units;
 
 pub use read::{DEEPEST, Kind, LARGEST, clean, decode, read, too_large};

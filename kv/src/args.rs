@@ -5,10 +5,10 @@ use crate::output::Format;
 use crate::txn;
 use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{Args, Subcommand};
-use humantime::parse_duration;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{ClientOptions, Compare, KeyRange, RequestOp, check_address};
 use proofmark_impl::replicated::Bytes;
+use proofmark_input::units::parse_positive_duration;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ pub(crate) struct Connection {
     #[arg(value_delimiter = ',', value_parser = address, help_heading = "Client")]
     pub(crate) endpoints: Vec<String>,
     /// Time after which a request fails
-    #[arg(long, global = true, value_name = "DUR", default_value = "10s", value_parser = parse_duration)]
+    #[arg(long, global = true, value_name = "DUR", default_value = "10s", value_parser = parse_positive_duration)]
     #[arg(help_heading = "Client")]
     timeout: Duration,
     /// Output format
@@ -101,7 +101,7 @@ pub(crate) struct Put {
     #[arg(long, conflicts_with = "value")]
     stdin: bool,
     /// Delete the key after this time, such as 30s
-    #[arg(long, value_name = "DUR", value_parser = parse_duration)]
+    #[arg(long, value_name = "DUR", value_parser = parse_positive_duration)]
     pub(crate) ttl: Option<Duration>,
     /// Delete the key when this lease ends
     #[arg(long, value_name = "ID", conflicts_with = "ttl")]
@@ -150,7 +150,7 @@ pub(crate) enum Lease {
     /// Create a lease, and print its ID
     Grant {
         /// Time to live, such as 30s
-        #[arg(value_parser = parse_duration)]
+        #[arg(value_parser = parse_positive_duration)]
         ttl: Duration,
     },
     /// Renew a lease until Ctrl-C

@@ -14,6 +14,7 @@ use anyhow::{Context, Result, ensure};
 use clap::{Parser, ValueEnum, value_parser};
 use measurement::{Measurement, Outcome};
 use proofmark::Mode;
+use proofmark_input::units::parse_positive_duration;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -38,7 +39,7 @@ struct Options {
     #[arg(long, value_name = "ROWS", value_delimiter = ',')]
     only: Vec<Contender>,
     /// Time after which a peer is stopped
-    #[arg(long, value_name = "DUR", default_value = "10m", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "DUR", default_value = "10m", value_parser = parse_positive_duration)]
     peer_limit: Duration,
     /// Directory for temporary files. It should be on a disk, not in memory
     #[arg(long, default_value = ".")]

@@ -27,7 +27,7 @@ pub struct Options {
     #[arg(long, value_delimiter = ',', default_value = "1,2,3")]
     threads: Vec<NonZeroUsize>,
     /// Length of a run
-    #[arg(long, default_value_t = 1_000)]
+    #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..))]
     milliseconds: u32,
     /// Number of runs of each case
     #[arg(long, default_value = "5")]

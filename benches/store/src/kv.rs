@@ -42,7 +42,7 @@ pub struct Options {
     #[arg(long, default_value = "1")]
     connections: NonZeroUsize,
     /// Length of a run of puts; gets run for a quarter of it
-    #[arg(long, default_value_t = 5_000)]
+    #[arg(long, default_value_t = 5_000, value_parser = value_parser!(u32).range(1..))]
     milliseconds: u32,
     /// Number of runs of each case
     #[arg(long, default_value = "3")]

@@ -6,12 +6,13 @@ pub(super) use scale::{Scale, Simulation};
 
 use super::interrupt;
 use super::trace::MOST_STATES;
-use bytesize::ByteSize;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use proofmark_check::memory;
 use proofmark_check::simulate::Walks;
 use proofmark_check::{Engine, Fingerprint, Options};
 use proofmark_conform::links::Link;
+use proofmark_input::names::InputError;
+use proofmark_input::units::{parse_positive_duration as duration, parse_size};
 use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -420,19 +421,9 @@ fn address(text: &str) -> Result<SocketAddr, String> {
         .ok_or_else(|| "write an address with its port, such as 127.0.0.1:8080, or a port of this machine".to_owned())
 }
 
-fn size(text: &str) -> Result<u64, String> {
-    match text.parse::<ByteSize>() {
-        Ok(size) if size.as_u64() > 0 => Ok(size.as_u64()),
-        _ => Err("write a number with a unit, such as 512M or 4GiB, or a number of bytes".to_owned()),
-    }
-}
-
-fn duration(text: &str) -> Result<Duration, String> {
-    match humantime::parse_duration(text) {
-        Ok(time) if time > Duration::ZERO => Ok(time),
-        Ok(_) => Err("nothing can be checked in no time".to_owned()),
-        Err(wrong) => Err(format!("{wrong}; write a time with its unit, such as 90s or 1h30m")),
-    }
+/// No process fits into 1 MiB, so a smaller number without a unit cannot mean bytes.
+fn size(text: &str) -> Result<u64, InputError> {
+    parse_size(text, (1 << 20) - 1)
 }
 
 const EXIT_CODES: &str = "\

@@ -36,7 +36,7 @@ pub struct Options {
     #[arg(long, value_delimiter = ',')]
     cases: Vec<Case>,
     /// Length of a run of cycles or hand-overs
-    #[arg(long, default_value_t = 2_000)]
+    #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..))]
     milliseconds: u32,
     /// Number of runs of each case
     #[arg(long, default_value = "3")]
