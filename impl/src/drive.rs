@@ -64,6 +64,7 @@ mod driver;
 mod handle;
 mod handshake;
 mod network;
+mod pool;
 mod storage;
 mod tcp;
 mod timers;

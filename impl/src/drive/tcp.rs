@@ -32,8 +32,12 @@ pub struct TcpOptions {
     pub addresses: BTreeMap<NodeId, String>,
     /// The certificates. Without them, anyone who can connect can act as a client or as a peer.
     pub tls: Option<Tls>,
-    /// The number of client connections at which more are rejected.
+    /// The number of client connections at which a new one replaces an idle one, or is rejected.
     pub max_clients: usize,
+    /// The same for connections from peers. The node also opens one connection to each peer.
+    pub max_peers: usize,
+    /// The number of unfinished handshakes at which a new one replaces the oldest. It must not be zero.
+    pub max_handshakes: usize,
     /// The planted bug.
     pub planted: Planted<Bug>,
 }
@@ -75,9 +79,9 @@ struct Link<M> {
 }
 
 impl TcpOptions {
-    /// Returns settings without TLS, for up to 1,024 client connections.
+    /// Returns settings without TLS, for up to 1,024 clients, 256 peers and 256 handshakes.
     pub fn new(addresses: BTreeMap<NodeId, String>) -> Self {
-        Self { addresses, tls: None, max_clients: 1_024, planted: Planted::none() }
+        Self { addresses, tls: None, max_clients: 1_024, max_peers: 256, max_handshakes: 256, planted: Planted::none() }
     }
 }
 
@@ -118,7 +122,11 @@ impl<S: Service> Network<S> for Tcp<S> {
         peers.remove(node);
         *self.shared.peers.lock() = peers.values().cloned().collect();
         self.shared.heard.lock().retain(|_, heard| heard.at.elapsed() < FORGOTTEN);
-        peers.extend(self.shared.heard.lock().iter().map(|(peer, heard)| (*peer, heard.address.clone())));
+        for (peer, heard) in &*self.shared.heard.lock() {
+            if peers.contains_key(peer) || peers.len() < options.max_peers {
+                peers.insert(*peer, heard.address.clone());
+            }
+        }
         self.links.retain(|peer, link| peers.get(peer) == Some(&link.address));
         while self.tasks.try_join_next().is_some() {}
         for (peer, address) in peers {
