@@ -32,6 +32,10 @@ pub(crate) async fn run(settings: &Serve, size: u16) -> Result {
         })?;
     }
     remember(settings, size)?;
+    let ids: Vec<_> = peers.keys().copied().collect();
+    settings.warn_of_new_cluster(&ids);
+    let found = if settings.has_data(&ids) { "Recovering the data" } else { "Found no data" };
+    note(&format!("{found} in {}.", settings.data_dir().display()));
     let mut cluster = Cluster { settings, peers, inputs: Vec::new(), exits: JoinSet::new() };
     let result = tokio::select! {
         biased;
@@ -46,7 +50,7 @@ pub(crate) async fn run(settings: &Serve, size: u16) -> Result {
 
 /// Refuses a directory of a cluster with other nodes or ports, since the members are stored with the data.
 fn remember(settings: &Serve, size: u16) -> Result {
-    let (directory, flags) = (&settings.data_dir, format!("--cluster {size} --port {}", settings.port));
+    let (directory, flags) = (&settings.data_dir(), format!("--cluster {size} --port {}", settings.port));
     let path = directory.join("local-cluster");
     match fs::read_to_string(&path) {
         Ok(earlier) if earlier == flags => Ok(()),
@@ -105,21 +109,20 @@ impl Cluster<'_> {
     }
 
     fn arguments(&self, id: NodeId) -> Vec<OsString> {
-        let Serve { data_dir, election_timeout, probe_period, quota, history, log_level, protocol, .. } = self.settings;
+        let Serve { election_timeout, probe_period, quota, history, log_level, protocol, .. } = self.settings;
         let (peers, timeout) = (peer_list(&self.peers), election_timeout.as_millis());
         let protocol = protocol.map(|protocol| format!(" --protocol {protocol}")).unwrap_or_default();
         let period = probe_period.map(|period| format!(" --probe-period {}ms", period.as_millis())).unwrap_or_default();
         let words = format!(
-            "serve --id {id} --peers {peers}{protocol}{period} --election-timeout {timeout}ms --quota {} --history {} \
-             --log-level {log_level} --data-dir",
+            "serve --id {id} --peers {peers}{protocol}{period} --election-timeout {timeout}ms --quota {}B \
+             --history {}B --log-level {log_level} --data-dir",
             quota.0, history.0
         );
-        let directory = std::path::absolute(data_dir).unwrap_or_else(|_| data_dir.clone());
-        words.split(' ').map(OsString::from).chain([directory.into()]).collect()
+        words.split(' ').map(OsString::from).chain([self.settings.data_dir().into()]).collect()
     }
 
     fn log(&self, id: NodeId) -> PathBuf {
-        self.settings.data_dir.join(format!("node-{id}.log"))
+        self.settings.data_dir().join(format!("node-{id}.log"))
     }
 
     fn print_usage(&self, nodes: &str) -> io::Result<()> {
@@ -132,7 +135,7 @@ impl Cluster<'_> {
         for command in ["put greeting hello", "get greeting", "status"] {
             writeln!(out, "  {program} kv {command}")?;
         }
-        writeln!(out, "\nCtrl-C stops the nodes. Their data stays in {}.", self.settings.data_dir.display())
+        writeln!(out, "\nCtrl-C stops the nodes. Their data stays in {}.", self.settings.data_dir().display())
     }
 }
 

@@ -1,19 +1,23 @@
 //! `serve`: runs a node.
 
+mod descriptors;
+mod metrics;
+
 use crate::args::{address, node};
 use crate::files::{self, Certificates};
-use crate::{Exit, Failure, Result, local, usage};
+use crate::{Result, local, note, usage};
 use bytesize::ByteSize;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
-use metrics_exporter_prometheus::PrometheusBuilder;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::ClusterId;
 use proofmark_impl::kv::{self, Limits, Protocol, ServeOptions, Start};
+use proofmark_input::names::InputError;
+use proofmark_input::units::{parse_duration, parse_size};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tracing_subscriber::filter::LevelFilter;
 
@@ -35,8 +39,8 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "ID=HOST:PORT,...", value_parser = peers)]
     peers: Option<Peers>,
     /// Directory for the data; each node uses its subdirectory node-ID
-    #[arg(long, value_name = "DIR", default_value = "proofmark-data")]
-    pub(crate) data_dir: PathBuf,
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA_DIR)]
+    data_dir: PathBuf,
     /// Consensus protocol (default: that of the data, or raft for a new node)
     #[arg(long, value_name = "NAME", value_parser = protocol())]
     pub(crate) protocol: Option<Protocol>,
@@ -50,16 +54,17 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "FILE", conflicts_with = "join")]
     pub(crate) restore: Option<PathBuf>,
     /// Shortest time without a leader before an election
-    #[arg(long, value_name = "DUR", default_value = "1s", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "DUR", default_value = "1s", value_parser = parse_duration)]
     pub(crate) election_timeout: Duration,
     /// Period of the failure detector; 0s turns it off (default: a tenth of --election-timeout, at least 100ms)
-    #[arg(long, value_name = "DUR", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "DUR", value_parser = parse_duration)]
     pub(crate) probe_period: Option<Duration>,
-    /// Greatest size of all keys; the leader's setting counts
-    #[arg(long, value_name = "SIZE", default_value_t = ByteSize(Limits::default().quota_bytes))]
+    /// Greatest size of all keys, such as 64MiB; the leader's setting counts
+    #[arg(long, value_name = "SIZE", default_value_t = ByteSize(Limits::default().quota_bytes), value_parser = size)]
     pub(crate) quota: ByteSize,
     /// Size of the latest changes that are kept for watches; the leader's setting counts
     #[arg(long, value_name = "SIZE", default_value_t = ByteSize(Limits::default().history_bytes))]
+    #[arg(value_parser = history)]
     pub(crate) history: ByteSize,
     /// Serve metrics for Prometheus at this address, under /metrics
     #[arg(long, value_name = "IP:PORT")]
@@ -85,7 +90,7 @@ impl Serve {
     }
 
     pub(crate) fn options(&self, id: NodeId, peers: &Peers) -> Result<ServeOptions> {
-        let mut options = ServeOptions::new(id, peers.clone(), self.data_dir.join(format!("node-{id}")));
+        let mut options = ServeOptions::new(id, peers.clone(), self.node_dir(id));
         options.listen = self.listen.map(|address| address.to_string());
         options.protocol = self.protocol;
         options.election_timeout = self.election_timeout;
@@ -100,16 +105,42 @@ impl Serve {
         Ok(options)
     }
 
+    /// Returns `--data-dir` as an absolute path, so that messages show which directory is used.
+    pub(crate) fn data_dir(&self) -> PathBuf {
+        std::path::absolute(&self.data_dir).unwrap_or_else(|_| self.data_dir.clone())
+    }
+
+    fn node_dir(&self, id: NodeId) -> PathBuf {
+        self.data_dir().join(format!("node-{id}"))
+    }
+
+    /// Returns whether any of these nodes has run in the data directory.
+    pub(crate) fn has_data(&self, nodes: &[NodeId]) -> bool {
+        nodes.iter().any(|id| self.node_dir(*id).join(CHECKPOINT).exists())
+    }
+
+    /// Warns, at every log level, if a cluster is founded in a directory that depends on the working directory. After
+    /// a restart of all nodes in the wrong place, no peer is left that could notice the loss.
+    pub(crate) fn warn_of_new_cluster(&self, nodes: &[NodeId]) {
+        if self.data_dir.is_absolute() || self.join.is_some() || self.has_data(nodes) {
+            return;
+        }
+        let kind = if self.data_dir == Path::new(DEFAULT_DATA_DIR) { "default" } else { "relative" };
+        let contents = if self.restore.is_some() { "only the snapshot's keys" } else { "no keys" };
+        note(&format!(
+            "WARNING: starting a NEW cluster in the {kind} directory {}\n  \
+             It has {contents}, and may reuse the revisions and lock sequencers of any earlier cluster.\n  \
+             If you meant to restart a cluster, stop now, and give its directory as an absolute --data-dir.",
+            self.data_dir().display()
+        ));
+    }
+
     async fn run_node(&self, mut options: ServeOptions) -> Result {
         // A log file on a full disk must not stop the node.
         let log = tracing_subscriber::fmt().with_writer(io::stderr).log_internal_errors(false);
         log.with_max_level(self.log_level).with_ansi(false).with_target(false).init();
-        let wanted = options.network.max_clients as u64 + OTHER_FILES;
-        let files = rlimit::increase_nofile_limit(wanted)?;
-        if files < wanted {
-            options.network.max_clients = files.saturating_sub(OTHER_FILES).max(16) as usize;
-            tracing::warn!("the limit of {files} open files allows only {} clients", options.network.max_clients);
-        }
+        let max_scrapers = descriptors::divide(&mut options.network)?;
+        self.warn_of_new_cluster(&[options.id]);
         let own = self.listen.or(options.network.addresses[&options.id].replace("localhost:", "[::1]:").parse().ok());
         if options.network.tls.is_none() && !own.is_some_and(|address| address.ip().is_loopback()) {
             tracing::warn!(
@@ -117,7 +148,7 @@ impl Serve {
             );
         }
         if let Some(address) = self.metrics {
-            serve_metrics(address).await?;
+            metrics::start(address, max_scrapers).await?;
         }
         let (signal, supervised) = (signal()?, self.supervised);
         let stop = async move {
@@ -152,24 +183,14 @@ pub(crate) fn signal() -> io::Result<impl Future<Output = ()>> {
     Ok(async move { interrupt.recv().await.unwrap_or_default() })
 }
 
-async fn serve_metrics(address: SocketAddr) -> Result {
-    let listener = tokio::net::TcpListener::bind(address).await;
-    let listener =
-        listener.map_err(|error| Failure(Exit::Io, format!("--metrics: cannot listen on {address}: {error}")))?;
-    let builder = PrometheusBuilder::new().set_buckets(&[0.000_1, 0.000_3, 0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1.0]);
-    let metrics = builder.and_then(PrometheusBuilder::install_recorder).map_err(io::Error::other)?;
-    let upkeep = metrics.clone();
-    // Histograms keep each sample until this is called.
-    tokio::spawn(async move {
-        loop {
-            tokio::time::sleep(Duration::from_secs(1)).await;
-            upkeep.run_upkeep();
-        }
-    });
-    let routes =
-        axum::Router::new().route("/metrics", axum::routing::get(move || std::future::ready(metrics.render())));
-    tokio::spawn(axum::serve(listener, routes).into_future());
-    Ok(())
+/// A number of up to 4,096 without a unit was probably meant as MiB.
+fn size(text: &str) -> std::result::Result<ByteSize, InputError> {
+    parse_size(text, 4_096).map(ByteSize)
+}
+
+/// A history of 0 keeps only the latest revision.
+fn history(text: &str) -> std::result::Result<ByteSize, InputError> {
+    if text.trim().parse() == Ok(ByteSize(0)) { Ok(ByteSize(0)) } else { size(text) }
 }
 
 fn protocol() -> impl TypedValueParser<Value = Protocol> {
@@ -193,5 +214,6 @@ pub(crate) fn peer_list(peers: &Peers) -> String {
     peers.iter().map(|(id, address)| format!("{id}={address}")).collect::<Vec<_>>().join(",")
 }
 
-/// The file descriptors for peers, handshakes and the log.
-const OTHER_FILES: u64 = 400;
+const DEFAULT_DATA_DIR: &str = "proofmark-data";
+/// The file of the log that each node writes at its first start.
+const CHECKPOINT: &str = "snapshot.wal";

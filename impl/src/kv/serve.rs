@@ -128,16 +128,23 @@ async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeErro
 
 pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), ServeError> {
     let Prepared { mut options, opened, listener, stop } = prepared;
+    let is_recovered = matches!(opened, Opened::Used(_));
     let storage = match opened {
         Opened::Used(storage) => storage,
         Opened::Blank(blank) => blank.initialize(options.first_identity(), &options.first_records::<L>())?,
     };
+    let origin = options.describe_start(is_recovered);
     // This frees the snapshot.
     options.start = Start::New;
     let identity = storage.identity().clone();
     let (config, address) = (options.config::<L>(&identity), options.listen_address());
     options.driver.failure_detector = options.driver.failure_detector.or(options.failure_detector());
     let driver = Driver::recover_observed(storage, &config, options.driver, L::observer(&options))?;
+    if is_recovered {
+        tracing::info!("{origin}");
+    } else {
+        tracing::warn!("{origin}");
+    }
     let network = Tcp::start(listener, driver.handle(), &identity, options.network);
     tracing::info!(cluster = %identity.cluster, protocol = %identity.protocol, "listening on {address}");
     Ok(driver.run(network, stop).await?)
@@ -183,6 +190,7 @@ impl ServeOptions {
                 self.probe_period.is_none_or(|period| period.is_zero() || (10..=60_000).contains(&period.as_millis())),
                 "the probe period must be between 10 ms and 60 s, or 0 to turn the failure detector off",
             ),
+            (self.network.max_handshakes > 0, "the node must allow at least one handshake"),
             // A snapshot from the leader must fit into one frame of the log.
             (self.limits.quota_bytes <= 512 << 20, "the quota can be at most 512 MiB"),
             (self.limits.history_bytes <= 128 << 20, "the history can be at most 128 MiB"),
@@ -202,6 +210,18 @@ impl ServeOptions {
 
     fn listen_address(&self) -> String {
         self.listen.as_ref().unwrap_or(&self.network.addresses[&self.id]).clone()
+    }
+
+    /// Returns a line for the log that says where the node's data is, and where it comes from.
+    fn describe_start(&self, is_recovered: bool) -> String {
+        let directory = std::path::absolute(&self.directory).unwrap_or_else(|_| self.directory.clone());
+        let action = match &self.start {
+            _ if is_recovered => return format!("recovered the data in {}", directory.display()),
+            Start::New => "starting as a founder of a new, empty cluster".to_owned(),
+            Start::Restore(backup) => format!("restoring a snapshot of revision {}", backup.revision()),
+            Start::Join(cluster) => format!("joining cluster {cluster}"),
+        };
+        format!("found no data in {}; {action}", directory.display())
     }
 
     /// Returns the protocol of a data directory, unless the settings contradict it.

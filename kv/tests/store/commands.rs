@@ -100,3 +100,41 @@ async fn wrong_settings_are_refused_before_any_file_is_written(protocol: Protoco
     }
     assert!(!shell.directory.path().join("proofmark-data").exists());
 }
+
+#[tokio::test]
+async fn misleading_durations_and_sizes_are_refused_by_every_command() {
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let serve = format!("serve --id 1 --peers 1={at}");
+    for (line, cause) in [
+        ("kv put a b --ttl 5M", "would mean months; write 5m for minutes"),
+        ("kv put a b --ttl 0", "more than 0"),
+        ("kv lease grant 1h30M", "would mean months"),
+        ("kv get a --timeout 5M", "would mean months"),
+        ("kv get a --timeout 0s", "more than 0"),
+        ("lock a --timeout 0 -- true", "more than 0"),
+        ("lock a --wait 5M -- true", "would mean months"),
+        ("lock a --lease 1M -- true", "would mean months"),
+        ("lock a --grace 1M -- true", "would mean months"),
+        ("lock a --lock-delay 1M -- true", "would mean months"),
+        ("@ --election-timeout 1M", "would mean months"),
+        ("@ --probe-period 1M", "would mean months"),
+        ("@ --quota 0", "can hold nothing"),
+        ("@ --quota 512", "only 512 bytes; add the unit, such as 512MiB"),
+        ("@ --quota 512B", "at least 1kB"),
+        ("@ --history 1000", "only 1000 bytes"),
+    ] {
+        assert_has(&shell.run(&line.replace('@', &serve), 2).await, cause);
+    }
+    assert!(!shell.directory.path().join("proofmark-data").exists());
+}
+
+#[tokio::test]
+async fn small_sizes_with_a_unit_reach_the_nodes_of_a_local_cluster() {
+    let port = ports();
+    let shell = Shell::new(&[format!("127.0.0.1:{port}")]);
+    let cluster = shell.start(&format!("serve --cluster 1 --port {port} --quota 2kB --history 0 --probe-period 0"));
+    cluster.prints("Ctrl-C").await;
+    shell.kv("put a 1").await;
+    assert_has(&shell.run(&format!("kv put b {} --timeout 40s", "x".repeat(2_000)), 3).await, "quota");
+}

@@ -24,6 +24,7 @@ macro_rules! with_each_protocol {
 mod api;
 mod cluster;
 mod commands;
+mod connections;
 mod examples;
 mod faults;
 mod fence_command;

@@ -8,6 +8,8 @@ use std::process::{ExitStatus, Stdio};
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
+const PROGRAM: &str = env!("CARGO_BIN_EXE_proofmark-kv");
+
 /// A working directory, with endpoints in the environment.
 pub(crate) struct Shell {
     pub(crate) directory: TempDir,
@@ -26,7 +28,14 @@ impl Shell {
     }
 
     pub(crate) fn start(&self, line: &str) -> Process {
-        self.start_with(Command::new(env!("CARGO_BIN_EXE_proofmark-kv")), line)
+        self.start_with(Command::new(PROGRAM), line)
+    }
+
+    /// Starts a command with a hard limit on its open files.
+    pub(crate) fn start_with_files(&self, limit: u32, line: &str) -> Process {
+        let mut command = Command::new("sh");
+        command.args(["-c", &format!(r#"ulimit -n {limit} && exec "$0" "$@""#), PROGRAM]);
+        self.start_with(command, line)
     }
 
     /// Starts a command that has been prepared, with further arguments.

@@ -7,17 +7,17 @@ use proofmark_impl::drive::{Connection, Hello, Peer, Tls};
 use proofmark_impl::kv::{Call, Client, Outcome, Protocol};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 
-struct Authority(CertifiedIssuer<'static, KeyPair>);
+pub(crate) struct Authority(CertifiedIssuer<'static, KeyPair>);
 
 impl Authority {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let mut parameters = CertificateParams::default();
         parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         Self(CertifiedIssuer::self_signed(parameters, KeyPair::generate().unwrap()).unwrap())
     }
 
     /// Returns its own certificate, a new one, and the key of that.
-    fn issue(&self, name: &str) -> [String; 3] {
+    pub(crate) fn issue(&self, name: &str) -> [String; 3] {
         let key = KeyPair::generate().unwrap();
         let parameters = CertificateParams::new([name.to_owned(), "127.0.0.1".to_owned()]).unwrap();
         [self.0.pem(), parameters.signed_by(&key, &self.0).unwrap().pem(), key.serialize_pem()]
@@ -34,7 +34,7 @@ impl Authority {
     }
 }
 
-fn tls([authority, certificate, key]: &[String; 3]) -> Tls {
+pub(crate) fn tls([authority, certificate, key]: &[String; 3]) -> Tls {
     Tls::from_pem(authority.as_bytes(), certificate.as_bytes(), key.as_bytes()).unwrap()
 }
 

@@ -14,7 +14,7 @@ fn frame(body: &[u8]) -> Vec<u8> {
     [&(body.len() as u32).to_be_bytes(), body].concat()
 }
 
-fn hello(protocol: Protocol, cluster: Option<ClusterId>, peer: Option<Peer>) -> Vec<u8> {
+pub(crate) fn hello(protocol: Protocol, cluster: Option<ClusterId>, peer: Option<Peer>) -> Vec<u8> {
     let hello = Hello::new(cluster, peer);
     let hello = if hello.peer.is_some() { hello.with_protocol(protocol.name()) } else { hello };
     frame(&postcard::to_allocvec(&hello).unwrap())
