@@ -2,6 +2,10 @@
 
 use std::process::ExitCode;
 
+// Not in the library: a program can have only one allocator, and those that use the library choose their own.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     #[cfg(unix)]
     if let Some(code) = proofmark_mapping_kv::run_if_child() {

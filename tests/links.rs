@@ -1,5 +1,6 @@
 //! The links of every system: sound code conforms, each mutant is detected, and recorded traces get the right verdict.
 
+mod allocator;
 mod verified;
 
 use proofmark::registry;

@@ -2,6 +2,7 @@
 //! both engines, with symmetry reduction and on any number of threads. Models have their recorded counts in the one run
 //! of `verify` that `readme.rs` reads.
 
+mod allocator;
 mod verified;
 
 use proofmark::registry;

@@ -26,6 +26,10 @@ pub struct Predicate {
     names: Box<Expression>,
 }
 
+// The environment holds boxed functions, but is never changed, so a panic cannot leave it inconsistent.
+impl std::panic::UnwindSafe for Predicate {}
+impl std::panic::RefUnwindSafe for Predicate {}
+
 impl Predicate {
     /// Compiles an expression.
     ///

@@ -20,6 +20,8 @@ pub struct Claim {
 }
 
 /// A model that can be checked, with its type erased.
+///
+/// An implementation provides [`check`](Self::check) and [`model`](Self::model), from which all other methods follow.
 pub trait Subject: Send + Sync {
     /// Explores the model: see [`check::check`].
     ///
@@ -28,7 +30,12 @@ pub trait Subject: Send + Sync {
     fn check(&self, selected: &dyn Fn(&str) -> bool, options: &Options, watch: &dyn Watch) -> Result<Outcome, String>;
 
     /// Returns the model for everything that need not be as fast as the search.
-    fn model(&self) -> AnyModel;
+    ///
+    /// # Panics
+    /// If it is not implemented. A subject without it must implement each other method that is called.
+    fn model(&self) -> AnyModel {
+        panic!("`{}` must implement `Subject::model` for this operation", std::any::type_name::<Self>())
+    }
 
     /// Explores the model with all settings: see [`check::check_with`].
     ///
@@ -58,6 +65,44 @@ pub trait Subject: Send + Sync {
         watch: &dyn Watch,
     ) -> Result<Part, String> {
         large::search(&Arc::new(self.model()), selected, options, network, watch)
+    }
+
+    /// Returns the properties of the model, including freedom from deadlock if it requires that.
+    fn claims(&self) -> Vec<Claim> {
+        Erased(self.model()).claims()
+    }
+
+    /// Returns the source file that states the properties, if the model names it.
+    fn file(&self) -> Option<&'static str> {
+        self.model().file()
+    }
+
+    /// Returns whether the model has a symmetry.
+    fn has_symmetry(&self) -> bool {
+        Erased(self.model()).has_symmetry()
+    }
+
+    /// Replays a stored counterexample: see [`replay`].
+    fn replay(&self, saved: &Saved) -> Replay {
+        Erased(self.model()).replay(saved)
+    }
+
+    /// Repeats the actions of a stored counterexample, whatever states they lead to now, and judges the result.
+    fn rerun(&self, saved: &Saved) -> Replay {
+        Erased(self.model()).rerun(saved)
+    }
+
+    /// Replays a script, with the bug that it names if `planted`: see [`replay::run`].
+    ///
+    /// # Errors
+    /// The first line that is not as it says.
+    fn play(&self, script: &Script, planted: bool, selected: &dyn Fn(&str) -> bool) -> Result<Played, Missed> {
+        Erased(self.model()).play(script, planted, selected)
+    }
+
+    /// Returns the model's states, to be explored on demand.
+    fn walk(&self) -> Box<dyn Walk> {
+        Erased(self.model()).walk()
     }
 }
 
@@ -90,51 +135,37 @@ impl<D: Describe> Subject for Arc<D> {
     }
 }
 
-// Not provided methods of the trait, which would be compiled again for each model.
-impl dyn Subject {
-    /// Properties of the model, including freedom from deadlock if it requires that.
-    pub fn claims(&self) -> Vec<Claim> {
-        let model = self.model();
-        let stated = model.claims().into_iter().map(|claim| Claim {
+/// The work of the provided methods of [`Subject`]. In the trait it would be compiled again for each model.
+struct Erased(AnyModel);
+
+impl Erased {
+    fn claims(&self) -> Vec<Claim> {
+        let stated = self.0.claims().into_iter().map(|claim| Claim {
             name: claim.name,
             kind: claim.formula.kind(),
             needs_graph: claim.formula.needs_graph(),
         });
         let deadlock = Claim { name: "deadlock", kind: "deadlock", needs_graph: false };
-        stated.chain(model.forbids_deadlock().then_some(deadlock)).collect()
+        stated.chain(self.0.forbids_deadlock().then_some(deadlock)).collect()
     }
 
-    /// The source file that states the properties, where the model names it.
-    pub fn file(&self) -> Option<&'static str> {
-        self.model().file()
+    fn has_symmetry(&self) -> bool {
+        self.0.init_states().first().is_some_and(|state| self.0.canonical(state).is_some())
     }
 
-    /// Returns whether the model has a symmetry.
-    pub fn has_symmetry(&self) -> bool {
-        let model = self.model();
-        model.init_states().first().is_some_and(|state| model.canonical(state).is_some())
+    fn replay(&self, saved: &Saved) -> Replay {
+        replay::replay(&self.0, saved)
     }
 
-    /// Replays a stored counterexample: see [`replay`].
-    pub fn replay(&self, saved: &Saved) -> Replay {
-        replay::replay(&self.model(), saved)
+    fn rerun(&self, saved: &Saved) -> Replay {
+        replay::rerun(&self.0, saved)
     }
 
-    /// Repeats the actions of a stored counterexample, whatever states they lead to now, and judges the result.
-    pub fn rerun(&self, saved: &Saved) -> Replay {
-        replay::rerun(&self.model(), saved)
+    fn play(&self, script: &Script, planted: bool, selected: &dyn Fn(&str) -> bool) -> Result<Played, Missed> {
+        replay::play(&self.0, script, planted, selected)
     }
 
-    /// Replays a script, with the bug that it names if `planted`: see [`replay::run`].
-    ///
-    /// # Errors
-    /// The first line that is not as it says.
-    pub fn play(&self, script: &Script, planted: bool, selected: &dyn Fn(&str) -> bool) -> Result<Played, Missed> {
-        replay::play(&self.model(), script, planted, selected)
-    }
-
-    /// Returns the model's states, to be explored on demand.
-    pub fn walk(&self) -> Box<dyn Walk> {
-        Box::new(Space::of(Arc::new(self.model())))
+    fn walk(self) -> Box<dyn Walk> {
+        Box::new(Space::of(Arc::new(self.0)))
     }
 }

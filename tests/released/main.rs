@@ -7,6 +7,7 @@ mod json;
 mod program;
 #[path = "../project/mod.rs"]
 mod project;
+mod restored;
 
 use command_line::CommandLine;
 use program::{path_of, run_json};

@@ -110,7 +110,7 @@ impl Raft {
     /// The least election timeout is over at a server: it no longer promises anything to a leader.
     pub(super) fn expire(&self, s: &mut State, i: usize) -> Result<(), Guard> {
         let is_over = !self.leases || self.all().all(|leader| !Self::has_lease_from(s, leader, i));
-        self.require(is_over, Guard::LeaseOver)?;
+        self.require(is_over || self.bug == Some(Bug::ClocksDrift), Guard::LeaseOver)?;
         s.fresh = s.fresh.without(i);
         Ok(())
     }
