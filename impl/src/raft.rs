@@ -205,7 +205,8 @@ pub enum Record<C> {
         /// The entries.
         entries: Batch<Entry<C>>,
     },
-    /// A snapshot. It replaces the entries up to its index, and all others unless they follow its last entry.
+    /// A snapshot. It replaces the entries up to its index, and all others unless they follow its last entry. It is
+    /// ignored after one with a greater index: a checkpoint can be ahead of the snapshots that the server writes later.
     Snapshot {
         /// The index of the last entry that it replaces.
         index: u64,

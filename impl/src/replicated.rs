@@ -30,6 +30,12 @@ pub type Batch<T> = smallvec::SmallVec<[T; 1]>;
 
 /// A node of a replicated log: it appends commands to a log that is the same on all nodes.
 pub trait ReplicatedLog<C: Part>: Core<Request = Request<C>, Reply = Reply<C>> {
+    /// Returns the node's identifier, so that a [`Server`] can refuse to run under another one. By default it is
+    /// unknown.
+    fn node_id(&self) -> Option<NodeId> {
+        None
+    }
+
     /// Returns whether the node leads, as far as it knows.
     fn leads(&self) -> bool;
 
@@ -37,7 +43,11 @@ pub trait ReplicatedLog<C: Part>: Core<Request = Request<C>, Reply = Reply<C>> {
     fn status(&self) -> Status;
 
     /// Returns records that can replace all that the node has written so far. `snapshot` is the state of the
-    /// application after the entry at `index`, the last one that the node has reported.
+    /// application after the entry at `index`, the last one that the node has reported. Later records may be appended
+    /// to them, also those of a [`Request::Compact`] with a smaller index.
+    ///
+    /// # Panics
+    /// Raft and Multi-Paxos panic if that entry is not committed, or is before their snapshot.
     fn checkpoint(&self, index: u64, snapshot: Bytes) -> Vec<Self::Record>;
 
     /// Stops waiting for the leader, and starts an election after `wait` unless it hears from one. A wrong report is

@@ -54,4 +54,6 @@ pub enum Bug {
     KeepsBallotAfterStop,
     /// Learners count for the accept quorum.
     LearnersCount,
+    /// A checkpoint has the votes, but not the promise.
+    CheckpointDropsPromise,
 }

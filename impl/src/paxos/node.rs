@@ -148,6 +148,10 @@ impl<C: Part> Paxos<C> {
 }
 
 impl<C: Part> ReplicatedLog<C> for Paxos<C> {
+    fn node_id(&self) -> Option<NodeId> {
+        Some(self.config.id)
+    }
+
     fn leads(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }
@@ -169,7 +173,11 @@ impl<C: Part> ReplicatedLog<C> for Paxos<C> {
     }
 
     fn checkpoint(&self, index: u64, snapshot: Bytes) -> Vec<Record<C>> {
-        self.log.records(self.log.snapshot_at(index, snapshot))
+        let mut records = self.log.records(self.log.snapshot_at(index, snapshot));
+        if self.config.planted.is(Bug::CheckpointDropsPromise) {
+            records.retain(|record| !matches!(record, Record::Promised { .. }));
+        }
+        records
     }
 
     fn leader_failed(&mut self, now: Time, wait: Wait) -> Effects<Self> {

@@ -127,4 +127,6 @@ pub enum Bug {
     SnapshotDropsJoint,
     /// A server keeps its first election timeout, a multiple of a coarse tick.
     FixedElectionTimeout,
+    /// A server restarts with the state of its last snapshot record, although an earlier record has a greater index.
+    OlderSnapshotRestored,
 }

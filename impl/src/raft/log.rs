@@ -141,10 +141,10 @@ impl<C: Clone + Serialize> Log<C> {
     }
 
     /// Takes a snapshot up to the entry at `index` of that term, with the members there. Entries after it stay if the
-    /// log has that entry.
-    pub(super) fn begin_after(&mut self, index: u64, term: u64, members: IndexedMembership) {
+    /// log has that entry. Returns false, and changes nothing, if the log begins after a later snapshot.
+    pub(super) fn begin_after(&mut self, index: u64, term: u64, members: IndexedMembership) -> bool {
         if index < self.start {
-            return;
+            return false;
         }
         let has_entry = index <= self.last() && self.term(index) == term;
         let replaced = if has_entry { (index - self.start) as usize } else { self.entries.len() };
@@ -155,5 +155,6 @@ impl<C: Clone + Serialize> Log<C> {
         let last = self.last();
         self.memberships.retain(|(at, _)| (index + 1..=last).contains(at));
         self.memberships.insert(0, members);
+        true
     }
 }

@@ -73,8 +73,10 @@ impl<C: Part> Core for Raft<C> {
                 Record::Vote { term: written, voted_for: vote } => (term, voted_for) = (*written, *vote),
                 Record::Entries { previous, entries } => log.replace(*previous, entries),
                 Record::Snapshot { index, term, members, snapshot: saved } => {
-                    log.begin_after(*index, *term, IndexedMembership::clone(members));
-                    snapshot.clone_from(saved);
+                    let is_latest = log.begin_after(*index, *term, IndexedMembership::clone(members));
+                    if is_latest || config.planted.is(Bug::OlderSnapshotRestored) {
+                        snapshot.clone_from(saved);
+                    }
                 }
             }
         }
@@ -140,7 +142,7 @@ impl<C: Part> Core for Raft<C> {
         }
     }
 
-    /// The last vote, the last snapshot and the log after it are enough.
+    /// The last vote, the snapshot with the greatest index and the log after it are enough.
     fn compact(records: &mut Vec<Record<C>>) {
         let (mut vote, mut log, mut snapshot) = (None, Log::new(Membership::default()), None);
         for record in records.drain(..) {
@@ -148,8 +150,9 @@ impl<C: Part> Core for Raft<C> {
                 Record::Vote { .. } => vote = Some(record),
                 Record::Entries { previous, entries } => log.replace(previous, &entries),
                 Record::Snapshot { index, term, ref members, .. } => {
-                    log.begin_after(index, term, IndexedMembership::clone(members));
-                    snapshot = Some(record);
+                    if log.begin_after(index, term, IndexedMembership::clone(members)) {
+                        snapshot = Some(record);
+                    }
                 }
             }
         }
@@ -239,6 +242,10 @@ impl Role {
 }
 
 impl<C: Part> ReplicatedLog<C> for Raft<C> {
+    fn node_id(&self) -> Option<NodeId> {
+        Some(self.config.id)
+    }
+
     fn leads(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }
@@ -259,6 +266,7 @@ impl<C: Part> ReplicatedLog<C> for Raft<C> {
     }
 
     fn checkpoint(&self, index: u64, snapshot: Bytes) -> Vec<Record<C>> {
+        assert!((self.log.start()..=self.commit).contains(&index), "entry {index} is compacted or not committed");
         let mut records = vec![Record::Vote { term: self.term, voted_for: self.voted_for }];
         if index > 0 {
             let members = Box::new(self.log.membership_at(index).clone());

@@ -34,12 +34,12 @@ pub struct Server<L, S: StateMachine> {
 /// The configuration of a server.
 #[derive(Clone, Debug)]
 pub struct Config<L> {
-    /// The node.
+    /// The node. [`Core::recover`] refuses a log that is configured for another one.
     pub id: NodeId,
     /// The configuration of its log.
     pub log: L,
-    /// The number of entries after which the log is given a new snapshot of the state machine. With a driver that calls
-    /// [`Service::checkpoint`], set it to `u64::MAX`.
+    /// The number of entries after which the log is given a new snapshot of the state machine. Any number is safe
+    /// together with [`Service::checkpoint`]. Checkpoints compact the log too, so `u64::MAX` then saves work.
     pub snapshot_every: u64,
 }
 
@@ -110,8 +110,14 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Core for Server
     type Reply = Response<S::Output>;
     type Timer = L::Timer;
 
+    /// # Panics
+    /// If the configuration of the log is invalid, or is that of another node.
     fn recover(config: &Self::Config, records: &[Self::Record]) -> (Self, Effects<Self>) {
         let (log, effects) = L::recover(&config.log, records);
+        // Two servers with one identifier would answer their clients with the results of each other's operations.
+        if let Some(other) = log.node_id().filter(|id| *id != config.id) {
+            panic!("invalid server configuration: `id` is {}, but `log` is for node {other}; use the same", config.id);
+        }
         let mut server = Self {
             id: config.id,
             snapshot_every: config.snapshot_every,

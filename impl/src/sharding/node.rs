@@ -94,7 +94,8 @@ impl<L: ReplicatedLog<Proposal<Publish>>, S: StateMachine + Default> Core for No
     type Timer = NodePart<L::Timer, super::ArcId, ()>;
 
     /// # Panics
-    /// If [`Settings::validate`](super::Settings::validate) fails, or the configuration of the log is invalid.
+    /// If [`Settings::validate`](super::Settings::validate) fails, or the configuration of the log is invalid or is
+    /// that of another node than the shard.
     fn recover(config: &Self::Config, records: &[Self::Record]) -> (Self, Effects<Self>) {
         if let Err(error) = config.shard.settings.validate() {
             panic!("{error}");
