@@ -18,11 +18,14 @@ mod dice;
 mod disk;
 mod faults;
 mod network;
+mod recovery;
 mod schedule;
 
 pub use dice::Dice;
 pub use faults::{Fault, Faults, Fired, Spell};
 pub use network::Network;
+pub(crate) use recovery::RecoveryCheck;
+pub use recovery::{Checkpoint, SAME_RECOVERY, compare_recoveries};
 
 use crate::cluster::{Cluster, Envelope, Event, Member, System};
 use proofmark_check::saved::hex;

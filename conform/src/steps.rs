@@ -37,6 +37,7 @@ pub use trace::Recorder;
 
 use crate::cluster::Envelope;
 use crate::links::CodeMutant;
+use crate::sim::Checkpoint;
 use proofmark_core::{Core, NodeId, Time};
 use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Model, Temporal, Value};
 
@@ -151,6 +152,14 @@ pub trait Protocol: Clone + Send + Sync + 'static {
     ) -> Option<Self> {
         let _ = (now, before, event, after, sent);
         Some(self.clone())
+    }
+
+    /// Returns the checkpoint of a node whose records are all durable, if the code has checkpoints. L2 requires that
+    /// recovery from it, with the records that follow, equals recovery from the full log. It requires the same of
+    /// [`Core::compact`], also without this method.
+    fn checkpoint_of(&self, node: &Self::Core) -> Option<Checkpoint<Self::Core>> {
+        let _ = node;
+        None
     }
 
     /// Judges a simulated run by what clients and applications see (L5).

@@ -4,14 +4,14 @@ use super::beside::beside;
 use super::shrink::Sought;
 use super::tally::{Judged, Seeds};
 use super::{
-    AT_REST, EXPLAINED, Fault, Link, Linked, Observer, Seen, Wrong, drive, judge_history, judge_trace, observe,
-    planted, shrink,
+    AT_REST, CodeMutant, EXPLAINED, Fault, Link, Linked, Observer, Seen, Wrong, drive, judge_history, judge_trace,
+    observe, planted, shrink,
 };
 use crate::beside::Beside;
 use crate::cluster::{Cluster, Event};
 use crate::mapping::Mapping;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use crate::sim::{self, Faults, Fired};
+use crate::sim::{self, Faults, Fired, Happening, RecoveryCheck, SAME_RECOVERY};
 use crate::trace::{self, Header, LineOf, TraceOf, Validated};
 use proofmark_check::saved::Saved;
 use proofmark_check::{self as check, Options, PropertyOutcome, Watch};
@@ -44,6 +44,14 @@ impl Plan<'_> {
     /// Returns whether every fault must fire and every action occur. One run, or code with a bug, need not show all.
     pub(crate) fn expects_coverage(&self) -> bool {
         self.seeds.end - self.seeds.start > 1 && self.mutant.is_none() && self.guard.is_none()
+    }
+
+    /// Returns whether runs that these links judge compare recoveries. A planted bug that omits a record also makes a
+    /// checkpoint differ from the log. So that it keeps its own evidence, only mutants that name this one are checked.
+    pub(crate) fn checks_recovery<B>(&self, links: &[Link], mutants: &[CodeMutant<B>]) -> bool {
+        let names_it = |mutant: &CodeMutant<B>| mutant.expected.contains(&(Link::L2, SAME_RECOVERY));
+        let planted = mutants.iter().find(|mutant| Some(mutant.name) == self.mutant);
+        links.contains(&Link::L2) && self.guard.is_none() && planted.is_none_or(names_it)
     }
 }
 
@@ -164,6 +172,11 @@ pub(super) fn build<S: Linked>(changes: &[(&'static str, Value)], plan: &Plan<'_
 
 /// The run of a seed.
 pub(super) fn run<S: Linked>(built: Built<S>, seed: u64) -> Run<S> {
+    watch_run(built, seed, &mut |_| ())
+}
+
+/// Returns the run of a seed, and shows each of its events to `see`.
+fn watch_run<S: Linked>(built: Built<S>, seed: u64, see: &mut dyn FnMut(&Happening<'_, S::Core>)) -> Run<S> {
     let start = built.cluster.init_states().swap_remove(0);
     let mut observer = Observer::<S>::new(&built.mapping, &start);
     let mut events = Vec::new();
@@ -171,6 +184,7 @@ pub(super) fn run<S: Linked>(built: Built<S>, seed: u64) -> Run<S> {
     let summary = sim::simulate(&built.cluster, &options(seed, requests), &mut |happening| {
         observer.see(happening.event, happening.node, happening.after, happening.sent, happening.replies);
         events.push(happening.event.clone());
+        see(happening);
         ControlFlow::Continue(())
     });
     let watched = observer.seen;
@@ -373,7 +387,14 @@ fn read<S: Linked>(shown: &str, text: &str) -> Result<(S, TraceOf<S::Mapping>), 
 }
 
 fn judged<S: Linked>(plan: &Plan<'_>, seed: u64, links: &[Link]) -> Result<Judged, InputError> {
-    let run = run(build::<S>(&S::simulated(seed), plan)?, seed);
+    let built = build::<S>(&S::simulated(seed), plan)?;
+    let configs = built.cluster.configs.clone();
+    let mut recovery = plan.checks_recovery(links, S::MUTANTS).then(|| RecoveryCheck::<S::Core>::new(&configs, seed));
+    let run = watch_run(built, seed, &mut |Happening { event, node, after, .. }| {
+        if let Some(recovery) = &mut recovery {
+            recovery.see(*node, &after.disk[recovery.records(*node)..], || None, || event.in_words());
+        }
+    });
     let (faults, validated) = run.judge(links);
     let steps = run.events.len() as u64;
     let mut judged = Judged { runs: 1, steps, validated, fired: run.fired, ..Judged::default() };
@@ -381,6 +402,7 @@ fn judged<S: Linked>(plan: &Plan<'_>, seed: u64, links: &[Link]) -> Result<Judge
         judged.incomplete.extend(links);
     }
     add_faults(&mut judged, faults);
+    judged.add_recovery(recovery);
     Ok(judged)
 }
 

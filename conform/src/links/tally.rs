@@ -3,10 +3,11 @@
 use super::{Link, Linkage, Plan, judge_seeds};
 use crate::history::Drawing;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use crate::sim::{Fault, Fired};
+use crate::sim::{Fault, Fired, RecoveryCheck, SAME_RECOVERY};
 use crate::trace::Validated;
 use proofmark_check::Watch;
 use proofmark_check::saved::Saved;
+use proofmark_core::Core;
 use proofmark_input::names::InputError;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -110,7 +111,10 @@ impl Seeds<'_> {
             None => ConformVerdict::Ok,
         };
         let kept = match found.divergence.as_mut() {
-            Some(divergence) if plan.shrink => self.shorten(link, divergence)?,
+            // Checkpoints are no events of a cluster, so only the seed reproduces them.
+            Some(divergence) if plan.shrink && divergence.evidence != SAME_RECOVERY => {
+                self.shorten(link, divergence)?
+            }
             _ => None,
         };
         Ok((found, kept))
@@ -138,6 +142,13 @@ impl Judged {
             left_out.insert("the model has no room for numbers this large", self.undecided);
         }
         left_out
+    }
+
+    /// Adds the result of a run's check of recovery to L2. A step that the model does not have takes precedence.
+    pub(crate) fn add_recovery<C: Core>(&mut self, check: Option<RecoveryCheck<'_, C>>) {
+        if let Some(divergence) = check.and_then(RecoveryCheck::finish) {
+            self.divergences.entry(Link::L2).or_insert(divergence);
+        }
     }
 
     fn has_diverged(&self, link: Link) -> bool {

@@ -52,6 +52,7 @@ impl<P: Protocol> Code<P> {
         let config = self.scenario.configs.get(event.node().index())?;
         // The clock stands still, or no two states would be equal.
         let mut step = node.step(config, event, self.scenario.syncs_later, Time::default())?;
+        step.synced = Vec::new();
         step.after = self.nodes.share(step.after);
         let sent = sent(event.node(), &step.outputs).map(|message| self.messages.share(Shared::new(message))).collect();
         Some(Known { step: Arc::new(step), sent })

@@ -1,5 +1,6 @@
 //! A protocol's code as the simulator runs it.
 
+use super::node::Writer;
 use super::{Event, Node, Protocol};
 use crate::cluster::{Cluster, Envelope, Possible, System};
 use crate::links::CodeMutant;
@@ -51,7 +52,7 @@ impl<C: Core> Core for Framed<C> {
     fn recover((id, config, syncs_later): &Self::Config, frames: &[Vec<C::Record>]) -> (Self, Effects<Self>) {
         let node = Node::down(frames.last().cloned().unwrap_or_default());
         let mut server = Self { id: *id, node, syncs_later: *syncs_later, is_syncing: false, syncs: 0 };
-        let effects = server.change(|node| node.restart(config, *id, *syncs_later, Time::default()));
+        let effects = server.change(|node| node.restart(config, *id, &mut Writer::new(*syncs_later), Time::default()));
         (server, effects)
     }
 
@@ -66,7 +67,7 @@ impl<C: Core> Core for Framed<C> {
                 Event::Sync(id)
             }
         };
-        self.change(|node| node.happen(&event, syncs_later, now))
+        self.change(|node| node.happen(&event, &mut Writer::new(syncs_later), now))
     }
 }
 

@@ -82,7 +82,9 @@ impl<P: Protocol> Links for StepLinks<P> {
             system: P::NAME,
             kinds: cluster::<P>(plan, plan.seeds.start)?.judge().kinds().collect(),
             faults: sim::Fault::of::<P::Core>().collect(),
-            judge: &|seed, links| Ok(judge(&cluster::<P>(plan, seed)?, seed, links)),
+            judge: &|seed, links| {
+                Ok(judge(&cluster::<P>(plan, seed)?, seed, links, plan.checks_recovery(links, P::MUTANTS)))
+            },
             shrink: &|seed, link, _| if link == Link::L2 { keep::<P>(plan, seed) } else { Ok(None) },
         };
         seeds.judge(plan, links, watch)

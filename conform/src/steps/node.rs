@@ -32,6 +32,22 @@ pub(super) struct Step<C: Core> {
     pub(super) after: SharedNode<C>,
     /// The messages to other nodes, the answers to clients, and the changes of timers.
     pub(super) outputs: Vec<Output<C>>,
+    /// The records that became durable, before compaction. Searches do not keep them.
+    pub(super) synced: Vec<C::Record>,
+}
+
+/// The writes of one step.
+pub(super) struct Writer<C: Core> {
+    /// Whether records stay unsynced until [`Event::Sync`].
+    syncs_later: bool,
+    /// The records that became durable.
+    synced: Vec<C::Record>,
+}
+
+impl<C: Core> Writer<C> {
+    pub(super) fn new(syncs_later: bool) -> Self {
+        Self { syncs_later, synced: Vec::new() }
+    }
 }
 
 impl<C: Core> Node<C> {
@@ -94,16 +110,22 @@ impl<C: Core> Node<C> {
     /// Returns what the node does with an event, `None` if the event cannot happen. If `syncs_later`, what it writes
     /// stays unsynced until [`Event::Sync`].
     pub(super) fn step(&self, config: &C::Config, event: &Event<C>, syncs_later: bool, now: Time) -> Option<Step<C>> {
-        let mut after = self.clone();
-        let outputs = after.take(config, event, syncs_later, now)?;
+        let (mut after, mut writer) = (self.clone(), Writer::new(syncs_later));
+        let outputs = after.take(config, event, &mut writer, now)?;
         after.held_back = after.unsent(event.node()).len();
-        Some(Step { now, after: Shared::new(after), outputs })
+        Some(Step { now, after: Shared::new(after), outputs, synced: writer.synced })
     }
 
-    fn take(&mut self, config: &C::Config, event: &Event<C>, syncs_later: bool, now: Time) -> Option<Vec<Output<C>>> {
+    fn take(
+        &mut self,
+        config: &C::Config,
+        event: &Event<C>,
+        writer: &mut Writer<C>,
+        now: Time,
+    ) -> Option<Vec<Output<C>>> {
         match event {
-            Event::Restart(node) => self.restart(config, *node, syncs_later, now),
-            event => self.happen(event, syncs_later, now),
+            Event::Restart(node) => self.restart(config, *node, writer, now),
+            event => self.happen(event, writer, now),
         }
     }
 
@@ -112,18 +134,18 @@ impl<C: Core> Node<C> {
         &mut self,
         config: &C::Config,
         node: NodeId,
-        syncs_later: bool,
+        writer: &mut Writer<C>,
         now: Time,
     ) -> Option<Vec<Output<C>>> {
         self.core.is_none().then_some(())?;
         let (core, effects) = C::recover(config, &self.disk);
         self.core = Some(core);
-        let outputs = self.write(effects, syncs_later);
-        Some(self.carry_out(node, outputs, syncs_later, now))
+        let outputs = self.write(effects, writer);
+        Some(self.carry_out(node, outputs, writer, now))
     }
 
     /// Takes any event but a restart.
-    pub(super) fn happen(&mut self, event: &Event<C>, syncs_later: bool, now: Time) -> Option<Vec<Output<C>>> {
+    pub(super) fn happen(&mut self, event: &Event<C>, writer: &mut Writer<C>, now: Time) -> Option<Vec<Output<C>>> {
         let input = match event {
             Event::Receive(message) => Input::Receive { from: message.from, message: message.message.clone() },
             Event::Request(_, request) => Input::Request(request.clone()),
@@ -131,8 +153,8 @@ impl<C: Core> Node<C> {
             Event::Sync(node) => {
                 self.is_unsynced().then_some(())?;
                 let effects = std::mem::take(&mut self.unsynced);
-                let outputs = self.release(effects);
-                return Some(self.carry_out(*node, outputs, syncs_later, now));
+                let outputs = self.release(effects, writer);
+                return Some(self.carry_out(*node, outputs, writer, now));
             }
             Event::Crash(_) => {
                 self.core.take()?;
@@ -143,18 +165,18 @@ impl<C: Core> Node<C> {
             Event::Restart(_) | Event::Lose(_) => return None,
         };
         let effects = self.core.as_mut()?.step(now, input);
-        let outputs = self.write(effects, syncs_later);
-        Some(self.carry_out(event.node(), outputs, syncs_later, now))
+        let outputs = self.write(effects, writer);
+        Some(self.carry_out(event.node(), outputs, writer, now))
     }
 
     /// Writes the records of a step, and returns the outputs that need not wait for them any more.
-    fn write(&mut self, mut effects: Effects<C>, syncs_later: bool) -> Vec<Output<C>> {
-        if !syncs_later {
-            return self.release(effects);
+    fn write(&mut self, mut effects: Effects<C>, writer: &mut Writer<C>) -> Vec<Output<C>> {
+        if !writer.syncs_later {
+            return self.release(effects, writer);
         }
         let mut outputs = effects.take_early();
         if effects.writes() == 0 && !self.is_unsynced() {
-            outputs.extend(self.release(effects));
+            outputs.extend(self.release(effects, writer));
         } else {
             self.unsynced = std::mem::take(&mut self.unsynced).then(effects);
         }
@@ -162,7 +184,7 @@ impl<C: Core> Node<C> {
     }
 
     /// Makes the records of some effects durable, and returns the outputs that follow.
-    fn release(&mut self, effects: Effects<C>) -> Vec<Output<C>> {
+    fn release(&mut self, effects: Effects<C>, writer: &mut Writer<C>) -> Vec<Output<C>> {
         let has_writes = effects.writes() > 0;
         let mut written = MemoryLog::new();
         let outputs = effects.release(&mut written).unwrap_or_default();
@@ -170,12 +192,19 @@ impl<C: Core> Node<C> {
             let disk = Arc::make_mut(&mut self.disk);
             disk.extend_from_slice(written.durable());
             C::compact(disk);
+            writer.synced.extend_from_slice(written.durable());
         }
         outputs
     }
 
     /// Sets the timers, and gives the node its messages to itself at once. Returns all other outputs.
-    fn carry_out(&mut self, node: NodeId, outputs: Vec<Output<C>>, syncs_later: bool, now: Time) -> Vec<Output<C>> {
+    fn carry_out(
+        &mut self,
+        node: NodeId,
+        outputs: Vec<Output<C>>,
+        writer: &mut Writer<C>,
+        now: Time,
+    ) -> Vec<Output<C>> {
         let mut outputs = VecDeque::from(outputs);
         let mut leaving = Vec::new();
         while let Some(output) = outputs.pop_front() {
@@ -183,7 +212,7 @@ impl<C: Core> Node<C> {
                 Output::Send { to, message } if to == node => {
                     if let Some(core) = &mut self.core {
                         let effects = core.step(now, Input::Receive { from: node, message });
-                        outputs.extend(self.write(effects, syncs_later));
+                        outputs.extend(self.write(effects, writer));
                     }
                 }
                 Output::Send { .. } | Output::Reply(_) => leaving.push(output),

@@ -8,7 +8,7 @@ use super::{Cluster, Event, ModelAction, Node, Protocol, REFINES};
 use crate::cluster::{Cluster as SimulatedCluster, Envelope, Event as Happened};
 use crate::links::{Judged, Link, options};
 use crate::outcome::FoundDivergence;
-use crate::sim::{self, Summary};
+use crate::sim::{self, RecoveryCheck, Summary};
 use proofmark_core::{Core, Output, Time};
 use proofmark_vocabulary::Divergence;
 use std::ops::ControlFlow;
@@ -180,12 +180,21 @@ pub(super) fn run<P: Protocol>(
     (nodes.into_all(), summary)
 }
 
-/// Judges the run of a seed by some links.
-pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link]) -> Judged {
+/// Judges the run of a seed by some links. If `checks_recovery`, that includes a [`RecoveryCheck`].
+pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link], checks_recovery: bool) -> Judged {
     let (compares, watches_clients) = (links.contains(&Link::L2), links.contains(&Link::L5));
     let (mut found, mut steps) = (Judged { runs: 1, ..Judged::default() }, Vec::new());
     let mut idle: Vec<_> = cluster.scenario().configs.iter().map(|_| Idle(Vec::new())).collect();
+    let mut recovery = checks_recovery.then(|| RecoveryCheck::<P::Core>::new(&cluster.scenario().configs, seed));
     let (nodes, summary) = run(cluster, seed, &mut |(_, before, event, step)| {
+        if let Some(recovery) = &mut recovery {
+            let checkpoint =
+                || cluster.protocol().checkpoint_of(step.after.core().filter(|_| !step.after.is_unsynced())?);
+            recovery.see(event.node(), &step.synced, checkpoint, || event.in_words());
+            if let Event::Crash(node) = event {
+                recovery.crash(node);
+            }
+        }
         if compares {
             let verdict = idle[event.node().index()].decide(cluster.judge(), before, &event, step);
             found.step(cluster.judge(), &event, verdict.as_ref());
@@ -199,6 +208,7 @@ pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link]
         }
         ControlFlow::Continue(())
     });
+    found.add_recovery(recovery);
     let of_clients = if !watches_clients {
         Ok(())
     } else if summary.total() >= MOST_EVENTS {

@@ -92,11 +92,16 @@ impl Five {
         }
     }
 
-    /// Replaces a node's records by its checkpoint.
+    /// Replaces a node's records by its checkpoint. With the checkpoint's snapshot of the views, they must recover the
+    /// same node.
     fn checkpoint(&mut self, node: NodeId) {
         let (host, mut effects) = (&mut self.cluster.nodes[node.index()], Effects::none());
         if let Some(core) = &mut host.core {
-            host.disk = core.checkpoint(self.cluster.now, &mut effects);
+            let checkpoint = core.checkpoint(self.cluster.now, &mut effects);
+            let is_snapshot = |record: &&_| matches!(record, NodePart::Log(raft::Record::Snapshot { .. }));
+            host.disk.extend(checkpoint.iter().filter(is_snapshot).cloned());
+            assert_eq!(Node::recover(&host.config, &checkpoint).0, Node::recover(&host.config, &host.disk).0);
+            host.disk = checkpoint;
             self.cluster.carry_out(node, effects);
         }
     }

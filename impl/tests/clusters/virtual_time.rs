@@ -22,7 +22,7 @@ pub(crate) struct Cluster<C: Core> {
 }
 
 pub(crate) struct Host<C: Core> {
-    config: C::Config,
+    pub(crate) config: C::Config,
     pub(crate) core: Option<C>,
     pub(crate) disk: Vec<C::Record>,
     timers: BTreeMap<C::Timer, Time>,

@@ -22,7 +22,7 @@ pub(crate) struct Recording {
     pub(crate) fired: Fired,
     /// The disruptions for which the harness has no kind of fault.
     pub(crate) disruptions: Counts,
-    /// A lack of progress, or a node that has failed by itself.
+    /// A lack of progress, a wrong recovery, or a node that has failed by itself.
     pub(crate) failure: Option<FoundDivergence>,
 }
 

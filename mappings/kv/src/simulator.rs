@@ -1,7 +1,7 @@
 //! A cluster in simulated time. A seed determines the whole run.
 //!
 //! The harness supplies the network. Its scheduler is not used, because it has no clients that react to answers, and
-//! takes no checkpoints.
+//! its nodes never restart from checkpoints.
 
 mod clients;
 mod faults;

@@ -23,6 +23,7 @@ mod view;
 use clients::Clients;
 use proofmark_conform::cluster::Envelope;
 use proofmark_conform::links::CodeMutant;
+use proofmark_conform::sim::Checkpoint;
 use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario, State};
 use proofmark_core::{NodeId, Time};
 use proofmark_impl::Planted;
@@ -242,6 +243,10 @@ impl Protocol for Paxos {
 
     fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
         bounds::simulated(seed)
+    }
+
+    fn checkpoint_of(&self, server: &Server) -> Option<Checkpoint<Server>> {
+        Some(runs::checkpoint(server, self.clients.parts))
     }
 
     fn judge_run(&self, run: &Run<Server>) -> Result<(), (&'static str, String)> {

@@ -2,6 +2,7 @@
 
 use super::READS_WAIT;
 use proofmark_conform::links::{CodeMutant, Link};
+use proofmark_conform::sim::SAME_RECOVERY;
 use proofmark_conform::steps::{REFINES, TAKES_ALL};
 use proofmark_impl::paxos::Bug;
 use proofmark_mapping_replicated_log::{AGREE, READS_ALL, RECOVERS};
@@ -187,5 +188,12 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         bound: "members-learner",
         expected: &[EXPLORED, SIMULATED, STUCK],
         lesson: "only voters form quorums",
+    },
+    CodeMutant {
+        name: "checkpoint-drops-promise",
+        bug: Bug::CheckpointDropsPromise,
+        bound: "three-snapshots",
+        expected: &[(Link::L2, SAME_RECOVERY)],
+        lesson: "a checkpoint replaces all records, including the promise",
     },
 ];

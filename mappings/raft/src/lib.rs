@@ -25,6 +25,7 @@ use explained::Explained;
 use members::{First, Members};
 use proofmark_conform::cluster::Envelope;
 use proofmark_conform::links::CodeMutant;
+use proofmark_conform::sim::Checkpoint;
 use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario, State};
 use proofmark_core::{Core, NodeId, Time};
 use proofmark_impl::Planted;
@@ -383,6 +384,10 @@ impl Protocol for Raft {
         };
         let view = View::of(&self.members, reads, &step, self.cut_logs)?;
         Some(Self { view, ..self.clone() })
+    }
+
+    fn checkpoint_of(&self, server: &Server) -> Option<Checkpoint<Server>> {
+        Some(runs::checkpoint(server, self.snapshots.into()))
     }
 
     fn judge_run(&self, run: &Run<Server>) -> Result<(), (&'static str, String)> {

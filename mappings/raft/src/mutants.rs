@@ -2,6 +2,7 @@
 
 use crate::runs::{AGREE, IN_ORDER, READS_ALL, RECOVERS, RESTORES};
 use proofmark_conform::links::{CodeMutant, Link};
+use proofmark_conform::sim::SAME_RECOVERY;
 use proofmark_conform::steps::{REFINES, TAKES_ALL};
 use proofmark_impl::raft::Bug;
 
@@ -446,5 +447,12 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         bound: "ci",
         expected: &[(Link::L5, RECOVERS)],
         lesson: "servers that stand at the same time need new random timeouts, or they do so forever",
+    },
+    CodeMutant {
+        name: "older-snapshot-restored",
+        bug: Bug::OlderSnapshotRestored,
+        bound: "snapshots",
+        expected: &[(Link::L2, SAME_RECOVERY)],
+        lesson: "a snapshot that is written after a checkpoint can be older than that",
     },
 ];

@@ -1,6 +1,11 @@
 //! Client histories (L5) of any [`ReplicatedLog`]: what the applications on its servers see in a simulated run.
+//! Also the comparison of its checkpoints with its full log.
 
 #![forbid(unsafe_code)]
+
+mod checkpoints;
+
+pub use checkpoints::{Inspect, checkpoint, compare_disks};
 
 use proofmark_conform::steps::{CALM, Event, Run};
 use proofmark_core::NodeId;

@@ -29,6 +29,7 @@ mod view;
 use member::{Layout, Member, Message, Request};
 use proofmark_conform::cluster::Envelope;
 use proofmark_conform::links::CodeMutant;
+use proofmark_conform::sim::Checkpoint;
 use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario};
 use proofmark_core::{NodeId, Time};
 use proofmark_impl::Planted;
@@ -199,6 +200,10 @@ impl Protocol for Sharding {
 
     fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
         bounds::simulated(seed)
+    }
+
+    fn checkpoint_of(&self, member: &Member) -> Option<Checkpoint<Member>> {
+        member.checkpoint().map(Checkpoint::new)
     }
 
     fn judge_run(&self, run: &Run<Member>) -> Result<(), (&'static str, String)> {

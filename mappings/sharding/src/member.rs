@@ -163,6 +163,18 @@ impl Member {
         }
     }
 
+    /// Returns the records that `sharding::Node` puts into a checkpoint for this part. The directory has none.
+    pub(super) fn checkpoint(&self) -> Option<Vec<Record>> {
+        match &self.part {
+            Part::Shard(shard) => Some(shard.checkpoint().into_iter().map(Record::Shard).collect()),
+            Part::Router(router, made) => {
+                let made = made.iter().map(|&command| Record::Taken(Request::Client(command)));
+                Some(made.chain([Record::Start(router.last_ticket().start)]).collect())
+            }
+            Part::Directory(_) => None,
+        }
+    }
+
     /// Ends the search if a bug lets a list grow for ever.
     pub(super) fn has_no_long_list(&self) -> bool {
         let Part::Shard(shard) = &self.part else { return true };

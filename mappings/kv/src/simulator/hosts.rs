@@ -3,8 +3,9 @@
 use super::clients::ClientEvent;
 use super::lockers::LockerEvent;
 use super::world::{Bugs, Caller, Event, World};
+use crate::recording::violation;
 use crate::workload::{LIMITS, below};
-use proofmark_conform::sim::Fault;
+use proofmark_conform::sim::{Fault, SAME_RECOVERY};
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time, Wait};
 use proofmark_impl::drive::Observer;
 use proofmark_impl::kv::{Call, Config, Consensus, LogSettings, Node, Timer};
@@ -17,7 +18,10 @@ pub(super) struct Host<L: Consensus> {
     /// Whether it was replaced, and never starts again.
     pub(super) is_retired: bool,
     config: Config<L::Config>,
+    /// The last checkpoint, and the records after it.
     disk: Vec<L::Record>,
+    /// The disk as it would be without checkpoints.
+    full_log: Vec<L::Record>,
     process: Option<Box<Process<L>>>,
 }
 
@@ -67,7 +71,14 @@ impl<L: Consensus> Host<L> {
             L::configure(LogSettings { id, founders: founders.keys().copied().collect(), election, heartbeat, limits });
         let server = replicated::Config { id, log, snapshot_every: u64::MAX };
         let config = Config { server, founders, limits: LIMITS, planted, planted_in_locks };
-        Self { paused_until: Duration::ZERO, is_retired: false, config, disk: Vec::new(), process: None }
+        Self {
+            paused_until: Duration::ZERO,
+            is_retired: false,
+            config,
+            disk: Vec::new(),
+            full_log: Vec::new(),
+            process: None,
+        }
     }
 
     pub(super) fn node(&self) -> Option<&Node<L>> {
@@ -83,12 +94,22 @@ impl<L: Consensus> World<L> {
             return;
         }
         let (node, effects) = Node::recover(&host.config, &host.disk);
+        self.check_recovery(id);
         let recorder = self.new_recorder.map(|new| new(id, trace));
         let (timers, callers) = Default::default();
         let mut process = Process { id, node, started: self.now, recorder, effects, writing: None, timers, callers };
         process.record(|recorder| recorder.started(&process.node));
         process.flush(self);
         self.hosts[id.index()].process = Some(Box::new(process));
+    }
+
+    /// Fails the run unless a node would recover the same state from its disk as from its full log.
+    pub(super) fn check_recovery(&mut self, id: NodeId) {
+        let Host { config, disk, full_log, .. } = &self.hosts[id.index()];
+        if let Err(difference) = (self.compare_disks)(config, &config.server.log, full_log, disk) {
+            let observed = format!("node {id} at {:.6}: {difference}", self.now.as_secs_f64());
+            self.recording.failure.get_or_insert(violation(SAME_RECOVERY, observed));
+        }
     }
 
     /// Stops a node, and returns whether it was running. A write that is not synced survives whole or not at all.
@@ -101,6 +122,7 @@ impl<L: Consensus> World<L> {
         if let Some(write) = process.writing {
             self.recording.fired.count(Fault::TornWrite);
             if self.dice.per_mille(500) {
+                host.full_log.extend_from_slice(&write.records);
                 host.disk.extend(write.records);
             }
         }
@@ -146,7 +168,8 @@ impl<L: Consensus> Process<L> {
             HostEvent::Flush => {}
             HostEvent::Synced => {
                 let Some(write) = self.writing.take_if(|write| write.serial == serial) else { return };
-                let disk = &mut world.hosts[self.id.index()].disk;
+                let Host { disk, full_log, .. } = &mut world.hosts[self.id.index()];
+                full_log.extend_from_slice(&write.records);
                 // A driver may skip a checkpoint.
                 match write.checkpoint.filter(|_| world.dice.per_mille(750)) {
                     Some(checkpoint) => *disk = checkpoint,
@@ -225,5 +248,25 @@ impl<L: Consensus> Process<L> {
                 Output::Disarm(timer) => drop(self.timers.remove(&timer)),
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Load;
+    use proofmark_impl::kv::Entry;
+    use proofmark_impl::raft::{Raft, Record};
+
+    #[test]
+    fn a_node_that_starts_without_a_vote_of_its_full_log_fails_the_run() {
+        let mut world = World::<Raft<Entry>>::new(0, Load::Store, Bugs::default(), None);
+        world.hosts[1].full_log.push(Record::Vote { term: 0, voted_for: Some(NodeId(2)) });
+        let failure = world.run().failure.unwrap();
+        assert_eq!(failure.evidence, SAME_RECOVERY);
+        assert!(
+            failure.event.as_ref().unwrap().starts_with("node 1 at 0.000000: `server.log.voted_for` is"),
+            "{failure:?}"
+        );
     }
 }

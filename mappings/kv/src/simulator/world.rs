@@ -8,12 +8,14 @@ use crate::recording::Recording;
 use crate::{Load, locks, workload};
 use proofmark_conform::outcome::FoundDivergence;
 use proofmark_conform::sim::{Dice, Faults, Network};
-use proofmark_core::{NodeId, Wait};
+use proofmark_core::{Core, NodeId, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::drive::Observer;
-use proofmark_impl::kv::{Bug, Consensus, Node};
+use proofmark_impl::kv::{Bug, Config, Consensus, Entry, Node, Store};
 use proofmark_impl::locks::fence::Mark;
 use proofmark_impl::locks::service;
+use proofmark_impl::replicated::Sessions;
+use proofmark_mapping_replicated_log::{Inspect, compare_disks};
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
@@ -33,6 +35,7 @@ pub(super) struct World<L: Consensus> {
     pub(super) recording: Recording,
     pub(super) trace: (Sender<String>, Receiver<String>),
     pub(super) new_recorder: Option<NewRecorder<L>>,
+    pub(super) compare_disks: CompareDisks<L>,
     /// The future events, by their time and a serial number.
     queue: BTreeMap<(Duration, u64), Event<L>>,
     serial: u64,
@@ -40,6 +43,14 @@ pub(super) struct World<L: Consensus> {
 
 /// Makes an observer that sends the lines of a node's trace to a channel.
 pub(super) type NewRecorder<L> = fn(NodeId, Sender<String>) -> Box<dyn Observer<Node<L>>>;
+
+/// The function [`compare_disks`] for a node of the store.
+type CompareDisks<L> = fn(
+    &Config<<L as Core>::Config>,
+    &<L as Core>::Config,
+    &[<L as Core>::Record],
+    &[<L as Core>::Record],
+) -> Result<(), String>;
 
 #[derive(Clone)]
 pub(super) enum Event<L: Consensus> {
@@ -60,7 +71,10 @@ pub(super) enum Caller {
 pub(super) type Bugs = (Planted<Bug>, Planted<service::Bug>);
 
 impl<L: Consensus> World<L> {
-    pub(super) fn new(seed: u64, load: Load, planted: Bugs, new_recorder: Option<NewRecorder<L>>) -> Self {
+    pub(super) fn new(seed: u64, load: Load, planted: Bugs, new_recorder: Option<NewRecorder<L>>) -> Self
+    where
+        L: Inspect<Entry>,
+    {
         let mut dice = Dice::of(seed, "world");
         let spare = NodeId(workload::pick(&mut dice, &[3, 3, 3, 5]));
         let mut addresses: BTreeMap<_, _> = (0..=spare.0).map(|id| (NodeId(id), format!("node{id}:1"))).collect();
@@ -84,6 +98,7 @@ impl<L: Consensus> World<L> {
             recording: Recording::default(),
             trace: channel(),
             new_recorder,
+            compare_disks: compare_disks::<Node<L>, L, Sessions<Store>>,
             queue: BTreeMap::new(),
             serial: 0,
         }
@@ -97,7 +112,7 @@ impl<L: Consensus> World<L> {
         while !self.has_settled() {
             let next = self.queue.pop_first().filter(|((at, _), _)| *at < faults::PERIOD + RECOVERY_LIMIT);
             let Some(((at, serial), event)) = next else {
-                self.recording.failure = Some(self.stall());
+                self.recording.failure = self.recording.failure.take().or_else(|| Some(self.stall()));
                 break;
             };
             self.now = at;
@@ -112,6 +127,7 @@ impl<L: Consensus> World<L> {
                 Event::Fault(event) => self.fault_event(event),
             }
         }
+        self.ids().for_each(|id| self.check_recovery(id));
         self.recording.trace = self.trace.1.try_iter().map(|line| line + "\n").collect();
         self.recording
     }
