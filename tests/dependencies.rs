@@ -8,6 +8,7 @@ use std::path::Path;
 /// What a crate of ours may import: crates of ours by name, and whether Stateright. A crate that is not listed is a
 /// violation, so a new one is entered here before it is built.
 const RULE: &[Row] = &[
+    Row { name: "proofmark-api", ours: &[], stateright: false },
     Row { name: "proofmark-core", ours: &[], stateright: false },
     Row { name: "proofmark-ring", ours: &[], stateright: false },
     Row { name: "proofmark-ring-cli", ours: &["proofmark-ring", "proofmark-input"], stateright: false },
