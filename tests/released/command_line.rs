@@ -9,8 +9,8 @@ use std::path::Path;
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct CommandLine {
     pub(crate) exit_codes: BTreeSet<u8>,
-    /// The options of each command, by its name, with their values where these are fixed. The options of the program
-    /// itself have an empty name.
+    /// The options of each command, by its words (`kv put`), with their values where these are fixed. The options of
+    /// the program itself have an empty name.
     pub(crate) commands: BTreeMap<String, BTreeMap<String, BTreeSet<String>>>,
 }
 
@@ -24,12 +24,18 @@ impl CommandLine {
         };
         let whole = help(&["--help"]);
         let codes = section(&whole, "Exit codes:").filter_map(|line| line.split_whitespace().next()?.parse().ok());
-        // A longer indent continues the line above.
-        let names = section(&whole, "Commands:").filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
-        let mut commands = BTreeMap::from([(String::new(), options(&whole))]);
-        commands.extend(
-            names.filter(|name| !name.is_empty()).map(|name| (name.to_owned(), options(&help(&[name, "--help"])))),
-        );
+        let mut commands = BTreeMap::new();
+        let mut open = vec![(Vec::new(), whole.clone())];
+        while let Some((words, text)) = open.pop() {
+            // A longer indent continues the line above.
+            let names = section(&text, "Commands:").filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+            for name in names.filter(|name| !["", "help"].contains(name)) {
+                let words = [words.clone(), vec![name.to_owned()]].concat();
+                let text = help(&words.iter().map(String::as_str).chain(["--help"]).collect::<Vec<_>>());
+                open.push((words, text));
+            }
+            commands.insert(words.join(" "), options(&text));
+        }
         Self { exit_codes: codes.collect(), commands }
     }
 

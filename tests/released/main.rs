@@ -8,6 +8,8 @@ mod program;
 #[path = "../project/mod.rs"]
 mod project;
 mod restored;
+#[cfg(unix)]
+mod store;
 
 use command_line::CommandLine;
 use program::{path_of, run_json};
