@@ -99,3 +99,15 @@ const _: () = {
     is_unwind_safe::<Predicate>();
     is_unwind_safe::<Abstraction>();
 };
+
+/// These types had implementations of their own, and now have them through a blanket implementation or an alias.
+const _: () = {
+    use proofmark_models::locks::table::{Grant, Mode};
+    use proofmark_models::{Small, paxos_commit::Vote, raft::Servers};
+    const fn is_small<T: Small>() {}
+    is_small::<Option<u8>>();
+    is_small::<Option<Grant>>();
+    is_small::<Option<Mode>>();
+    is_small::<Option<Vote>>();
+    is_small::<Servers>();
+};

@@ -1,4 +1,6 @@
-//! Lists the public API of crates from rustdoc's JSON, and compares it with the listing of a release. `.ci/api` runs it.
+//! Lists the public API of crates from rustdoc's JSON, and compares it with the listing of a release.
+//!
+//! `.ci/api` runs this program.
 
 #![forbid(unsafe_code)]
 
