@@ -8,6 +8,7 @@ use super::pool::{self, Pool};
 use super::{ParseError, nginx};
 use std::collections::HashMap;
 use std::mem;
+use std::net::Ipv4Addr;
 use std::rc::Rc;
 
 /// The settings that a server inherits from `default-server` lines, and a section from a `defaults` section.
@@ -33,7 +34,10 @@ struct Section {
 }
 
 /// Returns whether a text has a `server` line with a name before the address, which nginx does not have.
+///
+/// If the address has no port, the line may be the title or the header of a list whose lines start with addresses.
 pub(super) fn matches(text: &str) -> bool {
+    let is_list = fields::code_lines(text).any(|line| fields::words(line).next().is_some_and(starts_row));
     let mut has_section = false;
     fields::code_lines(text).filter(|line| !line.ends_with([';', '{'])).any(|line| {
         let words: Vec<_> = line.split_whitespace().take(3).map(fields::unquote).collect();
@@ -46,13 +50,18 @@ pub(super) fn matches(text: &str) -> bool {
             {
                 let is_nginx = host.contains(';') || nginx::is_parameter(host);
                 let is_header = is_one_of(host, &["port", "weight"]) || is_one_of(host, entry::DOMAIN);
-                return address::has_port(host) || has_section && !is_nginx && !is_header;
+                return address::has_port(host) || has_section && !is_list && !is_nginx && !is_header;
             }
             ["server-template", ..] => return true,
             _ => {}
         }
         false
     })
+}
+
+/// Returns whether a word is an address. A host name without a port could be a keyword such as `tune.bufsize`.
+fn starts_row(word: &str) -> bool {
+    address::has_port(word) || word.parse::<Ipv4Addr>().is_ok()
 }
 
 pub(super) fn read(text: &str, wanted: Option<&str>, out: &mut Collector) -> Result<(), ParseError> {

@@ -35,12 +35,21 @@ enum Value {
 
 /// Returns whether a text has a list under the key `servers` or `sentinels`.
 ///
-/// `Servers:` may also be the title of the only list in a text that is not YAML. That is read as a plain list.
+/// `Servers:` may also be the title of the only list in a text that is not YAML. That is read as a plain list, and
+/// so is a text in which a title of several words, such as `Spare servers:`, stands beside it.
 pub(super) fn matches(text: &str) -> bool {
     let pairs = fields::code_lines(text).zip(fields::code_lines(text).skip(1));
     let titles: Vec<_> = pairs.filter(|(line, next)| line.ends_with(':') && next.starts_with("- ")).take(2).collect();
     let is_one_list = matches!(titles[..], [(title, _)] if title.eq_ignore_ascii_case("servers:"));
-    has_pool(text) && (!is_one_list || Document::parse(text).is_ok())
+    let outer_titles = || text.lines().filter(|line| line.starts_with(char::is_alphabetic)).filter_map(title);
+    let is_prose = outer_titles().any(|title| title.eq_ignore_ascii_case("servers"))
+        && outer_titles().any(|title| title.contains(' '));
+    has_pool(text) && !is_prose && (!is_one_list || Document::parse(text).is_ok())
+}
+
+/// Returns the text before the colon that ends a line.
+fn title(line: &str) -> Option<&str> {
+    fields::strip_comment(line).trim_end().strip_suffix(':').map(str::trim_end)
 }
 
 pub(super) fn read(text: &str, wanted: Option<&str>, out: &mut Collector) -> Result<(), ParseError> {
@@ -61,7 +70,12 @@ pub(super) fn read(text: &str, wanted: Option<&str>, out: &mut Collector) -> Res
     }
 
     for pair in children.chunks_exact(2).filter(|pair| pair[1] != *servers) {
-        let Value::Sequence(items) = &document.nodes[pair[1]].value else { continue };
+        let items = match &document.nodes[pair[1]] {
+            Node { value: Value::Sequence(items), .. } => items,
+            // YAML joins the lines of a list without dashes into one scalar.
+            Node { line, .. } if *line > document.nodes[pair[0]].line => &pair[1..],
+            _ => continue,
+        };
         let has_address = |&item: &usize| document.text(item).split(' ').next().is_some_and(address::has_port);
         if items.first().is_some_and(has_address) {
             out.ignore(document.nodes[pair[0]].line, document.text(pair[0]), "these addresses are not under servers")?;

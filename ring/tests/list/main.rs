@@ -70,6 +70,13 @@ fn titles_do_not_turn_a_plain_list_into_another_format() {
     assert_eq!(read("server a:1 weight=2\nb:1\nserver c:1 down"), ("a:1 2, b:1 1".into(), vec![3]));
     assert_eq!(read("servers:\n- [::1]:1:2\n- b:1"), ("[::1]:1 2, b:1 1".into(), vec![1]));
     assert_eq!(read("Server list\nserver a:1;"), ("a:1 1".into(), vec![1]));
+    assert_eq!(read("Backend caches\nserver weight note\na:1 2 old"), ("a:1 2 old".into(), vec![1, 2]));
+    assert_eq!(read("Backend caches\nServer list for Paris\n10.0.0.1"), ("10.0.0.1 1".into(), vec![1, 2]));
+    for rest in ["- b:1\n- c:1", "  b:1\n  c:1"] {
+        let text = format!("Servers:\n- a:1\nMore servers:\n{rest}");
+        assert_eq!(read(&text), ("a:1 1, b:1 1, c:1 1".into(), vec![1, 3]), "{text}");
+    }
+    assert_eq!(read("Servers:\n- a:1\nSpares:\n  b:1\n  c:1"), ("a:1 1".into(), vec![3]));
     assert_eq!(read("Servers:\n--------\na:1"), ("a:1 1".into(), vec![1, 2]));
     assert_eq!(read("Servers:\n[::1]:1"), ("[::1]:1 1".into(), vec![1]));
     assert_eq!(read("pool:\n listen: {{ ip }}:1\n servers:\n - a:1:2"), ("a:1 2".into(), vec![1, 2, 3]));
