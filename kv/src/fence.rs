@@ -6,7 +6,7 @@
 mod relay;
 mod watchdog;
 
-use crate::signals::{Signals, die_by, exit_code, shell};
+use crate::signals::{Signals, child_changes, die_by, exit_code, shell};
 use crate::{Exit, Failure, Result, cannot_run, usage};
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, fcntl};
@@ -18,7 +18,6 @@ use std::io;
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, ExitCode, ExitStatus};
-use tokio::signal::unix::{self, SignalKind};
 use watchdog::Watchdog;
 
 /// Run a command on a resource, unless a later holder of its lock has been there
@@ -65,7 +64,7 @@ impl Fence {
 
     /// Starts the command, and passes signals on until it ends.
     async fn run_command(&self) -> Result<ExitStatus> {
-        let (mut signals, mut changes) = (Signals::catch(passed_on())?, unix::signal(SignalKind::child())?);
+        let (mut signals, mut changes) = (Signals::catch(passed_on())?, child_changes()?);
         let watchdog = Watchdog::start();
         let mut command = self.spawn().map_err(|error| cannot_run(&self.command[0], &error))?;
         let id = command.id().cast_signed();

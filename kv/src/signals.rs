@@ -2,7 +2,7 @@
 //!
 //! They are plain numbers here, since `nix` has no values for real-time signals.
 
-use nix::sys::signal::Signal;
+use nix::sys::signal::{SigSet, Signal};
 use std::io;
 use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitCode};
@@ -31,6 +31,13 @@ impl Signals {
         })
         .await
     }
+}
+
+/// Returns a stream with an item for each change of a child's state.
+pub(crate) fn child_changes() -> io::Result<unix::Signal> {
+    // A parent that reads its signals from a descriptor may have left this one blocked.
+    SigSet::from(Signal::SIGCHLD).thread_unblock()?;
+    unix::signal(SignalKind::child())
 }
 
 /// Sends a signal to a process, or to a process group if `target` is negative. Failures are ignored.

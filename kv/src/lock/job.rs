@@ -14,7 +14,7 @@ use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
-use tokio::signal::unix::{self, SignalKind};
+use tokio::signal::unix;
 
 pub(super) struct Job {
     /// The command, and so its group.
@@ -38,7 +38,7 @@ pub(super) enum End {
 
 impl Job {
     pub(super) fn start(command: &[OsString], environment: [(&str, &str); 2]) -> Result<Self> {
-        let (changes, mut shell) = (unix::signal(SignalKind::child())?, shell(WATCHDOG));
+        let (changes, mut shell) = (signals::child_changes()?, shell(WATCHDOG));
         shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
         let watchdog = shell.process_group(0).spawn().map_err(|error| cannot_run("/bin/sh".as_ref(), &error))?;
         let child = Command::new(&command[0]).args(&command[1..]).envs(environment).process_group(0).spawn();

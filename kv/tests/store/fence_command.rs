@@ -11,9 +11,7 @@ use tokio::process::Command;
 
 /// Starts a script inside the fence, and waits until it prints `inside`. `fence` leads a process group.
 async fn enter(shell: &Shell, script: &str) -> Process {
-    let mut fence = Command::new("env");
-    // Tests in the background of a shell ignore some signals, and the script would inherit that.
-    fence.args(cfg!(target_os = "linux").then_some("--default-signal")).arg(env!("CARGO_BIN_EXE_proofmark-kv"));
+    let mut fence = Shell::with_default_signals();
     fence.args(["fence", "f", "--sequencer", "1", "--", "bash", "-c", script]).process_group(0);
     let process = shell.start_with(fence, "");
     process.prints("inside").await;

@@ -76,7 +76,8 @@ async fn others_wait_or_give_up_and_signals_reach_the_command() {
     shell.run("lock a --shared --wait 0 -- true", 0).await;
     assert_has(&shell.run("lock a --wait 0 -- echo ran", 75).await, "lock a is taken");
     shell.run("lock a --wait 100ms -- true", 75).await;
-    let (mut impatient, mut patient) = (shell.start("lock a -- echo ran"), shell.start("lock a -- echo ran"));
+    let mut impatient = shell.start_with(Shell::with_default_signals(), "lock a -- echo ran");
+    let mut patient = shell.start("lock a -- echo ran");
     watch.prints("shared by 1, sequencer 1, 2 waiting").await;
     assert_eq!((impatient.stop(Signal::INT).await, impatient.output()), (None, String::new()));
     assert_eq!(view_with(&cluster, "a", |_| true).await.waiters, 1);
@@ -170,6 +171,18 @@ async fn a_real_time_signal_gives_128_plus_its_number() {
     let (_cluster, shell) = start().await;
     for signal in [35, 64] {
         assert_eq!(shell.run(&format!("lock a -- sh -c 'kill -{signal} $$'"), 128 + signal).await, "");
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn the_end_of_a_command_is_noticed_although_the_caller_has_blocked_sigchld() {
+    let (_cluster, shell) = start().await;
+    for wrapper in ["lock a", "fence f --sequencer 1"] {
+        let mut env = tokio::process::Command::new("env");
+        env.args(["--block-signal=CHLD", env!("CARGO_BIN_EXE_proofmark-kv")]);
+        let mut process = shell.start_with(env, &format!("{wrapper} -- sh -c 'sleep 0.3; exit 3'"));
+        assert_eq!(process.exit().await, Some(3), "{wrapper}");
     }
 }
 

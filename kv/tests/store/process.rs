@@ -31,6 +31,13 @@ impl Shell {
         self.start_with(Command::new(PROGRAM), line)
     }
 
+    /// Prepares the program with default actions for all signals. Tests in the background of a shell ignore some.
+    pub(crate) fn with_default_signals() -> Command {
+        let mut env = Command::new("env");
+        env.args(cfg!(target_os = "linux").then_some("--default-signal")).arg(PROGRAM);
+        env
+    }
+
     /// Starts a command with a hard limit on its open files.
     pub(crate) fn start_with_files(&self, limit: u32, line: &str) -> Process {
         let mut command = Command::new("sh");
