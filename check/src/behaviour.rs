@@ -1,6 +1,6 @@
 //! Judges whether a behaviour violates a property, from the behaviour alone.
 
-use crate::distinct::{Distinct, same};
+use crate::distinct::{Distinct, equal};
 use proofmark_vocabulary::{Change, Describe, Fairness, Formula, Strength, Temporal};
 
 /// Result of replaying a stored counterexample.
@@ -142,7 +142,7 @@ impl<D: Describe> Path<D> {
     /// Returns whether the last state equals the one that `back_to` names, if any.
     pub fn is_closed(&self) -> bool {
         let start = self.loop_start();
-        start < self.states.len() && same(&self.states[start], self.last())
+        start < self.states.len() && equal(&self.states[start], self.last())
     }
 
     /// Returns the last step alone.
@@ -177,7 +177,7 @@ impl<D: Describe> Path<D> {
             return true;
         }
         let mut onwards = successors(model, self.last()).peekable();
-        onwards.peek().is_none() || onwards.any(|(_, next)| same(&next, self.last()))
+        onwards.peek().is_none() || onwards.any(|(_, next)| equal(&next, self.last()))
     }
 
     fn unless_unfair(&self, model: &D, fairness: &[Fairness<D>]) -> Replay {
@@ -191,9 +191,9 @@ impl<D: Describe> Path<D> {
     fn is_fair(&self, model: &D, class: &Fairness<D>) -> bool {
         let start = self.loop_start();
         let taken = (start..self.states.len() - 1)
-            .any(|at| (class.includes)(&self.actions[at]) && !same(&self.states[at], &self.states[at + 1]));
+            .any(|at| (class.includes)(&self.actions[at]) && !equal(&self.states[at], &self.states[at + 1]));
         let enabled = |state: &D::State| {
-            successors(model, state).any(|(action, next)| (class.includes)(&action) && !same(&next, state))
+            successors(model, state).any(|(action, next)| (class.includes)(&action) && !equal(&next, state))
         };
         let mut recurring = self.states[start..].iter();
         taken

@@ -7,7 +7,7 @@ use super::panics::{Caught, isolate};
 use super::path::Path;
 use super::steps_text::UNSTYLED;
 use super::trace_log::TraceLog;
-use crate::distinct::same;
+use crate::distinct::equal;
 use proofmark_vocabulary::{Describe, Model, Value};
 use serde::{Deserialize, Serialize};
 use std::fmt::{Debug, Write as _};
@@ -97,7 +97,7 @@ impl Crash {
     ) -> Self {
         let Panicked { number, state, question, panic } = panicked;
         let made = isolate(|| match (Path::to(asked, log, number)?, &state) {
-            (path, Some(state)) if !same(state, path.last()) => Err(Unsteady::new("a path leads to another state")),
+            (path, Some(state)) if !equal(state, path.last()) => Err(Unsteady::new("a path leads to another state")),
             (path, _) => Ok(path),
         });
         let is_unsteady = matches!(made, Ok(Err(_)));

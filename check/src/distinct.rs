@@ -17,11 +17,17 @@ pub fn same<S: PartialEq + Hash>(one: &S, other: &S) -> bool {
     one == other || (!is_itself(one) && !is_itself(other) && hash(one) == hash(other))
 }
 
+/// Returns the same as [`same`], and compares states that are not equal to themselves by their text too.
+pub(crate) fn equal<S: PartialEq + Hash + Debug>(one: &S, other: &S) -> bool {
+    one == other || (same(one, other) && digest(one) == digest(other))
+}
+
 /// A set that numbers its values in the order of insertion. It finds them by hash and compares them with `==`, since a
 /// model's states need not be `Eq`.
 pub struct Distinct<T> {
     values: Vec<T>,
     index: Index,
+    is_equal: fn(&T, &T) -> bool,
     /// Returns a digest of a value's text, if it has one.
     digest: Option<fn(&T) -> u64>,
 }
@@ -33,11 +39,11 @@ impl<T: Hash + PartialEq> Distinct<T> {
     where
         T: Debug,
     {
-        Self::with(values, Some(|value| digest(value)))
+        Self::with(values, equal, Some(|value| digest(value)))
     }
 
-    fn with(values: impl IntoIterator<Item = T>, digest: Option<fn(&T) -> u64>) -> Self {
-        let mut distinct = Self { values: Vec::new(), index: Index::default(), digest };
+    fn with(values: impl IntoIterator<Item = T>, is_equal: fn(&T, &T) -> bool, digest: Option<fn(&T) -> u64>) -> Self {
+        let mut distinct = Self { values: Vec::new(), index: Index::default(), is_equal, digest };
         for value in values {
             distinct.insert(value);
         }
@@ -49,7 +55,7 @@ impl<T: Hash + PartialEq> Distinct<T> {
         let (values, next) = (&self.values, self.values.len());
         let at = |place: Option<usize>| place.map_or(&value, |place| &values[place]);
         let digests = self.digest.map(|digest| move |place| digest(at(place)));
-        let is_equal = |place| same(&value, &values[place]);
+        let is_equal = |place| (self.is_equal)(&value, &values[place]);
         let hash = FixedState::default().hash_one(&value);
         let known = self.index.find_or_add(hash, next, &is_equal, digests.as_ref().map(|digests| digests as _));
         self.values.extend(known.is_none().then_some(value));
@@ -69,6 +75,6 @@ impl<T: Hash + PartialEq> Distinct<T> {
 
 impl<T: Hash + PartialEq> FromIterator<T> for Distinct<T> {
     fn from_iter<I: IntoIterator<Item = T>>(values: I) -> Self {
-        Self::with(values, None)
+        Self::with(values, same, None)
     }
 }

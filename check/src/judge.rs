@@ -83,7 +83,7 @@ fn safety(
             None if is_can => Finding::Unmet,
             None => Finding::Holds,
         };
-        let witnessed = std::mem::take(&mut witnessed[at]);
+        let witnessed = witnessed.get_mut(at).map(std::mem::take).unwrap_or_default();
         Ok(PropertyOutcome { name: claim.name.to_owned(), kind: claim.formula.kind(), finding, witnessed })
     });
     let deadlock = claims.deadlock.then(|| {

@@ -1,8 +1,8 @@
 //! States that are explored on demand, numbered in the order in which they are reached.
 
 use crate::Fingerprint;
+use crate::distinct::equal;
 use crate::distinct::index::Index;
-use crate::distinct::same;
 use crate::fingerprint::Fingerprinter;
 use crate::state_text::digest;
 use proofmark_vocabulary::{Change, Clause, Describe, Formula, Scene, Temporal, Value};
@@ -224,7 +224,7 @@ impl<D: Describe> Space<D> {
     /// The number of a state, a new one if it was not met before.
     fn meet(&mut self, state: D::State) -> StateId {
         let (hashed, states, id) = (self.fingerprinter.print(&state), &self.states, self.states.len());
-        let is_equal = |known: StateId| self.model.hash_omits().is_some() || same(&state, &states[known]);
+        let is_equal = |known: StateId| equal(&state, &states[known]);
         let digests = |known: Option<StateId>| digest(known.map_or(&state, |known| &states[known]));
         if let Some(known) = self.by_hash.find_or_add(hashed.low, id, &is_equal, Some(&digests)) {
             return known;

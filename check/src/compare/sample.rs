@@ -14,11 +14,10 @@ use std::collections::hash_map::Entry;
 /// The sample of a search. Its content depends only on the sequence of the pieces that it has merged.
 pub(crate) struct Sample {
     rate: Rate,
-    /// Bytes that the states may occupy.
-    budget: usize,
     /// The states that were first found in the current level.
     level: ByPrint<AnyState>,
-    earlier: ByPrint<AnyState>,
+    /// The states of earlier levels, each with its rank within its level. The highest ranks are dropped first.
+    earlier: ByPrint<(AnyState, usize)>,
     /// Number of levels that have begun.
     levels: u64,
 }
@@ -30,6 +29,11 @@ pub(crate) struct Rate {
     mask: u64,
     /// The mask that selects [`PER_LEVEL`] states of a level as wide as the previous one.
     expected: u64,
+    /// Fingerprints of initial states, which are always selected. A model that begins its next round there with a
+    /// counter that `Hash` omits has only this collision, and it hides all later rounds.
+    initial: [u64; 4],
+    /// Bytes that the states may occupy.
+    budget: usize,
     /// Number of states that fit into the budget.
     capacity: usize,
     /// Whether all states so far were selected and kept.
@@ -48,9 +52,8 @@ type ByPrint<T> = HashMap<Print, T, FixedState>;
 impl Sample {
     /// Returns a sample that begins with all states. `memory` is the limit of the process.
     pub(crate) fn new(memory: Option<u64>) -> Self {
-        let rate = Rate { mask: 0, expected: 0, capacity: MOST_STATES, is_complete: true };
         let budget = memory.map_or(MOST_BYTES, |limit| MOST_BYTES.min((limit / 16) as usize));
-        Self { rate, budget, level: ByPrint::default(), earlier: ByPrint::default(), levels: 0 }
+        Self { rate: Rate { mask: 0, budget, capacity: MOST_STATES, is_complete: true, ..Rate::NONE }, ..Self::none() }
     }
 
     /// Returns a sample that has only some states of each level from the start.
@@ -61,7 +64,7 @@ impl Sample {
 
     /// Returns a sample that selects no state.
     pub(crate) fn none() -> Self {
-        Self { rate: Rate::NONE, ..Self::new(None) }
+        Self { rate: Rate::NONE, level: ByPrint::default(), earlier: ByPrint::default(), levels: 0 }
     }
 
     pub(crate) fn rate(&self) -> Rate {
@@ -83,34 +86,41 @@ impl Sample {
         if self.rate.capacity == 0 {
             return;
         }
-        if self.levels < WEIGHED_EVERY || self.levels.is_multiple_of(WEIGHED_EVERY) {
-            self.weigh();
-        }
-        self.levels += 1;
         // The level that has just ended stays whole, since a state often collides with its parent.
         if !self.rate.is_complete && self.earlier.len() > self.rate.capacity / 2 {
-            let mut mask = 0;
-            while self.earlier.len() > self.rate.capacity / 4 {
-                mask = mask << 1 | 1;
-                self.earlier.retain(|print, _| print.low & mask == 0);
-            }
+            self.thin();
         }
-        self.earlier.extend(std::mem::take(&mut self.level));
+        let mut ended: Vec<_> = std::mem::take(&mut self.level).into_iter().collect();
+        ended.sort_unstable_by_key(|(print, _)| rarity(*print));
+        if self.levels == 0 {
+            self.rate.initial.iter_mut().zip(&ended).for_each(|(initial, (print, _))| *initial = print.low);
+        }
+        self.earlier.extend(ended.into_iter().enumerate().map(|(rank, (print, state))| (print, (state, rank))));
+        self.levels += 1;
         (self.rate.mask, self.rate.expected) = (0, width.div_ceil(PER_LEVEL).next_power_of_two() - 1);
+    }
+
+    /// Reduces the earlier levels to a quarter of the capacity. Wide levels give way first.
+    fn thin(&mut self) {
+        let mut order: Vec<_> = self.earlier.iter().map(|(&print, &(_, rank))| (rank, rarity(print))).collect();
+        let (_, &mut first_dropped, _) = order.select_nth_unstable(self.rate.capacity / 4);
+        let initial = self.rate.initial;
+        self.earlier.retain(|&print, (_, rank)| (*rank, rarity(print)) < first_dropped || initial.contains(&print.low));
     }
 
     /// Compares the states of the next piece with each other and with those before them, and keeps the new ones.
     pub(crate) fn merge(&mut self, mut piece: Selected) -> Option<Collision> {
         // The piece was expanded before those ahead of it were merged, which may have lowered the rate.
-        piece.rate = Rate { mask: piece.rate.mask | self.rate.mask, ..self.rate };
         if self.rate.mask != 0 {
             piece.states.retain(|&print, _| self.rate.selects(print));
         }
+        self.weigh(&piece);
+        piece.rate = Rate { mask: piece.rate.mask | self.rate.mask, ..self.rate };
         piece.rate.fit(&mut piece.states, 0);
         let mut least: Option<(Print, AnyState, AnyState)> = None;
         for (print, (state, second)) in piece.states {
-            let known =
-                self.earlier.get(&print).unwrap_or_else(|| self.level.entry(print).or_insert_with(|| state.clone()));
+            let earlier = self.earlier.get(&print).map(|(state, _)| state);
+            let known = earlier.unwrap_or_else(|| self.level.entry(print).or_insert_with(|| state.clone()));
             let unequal = if known.is(state.erased()) { second } else { Some(state) };
             if let Some(unequal) = unequal.filter(|_| least.as_ref().is_none_or(|least| print < least.0)) {
                 least = Some((print, known.clone(), unequal));
@@ -124,21 +134,32 @@ impl Sample {
         least.map(|(_, one, other)| Collision::of(&one, &other))
     }
 
-    /// Lowers the capacity if states have grown. The length of its text stands for what a state has on the heap.
-    fn weigh(&mut self) {
-        let Some((_, state)) = self.level.iter().min_by_key(|(print, _)| **print) else { return };
-        let bytes = OVERHEAD + size_of_val(state.erased()) + isolate(|| format!("{state:?}").len()).unwrap_or(0);
-        self.rate.capacity = self.rate.capacity.min((self.budget / bytes).max(LEAST_STATES));
+    /// Weighs a state of a piece that may double the level. A long series of narrow levels is weighed now and then.
+    fn weigh(&mut self, piece: &Selected) {
+        let may_double = (self.level.len() + piece.states.len()).checked_ilog2() > self.level.len().checked_ilog2();
+        let is_due = piece.states.len() >= LEAST_STATES || self.levels.is_multiple_of(WEIGHED_EVERY);
+        if may_double
+            && is_due
+            && let Some((_, (state, _))) = piece.states.iter().min_by_key(|(print, _)| **print)
+        {
+            self.rate.weigh(state.erased());
+        }
     }
+}
+
+/// Returns a key that is least for the fingerprints that the lowest rates select.
+fn rarity(print: Print) -> (u64, u64) {
+    (print.low.reverse_bits(), print.high)
 }
 
 impl Rate {
     /// No fingerprint is zero, so this selects none.
-    pub(crate) const NONE: Self = Self { mask: u64::MAX, expected: 0, capacity: 0, is_complete: false };
+    pub(crate) const NONE: Self =
+        Self { mask: u64::MAX, expected: 0, initial: [0; 4], budget: 0, capacity: 0, is_complete: false };
 
     #[inline]
-    fn selects(self, print: Print) -> bool {
-        print.low & self.mask == 0
+    fn selects(&self, print: Print) -> bool {
+        print.low & self.mask == 0 || self.initial.contains(&print.low)
     }
 
     /// Halves the rate until the states of a level fit beside `earlier` ones, and drops those that it deselects.
@@ -153,9 +174,16 @@ impl Rate {
         }
     }
 
-    /// Returns the number of states that a level may have at this rate.
-    fn room(self) -> usize {
-        (self.capacity / 8).min(if self.mask < self.expected { FEW_STATES } else { usize::MAX })
+    /// Returns the number of states that a level may have at this rate. The initial ones always fit.
+    fn room(&self) -> usize {
+        (self.capacity / 8).min(if self.mask < self.expected { LEAST_STATES } else { usize::MAX })
+    }
+
+    /// Lowers the capacity to the number of states like this one that fit. Twice the length of its text stands for what
+    /// it has on the heap.
+    fn weigh(&mut self, state: &dyn ErasedState) {
+        let bytes = OVERHEAD + size_of_val(state) + 2 * isolate(|| format!("{state:?}").len()).unwrap_or(0);
+        self.capacity = self.capacity.min((self.budget / bytes).max(LEAST_STATES));
     }
 }
 
@@ -181,6 +209,10 @@ impl Selected {
         match self.states.entry(print) {
             Entry::Vacant(entry) => {
                 entry.insert((AnyState::copy_of(state), None));
+                // Successors may be many, and far larger than any state before them.
+                if self.states.len() > LEAST_STATES && self.states.len().is_power_of_two() {
+                    self.rate.weigh(state);
+                }
                 self.rate.fit(&mut self.states, 0);
             }
             Entry::Occupied(mut entry) => {
@@ -197,17 +229,14 @@ impl Selected {
 pub(crate) const MOST_STATES: usize = 1 << 16;
 const MOST_BYTES: usize = 64 << 20;
 
-/// The capacity for states of any size.
-const LEAST_STATES: usize = 16;
+/// The capacity for states of any size. A level gives up a rate that is higher than expected after as many states.
+const LEAST_STATES: usize = 64;
 
 /// A larger search compares between half this number and this number of states in each level.
 const PER_LEVEL: u64 = 1024;
 
-/// Number of states after which a level gives up a rate that is higher than expected.
-const FEW_STATES: usize = 64;
-
 /// Bytes of an entry and of its allocation.
 const OVERHEAD: usize = 96;
 
-/// A state is weighed in each of this number of first levels, and then once in as many.
-const WEIGHED_EVERY: u64 = 64;
+/// One of this number of narrow levels is weighed.
+const WEIGHED_EVERY: u64 = 8;

@@ -6,8 +6,8 @@ use std::collections::HashMap;
 /// The places of values that the caller stores.
 ///
 /// If many values have one hash, they are looked up by a digest of their `Debug` text as well. That assumes that equal
-/// values have the same digest. Each new value tests the assumption against the latest ones, and once it has failed,
-/// texts are no longer used.
+/// values have the same digest. As many new values as time allows test the assumption against all others, and once it
+/// has failed, texts are no longer used.
 #[derive(Default)]
 pub(crate) struct Index {
     /// The first value of each hash.
@@ -18,6 +18,9 @@ pub(crate) struct Index {
     text_misleads: bool,
     /// Whether a value was added without being compared with all values of its hash.
     has_trusted_text: bool,
+    /// Number of values that were added by their text, and of the comparisons that have tested such values.
+    added: usize,
+    tests: usize,
     longest_scan: usize,
 }
 
@@ -44,26 +47,32 @@ impl Index {
             return (first != next).then_some(first);
         }
         let Crowd { places, by_text } = self.crowds.entry(hash).or_default();
-        let latest = |places: &[usize], count| places.iter().rev().take(count).copied().find(|&place| is_equal(place));
+        let among = |places: &[usize]| places.iter().rev().copied().find(|&place| is_equal(place));
         let Some(digest) = digests.filter(|_| places.len() >= FEW && !self.text_misleads) else {
             self.longest_scan = self.longest_scan.max(places.len());
-            let known = latest(places, usize::MAX);
+            let known = among(places);
             places.extend(known.is_none().then_some(next));
             return known;
         };
         if by_text.is_empty() {
-            places.iter().for_each(|&place| by_text.entry(digest(Some(place))).or_default().push(place));
+            for &place in places.iter() {
+                by_text.entry(digest(Some(place))).or_default().push(place);
+            }
         }
         let alike = by_text.entry(digest(None)).or_default();
         self.longest_scan = self.longest_scan.max(alike.len());
-        if let Some(known) = latest(alike, usize::MAX) {
+        if let Some(known) = among(alike) {
             return Some(known);
         }
-        if let Some(known) = latest(places, TESTED) {
+        if self.tests + places.len() > FREE_TESTS + self.added * FEW {
+            self.has_trusted_text = true;
+        } else if let Some(known) = among(places) {
             self.text_misleads = true;
             return Some(known);
+        } else {
+            self.tests += places.len();
         }
-        self.has_trusted_text |= places.len() > TESTED;
+        self.added += 1;
         alike.push(next);
         places.push(next);
         None
@@ -94,5 +103,5 @@ impl Index {
 /// Comparing a value with this number of others takes about as long as writing its text.
 const FEW: usize = 32;
 
-/// Number of the latest values of its hash with which a value of a new text is compared.
-const TESTED: usize = 64;
+/// Comparisons that test the first values. Later tests may take as long as writing the texts.
+const FREE_TESTS: usize = 1 << 18;

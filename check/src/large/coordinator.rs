@@ -8,7 +8,7 @@ use super::frontier::Frontier;
 use super::messages::{Command, Halt, Method, Reply, RunRecords, Witnessed, decode, encode};
 use super::paths::{Family, PathPiece};
 use super::rebuild::add_witnessed;
-use super::recheck::recheck;
+use super::recheck::{Rechecked, recheck};
 use super::worker::Worker;
 use super::{Disk, Failure, Plan, Resources, Searched};
 use crate::fingerprint::collision_probability;
@@ -78,27 +78,18 @@ impl<'a> Coordinator<'a> {
 
     /// Searches once.
     pub(super) fn search(&mut self, mut found: Found<'_>, observed: &mut Observed) -> Result<Outcome, Failed> {
-        let explored = self.start(&mut found).and_then(|()| Rounds::new(self, &mut found).explore());
+        self.comparison.hash_omits = found.any.hash_omits();
+        self.comparison.compared = if found.any.hash_omits().is_some() { Compared::None } else { Compared::Sample };
+        let explored = self.explore(&mut found);
         *observed = match found.order {
             Order::Listed => self.listed.get_or_insert_with(|| found.observed()).clone(),
             Order::Sorted => found.observed(),
         };
-        self.comparison.hash_omits = found.any.hash_omits();
-        self.comparison.compared = if found.any.hash_omits().is_some() { Compared::None } else { Compared::Sample };
-        let explored = explored.and_then(|cut| {
-            if matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_) | Cut::FirstViolation))
-                && recheck(&found).map_err(Failed::Collided)?
-            {
-                self.comparison.compared = Compared::All;
-            }
-            Ok(cut)
-        });
         let cut = match explored {
             Ok(cut) => cut,
             Err(Ended::Failed(Failed::Collided(collision))) if self.has_collision() => {
-                (self.comparison.collision, self.comparison.unresolved) =
-                    (Some(collision), Some(UNRESOLVED.to_owned()));
-                Some(Cut::States(found.distinct))
+                self.comparison.collision = Some(collision);
+                Some(self.give_up("unequal states have the same Debug text too", &found))
             }
             Err(Ended::Failed(failed)) => return Err(failed),
             Err(Ended::Halted(halt)) => Some(self.cut_by(halt, &found)),
@@ -119,6 +110,34 @@ impl<'a> Coordinator<'a> {
             _ => collision_probability(outcome.distinct, width),
         };
         Ok(outcome)
+    }
+
+    /// Explores the states, and compares them all if they are few.
+    fn explore(&mut self, found: &mut Found<'_>) -> Result<Option<Cut>, Ended> {
+        const TEXTS_DIFFER: &str = "equal states have different Debug texts";
+        if self.has_collision() && matches!(recheck(found, TRIAL_STATES), Rechecked::TextsDiffer) {
+            return Ok(Some(self.give_up(TEXTS_DIFFER, found)));
+        }
+        self.start(found)?;
+        let cut = Rounds::new(self, found).explore()?;
+        if matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_) | Cut::FirstViolation)) {
+            match recheck(found, found.explored) {
+                Rechecked::All => self.comparison.compared = Compared::All,
+                Rechecked::Undecided => {}
+                Rechecked::Collided(collision) => return Err(Failed::Collided(collision).into()),
+                Rechecked::TextsDiffer => return Ok(Some(self.give_up(TEXTS_DIFFER, found))),
+            }
+        }
+        Ok(cut)
+    }
+
+    /// Ends a search by text that cannot tell states apart.
+    fn give_up(&mut self, why: &str, found: &Found<'_>) -> Cut {
+        self.comparison.unresolved = Some(format!(
+            "a search on disk or on several processes cannot keep these states apart, because {why}: make Hash cover \
+             the variables that == compares, or search in memory"
+        ));
+        Cut::States(found.distinct)
     }
 
     /// Lets the workers go.
@@ -298,8 +317,8 @@ impl<'a> Coordinator<'a> {
     }
 }
 
-const UNRESOLVED: &str = "unequal states have the same hash and the same Debug text, which a search on disk or on several \
-    processes cannot tell apart: make Hash cover the variables that == compares, or search in memory";
+/// Number of states that are expanded to test their texts before a search by text begins.
+const TRIAL_STATES: u64 = 2000;
 
 /// Returns the first failure of a worker.
 fn first_halt(replies: &[Reply]) -> Option<Halt> {

@@ -5,7 +5,7 @@ use super::paths::{Family, PathPiece};
 use crate::any_model::{AnyModel, AnyState};
 use crate::claims::{Claims, Findings};
 use crate::compare::Key;
-use crate::compare::sample::Sample;
+use crate::compare::sample::{Sample, Selected};
 use crate::crash::{Panicked, Question};
 use crate::expander::{Expander, Round, Stop};
 use crate::frontier::{Child, Piece, States};
@@ -13,9 +13,9 @@ use crate::options::Options;
 use crate::order::{Order, Unsteady};
 use crate::panics::isolate;
 use crate::report::Report;
-use crate::stepper::{AnyStepper, Stepper};
+use crate::stepper::{AnyStepper, Stepper, print_and_offer};
 use crate::trace_log::take;
-use proofmark_vocabulary::Describe;
+use proofmark_vocabulary::{Describe, Model};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
@@ -144,6 +144,19 @@ impl Rebuilder {
         report
     }
 
+    /// Adds the initial states to the sample. The coordinator reports their collisions and panics.
+    pub(super) fn sample_initial(&self, task: &Task<'_>) {
+        let mut sample = task.sample.lock().unwrap_or_else(PoisonError::into_inner);
+        let round = Round::new((self.common.order, task.key, sample.rate()), task.options, task.findings, task.stop);
+        let (model, mut selected) = (&self.common.model, Selected::new(round.rate));
+        let _ = isolate(|| {
+            for state in self.common.all_initial().iter().filter(|state| model.within_boundary(state)) {
+                print_and_offer(model, &round, state, Some(&mut selected));
+            }
+            sample.merge(selected)
+        });
+    }
+
     /// Returns the steps that refinements have explained, in all rebuilders that were made together.
     pub(super) fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>> {
         self.trail.stepper().witnessed()
@@ -209,9 +222,12 @@ impl<D: Describe> Trail<D> {
 }
 
 impl Common {
+    fn all_initial(&self) -> &[AnyState] {
+        self.initial.get_or_init(|| self.order.initial(&self.model))
+    }
+
     fn initial(&self, index: usize) -> Result<&AnyState, Unsteady> {
-        let states = self.initial.get_or_init(|| self.order.initial(&self.model));
-        states.get(index).ok_or_else(|| Unsteady::new("an initial state is missing"))
+        self.all_initial().get(index).ok_or_else(|| Unsteady::new("an initial state is missing"))
     }
 
     fn report(&self) -> Report {

@@ -1,48 +1,56 @@
-//! Compares all states of a small search, which its workers cannot do: each sees only the states that it generates, and
-//! none those from before a checkpoint.
+//! Compares the first states of a search with each other, which its workers cannot do: each sees only the states that it
+//! generates, and none those from before a checkpoint.
 
 use crate::Collision;
+use crate::compare::Key;
 use crate::compare::sample::{MOST_STATES, Sample, Selected};
+use crate::distinct::Distinct;
 use crate::found::Found;
 use crate::panics::isolate;
 use crate::stepper::print_and_offer;
 use proofmark_vocabulary::{Describe, Model};
 
-/// Generates the states of a finished search again, in this process, if they are few. Returns whether it has compared
-/// them all.
-///
-/// # Errors
-/// When two of them are unequal and have the same fingerprint.
-pub(super) fn recheck(found: &Found<'_>) -> Result<bool, Collision> {
-    if found.distinct > MOST_STATES as u64 || found.any.hash_omits().is_some() {
-        return Ok(false);
-    }
-    // The search has reported the panics that count.
-    isolate(|| compare_all(found)).unwrap_or(Ok(false))
+/// The result of generating states again in this process.
+pub(super) enum Rechecked {
+    /// Their fingerprints are equal exactly if they are.
+    All,
+    /// They are too many, or the search was stopped.
+    Undecided,
+    /// Two of them are unequal and have the same fingerprint.
+    Collided(Collision),
+    /// Two of them are equal and have different texts, so a search by text may never end.
+    TextsDiffer,
 }
 
-fn compare_all(found: &Found<'_>) -> Result<bool, Collision> {
+/// Generates and compares the initial states, and the successors of the first `parents` states.
+pub(super) fn recheck(found: &Found<'_>, parents: u64) -> Rechecked {
+    if found.distinct > MOST_STATES as u64 || found.any.hash_omits().is_some() {
+        return Rechecked::Undecided;
+    }
+    // The search reports the panics that count.
+    isolate(|| compare(found, parents as usize)).unwrap_or(Rechecked::Undecided)
+}
+
+fn compare(found: &Found<'_>, parents: usize) -> Rechecked {
     let (model, round, mut sample) = (found.any, found.round(), Sample::new(found.options.memory));
-    let (mut states, mut expanded) = (Vec::new(), 0);
+    let (mut states, mut expanded) = (Distinct::of([]), 0);
     let mut successors = found.order.initial(model);
     loop {
         for state in successors.drain(..).filter(|state| model.within_boundary(state)) {
             let mut selected = Selected::new(sample.rate());
-            let print = print_and_offer(model, &round, &state, Some(&mut selected));
-            let is_new = !sample.contains(print);
-            sample.merge(selected).map_or(Ok(()), Err)?;
-            if !sample.is_complete() || round.stop.now() {
-                return Ok(false);
+            let is_new = !sample.contains(print_and_offer(model, &round, &state, Some(&mut selected)));
+            if let Some(collision) = sample.merge(selected) {
+                return Rechecked::Collided(collision);
             }
-            if is_new {
-                states.push(state);
-                // This lets the sample weigh the states as they grow.
-                if states.len().is_power_of_two() {
-                    sample.begin_level(0);
-                }
+            if !sample.is_complete() || round.stop.now() {
+                return Rechecked::Undecided;
+            }
+            let known = states.all().len();
+            if is_new && (states.insert(state) as usize) < known && matches!(found.key, Key::Text) {
+                return Rechecked::TextsDiffer;
             }
         }
-        let Some(state) = states.get(expanded).filter(|_| (expanded as u64) < found.explored) else { return Ok(true) };
+        let Some(state) = states.all().get(expanded).filter(|_| expanded < parents) else { return Rechecked::All };
         expanded += 1;
         let mut actions = Vec::new();
         found.order.list(model, state, &mut actions);

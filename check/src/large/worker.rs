@@ -21,7 +21,7 @@ use crate::{Options, Watch, memory, threads};
 use rayon::ThreadPool;
 use round::Grace;
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 /// The part of a search that runs in every process.
 pub(super) struct Worker<'a> {
@@ -126,9 +126,7 @@ impl<'a> Worker<'a> {
             }
             Command::Insert(prints) => self.insert(&prints)?,
             Command::Expand { pieces, workers, findings, has_steps, level } => {
-                if std::mem::replace(&mut self.depth, level.depth) != level.depth {
-                    self.sample.get_mut().unwrap_or_else(PoisonError::into_inner).begin_level(level.width);
-                }
+                self.enter(level, &findings);
                 self.round(pieces, &workers, (&findings, has_steps), reply)?;
             }
             Command::Confirm => self.confirm()?,

@@ -1,7 +1,7 @@
 //! Selects the infinite behaviours within a walk that liveness properties are judged on.
 
 use super::trace::Trace;
-use crate::distinct::same;
+use crate::distinct::equal;
 use fastrand::Rng;
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
@@ -32,6 +32,6 @@ pub(super) fn lassos(trace: &Trace, prints: &[u64], rng: &mut Rng) -> Vec<Trace>
         rng.choice(shortest),
         longest.into_iter().max_by_key(|(start, end)| end - start),
     ];
-    let closed = selected.into_iter().flatten().filter(|&(start, end)| same(&trace.states[start], &trace.states[end]));
+    let closed = selected.into_iter().flatten().filter(|&(start, end)| equal(&trace.states[start], &trace.states[end]));
     closed.map(|(start, end)| Trace { back_to: Some(start), ..trace.prefix(end) }).collect()
 }

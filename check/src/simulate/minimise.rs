@@ -4,7 +4,7 @@ use super::lasso::MAX_LOOP;
 use super::trace::{MAX_SEARCHED, Trace};
 use super::walker::formula;
 use crate::claims::Claims;
-use crate::distinct::same;
+use crate::distinct::equal;
 use crate::fingerprint::fingerprint;
 use crate::order::Order;
 use crate::panics::isolate;
@@ -167,7 +167,7 @@ impl Minimiser<'_> {
         let mut ends = vec![self.best.back_to.map(|_| last)];
         if self.best.back_to.is_some() {
             let mut visits =
-                (last.saturating_sub(MAX_LOOP)..last).filter(|&at| same(&trace.states[at], trace.current()));
+                (last.saturating_sub(MAX_LOOP)..last).filter(|&at| equal(&trace.states[at], trace.current()));
             ends.extend([visits.next_back(), visits.next()].into_iter().flatten().map(Some));
         }
         for back_to in ends {

@@ -6,7 +6,7 @@ use super::lasso::lassos;
 use super::trace::Trace;
 use crate::claims::Claims;
 use crate::compare::Key;
-use crate::distinct::same;
+use crate::distinct::equal;
 use crate::fingerprint::{Print, fingerprint};
 use crate::order::Order;
 use crate::panics::{Caught, isolate};
@@ -146,7 +146,7 @@ impl Walker<'_> {
             self.walked.taken.add(kind, 1);
             self.judge_step(&action, &next);
             let print = self.plan.fingerprint(&next);
-            if self.walked.prints.last() != Some(&print) || !same(self.trace.current(), &next) {
+            if self.walked.prints.last() != Some(&print) || !equal(self.trace.current(), &next) {
                 self.walked.prints.push(print);
                 self.trace.push(action, next);
                 self.action = None;

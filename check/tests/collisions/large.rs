@@ -48,6 +48,14 @@ fn states_with_one_hash_and_one_text_make_the_search_incomplete() {
     assert!(found.comparison.unresolved.unwrap().ends_with("or search in memory"));
 }
 
+#[test]
+fn equal_states_with_different_texts_make_the_search_incomplete() {
+    let ring = Graph { text: Text::NoiseFrom(0), ..Graph::new(|at| vec![(at + 1) % 5]).hashing(|_| 0) };
+    let found = spilled(&Arc::new(ring), 2);
+    assert!(matches!(found.outcome.cut, Some(Cut::States(_))));
+    assert!(found.comparison.unresolved.unwrap().contains("equal states have different Debug texts"));
+}
+
 /// The last state collides with one from before the first checkpoint, or the second with the first.
 #[test]
 fn a_search_resumes_before_and_after_a_collision() {

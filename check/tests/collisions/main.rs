@@ -172,6 +172,27 @@ fn a_narrow_level_after_a_wide_one_has_a_sample() {
     assert_eq!(counts(&outcome), ((1 << 18) + 1, Some(18)));
 }
 
+/// The second round begins in the middle of a wide level, long after the first one did.
+#[test]
+fn a_round_that_the_hash_omits_is_noticed() {
+    const ROUND: u64 = (1 << 18) - 1;
+    let successors = |at| match at % ROUND {
+        _ if at == 100_001 => vec![2 * at + 1, 2 * at + 2, ROUND],
+        inner if 2 * inner + 1 < ROUND => vec![at + inner + 1, at + inner + 2],
+        _ => Vec::new(),
+    };
+    let graph = Arc::new(Graph { bad: ROUND + 1, ..Graph::new(successors).hashing(|at| at % ROUND) });
+    assert_eq!(counts(&searched(&graph, Options::default(), false).0), (2 * ROUND, Some(18)));
+    assert_eq!(counts(&large::spilled(&graph, 3).outcome), (2 * ROUND, Some(18)));
+}
+
+/// The last state has the hash of the second one, which is no initial state.
+#[test]
+fn a_narrow_level_keeps_its_sample_while_wide_ones_are_thinned() {
+    let (outcome, _) = by_default(Graph::square(600).hashing(|at| if at == 600 * 600 - 1 { 1 } else { at }));
+    assert_eq!(counts(&outcome), (600 * 600, None));
+}
+
 #[test]
 fn the_exact_mode_finds_one_collision_among_ten_million_states() {
     const SIDE: u64 = 3163;
@@ -201,6 +222,10 @@ fn states_that_all_collide_are_found_by_their_text() {
 fn equal_states_whose_texts_begin_to_differ_are_counted_once() {
     let (outcome, _) = by_default(Graph { text: Text::NoiseFrom(500), ..Graph::square(30).hashing(|_| 0) });
     assert_eq!(counts(&outcome), (900, None));
+
+    // Here a state recurs only long after it was found.
+    let ring = Graph { text: Text::NoiseFrom(0), ..Graph::new(|at| vec![if at < 3000 { at + 1 } else { 100 }]) };
+    assert_eq!(counts(&by_default(ring.hashing(|_| 0)).0), (3001, None));
 }
 
 #[test]
@@ -229,7 +254,7 @@ fn a_model_may_declare_that_its_hash_omits_variables() {
     }
     let spilled = large::spilled(&model, 2);
     assert_eq!((counts(&spilled.outcome), spilled.comparison.hash_omits), ((1, None), Some("the votes")));
-    assert_eq!(Space::of(model).look_around(100), (1, true));
+    assert_eq!(Space::of(model).look_around(100), (4, true), "the explorer must show what --exact finds");
 }
 
 #[test]
@@ -238,6 +263,19 @@ fn liveness_is_refused_if_the_hash_omits_variables_on_purpose() {
     let refused = check_with(&graph, &|_| true, &Settings::default(), &()).unwrap_err();
     assert!(refused.starts_with("`arrives` is a liveness property"), "{refused}");
     assert!(matches!(searched(&graph, Options::default(), true).0.properties[1].finding, Finding::Holds));
+}
+
+/// A number that is not equal to itself, and a count that `Hash` omits.
+#[derive(Clone, Debug, PartialEq)]
+struct Reading(f64, u8);
+
+impl std::hash::Hash for Reading {
+    fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
+}
+
+#[test]
+fn states_with_a_nan_are_compared_by_their_text() {
+    assert_eq!(Distinct::of([0, 1, 0].map(|count| Reading(f64::NAN, count))).all().len(), 2);
 }
 
 /// The first state of a hash gets its plain fingerprint, so the order of the walk decides on the names.

@@ -13,10 +13,12 @@ pub(super) struct Code<P: Protocol> {
     pub(super) protocol: P,
     pub(super) scenario: Scenario<P::Core>,
     /// A step depends only on the node and the event, and many states of a cluster share a node.
-    steps: Cache<P::Core, Event<P::Core>, Option<Known<P::Core>>>,
+    steps: Steps<P::Core>,
     pub(super) nodes: Pool<Node<P::Core>>,
     pub(super) messages: Pool<Envelope<MessageOf<P>>>,
 }
+
+type Steps<C> = Cache<C, Event<C>, Option<Known<C>>>;
 
 /// A step of a node, with the messages that it sends.
 pub(super) struct Known<C: Core> {

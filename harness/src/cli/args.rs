@@ -246,6 +246,7 @@ pub(super) struct Variant {
 
 /// What `check` takes.
 #[derive(Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(super) struct Check {
     /// Models to check
     #[arg(value_name = "MODEL")]

@@ -4,7 +4,7 @@ use super::Worker;
 use crate::claims::Findings;
 use crate::expander::Stop;
 use crate::frontier::{Child, States};
-use crate::large::messages::{Bits, Halt, Load, Reply, decode, encode};
+use crate::large::messages::{Bits, Halt, Level, Load, Reply, decode, encode};
 use crate::large::paths::PathPiece;
 use crate::large::rebuild::Task;
 use crate::large::width::Width;
@@ -12,7 +12,7 @@ use crate::report::Report;
 use crate::visited::{Batch, Origin, PARTITIONS};
 use crate::{Progress, Watch, memory, threads};
 use serde_bytes::Bytes;
-use std::sync::OnceLock;
+use std::sync::{OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 /// Lets a round end after the user or the time limit has stopped the search, so that a checkpoint can follow. Only a
@@ -42,6 +42,18 @@ struct Candidates {
 }
 
 impl Worker<'_> {
+    /// Moves the sample to the level of the next round. Before the first one, it gets the initial states.
+    pub(super) fn enter(&mut self, level: Level, findings: &Findings) {
+        if self.depth == 0 {
+            let (stop, kept) = (Stop { watch: &self.grace, deadline: None, memory: None }, &self.kept);
+            let (options, key, sample) = (self.options, self.key, &self.sample);
+            self.rebuilders[0].sample_initial(&Task { options, key, sample, findings, stop, has_steps: false, kept });
+        }
+        if std::mem::replace(&mut self.depth, level.depth) != level.depth {
+            self.sample.get_mut().unwrap_or_else(PoisonError::into_inner).begin_level(level.width);
+        }
+    }
+
     /// Follows [`Command::Expand`](crate::large::messages::Command).
     pub(super) fn round(
         &mut self,
