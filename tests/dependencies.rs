@@ -130,7 +130,7 @@ const RULE: &[Row] = &[
     },
     Row { name: "proofmark-detector-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
     Row { name: "proofmark-store-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
-    Row { name: "proofmark-large-benches", ours: &[], stateright: true },
+    Row { name: "proofmark-large-benches", ours: &["proofmark-input"], stateright: true },
     Row { name: "proofmark-ring-benches", ours: &["proofmark-ring"], stateright: false },
     // Another workspace of its own, with the libraries that it records.
     Row {
