@@ -30,8 +30,13 @@ const RULE: &[Row] = &[
         stateright: false,
     },
     Row {
+        name: "proofmark-row",
+        ours: &["proofmark-vocabulary", "proofmark-input", "proofmark-check"],
+        stateright: false,
+    },
+    Row {
         name: "proofmark-registry",
-        ours: &["proofmark-vocabulary", "proofmark-input", "proofmark-check", "proofmark-conform"],
+        ours: &["proofmark-vocabulary", "proofmark-input", "proofmark-check", "proofmark-conform", "proofmark-row"],
         stateright: false,
     },
     Row {
@@ -73,13 +78,13 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-model-parts", ours: &["proofmark-vocabulary"], stateright: false },
     Row {
         name: "proofmark-model-problems",
-        ours: &["proofmark-vocabulary", "proofmark-model-parts", "proofmark-registry"],
+        ours: &["proofmark-vocabulary", "proofmark-model-parts", "proofmark-row"],
         stateright: false,
     },
-    // A protocol's model knows the specifications and the registry that it makes a row for, but no code.
+    // A protocol's model knows the specifications and makes its row, but knows no code and no conformance check.
     Row {
         name: "proofmark-model-*",
-        ours: &["proofmark-vocabulary", "proofmark-model-parts", "proofmark-model-problems", "proofmark-registry"],
+        ours: &["proofmark-vocabulary", "proofmark-model-parts", "proofmark-model-problems", "proofmark-row"],
         stateright: false,
     },
     // All models under one name. Its tests compare our checker with Stateright's.
@@ -240,6 +245,8 @@ fn a_planted_violation_is_noticed() {
         ("proofmark-models", "proofmark-harness"),
         ("proofmark-models", "proofmark"),
         ("proofmark-model-raft", "proofmark-impl"),
+        ("proofmark-model-raft", "proofmark-registry"),
+        ("proofmark-row", "proofmark-conform"),
         ("proofmark-model-raft", "proofmark-model-paxos"),
         ("proofmark-model-raft", "proofmark-mapping-raft"),
         ("proofmark-vocabulary", "proofmark-models"),

@@ -1,6 +1,7 @@
 //! Errors in input files, each shown with the line that is wrong.
 
 use crate::DEEPEST;
+use crate::names::InputError;
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use std::fmt;
 use std::ops::Range;
@@ -64,6 +65,14 @@ impl Wrong {
     /// An error without further lines.
     pub fn new(what: impl Into<String>, label: impl Into<String>, place: Range<usize>) -> Self {
         Self { what: what.into(), label: label.into(), place, more: Vec::new() }
+    }
+
+    /// Returns the error for a name or a constant at that place which does not exist or does not fit.
+    pub fn from_input_error(error: &InputError, place: Range<usize>) -> Self {
+        let shown = error.to_string();
+        // Without a list of what there is, each part exists and they do not go together: the text says why.
+        let (what, more) = shown.split_once('\n').unwrap_or(("invalid constants", &shown));
+        Self::new(what, more.trim(), place)
     }
 
     /// Adds lines below the excerpt, such as what to do.

@@ -10,11 +10,10 @@ pub mod replay;
 mod rows;
 pub mod service;
 pub mod store;
-mod subject;
 pub mod trace;
 mod write;
 
 pub use proofmark_input::names::InputError;
-pub use rows::{Case, MutantRow, Registry, Row, SystemRow};
-pub use subject::{Claim, Subject};
+pub use proofmark_row::{Case, Claim, MutantRow, Row, Subject};
+pub use rows::{Registry, SystemRow};
 pub use write::{WriteError, write_atomically};

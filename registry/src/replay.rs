@@ -1,293 +1,32 @@
-//! Steps a behaviour through its model: a kept counterexample, or a script written by hand.
-//!
-//! Of a counterexample it is judged anew whether it violates its property. The model may have changed since: then the
-//! replay says at which step the behaviour stopped being one of the model's, rather than reproduce something else.
+//! Reads a stored counterexample or a script, and replays it on the model of a registry that it names.
 
 mod load;
-mod play;
-mod script;
 
 pub(crate) use load::Places;
-pub use load::load;
-pub use load::parse_named;
-pub(crate) use play::play;
-pub use play::{Ending, Found, Missed, Played};
-pub use proofmark_check::behaviour::{Departure, Replay};
-pub use script::{Script, Scripted, is_script, run, run_text};
+pub use load::{load, parse_named};
+pub use proofmark_row::replay::{
+    Departure, Ending, Found, Missed, Played, Replay, Script, Scripted, departed, is_script,
+};
 
-use proofmark_check::Step;
-use proofmark_check::behaviour::{Path, judge, judge_among};
-use proofmark_check::distinct::same;
-use proofmark_check::saved::Saved;
-use proofmark_check::state_text::alike;
-use proofmark_vocabulary::{Change, Describe};
-use std::collections::BTreeSet;
+use crate::Registry;
+use proofmark_input::excerpt::FileError;
+use std::path::Path;
 
-/// How many states a replay sees at the most.
-const SEARCHED: usize = 1_000_000;
-
-/// How many behaviours that look alike a replay follows at the most.
-const BRANCHES: usize = 256;
-
-/// How many steps a behaviour may have to be judged anew after each of them, by a property that needs all of them.
-const WHOLE: usize = 1_000;
-
-/// The kinds of property that the last step of a behaviour is enough to judge.
-const OF_STEPS: [&str; 4] = ["always", "step", "refinement", "deadlock"];
-
-/// One of the states that a step may stand for: what is kept is what was shown, and that need not tell all.
-struct Branch<D: Describe> {
-    /// Its place among the branches of the step before, and the action that leads here.
-    before: usize,
-    action: Option<D::Action>,
-    state: D::State,
+/// Reads the script and steps it through the model that it names.
+///
+/// # Errors
+/// When the file cannot be read, is no script, names what the registry does not have, or when some step is not as it
+/// says.
+pub fn run(registry: &Registry, path: &Path) -> Result<Scripted, FileError> {
+    run_text(registry, &path.display().to_string(), &proofmark_input::read(path)?)
 }
 
-/// Steps `saved` through `model`, which has the constants and the mutant that it names. It fails as long as some
-/// behaviour that looks like it does.
-pub(crate) fn replay<D: Describe>(model: &D, saved: &Saved) -> Replay {
-    let levels = match retrace(model, saved) {
-        Ok(levels) => levels,
-        Err(ended) => return ended,
-    };
-    let last = levels.len() - 1;
-    let paths = (0..levels[last].len()).map(|branch| path(&levels, branch, saved.back_to));
-    let mut best = Replay::Changed { step: last, departure: Departure::NotClosed };
-    for path in paths.filter(Path::is_closed) {
-        let judged = judge(model, (&saved.property, &saved.kind), &path, SEARCHED);
-        match (&best, &judged) {
-            (_, Replay::Reproduced(_)) => return judged,
-            (Replay::Changed { .. }, _) | (_, Replay::Undecided(_)) => best = judged,
-            _ => {}
-        }
-    }
-    best
-}
-
-/// Takes the actions of `saved` again, whatever states they lead to and without those that are not enabled, and judges
-/// the behaviour that this gives: what a regression test asks of code that has changed since.
-pub(crate) fn rerun<D: Describe>(model: &D, saved: &Saved) -> Replay {
-    let Some(start) = model.init_states().into_iter().next() else {
-        return Replay::Harmless("the model has no initial state".into());
-    };
-    let (claims, claim) = (model.claims(), (saved.property.as_str(), saved.kind.as_str()));
-    let mut path = Path::<D> { states: vec![start], actions: Vec::new(), back_to: None };
-    let mut actions = Vec::new();
-    for words in saved.steps.iter().filter_map(|step| step.action.as_ref()) {
-        let at = &path.states[path.states.len() - 1];
-        model.actions(at, &mut actions);
-        let enabled = actions.drain(..).filter(|action| model.action_in_words(action) == *words);
-        let taken = { enabled }.find_map(|action| Some((model.next_state(at, action.clone())?, action)));
-        let Some((next, action)) = taken else { continue };
-        path.states.push(next);
-        path.actions.push(action);
-        // The claim may fail before the end.
-        let found = match path.actions.len() {
-            _ if OF_STEPS.contains(&claim.1) => judge_among(&claims, model, claim, &path.end(), SEARCHED),
-            0..=WHOLE => judge_among(&claims, model, claim, &path, SEARCHED),
-            _ => continue,
-        };
-        if matches!(found, Replay::Reproduced(_)) {
-            return found;
-        }
-    }
-    judge_among(&claims, model, claim, &path, SEARCHED)
-}
-
-/// For each step the states that it may stand for.
-fn retrace<D: Describe>(model: &D, saved: &Saved) -> Result<Vec<Vec<Branch<D>>>, Replay> {
-    let changed = |step: usize| move |departure| Replay::Changed { step, departure };
-    let Some((first, rest)) = saved.steps.split_first() else {
-        return Err(changed(0)(Departure::NotInitial(Vec::new())));
-    };
-    // Where the end alone is judged, it does not matter by which way a state was reached.
-    let is_of_end = ["always", "step", "refinement", "deadlock", "always-can"].contains(&saved.kind.as_str());
-    let mut levels = vec![initial(model, saved, first).map_err(changed(0))?];
-    for (at, step) in rest.iter().enumerate() {
-        let merges = is_of_end && at + 1 < rest.len();
-        let is_named = |words: &str| step.action.as_deref() == Some(words);
-        let look =
-            |next: D::State| matching(model, saved, &next, step).ok_or_else(|| step.state.changes(&model.value(&next)));
-        let reached = onwards(model, &levels[at], merges, is_named, look).map_err(|lost| match lost {
-            Lost::Departed(departure) => changed(at + 1)(departure),
-            Lost::TooMany => Replay::Undecided(too_many()),
-        })?;
-        levels.push(reached);
-    }
-    Ok(levels)
-}
-
-impl<D: Describe> Branch<D> {
-    /// Whether nothing tells the two apart; by what way they were reached may not count.
-    fn is_like(&self, other: &Self, merges: bool) -> bool {
-        same(&self.state, &other.state) && (merges || (self.before == other.before && self.action == other.action))
-    }
-}
-
-/// The behaviour that ends in that branch of the last step.
-fn path<D: Describe>(levels: &[Vec<Branch<D>>], mut branch: usize, back_to: Option<usize>) -> Path<D> {
-    let mut path = Path::<D> { states: Vec::new(), actions: Vec::new(), back_to };
-    for level in levels.iter().rev() {
-        let Branch { before, action, state } = &level[branch];
-        path.states.push(state.clone());
-        path.actions.extend(action.clone());
-        branch = *before;
-    }
-    path.states.reverse();
-    path.actions.reverse();
-    path
-}
-
-/// The last step of the behaviour that ends in that branch.
-fn end_of<D: Describe>(levels: &[Vec<Branch<D>>], branch: usize) -> Path<D> {
-    path(&levels[levels.len().saturating_sub(2)..], branch, None)
-}
-
-fn initial<D: Describe>(model: &D, saved: &Saved, step: &Step) -> Result<Vec<Branch<D>>, Departure> {
-    let states: Vec<_> = model.init_states().into_iter().filter(|state| model.within_boundary(state)).collect();
-    let mut found: Vec<Branch<D>> = Vec::new();
-    for state in states.iter().filter_map(|state| matching(model, saved, state, step)).take(BRANCHES) {
-        let branch = Branch { before: 0, action: None, state };
-        if !found.iter().any(|known| known.is_like(&branch, true)) {
-            found.push(branch);
-        }
-    }
-    if found.is_empty() {
-        let first = states.first();
-        return Err(Departure::NotInitial(
-            first.map_or_else(Vec::new, |state| step.state.changes(&model.value(state))),
-        ));
-    }
-    Ok(found)
-}
-
-/// Why no state is left that a step may stand for.
-enum Lost {
-    /// The step is none of the model's.
-    Departed(Departure),
-    /// More states look alike than are followed.
-    TooMany,
-}
-
-/// The branches that an action in words that are meant leads to, in a state that looks as it should, and otherwise
-/// differs in something.
-fn onwards<D: Describe>(
-    model: &D,
-    level: &[Branch<D>],
-    merges: bool,
-    is_named: impl Fn(&str) -> bool,
-    look: impl Fn(D::State) -> Result<D::State, Vec<Change>>,
-) -> Result<Vec<Branch<D>>, Lost> {
-    let (mut reached, mut departed): (Vec<Branch<D>>, _) = (Vec::new(), None);
-    for (before, branch) in level.iter().enumerate() {
-        match follow(model, (before, &branch.state), &is_named, &look) {
-            Ok(found) => {
-                for branch in found {
-                    if !reached.iter().any(|known| known.is_like(&branch, merges)) {
-                        reached.push(branch);
-                    }
-                }
-            }
-            Err(departure) => departed = departed.or(Some(departure)),
-        }
-        if reached.len() > BRANCHES {
-            return Err(Lost::TooMany);
-        }
-    }
-    match departed.filter(|_| reached.is_empty()) {
-        Some(departure) => Err(Lost::Departed(departure)),
-        None => Ok(reached),
-    }
-}
-
-fn too_many() -> String {
-    format!("more than {BRANCHES} behaviours match this one")
-}
-
-/// The steps from the branch of the place `before`, in the state `at`, that are meant and look as they should.
-fn follow<D: Describe>(
-    model: &D,
-    (before, at): (usize, &D::State),
-    is_named: impl Fn(&str) -> bool,
-    look: impl Fn(D::State) -> Result<D::State, Vec<Change>>,
-) -> Result<Vec<Branch<D>>, Departure> {
-    let (mut found, mut elsewhere, mut guard) = (Vec::<Branch<D>>::new(), None, None);
-    let mut actions = Vec::new();
-    model.actions(at, &mut actions);
-    for action in actions.into_iter().filter(|action| is_named(&model.action_in_words(action))) {
-        match model.next_state(at, action.clone()).filter(|next| model.within_boundary(next)).map(&look) {
-            Some(Ok(state)) => found.push(Branch { before, action: Some(action), state }),
-            Some(Err(changes)) => elsewhere = elsewhere.or(Some(changes)),
-            None => guard = guard.or(model.refusal(at, &action)),
-        }
-    }
-    match elsewhere {
-        _ if !found.is_empty() => Ok(found),
-        Some(changes) => Err(Departure::WrongState(changes)),
-        None => Err(Departure::NotEnabled { guard, enabled: enabled_in(model, at) }),
-    }
-}
-
-/// The actions that are enabled in a state, in words.
-fn enabled_in<D: Describe>(model: &D, state: &D::State) -> Vec<String> {
-    let mut actions = Vec::new();
-    model.actions(state, &mut actions);
-    let is_enabled =
-        |action: &D::Action| model.next_state(state, action.clone()).is_some_and(|next| model.within_boundary(&next));
-    actions.into_iter().filter(is_enabled).map(|action| model.action_in_words(&action)).collect()
-}
-
-/// The state, or its orbit's representative where orbits were searched, if it looks as the step says.
-fn matching<D: Describe>(model: &D, saved: &Saved, state: &D::State, step: &Step) -> Option<D::State> {
-    if alike(&model.value(state), &step.state) {
-        return Some(state.clone());
-    }
-    let representative = model.canonical(state).filter(|_| saved.symmetry)?;
-    alike(&model.value(&representative), &step.state).then_some(representative)
-}
-
-/// Describes what the model does instead of a step.
-pub fn departed(saved: &Saved, step: usize, departure: &Departure) -> Vec<String> {
-    let action = saved.steps[step].action.as_deref().unwrap_or("initially");
-    match departure {
-        Departure::NotInitial(changes) if changes.is_empty() => vec!["the model has no initial state".to_owned()],
-        Departure::NotInitial(changes) => {
-            let differs = changes.iter().map(|change| differs(change, ["in the file", "in the model"]));
-            std::iter::once("no initial state matches; differences from the first one:".to_owned())
-                .chain(differs)
-                .collect()
-        }
-        Departure::NotEnabled { guard, enabled } => {
-            let guard = guard.map_or_else(String::new, |guard| format!(": {guard} is false"));
-            std::iter::once(format!("\"{action}\" is not enabled{guard}")).chain(enabled_there(enabled)).collect()
-        }
-        Departure::WrongState(changes) => {
-            let differs = changes.iter().map(|change| differs(change, ["in the file", "in the model"]));
-            std::iter::once(format!("\"{action}\" leads to another state:")).chain(differs).collect()
-        }
-        Departure::NotClosed => {
-            let start = saved.back_to.unwrap_or(step);
-            vec![format!("the behaviour does not return to step {start}")]
-        }
-    }
-}
-
-/// Lists the actions that are enabled somewhere, in words.
-fn enabled_there(enabled: &[String]) -> Vec<String> {
-    if enabled.is_empty() {
-        return vec!["no action is enabled".to_owned()];
-    }
-    let (first, mut listed) = (std::iter::once("enabled actions:".to_owned()), BTreeSet::new());
-    let once = enabled.iter().filter(|action| listed.insert(*action));
-    first.chain(once.map(|action| format!("  {action}"))).collect()
-}
-
-/// Describes a difference between two states, with where each of them is.
-fn differs(change: &Change, [first, second]: [&str; 2]) -> String {
-    let shown = |value: &Option<_>| value.as_ref().map_or_else(|| "absent".to_owned(), ToString::to_string);
-    let Change { path, before, after } = change;
-    let place = if path.is_empty() { "the state" } else { path };
-    format!("  {place}: {} {first}, {} {second}", shown(before), shown(after))
+/// Steps the script in the text of a file, which errors call `shown`.
+///
+/// # Errors
+/// As [`run`] has them, but for what reading the file may give.
+pub fn run_text(registry: &Registry, shown: &str, text: &str) -> Result<Scripted, FileError> {
+    proofmark_row::replay::run_script(&|name| registry.find(name), shown, text)
 }
 
 #[cfg(test)]

@@ -13,6 +13,7 @@ mod bits;
 mod catalogue;
 mod constants;
 mod describe;
+mod link;
 mod property;
 mod refinement;
 mod scene;
@@ -22,6 +23,7 @@ pub use bits::BitSet;
 pub use catalogue::{Bound, Catalogued, Counts, Mutant, Profile, PropertySet};
 pub use constants::{Constant, ConstantError, Constants, Domain};
 pub use describe::{Checkable, Describe, HashOmits, Plain};
+pub use link::Link;
 pub use property::{
     ActionPredicate, Fairness, Formula, RunPredicate, StatePredicate, StepPredicate, Strength, Temporal,
 };

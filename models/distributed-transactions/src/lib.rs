@@ -38,7 +38,7 @@ pub use mutants::Bug;
 
 use proofmark_model_parts::{Few, Map, guards, small};
 use proofmark_model_problems::replicated_log::Prefix;
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{BitSet, Model, Property};
 
 /// The constants, and the bug planted in the model, if any.

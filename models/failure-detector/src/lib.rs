@@ -28,7 +28,7 @@ pub use mutants::Bug;
 pub use view::{Entry, Probe, Rumour, Status};
 
 use proofmark_model_parts::{Few, Map, guards};
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{Model, Property};
 use view::MOST_INCARNATION;
 use zerocopy::{ByteHash, Immutable, IntoBytes};

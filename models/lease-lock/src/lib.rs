@@ -36,7 +36,7 @@ mod world;
 pub use mutants::Bug;
 
 use proofmark_model_parts::{Few, guards};
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{Model, Property};
 use zerocopy::{ByteHash, Immutable, IntoBytes};
 

@@ -67,7 +67,7 @@ pub use client::{Call, Phase, Watch, Wire};
 use proofmark_model_parts::{Few, Map, guards};
 use proofmark_model_problems::mutual_exclusion::Mode;
 use proofmark_model_problems::replicated_log::Prefix;
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{Model, Property};
 
 /// The constants, and the bug planted in the model, if any.

@@ -31,7 +31,7 @@ pub use mode::Mode;
 pub use waiters::{Grant, Waiters};
 
 use proofmark_model_parts::{Map, guards};
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{BitSet, Model, Property};
 use waits::is_on_cycle;
 

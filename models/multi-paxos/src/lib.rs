@@ -28,7 +28,7 @@ pub use server::{Ballot, Configuration, Record, Role, Server, Slot, Value, Vote}
 
 use proofmark_model_parts::{Few, guards};
 use proofmark_model_problems::replicated_log::{MOST_SERVERS, Prefix};
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{Model, Property};
 use std::sync::Arc;
 

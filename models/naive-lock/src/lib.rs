@@ -18,7 +18,7 @@ mod refinement;
 
 use self::refinement::ExcludesMutually;
 use proofmark_model_parts::{Map, each, each_two, guarded, guards, small};
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{
     Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Fairness, Fault, Model,
     Mutant, Profile, Property, PropertySet, Scene, Temporal, Value,

@@ -4,7 +4,7 @@
 //! algorithms, since no algorithm that chooses one of them could be told apart by it.
 
 use proofmark_model_parts::{each_two, guarded, guards};
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{
     BitSet, Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Fairness, Model,
     Mutant, Profile, Property, PropertySet, Temporal, Value,

@@ -7,7 +7,7 @@
 //! of key `w` modulo the number of keys, and each is asked for once: two writes of one key are two things to keep.
 
 use proofmark_model_parts::{Few, each, guarded, guards};
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{
     BitSet, Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
     Profile, Property, PropertySet, Scene, Temporal, Value,

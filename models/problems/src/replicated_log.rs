@@ -7,7 +7,7 @@
 //! budget: a log that has reached it grows no more.
 
 use proofmark_model_parts::{each_two, guarded, guards};
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{
     Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant, Profile,
     Property, PropertySet, Scene, Temporal, Value,

@@ -4,7 +4,7 @@
 //! be undecided for ever, and may abort for no reason: the problem forbids neither.
 
 use proofmark_model_parts::{Map, each, guarded, guards, small};
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{
     Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant, Profile,
     Property, PropertySet, Scene, Temporal, Value,

@@ -26,7 +26,7 @@ pub use log::Log;
 pub use scene::{variables, words};
 
 use proofmark_model_parts::guards;
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{BitSet, Model, Property};
 use std::collections::BTreeMap;
 use std::sync::Arc;

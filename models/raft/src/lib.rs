@@ -45,7 +45,7 @@ pub use message::{Kind, Message, Network};
 pub use servers::{PerServer, Progress, ProgressState, Role, Servers};
 
 use proofmark_model_parts::{Map, guards};
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{Model, Property};
 use servers::MOST_SERVERS;
 use std::cmp::Ordering;

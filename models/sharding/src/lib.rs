@@ -37,7 +37,7 @@ pub use reads::Read;
 pub use role::{Phase, Role};
 
 use proofmark_model_parts::{Few, guards};
-use proofmark_registry::Row;
+use proofmark_row::Row;
 use proofmark_vocabulary::{Model, Property};
 
 /// The constants, and the bug planted in the model, if any.

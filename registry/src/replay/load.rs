@@ -51,20 +51,20 @@ fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
             ));
         }
     };
-    let row = registry.find(&saved.model).map_err(|error| unknown(&error, places.model))?;
-    row.bound(Some(&saved.bound)).map_err(|error| unknown(&error, places.bound))?;
+    let row = registry.find(&saved.model).map_err(|error| Wrong::from_input_error(&error, places.model))?;
+    row.bound(Some(&saved.bound)).map_err(|error| Wrong::from_input_error(&error, places.bound))?;
     if let Some(mutant) = &saved.mutant {
-        row.mutant(mutant).map_err(|error| unknown(&error, places.mutant))?;
+        row.mutant(mutant).map_err(|error| Wrong::from_input_error(&error, places.mutant))?;
     }
     let set = saved.settings();
     let case = row
         .case(Some(&saved.bound), &set, saved.mutant.as_deref())
-        .map_err(|error| unknown(&error, places.constants))?;
+        .map_err(|error| Wrong::from_input_error(&error, places.constants))?;
     let claims = case.subject.claims();
     if !claims.iter().any(|claim| claim.name == saved.property && claim.kind == saved.kind) {
         let what = format!("{} property of {}", saved.kind, saved.model);
         let names = claims.iter().map(|claim| claim.name);
-        return Err(unknown(&InputError::unknown(&what, &saved.property, names), places.property));
+        return Err(Wrong::from_input_error(&InputError::unknown(&what, &saved.property, names), places.property));
     }
     if saved.steps.is_empty() {
         return Err(Wrong::new("this counterexample has no steps", "add at least the initial state", places.steps));
@@ -115,14 +115,6 @@ fn kept(text: &str) -> Result<(Saved, Places), Wrong> {
         back_to: parts.back_to.map_or(0..0, at),
     };
     Ok((saved, places))
-}
-
-/// What a file names at that place does not exist, or does not fit.
-pub(super) fn unknown(error: &InputError, place: Range<usize>) -> Wrong {
-    let shown = error.to_string();
-    // Without a list of what there is, each part exists and they do not go together: the text says why.
-    let (what, more) = shown.split_once('\n').unwrap_or(("invalid constants", &shown));
-    Wrong::new(what, more.trim(), place)
 }
 
 /// The version of the format, if the text has one at all.

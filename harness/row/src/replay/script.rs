@@ -18,13 +18,11 @@
 //! A script that names a mutant is stepped twice. Without the bug what is said to be refused or not enabled is so, and
 //! no claim is violated; with the bug those steps are taken too, and the behaviour ends with the last violation.
 
-use super::load::unknown;
 use super::play::{Ending, Missed, Played};
-use crate::{Case, InputError, Registry};
-use proofmark_input as input;
+use crate::{Case, Row};
 use proofmark_input::excerpt::{FileError, Wrong, offset};
+use proofmark_input::names::InputError;
 use std::ops::Range;
-use std::path::Path;
 
 /// A scripted behaviour.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -122,21 +120,12 @@ pub fn is_script(text: &str) -> bool {
     !text.trim_start().starts_with('{')
 }
 
-/// Reads the script and steps it through the model that it names.
+/// Replays the script in the text of a file, which errors call `shown`. `find` returns the model that it names.
 ///
 /// # Errors
-/// When the file cannot be read, is no script, names what the registry does not have, or when some step is not as it
-/// says.
-pub fn run(registry: &Registry, path: &Path) -> Result<Scripted, FileError> {
-    run_text(registry, &path.display().to_string(), &input::read(path)?)
-}
-
-/// Steps the script in the text of a file, which errors call `shown`.
-///
-/// # Errors
-/// As [`run`] has them, but for what reading the file may give.
-pub fn run_text(registry: &Registry, shown: &str, text: &str) -> Result<Scripted, FileError> {
-    let (script, sound, planted) = parse(registry, text).map_err(|wrong| wrong.show(shown, text))?;
+/// When the text is no script, names what does not exist, or when some step is not as it says.
+pub fn run_script(find: &Find<'_>, shown: &str, text: &str) -> Result<Scripted, FileError> {
+    let (script, sound, planted) = parse(find, text).map_err(|wrong| wrong.show(shown, text))?;
     let strayed = |missed: Missed| {
         let place = script.place(missed.line, text);
         Wrong::new(missed.what, missed.label, place).with(missed.more).show(shown, text)
@@ -157,6 +146,9 @@ impl Script {
         self.lines.get(line).or(self.lines.last()).map_or_else(last, |line| line.place.clone())
     }
 }
+
+/// Looks up a model by its name.
+type Find<'a> = dyn Fn(&str) -> Result<&'a Row, InputError> + 'a;
 
 /// What a script says of the model before its first step, each with its key; `set` may be said several times.
 type Header<'a> = Vec<(&'a str, &'a str)>;
@@ -192,7 +184,7 @@ fn split(text: &str) -> Result<(Header<'_>, Vec<Line>), Wrong> {
 }
 
 /// Reads the text, and makes the model that it names, without and with the bug.
-pub(super) fn parse(registry: &Registry, text: &str) -> Result<(Script, Case, Option<Case>), Wrong> {
+fn parse(find: &Find<'_>, text: &str) -> Result<(Script, Case, Option<Case>), Wrong> {
     let (header, lines) = split(text)?;
     let wrong = |what: String, label: &str, part: &str| wrong(text, what, label, part);
     let mut set = Vec::new();
@@ -207,9 +199,10 @@ pub(super) fn parse(registry: &Registry, text: &str) -> Result<(Script, Case, Op
     let Some(model) = said("model") else {
         return Err(wrong("this is neither a counterexample file nor a script".into(), NO_MODEL, first));
     };
-    let refused =
-        |key: &'static str| move |error: InputError| unknown(&error, offset(text, said(key).unwrap_or(first)));
-    let row = registry.find(model).map_err(refused("model"))?;
+    let refused = |key: &'static str| {
+        move |error: InputError| Wrong::from_input_error(&error, offset(text, said(key).unwrap_or(first)))
+    };
+    let row = find(model).map_err(refused("model"))?;
     let (bound, mutant) = (said("bound"), said("mutant"));
     row.bound(bound).map_err(refused("bound"))?;
     let planted = mutant.map(|mutant| row.mutant(mutant)).transpose().map_err(refused("mutant"))?;
@@ -227,7 +220,7 @@ pub(super) fn parse(registry: &Registry, text: &str) -> Result<(Script, Case, Op
         {
             let names = claims.iter().map(|claim| claim.name);
             let error = InputError::unknown(&format!("property of {model} at this bound"), property, names);
-            return Err(unknown(&error, line.place.clone()));
+            return Err(Wrong::from_input_error(&error, line.place.clone()));
         }
     }
     let unnamed = |line: &&Line| matches!(line.says, Says::Refused(None, _));

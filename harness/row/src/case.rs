@@ -1,0 +1,112 @@
+//! A model that is built and ready to be checked.
+
+use crate::{Claim, Subject};
+use proofmark_check::judgement::{Asked, Judgement};
+use proofmark_check::place::Place;
+use proofmark_check::{Comparison, Counterexample, Options, Outcome, Settings, Watch, twin, two_of_one_name};
+use proofmark_check::{memory, saved};
+use proofmark_input::names::InputError;
+use proofmark_vocabulary::{Bound, Constants};
+
+/// A model at a bound, perhaps with changed constants or a bug planted: ready to be checked.
+pub struct Case {
+    /// The model's name.
+    pub model: &'static str,
+    /// The bound.
+    pub bound: Bound,
+    /// The constants, after the changes.
+    pub constants: Constants,
+    /// The planted bug, by its mutant's name.
+    pub mutant: Option<String>,
+    /// The model itself.
+    pub subject: Box<dyn Subject>,
+    /// The source file that adds the model to the registry.
+    pub(crate) added_in: &'static str,
+}
+
+impl Case {
+    /// The claims that this bound checks.
+    pub fn claims(&self) -> Vec<Claim> {
+        self.subject.claims().into_iter().filter(|claim| self.bound.properties.includes(claim.name)).collect()
+    }
+
+    /// Returns whether symmetry reduction is possible: the model has a symmetry, and no liveness property is checked.
+    pub fn takes_symmetry(&self) -> bool {
+        self.subject.has_symmetry() && self.claims().iter().all(|claim| !claim.needs_graph)
+    }
+
+    /// Checks the model and judges what was found at this bound.
+    ///
+    /// # Errors
+    /// When the options do not fit the model: nothing was explored.
+    pub fn check(&self, options: &Options, watch: &dyn Watch) -> Result<Judgement, String> {
+        self.check_with(&options.clone().into(), watch).map(|(judgement, _)| judgement)
+    }
+
+    /// Checks the model with all settings, and also returns how states were told apart.
+    ///
+    /// # Errors
+    /// When the settings do not fit the model: nothing was explored.
+    pub fn check_with(&self, settings: &Settings, watch: &dyn Watch) -> Result<(Judgement, Comparison), String> {
+        let selected = |name: &str| self.bound.properties.includes(name);
+        let mut at_bound = settings.clone();
+        at_bound.options = self.options(&settings.options);
+        let (outcome, comparison) = self.subject.check_with(&selected, &at_bound, watch)?;
+        let mut judgement = self.judge(&settings.options, outcome);
+        judgement.cut = comparison.unresolved.clone().or(judgement.cut);
+        Ok((judgement, comparison))
+    }
+
+    /// Returns the options for this bound: a failure that it expects is no reason to stop.
+    pub fn options(&self, options: &Options) -> Options {
+        Options { tolerated: self.bound.expected.iter().map(|&name| name.to_owned()).collect(), ..options.clone() }
+    }
+
+    /// Judges the outcome of a search with these options at this bound.
+    pub fn judge(&self, options: &Options, outcome: Outcome) -> Judgement {
+        let asked = Asked {
+            model: self.model.to_owned(),
+            bound: self.bound.name.to_owned(),
+            constants: self.constants.clone(),
+            mutant: self.mutant.clone(),
+            expected: self.options(options).tolerated,
+            engine: options.engine,
+            threads: options.threads,
+            symmetry: options.symmetry,
+        };
+        let id = |property: &str, found: &Counterexample| saved::id(&asked, property, found);
+        let stated = |property: &str, kind: &str| self.stated(property, kind);
+        Judgement::new(&asked, outcome, memory::high_water(), id, stated)
+    }
+
+    /// Returns where the property of that name and kind is stated: in the file that the model names or, if it names
+    /// none, in the one that adds the model to the registry, if its text contains the property.
+    pub fn stated(&self, property: &str, kind: &str) -> Option<Place> {
+        match self.subject.file() {
+            Some(file) => Some(Place::of(file, property, kind)),
+            None => Some(Place::of(self.added_in, property, kind)).filter(|place| place.line.is_some()),
+        }
+    }
+
+    /// Everything that is told of a property is told by its name.
+    pub(crate) fn has_no_twins(&self) -> Result<(), InputError> {
+        let claims = self.subject.claims();
+        match twin(claims.iter().map(|claim| claim.name)) {
+            Some(name) => Err(InputError::new(format!("{}: {}", self.model, two_of_one_name(name)))),
+            None => Ok(()),
+        }
+    }
+
+    /// An expected failure of a property that is not checked would never be missed.
+    pub(crate) fn expects_what_it_checks(&self) -> Result<(), InputError> {
+        let claims = self.claims();
+        let stray = self.bound.expected.iter().find(|&&name| claims.iter().all(|claim| claim.name != name));
+        match stray {
+            Some(stray) => Err(InputError::new(format!(
+                "{}: the bound `{}` expects `{stray}` to fail, but checks no property of that name",
+                self.model, self.bound.name
+            ))),
+            None => Ok(()),
+        }
+    }
+}

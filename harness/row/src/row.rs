@@ -1,0 +1,147 @@
+//! A model with its constants, bounds and mutants.
+//!
+//! Everything that a user may get wrong (names, constants, what a bound does not have) is refused when a [`Case`] is
+//! made, before anything runs.
+
+use crate::{Case, Subject};
+use proofmark_input::names::{InputError, choose};
+use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Link};
+use std::any::Any;
+use std::panic::{AssertUnwindSafe, Location};
+use std::sync::Arc;
+
+/// A model, with its type erased.
+pub struct Row {
+    /// The name on the command line.
+    pub name: &'static str,
+    /// The source, and what the model is about.
+    pub about: &'static str,
+    /// The constants that it has.
+    pub constants: Vec<Constant>,
+    /// The bounds that it is checked at; the first is the default.
+    pub bounds: Vec<Bound>,
+    /// The bugs that can be planted.
+    pub mutants: Vec<MutantRow>,
+    /// The model or system that is checked, and the link; `model` stands for the check of a model itself.
+    pub target: (&'static str, Link),
+    /// The source file that adds the row.
+    added_in: &'static str,
+    build: Box<Build>,
+}
+
+type Build = dyn Fn(&Constants, Option<&str>) -> Made + Send + Sync;
+/// A model with its type erased, or why its constants do not fit.
+pub type Made = Result<Box<dyn Subject>, ConstantError>;
+
+/// A mutant, with the type of its bug erased.
+#[derive(Clone, Debug)]
+pub struct MutantRow {
+    /// The name.
+    pub name: &'static str,
+    /// The smallest bound that shows it.
+    pub bound: &'static str,
+    /// The evidence by which each link must report it.
+    pub expected: Vec<(Link, &'static str)>,
+    /// Description of the bug.
+    pub lesson: &'static str,
+}
+
+impl Row {
+    /// Returns a row without constants, bounds and mutants, for the caller to fill in. `build` makes the model from its
+    /// constants and the name of a mutant.
+    #[track_caller]
+    pub fn new(
+        name: &'static str,
+        about: &'static str,
+        build: impl Fn(&Constants, Option<&str>) -> Made + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            name,
+            about,
+            constants: Vec::new(),
+            bounds: Vec::new(),
+            mutants: Vec::new(),
+            target: (name, Link::Model),
+            added_in: Location::caller().file(),
+            build: Box::new(build),
+        }
+    }
+
+    /// Returns the row of a model that names its constants, bounds and mutants.
+    #[track_caller]
+    pub fn of<M: Catalogued>() -> Self {
+        let planted = M::MUTANTS.iter().map(|mutant| MutantRow {
+            name: mutant.name,
+            bound: mutant.bound,
+            expected: vec![(Link::Model, mutant.property)],
+            lesson: mutant.lesson,
+        });
+        let row = Self::new(M::NAME, M::ABOUT, |constants, mutant| {
+            let bug = M::MUTANTS.iter().find(|planted| Some(planted.name) == mutant).map(|planted| planted.bug);
+            Ok(Box::new(Arc::new(M::new(constants, bug)?)))
+        });
+        Self { constants: M::constants(), bounds: M::bounds(), mutants: planted.collect(), ..row }
+    }
+
+    /// The bound of that name, or the first where none is named.
+    ///
+    /// # Errors
+    /// When there is none; the text lists those that there are.
+    pub fn bound(&self, name: Option<&str>) -> Result<&Bound, InputError> {
+        let Some(name) = name else { return Ok(&self.bounds[0]) };
+        let what = format!("bound of {}", self.name);
+        let names = self.bounds.iter().map(|bound| bound.name);
+        self.bounds.iter().find(|bound| bound.name == name).ok_or_else(|| InputError::unknown(&what, name, names))
+    }
+
+    /// The mutant of that name.
+    ///
+    /// # Errors
+    /// When there is none; the text lists those that there are.
+    pub fn mutant(&self, name: &str) -> Result<&MutantRow, InputError> {
+        let what = format!("mutant of {}", self.name);
+        let names = self.mutants.iter().map(|mutant| mutant.name);
+        self.mutants.iter().find(|mutant| mutant.name == name).ok_or_else(|| InputError::unknown(&what, name, names))
+    }
+
+    /// The model at a bound, with the constants of `set` changed and perhaps a bug planted. Without a bound's
+    /// name it is the mutant's, or the first.
+    ///
+    /// # Errors
+    /// When a name does not exist, a constant is refused or the bound does not fit the model.
+    pub fn case(
+        &self,
+        bound: Option<&str>,
+        set: &[(String, String)],
+        mutant: Option<&str>,
+    ) -> Result<Case, InputError> {
+        let planted = mutant.map(|name| self.mutant(name)).transpose()?;
+        let bound = self.bound(bound.or(planted.map(|planted| planted.bound)))?.clone();
+        let constants = choose(self.name, &self.constants, &bound.constants, set)?;
+        let made = std::panic::catch_unwind(AssertUnwindSafe(|| {
+            let subject = (self.build)(&constants, mutant)
+                .map_err(|refused| InputError::new(format!("{}: {refused}", self.name)))?;
+            let mutant = mutant.map(ToOwned::to_owned);
+            let case = Case { model: self.name, bound, constants, mutant, subject, added_in: self.added_in };
+            case.has_no_twins()?;
+            case.expects_what_it_checks()?;
+            Ok(case)
+        }));
+        made.unwrap_or_else(|panic| self.pass_on(panic.as_ref()))
+    }
+
+    /// Passes on a panic of the model while it is made or tells its properties, with the model's name: nothing else
+    /// would tell which of them it was.
+    fn pass_on(&self, panic: &(dyn Any + Send)) -> ! {
+        let text = panic.downcast_ref::<&str>().copied().or(panic.downcast_ref::<String>().map(String::as_str));
+        let text = text.unwrap_or("panic without a message");
+        std::panic::resume_unwind(Box::new(format!("while constructing {}: {text}", self.name)))
+    }
+}
+
+impl MutantRow {
+    /// The evidence by which a link must report it; none where the link must miss it.
+    pub fn evidence(&self, link: Link) -> Vec<&'static str> {
+        self.expected.iter().filter(|(of, _)| *of == link).map(|(_, evidence)| *evidence).collect()
+    }
+}
