@@ -120,6 +120,11 @@ const RULE: &[Row] = &[
         ],
         stateright: false,
     },
+    Row {
+        name: "quickstart",
+        ours: &["proofmark-harness", "proofmark-impl", "proofmark-model-*", "proofmark-mapping-*"],
+        stateright: false,
+    },
     // A workspace of its own: nothing else builds it, and nothing may import it.
     Row {
         name: "proofmark-benches",

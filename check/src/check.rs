@@ -9,7 +9,7 @@ use crate::graph::{Classes, GraphClaim};
 use crate::retry::{Merged, Observed, Steady, in_any_order};
 use crate::search::Search;
 use crate::stepper::{AnyStepper, Stepper};
-use crate::{Compared, Comparison, Cut, Engine, Options, Outcome, Settings, Watch, judge, oracle};
+use crate::{Collision, Compared, Comparison, Cut, Engine, Options, Outcome, Settings, Watch, judge, oracle};
 use proofmark_vocabulary::{Describe, Model};
 use std::cell::Cell;
 use std::sync::Arc;
@@ -88,10 +88,10 @@ fn check_any(
         }),
         Engine::Stateright => oracle::check((any, table), &claims, options, watch),
     };
-    let exactly = || exactly(&|table, watch| search(Some(table), watch), watch);
+    let exactly = |known| exactly(&|table, watch| search(Some(table), watch), known, watch);
     // Stateright's search has no levels to sample, so it compares all states.
     if *exact || options.engine == Engine::Stateright && hash_omits.is_none() {
-        return exactly();
+        return exactly(None);
     }
     let merged = match search(None, watch)? {
         Ok(outcome) => {
@@ -99,20 +99,27 @@ fn check_any(
         }
         Err(merged) => merged,
     };
-    let (outcome, mut comparison) = exactly()?;
     match merged {
-        Merged::Certainly(collision) => comparison.collision = Some(collision),
-        Merged::Perhaps(unsteady) if comparison.collision.is_none() && outcome.cut.is_none() => unsteady.give_up(),
-        Merged::Perhaps(_) => {}
+        Merged::Certainly(collision) => exactly(Some(collision)),
+        Merged::Perhaps(unsteady) => {
+            let (outcome, comparison) = exactly(None)?;
+            if comparison.collision.is_none() && outcome.cut.is_none() {
+                unsteady.give_up();
+            }
+            Ok((outcome, comparison))
+        }
     }
-    Ok((outcome, comparison))
 }
 
 /// Searches once with the fingerprints of a table.
 type WithTable<'a> = dyn Fn(&Arc<Table>, &dyn Watch) -> Result<Steady, String> + 'a;
 
-/// Searches with a table of all states.
-fn exactly(search: &WithTable<'_>, watch: &dyn Watch) -> Result<(Outcome, Comparison), String> {
+/// Searches with a table of all states. `known` is the collision that an earlier search has found.
+fn exactly(
+    search: &WithTable<'_>,
+    known: Option<Collision>,
+    watch: &dyn Watch,
+) -> Result<(Outcome, Comparison), String> {
     let mut table = Arc::new(Table::new(true));
     let mut ended = search(&table, &WhileUsable(&table, watch))?;
     if table.may_have_duplicates() {
@@ -130,7 +137,8 @@ fn exactly(search: &WithTable<'_>, watch: &dyn Watch) -> Result<(Outcome, Compar
              make Hash cover the variables that == compares"
         )
     });
-    Ok((outcome, Comparison { compared: Compared::All, hash_omits: None, collision: table.collision(), unresolved }))
+    let collision = known.or_else(|| table.collision());
+    Ok((outcome, Comparison { compared: Compared::All, hash_omits: None, collision, unresolved }))
 }
 
 /// Refuses liveness properties of a model whose `Hash` omits variables: a loop of its search need not be a behaviour.

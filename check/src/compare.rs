@@ -9,6 +9,7 @@ pub(crate) mod table;
 use crate::any_model::ErasedState;
 use crate::fingerprint::Print;
 use crate::state_text;
+use crate::text::abridge;
 use serde::{Deserialize, Serialize};
 use std::fmt::{self, Debug};
 use table::Table;
@@ -83,11 +84,11 @@ impl Comparison {
         };
         let Some(Collision { states, differences }) = &self.collision else { return summary.into_iter().collect() };
         let mut lines = vec!["these two states are unequal but have the same hash:".to_owned()];
-        lines.extend(states.iter().map(|state| format!("  {}", shortened(state))));
+        lines.extend(states.iter().map(|state| format!("  {}", abridge(state, LONGEST_LINE))));
         if states[0] == states[1] {
             lines.push("their Debug text omits the difference too".to_owned());
         } else if !differences.is_empty() {
-            lines.push(format!("they differ in {}", shortened(&differences.join(", "))));
+            lines.push(format!("they differ in {}", abridge(&differences.join(", "), LONGEST_LINE)));
         }
         if self.unresolved.is_none() {
             lines.push("such states were kept apart; a Hash that covers all variables would be faster".to_owned());
@@ -126,9 +127,5 @@ impl Key<'_> {
     }
 }
 
-/// Cuts a long text for the screen. The JSON output has all of it.
-fn shortened(text: &str) -> String {
-    text.char_indices().nth(LONGEST_LINE).map_or_else(|| text.to_owned(), |(end, _)| format!("{} ...", &text[..end]))
-}
-
+/// Longer lines are cut for the screen. The JSON output has all of them.
 const LONGEST_LINE: usize = 2000;

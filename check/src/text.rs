@@ -20,6 +20,11 @@ pub fn plural(number: usize, one: &str, many: &str) -> String {
     format!("{} {}", count(number as u64), if number == 1 { one } else { many })
 }
 
+/// Cuts a text that has more than so many characters, and marks the cut.
+pub fn abridge(text: &str, characters: usize) -> String {
+    text.char_indices().nth(characters).map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
+}
+
 /// Changed constants and a planted bug, as the command line takes them.
 pub fn changes<K: Display, V: Display>(
     set: impl IntoIterator<Item = (K, V)>,

@@ -7,6 +7,7 @@ mod bench;
 mod cases;
 mod check;
 mod conform;
+mod depth;
 mod exit;
 mod explore;
 pub(crate) mod human;
@@ -55,7 +56,14 @@ type Ended = Result<u8, Failure>;
 
 /// Runs the command line of this process for the models of `registry`.
 pub fn main(registry: Registry) -> ExitCode {
-    run_process(registry, &[])
+    run_process(registry, &[], &std::env::args_os().collect::<Vec<_>>())
+}
+
+/// Runs one command line instead of that of this process. The first argument is the name of the program.
+///
+/// The checks of concurrent code start this executable again with arguments, which it must pass to [`main`].
+pub fn main_with_arguments(registry: Registry, arguments: &[&str]) -> ExitCode {
+    run_process(registry, &[], &arguments.iter().map(OsString::from).collect::<Vec<_>>())
 }
 
 /// Runs the command line like [`main`], with additional commands in the help, the completions and the man page.
@@ -70,15 +78,14 @@ pub fn main_with(
     if std::env::args_os().nth(1).is_some_and(|first| added::is_named(commands, first)) {
         return run_command();
     }
-    run_process(registry(), commands)
+    run_process(registry(), commands, &std::env::args_os().collect::<Vec<_>>())
 }
 
-fn run_process(registry: Registry, added: &[clap::Command]) -> ExitCode {
+fn run_process(registry: Registry, added: &[clap::Command], arguments: &[OsString]) -> ExitCode {
     interrupt::install();
     panics::install();
-    let arguments: Vec<OsString> = std::env::args_os().collect();
     let registry = Arc::new(registry);
-    let code = match panics::catch(|| run(&registry, added, &arguments)) {
+    let code = match panics::catch(|| run(&registry, added, arguments)) {
         Ok(code) => code,
         Err(said) => tell(&Failure::Internal(said)),
     };
@@ -125,15 +132,15 @@ fn run(registry: &Arc<Registry>, added: &[clap::Command], arguments: &[OsString]
 fn execute(session: &mut Session<'_>, command: Option<Command>, added: &[clap::Command]) -> Ended {
     session.registry.validate()?;
     match command {
-        None => verify::run(session, args::Verify::default()),
-        Some(Command::Verify(options)) => verify::run(session, options),
+        None => verify::run(session, &args::Verify::default()),
+        Some(Command::Verify(options)) => verify::run(session, &options),
         Some(Command::List { names, all }) => list::run(session, &names, all),
         Some(Command::Check(options)) => check::run(session, &options),
         Some(Command::Trace(options)) => trace::run(session, &options),
         Some(Command::Conform(options)) => conform::run(session, &options),
         Some(Command::Mutants { targets }) => mutants::run(session, &targets),
         Some(Command::Replay { counterexample }) => replay::run(session, &counterexample),
-        Some(Command::Pin { counterexample }) => pin::run(session, &counterexample),
+        Some(Command::Pin { counterexample, corpus }) => pin::run(session, &counterexample, corpus.as_deref()),
         Some(Command::Explore(options)) => explore::run(session, &options),
         Some(Command::Bench { names }) => bench::run(session, &names),
         Some(Command::Completions { shell }) => pages::completions(session, shell, added),

@@ -199,36 +199,53 @@ pub fn judge_by_links_with(
     shrink: bool,
     watch: &dyn Watch,
 ) -> Result<Option<Vec<MutantResult>>, InputError> {
+    judge_by_some_links(&system.links.offered(), system, mutant, (repetitions, shrink), watch)
+}
+
+/// Judges a mutant as [`judge_by_links_with`] does, by those of these links that are L2, L3 or L5.
+///
+/// # Errors
+/// When the mutant is not one.
+pub fn judge_by_some_links(
+    links: &[Link],
+    system: &SystemRow,
+    mutant: &MutantRow,
+    (repetitions, shrink): (u64, bool),
+    watch: &dyn Watch,
+) -> Result<Option<Vec<MutantResult>>, InputError> {
     let plan = |repetition: u64| Plan {
         mutant: Some(mutant.name),
         seeds: repetition * FAR..repetition * FAR + SEEDS,
         shrink: shrink && repetition == 0,
         ..Plan::default()
     };
-    let links = system.links.offered();
-    let by_runs = || judge_by_runs(system, mutant, repetitions, &plan, watch);
+    let by_runs = || judge_by_runs(links, system, mutant, repetitions, &plan, watch);
     // One thread drives the paths of the model.
     let by_paths = || links.contains(&Link::L3).then(|| system.links.drive(&plan(0), watch)).transpose();
     let (by_runs, by_paths) = rayon::join(by_runs, by_paths);
     let mut results = by_runs?;
     if let Some((driven, _)) = by_paths? {
-        results.insert(1, of_link(mutant, &driven, "the model's paths".to_owned()));
+        results.push(of_link(mutant, &driven, "the model's paths".to_owned()));
+        results.sort_by_key(|result| result.link);
     }
     Ok((!watch.interrupted()).then_some(results))
 }
 
 /// Judges a mutant by the links that judge simulated runs.
 fn judge_by_runs<'a>(
+    links: &[Link],
     system: &SystemRow,
     mutant: &MutantRow,
     repetitions: u64,
     plan: &impl Fn(u64) -> Plan<'a>,
     watch: &dyn Watch,
 ) -> Result<Vec<MutantResult>, InputError> {
-    let mut links: Vec<_> =
-        system.links.offered().into_iter().filter(|link| matches!(link, Link::L2 | Link::L5)).collect();
+    let mut links: Vec<_> = links.iter().copied().filter(|link| matches!(link, Link::L2 | Link::L5)).collect();
     let mut results: Vec<MutantResult> = Vec::new();
     for repetition in 0..repetitions {
+        if links.is_empty() {
+            break;
+        }
         for (found, _) in system.links.simulate(&plan(repetition), &links, watch)? {
             if repetition == 0 {
                 results.push(of_link(mutant, &found, format!("{SEEDS} seeds")));
@@ -241,9 +258,6 @@ fn judge_by_runs<'a>(
         }
         // A link that misses the bug is not asked again.
         links.retain(|link| results.iter().any(|result| result.link == *link && !result.seeds.is_empty()));
-        if links.is_empty() {
-            break;
-        }
     }
     Ok(results)
 }

@@ -59,7 +59,7 @@ pub fn compare_recoveries<T: Debug + PartialEq>(from_log: &T, from_checkpoint: &
 }
 
 fn abridge(text: &str) -> String {
-    text.char_indices().nth(SHOWN_CHARACTERS).map_or(text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
+    proofmark_check::text::abridge(text, SHOWN_CHARACTERS)
 }
 
 /// The check of one run.

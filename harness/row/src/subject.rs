@@ -92,7 +92,7 @@ pub trait Subject: Send + Sync {
         Erased(self.model()).rerun(saved)
     }
 
-    /// Replays a script, with the bug that it names if `planted`: see [`replay::run`].
+    /// Replays a script, with the bug that it names if `planted`: see [`replay::run_script`].
     ///
     /// # Errors
     /// The first line that is not as it says.

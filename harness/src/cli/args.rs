@@ -4,6 +4,7 @@ mod scale;
 
 pub(super) use scale::{Scale, Simulation};
 
+use super::depth::Depth;
 use super::interrupt;
 use super::trace::MOST_STATES;
 use clap::{Args, Parser, Subcommand, ValueEnum};
@@ -39,7 +40,7 @@ pub(super) struct Cli {
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// Check all models and code, plant all mutants, and write a report
+    /// Check models and code, plant their mutants, and write a report
     Verify(Verify),
     /// List the models and systems, or show some in full: constants, actions, variables, bounds and mutants
     List {
@@ -73,6 +74,9 @@ pub(super) enum Command {
         /// ID or file of the counterexample
         #[arg(value_name = "ID")]
         counterexample: OsString,
+        /// Directory to copy it to, for `verify --corpus` (default: corpus)
+        #[arg(long, value_name = "DIR")]
+        corpus: Option<PathBuf>,
     },
     /// Explore a model's states in a browser
     Explore(Explore),
@@ -92,27 +96,32 @@ pub(super) enum Command {
 }
 
 /// What `verify` takes.
-#[derive(Clone, Copy, Debug, Default, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub(super) struct Verify {
-    /// Which bounds to check
+    /// Models and systems to check (default: all)
+    #[arg(value_name = "MODEL|SYSTEM")]
+    pub(super) names: Vec<String>,
+    /// How much to check
     #[arg(long, value_enum, default_value_t)]
-    pub(super) profile: ProfileArg,
+    pub(super) profile: Depth,
+    /// Plant only this bug; may be repeated
+    #[arg(long, value_name = "NAME")]
+    pub(super) mutant: Vec<String>,
+    /// Run only the links that must catch a bug in code, and not those that are expected to miss it
+    #[arg(long)]
+    pub(super) skip_misses: bool,
+    /// Fail if a number of states or interleavings differs from the recorded one
+    #[arg(long)]
+    pub(super) check_counts: bool,
+    /// Directory of pinned counterexamples, which must have some (default: corpus, if it exists)
+    #[arg(long, value_name = "DIR")]
+    pub(super) corpus: Option<PathBuf>,
     /// Time limit for the whole run, such as 20m; what was not checked by then is reported as incomplete
     #[arg(long, value_name = "DUR", value_parser = duration)]
     pub(super) timeout: Option<Duration>,
     /// Check models and clusters of code as `check --exact` does
     #[arg(long)]
     pub(super) exact: bool,
-}
-
-/// Which bounds `verify` checks.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub(super) enum ProfileArg {
-    /// Bounds that take seconds each
-    #[default]
-    Ci,
-    /// Also bounds that take minutes to an hour
-    Deep,
 }
 
 /// What `conform` takes.
@@ -438,5 +447,6 @@ Exit codes:
   21  vacuous: something was not tested, such as an action that never fired or an unmet `can` property
   30  the code diverges from its model
   31  a mutant survived
+  32  a count differs from the recorded one (`verify --check-counts`)
   70  internal error, a lost process, or an output could not be written
  130  interrupted";

@@ -1,6 +1,7 @@
 //! L6 on the command line: the cases of a system's concurrent code, and the command that runs one in a child process.
 
 use super::conform::{Planned, style_of};
+use super::depth::Depth;
 use super::output::{DOUBT, FAINT, Output, STRONG, plain};
 use super::session::Session;
 use super::{Ended, Failure, exit, interrupt, panics};
@@ -74,14 +75,14 @@ pub(super) fn of_profile(
 pub(super) fn run(session: &Session<'_>, planned: &Planned<'_>) -> Result<Option<Conformance>, Failure> {
     let (system, mutant) = (planned.system, planned.plan.mutant);
     let Some(interleavings) = system.interleavings else { return Ok(None) };
-    let cases = of_profile(system, interleavings, planned.profile, mutant)?;
+    let cases = planned.depth.cases(of_profile(system, interleavings, planned.depth.profile(), mutant)?);
     let started = Instant::now();
     let watcher = session.watcher(system.name.to_owned());
     let CaseResults { results, called, .. } =
         runner()?.run_all(system.name, &cases, mutant, &watcher).map_err(Failure::Internal)?;
     drop(watcher);
     let mut found = Conformance::of_cases(system.name, mutant, results, started.elapsed().as_secs_f64());
-    if mutant.is_none() {
+    if mutant.is_none() && planned.depth != Depth::Quick {
         found = found.requiring_calls(&interleavings.functions(), &called);
     }
     Ok((!interrupt::requested()).then_some(found))

@@ -1,9 +1,10 @@
 //! `conform`: whether code does what its model says.
 
 use super::args::{Conform, defaults};
+use super::depth::Depth;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG};
 use super::session::Session;
-use super::{Ended, Failure, cases, exit, human, interrupt, panics, services};
+use super::{Ended, Failure, cases, exit, interrupt, panics, services};
 use anstyle::Style;
 use proofmark_check::Options;
 use proofmark_check::judgement::{Judgement, Verdict};
@@ -15,7 +16,6 @@ use proofmark_input::excerpt::Wrong;
 use proofmark_registry::{Case, InputError, Registry, SystemRow};
 use proofmark_report::words::{self, count, duration, plural};
 use proofmark_report::write_atomically;
-use proofmark_vocabulary::Profile;
 use std::path::Path;
 
 pub(super) fn run(session: &mut Session<'_>, asked: &Conform) -> Ended {
@@ -52,7 +52,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Conform) -> Ended {
     let seeds = asked.seed.map_or(0..asked.seeds, |seed| seed..seed + 1);
     let (mutant, set) = (asked.mutant.as_deref(), asked.set.as_slice());
     let plan = Plan { mutant, set, seeds, shrink: true, ..Plan::default() };
-    let planned = systems.iter().map(|system| Planned::new(system, Profile::Ci, &links, plan.clone()));
+    let planned = systems.iter().map(|system| Planned::new(system, Depth::Ci, &links, plan.clone()));
     let planned = planned.collect::<Result<Vec<_>, InputError>>()?;
     session.refuse_unwritable()?;
     if let (Some(file), Some(seed)) = (&asked.record, asked.seed) {
@@ -112,28 +112,23 @@ pub(super) struct Planned<'a> {
     pub(super) system: &'a SystemRow,
     links: Vec<Link>,
     pub(super) plan: Plan<'a>,
-    pub(super) profile: Profile,
+    pub(super) depth: Depth,
     /// What L1 explores.
     cases: Vec<Case>,
 }
 
 impl<'a> Planned<'a> {
     /// By those of these links that the system has; L1 explores the bounds of a profile or, with a bug planted, the mutant's alone.
-    pub(super) fn new(
-        system: &'a SystemRow,
-        profile: Profile,
-        links: &[Link],
-        plan: Plan<'a>,
-    ) -> Result<Self, InputError> {
+    pub(super) fn new(system: &'a SystemRow, depth: Depth, links: &[Link], plan: Plan<'a>) -> Result<Self, InputError> {
         let cluster = &system.cluster;
         let cases = if plan.mutant.is_some() {
             vec![cluster.case(None, plan.set, plan.mutant)?]
         } else {
-            let bounds = cluster.bounds.iter().filter(|bound| bound.profile <= profile);
+            let bounds = depth.bounds(cluster);
             bounds.map(|bound| cluster.case(Some(bound.name), plan.set, None)).collect::<Result<_, _>>()?
         };
         let links = system.own_links().into_iter().filter(|link| links.contains(link)).collect();
-        Ok(Self { system, links, plan, profile, cases })
+        Ok(Self { system, links, plan, depth, cases })
     }
 }
 
@@ -159,8 +154,9 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
         let watcher = session.watcher(planned.system.name.to_owned());
         let found = caught(planned.system, || planned.system.links.simulate(&planned.plan, &of_runs, &watcher))?;
         drop(watcher);
-        for linkage in found {
-            code = exit::worse(code, tell(session, linkage, shown)?);
+        for (mut found, kept) in found {
+            excuse_coverage(planned.depth, &mut found);
+            code = exit::worse(code, tell(session, (found, kept), shown)?);
         }
     }
     if planned.links.contains(&Link::L3) && !interrupt::requested() {
@@ -176,6 +172,15 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
         code = exit::worse(code, tell(session, (found, None), shown)?);
     }
     Ok(code)
+}
+
+/// `quick` has too few bounds and seeds to show every action and fault, and its summary says so. A link that has checked
+/// no step stays vacuous.
+fn excuse_coverage(depth: Depth, found: &mut Conformance) {
+    if depth == Depth::Quick && found.verdict == ConformVerdict::Vacuous && found.steps > 0 {
+        found.verdict = ConformVerdict::Ok;
+        found.unwitnessed.clear();
+    }
 }
 
 /// A panic in a user's code is told, with whose it was.
@@ -197,14 +202,18 @@ fn explore(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Re
         }
         let judgement = session.explore(&planned.system.cluster, case, &options(case))?;
         if !session.json() && !session.everywhere.quiet && (shown == Shown::Each || judgement.verdict != Verdict::Ok) {
-            human::brief(&mut session.out, &session.program, &judgement, 0, Some(case));
+            session.show_briefly(&judgement, 0, case);
         }
         judgements.push(judgement);
     }
     if judgements.len() < planned.cases.len() {
         return Ok(exit::OK);
     }
-    let found = Conformance::of_clusters(planned.system.name, &judgements);
+    let mut found = Conformance::of_clusters(planned.system.name, &judgements);
+    let has_witness = found.witnessed.values().any(|&times| times > 0);
+    if has_witness && judgements.iter().all(|judgement| judgement.verdict == Verdict::Ok) {
+        excuse_coverage(planned.depth, &mut found);
+    }
     let of_claims = judgements.iter().map(Judgement::exit_code).reduce(exit::worse).unwrap_or(exit::OK);
     let code = match found.verdict {
         ConformVerdict::Incomplete | ConformVerdict::Violated => of_claims,

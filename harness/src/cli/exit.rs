@@ -20,13 +20,15 @@ pub(super) const VACUOUS: u8 = 21;
 pub(super) const DIVERGED: u8 = 30;
 /// A mutant survived.
 pub(super) const SURVIVED: u8 = 31;
+/// A count differs from the recorded one.
+pub(super) const OTHER_COUNTS: u8 = 32;
 /// A mistake of this program or of a model: a panic.
 pub(super) const INTERNAL: u8 = 70;
 /// Ctrl-C.
 pub(super) const INTERRUPTED: u8 = 130;
 
-/// The code of two results together: a violation beats a divergence, which beats a surviving mutant, which beats an
-/// interruption, which beats *incomplete*, which beats *vacuous*.
+/// The code of two results together: a violation beats a divergence, which beats a surviving mutant, which beats a
+/// changed count, which beats an interruption, which beats *incomplete*, which beats *vacuous*.
 pub(super) fn worse(one: u8, other: u8) -> u8 {
     let rank = |code: u8| WORST_FIRST.iter().position(|&worst| worst == code).unwrap_or(0);
     if rank(one) <= rank(other) { one } else { other }
@@ -53,13 +55,26 @@ pub(super) fn meaning(code: u8) -> &'static str {
         VACUOUS => "vacuous: something was not tested",
         DIVERGED => "the code diverges from its model",
         SURVIVED => "a mutant survived",
+        OTHER_COUNTS => "a count differs from the recorded one",
         INTERRUPTED => "interrupted",
         _ => "internal error, or an output could not be written",
     }
 }
 
-const WORST_FIRST: [u8; 11] =
-    [INTERNAL, USAGE, SAFETY, DEADLOCK, LIVENESS, DIVERGED, SURVIVED, INTERRUPTED, INCOMPLETE, VACUOUS, OK];
+const WORST_FIRST: [u8; 12] = [
+    INTERNAL,
+    USAGE,
+    SAFETY,
+    DEADLOCK,
+    LIVENESS,
+    DIVERGED,
+    SURVIVED,
+    OTHER_COUNTS,
+    INTERRUPTED,
+    INCOMPLETE,
+    VACUOUS,
+    OK,
+];
 
 #[cfg(test)]
 mod tests {

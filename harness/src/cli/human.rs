@@ -62,8 +62,8 @@ pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement, extr
 
 /// A judgement in one line, and the traces of what should not have failed.
 ///
-/// A violation of `case` comes with the command that checks it again, on any machine.
-pub(super) fn brief(out: &mut Output, program: &str, judgement: &Judgement, width: usize, case: Option<&Case>) {
+/// A violation comes with the command `again`, which reproduces it on any machine.
+pub(super) fn brief(out: &mut Output, program: &str, judgement: &Judgement, width: usize, again: &str) {
     let title = title(judgement);
     let (style, word) = style_of(judgement.verdict);
     out.line(format_args!(
@@ -82,14 +82,14 @@ pub(super) fn brief(out: &mut Output, program: &str, judgement: &Judgement, widt
     }
     let violated = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
     failures(out, program, &violated.collect::<Vec<_>>());
-    if let Some(case) = case.filter(|_| judgement.verdict == Verdict::Violated) {
-        out.line(format_args!("  {FAINT}reproduce:{FAINT:#} {program} {}", again(case)));
+    if judgement.verdict == Verdict::Violated {
+        out.line(format_args!("  {FAINT}reproduce:{FAINT:#} {again}"));
     }
     out.line(format_args!("  {}", verdict(judgement)));
 }
 
 /// The arguments that check a case again.
-fn again(case: &Case) -> String {
+pub(super) fn again(case: &Case) -> String {
     let set = case.constants.iter().filter(|(name, value)| {
         case.bound.constants.iter().all(|(of_bound, usual)| of_bound != name || usual != *value)
     });

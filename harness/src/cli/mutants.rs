@@ -1,6 +1,7 @@
 //! `mutants`: the kill matrix.
 
 use super::args::defaults;
+use super::depth::Depth;
 use super::output::{BAD, DOUBT, FAINT, GOOD, STRONG, note};
 use super::session::Session;
 use super::{Ended, Failure, cases, exit, interrupt, panics, services};
@@ -49,7 +50,7 @@ pub(super) fn run(session: &mut Session<'_>, targets: &[String]) -> Ended {
 }
 
 /// Identity of a mutant: its target, its name, and whether the model or the code has the bug.
-fn name(result: &MutantResult) -> (String, String, bool) {
+pub(super) fn name(result: &MutantResult) -> (String, String, bool) {
     (result.target.clone(), result.mutant.clone(), result.link == Link::Model)
 }
 
@@ -91,12 +92,16 @@ pub(super) struct Plan<'a> {
     suites: Vec<&'a dyn Suite>,
     registry: &'a Registry,
     effort: Effort,
+    /// Whether the guards of the systems' models are made wrong.
+    has_guards: bool,
 }
 
 /// How much is asked of a mutant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Effort {
-    /// Whether it does what was said beforehand.
+    /// Whether the links that it names catch it.
+    Kill,
+    /// Also whether the other links miss it.
     Check,
     /// Also by how many events and seeds, what links notice that need not, and whether stress tests alone would have
     /// noticed it.
@@ -107,9 +112,16 @@ impl Effort {
     /// How often links that judge runs are repeated, each time with other seeds.
     const fn repetitions(self) -> u64 {
         match self {
-            Effort::Check => 1,
+            Effort::Kill | Effort::Check => 1,
             Effort::Measure => 10,
         }
+    }
+
+    /// Returns the links that judge a mutant of code. One that names no link of its system is judged by all.
+    fn links(self, system: &SystemRow, mutant: &MutantRow) -> Vec<Link> {
+        let all = system.own_links();
+        let named: Vec<_> = all.iter().copied().filter(|&link| !mutant.evidence(link).is_empty()).collect();
+        if self == Effort::Kill && !named.is_empty() { named } else { all }
     }
 }
 
@@ -131,15 +143,31 @@ impl<'a> Plan<'a> {
             }
         }
         let systems = registry.systems().iter().filter(|system| is_asked(system.name)).collect();
-        Ok(Self { cases, systems, suites: services::select(registry, targets), registry, effort })
+        Ok(Self { cases, systems, suites: services::select(registry, targets), registry, effort, has_guards: true })
+    }
+
+    /// Keeps only the mutants of these names.
+    pub(super) fn keep_named(&mut self, names: &[String]) -> Result<(), InputError> {
+        let known = self.cases.iter().map(|(_, mutant, _)| mutant.name);
+        if let Some(name) = names.iter().find(|name| known.clone().all(|known| known != *name)) {
+            return Err(InputError::unknown("mutant", name, known.collect::<BTreeSet<_>>().into_iter()));
+        }
+        self.cases.retain(|(_, mutant, _)| names.iter().any(|name| name == mutant.name));
+        self.has_guards = false;
+        Ok(())
+    }
+
+    /// Keeps only the mutants whose bounds the profile `quick` checks.
+    pub(super) fn keep_quick(&mut self) {
+        self.cases.retain(|(row, mutant, _)| Depth::Quick.bounds(row).any(|bound| bound.name == mutant.bound));
+        self.has_guards = false;
     }
 
     /// How many mutants there are, the wrong guards of systems' models included.
     pub(super) fn planted(&self) -> usize {
         let of_services: usize = self.suites.iter().map(|suite| suite.mutants().len()).sum();
-        self.cases.len()
-            + of_services
-            + self.systems.iter().map(|system| 2 * system.links.guards().len()).sum::<usize>()
+        let of_guards: usize = self.systems.iter().map(|system| 2 * system.links.guards().len()).sum();
+        self.cases.len() + of_services + if self.has_guards { of_guards } else { 0 }
     }
 }
 
@@ -180,24 +208,42 @@ fn plant_in_system(
     };
     heading(session, shown, &format!("mutants of {}'s code", system.name), width, &columns);
     for (row, mutant, case) in plan.cases.iter().filter(of_system) {
-        let Some(first) = planted(session, row, mutant, case, options)? else { return Ok(code) };
-        let label = format!("{} with {} planted", system.name, mutant.name);
-        let watcher = session.watcher(label.clone());
-        let (repetitions, shrink) = (plan.effort.repetitions(), plan.effort == Effort::Measure);
-        let judged = panics::catch(|| mutants::judge_by_links_with(system, mutant, repetitions, shrink, &watcher));
-        drop(watcher);
-        let Some(others) = outcome(&label, judged)? else { return Ok(code) };
-        let by_cases = match system.interleavings {
-            Some(_) => match by_cases(session, system, mutant, (&label, plan.effort))? {
-                Some(result) => Some(result),
-                None => return Ok(code),
-            },
-            None => None,
+        let Some(results) = plant_in_code(session, system, (row, mutant, case), plan.effort, options)? else {
+            return Ok(code);
         };
-        let results: Vec<_> = std::iter::once(first).chain(others).chain(by_cases).collect();
         code = exit::worse(code, row_of(session, shown, width, &results)?);
+        if results.iter().all(|result| result.verdict == MutantVerdict::Survived) {
+            code = exit::worse(code, exit::SURVIVED);
+        }
     }
     Ok(exit::worse(code, plant_in_guards(session, plan, system, shown)?))
+}
+
+/// Judges one mutant of a system's code by its links; `None` when the user has stopped that.
+fn plant_in_code(
+    session: &Session<'_>,
+    system: &SystemRow,
+    (row, mutant, case): (&Row, &MutantRow, &Case),
+    effort: Effort,
+    options: &Options,
+) -> Result<Option<Vec<MutantResult>>, Failure> {
+    let (links, mut results) = (effort.links(system, mutant), Vec::new());
+    if links.contains(&Link::L1) {
+        let Some(result) = planted(session, row, mutant, case, options)? else { return Ok(None) };
+        results.push(result);
+    }
+    let label = format!("{} with {} planted", system.name, mutant.name);
+    let watcher = session.watcher(label.clone());
+    let runs = (effort.repetitions(), effort == Effort::Measure);
+    let judged = panics::catch(|| mutants::judge_by_some_links(&links, system, mutant, runs, &watcher));
+    drop(watcher);
+    let Some(of_runs) = outcome(&label, judged)? else { return Ok(None) };
+    results.extend(of_runs);
+    if links.contains(&Link::L6) {
+        let Some(result) = by_cases(session, system, mutant, (&label, effort))? else { return Ok(None) };
+        results.push(result);
+    }
+    Ok(Some(results))
 }
 
 /// What the cases of a system's concurrent code say of a mutant.
@@ -278,7 +324,7 @@ fn plant_in_guards(
 ) -> Result<u8, Failure> {
     let all = [Link::L1, Link::L2, Link::L3];
     let guards = system.links.guards();
-    if guards.is_empty() {
+    if guards.is_empty() || !plan.has_guards {
         return Ok(exit::OK);
     }
     let width = guards.iter().map(|guard| guard.len() + "tightened-".len()).max().unwrap_or(0);
@@ -287,7 +333,7 @@ fn plant_in_guards(
     let mut code = exit::OK;
     for wrong in [Wrong::Loosened, Wrong::Tightened] {
         let links = match plan.effort {
-            Effort::Check => &[mutants::noticing(wrong)][..],
+            Effort::Kill | Effort::Check => &[mutants::noticing(wrong)][..],
             Effort::Measure => &all,
         };
         for (place, &guard) in guards.iter().enumerate() {
@@ -333,6 +379,8 @@ fn row_of(session: &mut Session<'_>, shown: Shown, width: usize, results: &[Muta
         let mut line = format!("  {:width$}", results[0].mutant);
         for result in results {
             let (style, text) = cell(result);
+            // Without a heading, a cell names its link.
+            let text = if shown == Shown::Each { text } else { format!("{}: {text}", result.link) };
             let _ = write!(line, "  {style}{text:CELL$}{style:#}");
         }
         if let Some(stress) = results.iter().find_map(|result| result.stress.as_ref()) {
@@ -341,11 +389,7 @@ fn row_of(session: &mut Session<'_>, shown: Shown, width: usize, results: &[Muta
         }
         session.out.line(line.trim_end());
     }
-    let unnoticed = results.iter().all(|result| result.verdict != MutantVerdict::Killed);
     let code = results.iter().map(code_of).reduce(exit::worse).unwrap_or(exit::OK);
-    // A guard that is dropped may be noticed by the model's own properties alone.
-    let must_be_killed = results.iter().any(|result| result.link == Link::L5);
-    let code = if unnoticed && must_be_killed { exit::worse(code, exit::SURVIVED) } else { code };
     for result in results {
         session.remember(result.clone());
     }

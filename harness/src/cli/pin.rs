@@ -6,15 +6,15 @@ use proofmark_registry::corpus::CORPUS;
 use proofmark_registry::replay::load;
 use proofmark_report::write_atomically;
 use serde_json::json;
-use std::ffi::OsStr;
-use std::path::{Path, PathBuf};
+use std::ffi::{OsStr, OsString};
+use std::path::Path;
 
-pub(super) fn run(session: &mut Session<'_>, named: &OsStr) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, named: &OsStr, corpus: Option<&Path>) -> Ended {
     session.refuse_outputs("pin")?;
     let path = replay::find(session, named)?;
     // What cannot be read again would be no test.
     let (saved, _) = load(session.registry, &path).map_err(|error| Failure::Usage(error.to_string()))?;
-    let pinned = place(&path);
+    let pinned = corpus.unwrap_or(Path::new(CORPUS)).join(file_name(&path));
     if pinned.exists() && !load(session.registry, &pinned).is_ok_and(|(there, _)| there == saved) {
         return Err(Failure::Usage(format!(
             "{} exists and is another counterexample; rename {} to keep both, or remove the pinned one first",
@@ -27,8 +27,9 @@ pub(super) fn run(session: &mut Session<'_>, named: &OsStr) -> Ended {
     if session.json() {
         session.json_line(&json!({ "pinned": pinned.display().to_string() }))?;
     } else {
+        let option = corpus.map_or_else(String::new, |corpus| format!(" --corpus {}", corpus.display()));
         session.out.line(format_args!(
-            "pinned: {}; `{} verify` runs it from now on",
+            "pinned: {}; `{} verify{option}` runs it from now on",
             pinned.display(),
             session.program
         ));
@@ -36,8 +37,8 @@ pub(super) fn run(session: &mut Session<'_>, named: &OsStr) -> Ended {
     Ok(exit::OK)
 }
 
-/// Where a counterexample is pinned: the corpus has `.json` files alone, in the form in which they are kept.
-fn place(path: &Path) -> PathBuf {
+/// Returns the name of a pinned counterexample: the corpus has `.json` files alone, in the form in which they are kept.
+fn file_name(path: &Path) -> OsString {
     let name = path.file_stem().unwrap_or(path.as_os_str());
     let name = Path::new(name);
     let name = if name.extension().is_some_and(|extension| extension == "itf") {
@@ -47,5 +48,5 @@ fn place(path: &Path) -> PathBuf {
     };
     let mut name = name.into_os_string();
     name.push(".json");
-    Path::new(CORPUS).join(name)
+    name
 }

@@ -7,6 +7,7 @@ use super::watch::Watcher;
 use super::{Failure, exit, human, interrupt, panics, tell};
 use proofmark_check::judgement::Judgement;
 use proofmark_check::{Compared, Comparison, Options, Settings};
+use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::outcome::Conformance;
 use proofmark_explore::Desk;
 use proofmark_explore::view::StartView;
@@ -50,6 +51,8 @@ pub(super) struct Session<'a> {
     pub(super) exact: bool,
     /// The states that each search has compared.
     pub(super) compared: Vec<Compared>,
+    /// Whether a search has found other counts than the recorded ones.
+    has_other_counts: bool,
 }
 
 impl<'a> Session<'a> {
@@ -73,6 +76,7 @@ impl<'a> Session<'a> {
             limits: Vec::new(),
             exact: false,
             compared: Vec::new(),
+            has_other_counts: false,
         }
     }
 
@@ -160,6 +164,7 @@ impl<'a> Session<'a> {
             recorded: case.bound.counts,
         };
         if let Some(Counts { generated, distinct, depth }) = checked.other_recorded_counts() {
+            self.has_other_counts = true;
             note(format_args!(
                 "warning: {label}: the state counts differ from the recorded ones: {} distinct, {} generated, depth {}",
                 words::count(distinct),
@@ -191,6 +196,18 @@ impl<'a> Session<'a> {
 
     pub(super) fn remember_conformance(&mut self, found: Conformance) {
         self.conformances.push(found);
+    }
+
+    /// Returns whether a number of states or interleavings differs from the recorded one.
+    pub(super) fn has_other_counts(&self) -> bool {
+        let mut cases = self.conformances.iter().flat_map(|found| &found.cases);
+        self.has_other_counts || cases.any(CaseResult::differs_from_record)
+    }
+
+    /// Shows a judgement in one line, and any violation with the command that reproduces it.
+    pub(super) fn show_briefly(&mut self, judgement: &Judgement, width: usize, case: &Case) {
+        let again = format!("{} {}{}", self.program, human::again(case), if self.exact { " --exact" } else { "" });
+        human::brief(&mut self.out, &self.program, judgement, width, &again);
     }
 
     pub(super) fn conformances(&self) -> &[Conformance] {

@@ -1,67 +1,53 @@
-//! `verify`: everything, and at the end what was verified and what it means.
+//! `verify`: checks models, code, mutants and the corpus in one run.
 
-use super::args::{ProfileArg, Verify, defaults};
+mod summary;
+
+use super::args::{Verify, defaults};
 use super::conform::Planned;
-use super::mutants::Shown;
-use super::output::{BAD, DOUBT, GOOD, STRONG};
+use super::depth::Depth;
+use super::mutants::{Effort, Shown};
+use super::output::{BAD, DOUBT, GOOD};
 use super::session::Session;
 use super::{Ended, Failure, conform, exit, human, interrupt, mutants, panics};
-use proofmark_check::Compared;
-use proofmark_check::judgement::{PropertyVerdict, Verdict, violation_code};
+use proofmark_check::judgement::{Verdict, violation_code};
 use proofmark_conform::links::{Link, Plan};
-use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_registry::corpus::{self, CORPUS, Pinned};
-use proofmark_registry::{Case, InputError, Row};
-use proofmark_report::words::{self, count, duration, judged, plural};
-use proofmark_vocabulary::Profile;
+use proofmark_registry::replay::load;
+use proofmark_registry::{Case, InputError, Registry, Row};
 use serde_json::json;
-use std::fmt::Write as _;
-use std::path::Path;
-use textwrap::{WordSeparator, WordSplitter};
+use std::path::{Path, PathBuf};
 
-pub(super) fn run(session: &mut Session<'_>, asked: Verify) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, asked: &Verify) -> Ended {
     if let Some(time) = asked.timeout {
         interrupt::limit(time);
     }
     session.exact = asked.exact;
-    let profile = match asked.profile {
-        ProfileArg::Ci => Profile::Ci,
-        ProfileArg::Deep => Profile::Deep,
-    };
     let registry = session.registry;
-    let mut cases = Vec::new();
-    for row in registry.rows() {
-        for bound in row.bounds.iter().filter(|bound| bound.profile <= profile) {
-            cases.extend(session.case(row, Some(bound.name), &[], None)?.map(|case| (row, case)));
-        }
-    }
-    let seeds = if profile == Profile::Ci { CI_SEEDS } else { DEEP_SEEDS };
-    let plan = || Plan { seeds: 0..seeds, shrink: true, ..Plan::default() };
-    let systems = registry.systems().iter().map(|system| Planned::new(system, profile, &Link::OF_CODE, plan()));
-    let systems = systems.collect::<Result<Vec<_>, InputError>>()?;
-    let planted = mutants::Plan::new(registry, &[], mutants::Effort::Check)?;
+    let work = Work::plan(session, registry, asked)?;
     session.refuse_unwritable()?;
 
-    let (mut code, checked) = check(session, &cases)?;
-    let (of_code, conformed) = conform::conform(session, &systems, conform::Shown::Brief);
+    let (mut code, checked) = check(session, &work.cases, asked.profile)?;
+    let (of_code, conformed) = conform::conform(session, &work.systems, conform::Shown::Brief);
     code = exit::worse(code, of_code);
-    let (of_mutants, killed) = mutants::plant(session, &planted, &defaults(), Shown::Odd)?;
+    let (of_mutants, killed) = mutants::plant(session, &work.mutants, &defaults(), Shown::Odd)?;
     code = exit::worse(code, of_mutants);
-    let (of_corpus, pinned) = corpus(session)?;
-    code = exit::worse(code, of_corpus);
-    let all = checked == cases.len() && conformed && killed;
+    code = exit::worse(code, replay_corpus(session, &work.pinned)?);
+    if asked.check_counts && session.has_other_counts() {
+        code = exit::worse(code, exit::OTHER_COUNTS);
+    }
+    let all = checked == work.cases.len() && conformed && killed;
     if !all {
         session.stopped(format!(
             "{} of {} bounds, {} links and {} mutants were not checked",
-            cases.len() - checked,
-            cases.len(),
+            work.cases.len() - checked,
+            work.cases.len(),
             if conformed { "no" } else { "some" },
             if killed { "no" } else { "some" },
         ));
     }
     let code = exit::ended(session.with_failures(code), all);
     if !session.json() {
-        summary(session, planted.planted(), pinned, code);
+        summary::show(session, asked, &work, code);
     }
     session.write_reports(Some(Path::new(DEFAULT_REPORT)));
     let code = session.ended(code);
@@ -77,122 +63,120 @@ pub(super) fn run(session: &mut Session<'_>, asked: Verify) -> Ended {
     Ok(code)
 }
 
-/// Checks the models; gives the exit code of them all, and how many were tried.
-fn check(session: &mut Session<'_>, cases: &[(&Row, Case)]) -> Result<(u8, usize), Failure> {
+/// Everything that a run checks.
+struct Work<'a> {
+    /// The bounds of each model follow each other.
+    cases: Vec<(&'a Row, Case)>,
+    systems: Vec<Planned<'a>>,
+    mutants: mutants::Plan<'a>,
+    /// Number of mutants of these models and systems that are not planted.
+    other_mutants: usize,
+    pinned: Vec<PathBuf>,
+}
+
+impl<'a> Work<'a> {
+    /// Selects the work, and refuses wrong names before anything runs.
+    fn plan(session: &mut Session<'_>, registry: &'a Registry, asked: &Verify) -> Result<Self, InputError> {
+        refuse_unknown(registry, &asked.names)?;
+        let mut cases = Vec::new();
+        for row in registry.rows().iter().filter(|row| asked.includes(row.name)) {
+            for bound in asked.profile.bounds(row) {
+                cases.extend(session.case(row, Some(bound.name), &[], None)?.map(|case| (row, case)));
+            }
+        }
+        let plan = || Plan { seeds: 0..asked.profile.seeds(), shrink: true, ..Plan::default() };
+        let systems = registry.systems().iter().filter(|system| asked.includes(system.name));
+        let systems = systems.map(|system| Planned::new(system, asked.profile, &Link::OF_CODE, plan()));
+        let systems = systems.collect::<Result<_, _>>()?;
+
+        let effort = if asked.skips_misses() { Effort::Kill } else { Effort::Check };
+        let mut mutants = mutants::Plan::new(registry, &asked.names, effort)?;
+        let all_mutants = mutants.planted();
+        if !asked.mutant.is_empty() {
+            mutants.keep_named(&asked.mutant)?;
+        } else if asked.profile == Depth::Quick {
+            mutants.keep_quick();
+        }
+        let other_mutants = all_mutants - mutants.planted();
+        Ok(Self { cases, systems, mutants, other_mutants, pinned: pinned(registry, asked)? })
+    }
+}
+
+impl Verify {
+    /// Returns whether the model or system of that name is checked.
+    fn includes(&self, name: &str) -> bool {
+        self.names.is_empty() || self.names.iter().any(|named| named == name)
+    }
+
+    fn skips_misses(&self) -> bool {
+        self.skip_misses || self.profile == Depth::Quick
+    }
+}
+
+fn refuse_unknown(registry: &Registry, names: &[String]) -> Result<(), InputError> {
+    let mut known: Vec<_> = registry.rows().iter().map(|row| row.name).collect();
+    for system in registry.systems() {
+        if !known.contains(&system.name) {
+            known.push(system.name);
+        }
+    }
+    match names.iter().find(|name| !known.contains(&name.as_str())) {
+        None => Ok(()),
+        Some(name) if super::services::names(registry).any(|service| service == name) => {
+            Err(InputError::new(format!("{name} is a service: check it with `conform {name}` and `mutants {name}`")))
+        }
+        Some(name) => Err(InputError::unknown("model or system", name, known.into_iter())),
+    }
+}
+
+/// Returns the pinned counterexamples of the models and systems that are checked, and those that cannot be read.
+fn pinned(registry: &Registry, asked: &Verify) -> Result<Vec<PathBuf>, InputError> {
+    let mut files = corpus::files(asked.corpus.as_deref().unwrap_or(Path::new(CORPUS)));
+    if let Some(directory) = asked.corpus.as_ref().filter(|_| files.is_empty()) {
+        let why = if directory.is_dir() { "it has no pinned counterexamples" } else { "there is no such directory" };
+        return Err(InputError::new(format!("--corpus {}: {why}", directory.display())));
+    }
+    let target = |file: &Path| {
+        let (saved, _) = panics::catch(|| load(registry, file)).ok()?.ok()?;
+        Some(registry.find(&saved.model).ok()?.target.0)
+    };
+    files.retain(|file| asked.names.is_empty() || target(file).is_none_or(|name| asked.includes(name)));
+    Ok(files)
+}
+
+/// Checks the models. Returns their exit code, and the number of bounds that were tried.
+fn check(session: &mut Session<'_>, cases: &[(&Row, Case)], depth: Depth) -> Result<(u8, usize), Failure> {
     let width =
         cases.iter().map(|(_, case)| case.model.len() + " at ".len() + case.bound.name.len()).max().unwrap_or(0);
     let (mut code, mut tried) = (exit::OK, 0);
-    for (row, case) in cases {
-        if interrupt::requested() {
-            break;
+    let is_listed = !session.json() && !session.everywhere.quiet;
+    for of_model in cases.chunk_by(|(one, _), (other, _)| one.name == other.name) {
+        let first = session.checks().len();
+        for (row, case) in of_model.iter().take_while(|_| !interrupt::requested()) {
+            tried += 1;
+            let checked = session.check(row, case, &defaults());
+            let Some((judgement, extra)) = session.attempt(checked) else { continue };
+            code = exit::worse(code, judgement.exit_code());
+            let is_ok = judgement.verdict == Verdict::Ok;
+            if session.json() {
+                session.show(&judgement, &extra, None)?;
+            } else if is_listed && !(is_ok && depth == Depth::Quick) {
+                session.show_briefly(&judgement, width, case);
+            } else if !is_ok {
+                human::quiet(&mut session.out, &judgement);
+            }
         }
-        tried += 1;
-        let checked = session.check(row, case, &defaults());
-        let Some((judgement, extra)) = session.attempt(checked) else { continue };
-        code = exit::worse(code, judgement.exit_code());
-        if session.json() {
-            session.show(&judgement, &extra, None)?;
-        } else if !session.everywhere.quiet {
-            human::brief(&mut session.out, &session.program, &judgement, width, Some(case));
-        } else if judgement.verdict != Verdict::Ok {
-            human::quiet(&mut session.out, &judgement);
+        if is_listed && depth == Depth::Quick {
+            summary::show_model(session, first, of_model.len());
         }
     }
     Ok((code, tried))
 }
 
-/// Returns in how many searches all states were compared with `==`, and in how many a sample.
-fn compared(searches: &[Compared]) -> String {
-    let kinds = [(Compared::All, "all"), (Compared::Sample, "a sample"), (Compared::None, "none")];
-    let parts = kinds.into_iter().filter_map(|(kind, words)| {
-        let number = searches.iter().filter(|&&search| search == kind).count();
-        (number > 0).then(|| format!("{words} in {}", plural(number, "search", "searches")))
-    });
-    let parts: Vec<_> = parts.collect();
-    format!("states compared with ==: {}", if parts.is_empty() { "none".to_owned() } else { parts.join(", ") })
-}
-
-/// What was verified, and at which bounds.
-fn summary(session: &mut Session<'_>, planted: usize, pinned: usize, code: u8) {
-    let mut models: Vec<(String, Vec<String>)> = Vec::new();
-    let (mut states, mut holds, mut expected, mut other) = (0, 0, 0, 0);
-    for judgement in session.checks().iter().map(|check| &check.judgement) {
-        states += judgement.distinct;
-        for property in &judgement.properties {
-            match property.verdict {
-                PropertyVerdict::Holds => holds += 1,
-                PropertyVerdict::Expected => expected += 1,
-                _ => other += 1,
-            }
-        }
-        let bound = match judgement.verdict {
-            Verdict::Ok => judgement.bound.clone(),
-            Verdict::Vacuous => format!("{} (vacuous)", judgement.bound),
-            Verdict::Incomplete => format!("{} (incomplete)", judgement.bound),
-            Verdict::Violated => format!("{} (violated)", judgement.bound),
-        };
-        match models.last_mut() {
-            Some((model, bounds)) if *model == judgement.model => bounds.push(bound),
-            _ => models.push((judgement.model.clone(), vec![bound])),
-        }
-    }
-    let (killed, tried) = (mutants::killed(session.mutants()), mutants::tried(session.mutants()));
-    let conformances = session.conformances().to_vec();
-    let bounds = session.checks().len();
-    let seconds = duration(session.seconds());
-    let done = if code == exit::OK { "verified" } else { "checked" };
-    let program = session.program.clone();
-    let compared = compared(&session.compared);
-    let out = &mut session.out;
-    out.line("");
-    out.line(format_args!(
-        "{STRONG}{done}{STRONG:#}: {} at {}, {} distinct states, in {seconds}",
-        plural(models.len(), "model", "models"),
-        plural(bounds, "bound", "bounds"),
-        count(states),
-    ));
-    let width = models.iter().map(|(model, _)| model.len()).max().unwrap_or(0);
-    let indent = " ".repeat(width + 4);
-    for (model, bounds) in &models {
-        let first = format!("  {model:width$}  ");
-        let lines = textwrap::Options::new(WIDTH)
-            .word_separator(WordSeparator::AsciiSpace)
-            .word_splitter(WordSplitter::NoHyphenation)
-            .initial_indent(&first)
-            .subsequent_indent(&indent);
-        out.line(textwrap::fill(&bounds.join(", "), lines));
-    }
-    let mut told = format!("properties: {} hold", count(holds));
-    if expected > 0 {
-        let _ = write!(told, ", {expected} fail as expected (`{program} replay ID` shows one)");
-    }
-    if other > 0 {
-        let _ = write!(told, ", {other} neither");
-    }
-    out.line(told);
-    out.line(compared);
-    for Conformance { system, link, verdict, steps, .. } in &conformances {
-        if *verdict == ConformVerdict::Ok {
-            out.line(format_args!(
-                "code: {system} conforms to its model: {}, {}",
-                words::link(*link),
-                judged(*link, *steps)
-            ));
-        }
-    }
-    let missing =
-        if tried < planted { format!("; {} not planted", count((planted - tried) as u64)) } else { String::new() };
-    out.line(format_args!("mutants: {killed} killed of {} planted{missing}", tried.min(planted)));
-    if pinned > 0 {
-        out.line(format_args!("corpus: {}", plural(pinned, "pinned counterexample", "pinned counterexamples")));
-    }
-}
-
-/// Replays what is pinned; tells how much that is.
-fn corpus(session: &mut Session<'_>) -> Result<(u8, usize), Failure> {
-    let files = corpus::files(Path::new(CORPUS));
+/// Replays pinned counterexamples, and returns their exit code.
+fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> Ended {
     let mut code = exit::OK;
-    for file in &files {
+    for file in files {
         let judged = panics::catch(|| corpus::judge(session.registry, file))
             .map_err(|panicked| Failure::Internal(format!("while replaying {}: {panicked}", file.display())))
             .and_then(|judged| judged.map_err(|error| Failure::Usage(error.to_string())));
@@ -212,15 +196,8 @@ fn corpus(session: &mut Session<'_>) -> Result<(u8, usize), Failure> {
             session.out.line(format_args!("{BAD}pinned{BAD:#}      {}: {told}", file.display()));
         }
     }
-    Ok((code, files.len()))
+    Ok(code)
 }
-
-/// How wide the list of bounds is, in columns: as wide as the rest of what is told.
-const WIDTH: usize = 100;
-/// How many runs of the simulator are judged on every run.
-const CI_SEEDS: u64 = 300;
-/// And with `--profile deep`.
-const DEEP_SEEDS: u64 = 10_000;
 
 /// Where the report goes when no directory is named.
 pub(super) const DEFAULT_REPORT: &str = ".proofmark/report";

@@ -24,7 +24,7 @@ pub(crate) struct ColumnView {
     pub(crate) name: String,
     /// Number killed, of those that it must kill.
     pub(crate) killed: String,
-    /// Number that no other link killed.
+    /// Number that no other link killed; empty unless every link has judged every mutant.
     pub(crate) alone: String,
     /// Number that stress tests alone catch; empty if there are none.
     pub(crate) stress: String,
@@ -99,6 +99,8 @@ impl ColumnView {
             |name: &str| results.iter().filter(killed).any(|other| other.link != link && other.mutant == name);
         let all = of_link().filter(killed).count();
         let alone = of_link().filter(killed).filter(|result| !by_another(&result.mutant)).count();
+        let ran = |name: &str, link: Link| results.iter().any(|other| other.link == link && other.mutant == name);
+        let has_gaps = results.iter().any(|one| results.iter().any(|other| !ran(&one.mutant, other.link)));
         let owed = || of_link().filter(|result| !result.property.is_empty());
         let (killed_of_owed, owed) = (owed().filter(killed).count(), owed().count());
         Self {
@@ -110,6 +112,7 @@ impl ColumnView {
                 more => format!("{killed_of_owed} of {owed}, {more} not required"),
             },
             alone: match alone {
+                _ if has_gaps => String::new(),
                 0 => "none by this link alone".to_owned(),
                 alone => format!("{alone} by this link alone"),
             },

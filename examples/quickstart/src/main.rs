@@ -1,0 +1,47 @@
+//! The README's first command: a short run of `verify` on Paxos, Raft, a lock table and two-phase commit.
+//!
+//! With arguments, this program is the whole command line for those models, without the explorer's server.
+
+use proofmark_harness::{cli, registry::Registry};
+use std::process::ExitCode;
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+fn main() -> ExitCode {
+    if std::env::args_os().len() > 1 {
+        return cli::main(registry());
+    }
+    println!("Checking models, then our code against them, then whether the checks catch bugs of real systems.\n");
+    let mut arguments = vec!["proofmark", "verify", "--profile", "quick"];
+    arguments.extend(REAL_BUGS.iter().flat_map(|bug| ["--mutant", bug]));
+    let code = cli::main_with_arguments(registry(), &arguments);
+    println!("{NEXT}");
+    code
+}
+
+fn registry() -> Registry {
+    Registry::new()
+        .row(proofmark_model_single_decree_paxos::row())
+        .row(proofmark_model_multi_paxos::row())
+        .row(proofmark_model_raft::row())
+        .row(proofmark_model_two_phase_commit::row())
+        .row(proofmark_model_lock_table::row())
+        .system_row(proofmark_mapping_paxos::row())
+        .system_row(proofmark_mapping_raft::row())
+        .system_row(proofmark_mapping_two_phase_commit::row())
+        .system_row(proofmark_mapping_lock_table::row())
+}
+
+/// Mutants that repeat bugs of real systems. `list` shows their sources.
+const REAL_BUGS: [&str; 4] = [
+    "raft-term-vote-not-persisted",
+    "paxos-stale-promise-counted",
+    "2pc-heuristic-decision",
+    "rwlock-wrong-memory-order",
+];
+
+const NEXT: &str = "
+The full program also has leases, the lock service, sharding, failure detection and the store:
+  cargo run --release -- verify                 checks all models and code
+  cargo run --release -- explore raft --open    shows a model's states in a browser";

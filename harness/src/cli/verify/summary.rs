@@ -1,0 +1,185 @@
+//! What `verify` has checked and what it has left out, for people.
+
+use super::Work;
+use crate::cli::args::Verify;
+use crate::cli::depth::Depth;
+use crate::cli::output::{GOOD, STRONG, plain};
+use crate::cli::session::Session;
+use crate::cli::{exit, mutants};
+use proofmark_check::Compared;
+use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
+use proofmark_conform::links::Link;
+use proofmark_conform::outcome::{ConformVerdict, Conformance};
+use proofmark_registry::mutants::{MutantResult, MutantVerdict};
+use proofmark_report::words::{self, count, duration, judged, plural};
+use proofmark_vocabulary::Profile;
+use std::fmt::Write as _;
+use textwrap::{WordSeparator, WordSplitter};
+
+/// Shows a model in one line if it is ok at all its `bounds`, whose checks begin at `first`.
+pub(super) fn show_model(session: &mut Session<'_>, first: usize, bounds: usize) {
+    let judgements: Vec<_> = session.checks()[first..].iter().map(|check| &check.judgement).collect();
+    if judgements.iter().filter(|judgement| judgement.verdict == Verdict::Ok).count() == bounds {
+        let line = format!(
+            "{GOOD}{:10}{GOOD:#}  the model {}: {} states, {}, {}",
+            "ok",
+            judgements[0].model,
+            count(judgements.iter().map(|judgement| judgement.distinct).sum()),
+            plural(bounds, "bound", "bounds"),
+            duration(judgements.iter().map(|judgement| judgement.seconds).sum()),
+        );
+        session.out.line(line);
+    }
+}
+
+/// Shows the summary of a run that ends with `code`.
+pub(super) fn show(session: &mut Session<'_>, asked: &Verify, work: &Work<'_>, code: u8) {
+    let is_quick = asked.profile == Depth::Quick;
+    let judgements: Vec<_> = session.checks().iter().map(|check| &check.judgement).collect();
+    let models: Vec<_> = judgements.chunk_by(|one, other| one.model == other.model).collect();
+    let mut lines = if asked.mutant.is_empty() { Vec::new() } else { kills(session.mutants()) };
+    lines.push(String::new());
+    lines.push(format!(
+        "{STRONG}{}{STRONG:#}: {} at {}, {} distinct states, in {}",
+        if code == exit::OK { "verified" } else { "checked" },
+        plural(models.len(), "model", "models"),
+        plural(judgements.len(), "bound", "bounds"),
+        count(judgements.iter().map(|judgement| judgement.distinct).sum()),
+        duration(session.seconds()),
+    ));
+    if !is_quick {
+        lines.extend(bounds(&models));
+    }
+    lines.push(properties(&judgements, &session.program));
+    if !is_quick {
+        lines.push(compared(&session.compared));
+        lines.extend(session.conformances().iter().filter_map(conforms));
+    }
+    let (planted, tried) = (work.mutants.planted(), mutants::tried(session.mutants()));
+    let missing =
+        if tried < planted { format!("; {} not planted", count((planted - tried) as u64)) } else { String::new() };
+    let killed = mutants::killed(session.mutants());
+    lines.push(format!("mutants: {killed} killed of {} planted{missing}", tried.min(planted)));
+    if !work.pinned.is_empty() {
+        lines.push(format!("corpus: {}", plural(work.pinned.len(), "pinned counterexample", "pinned counterexamples")));
+    }
+    let left_out = left_out(asked, work);
+    if !left_out.is_empty() {
+        lines.push(fill("left out: ", &left_out.join("; "), "  "));
+    }
+    for line in lines {
+        session.out.line(line);
+    }
+}
+
+/// Returns a line for each mutant that was killed, with the property or the links that did it.
+fn kills(results: &[MutantResult]) -> Vec<String> {
+    let same_mutant = |one: &MutantResult, other: &MutantResult| mutants::name(one) == mutants::name(other);
+    let line = |results: &[MutantResult]| {
+        let killers: Vec<_> = results.iter().filter(|result| result.verdict == MutantVerdict::Killed).collect();
+        let MutantResult { mutant, target, link, by, .. } = killers.first()?;
+        let how = if *link == Link::Model {
+            format!("the model {target}, by {}", plain(by.as_deref().unwrap_or_default()))
+        } else {
+            let links: Vec<_> = killers.iter().map(|result| result.link.name()).collect();
+            format!("the code of {target}, by {}", links.join(", "))
+        };
+        Some(format!("{GOOD}{:10}{GOOD:#}  {mutant} in {how}", "killed"))
+    };
+    results
+        .chunk_by(same_mutant)
+        .filter(|results| results.iter().all(|result| result.foreseen))
+        .filter_map(line)
+        .collect()
+}
+
+/// Returns the bounds of each model, with their verdicts unless they are ok.
+fn bounds(models: &[&[&Judgement]]) -> Vec<String> {
+    let width = models.iter().map(|of_model| of_model[0].model.len()).max().unwrap_or(0);
+    let bound = |judgement: &&Judgement| match judgement.verdict {
+        Verdict::Ok => judgement.bound.clone(),
+        Verdict::Vacuous => format!("{} (vacuous)", judgement.bound),
+        Verdict::Incomplete => format!("{} (incomplete)", judgement.bound),
+        Verdict::Violated => format!("{} (violated)", judgement.bound),
+    };
+    let line = |of_model: &&[&Judgement]| {
+        let bounds: Vec<_> = of_model.iter().map(bound).collect();
+        fill(&format!("  {:width$}  ", of_model[0].model), &bounds.join(", "), &" ".repeat(width + 4))
+    };
+    models.iter().map(line).collect()
+}
+
+fn properties(judgements: &[&Judgement], program: &str) -> String {
+    let (mut holds, mut expected, mut other) = (0, 0, 0);
+    for property in judgements.iter().flat_map(|judgement| &judgement.properties) {
+        match property.verdict {
+            PropertyVerdict::Holds => holds += 1,
+            PropertyVerdict::Expected => expected += 1,
+            _ => other += 1,
+        }
+    }
+    let mut line = format!("properties: {} hold", count(holds));
+    if expected > 0 {
+        let _ = write!(line, ", {expected} fail as expected (`{program} replay ID` shows one)");
+    }
+    if other > 0 {
+        let _ = write!(line, ", {other} neither");
+    }
+    line
+}
+
+/// Returns in how many searches all states were compared with `==`, and in how many a sample.
+fn compared(searches: &[Compared]) -> String {
+    let kinds = [(Compared::All, "all"), (Compared::Sample, "a sample"), (Compared::None, "none")];
+    let parts = kinds.into_iter().filter_map(|(kind, words)| {
+        let number = searches.iter().filter(|&&search| search == kind).count();
+        (number > 0).then(|| format!("{words} in {}", plural(number, "search", "searches")))
+    });
+    let parts: Vec<_> = parts.collect();
+    format!("states compared with ==: {}", if parts.is_empty() { "none".to_owned() } else { parts.join(", ") })
+}
+
+fn conforms(Conformance { system, link, verdict, steps, .. }: &Conformance) -> Option<String> {
+    (*verdict == ConformVerdict::Ok)
+        .then(|| format!("code: {system} conforms to its model: {}, {}", words::link(*link), judged(*link, *steps)))
+}
+
+/// Lists what `verify` without options checks of the same models and systems, and this run has not.
+fn left_out(asked: &Verify, work: &Work<'_>) -> Vec<String> {
+    let systems = || work.systems.iter().map(|planned| planned.system);
+    let models = work.cases.chunk_by(|(one, _), (other, _)| one.name == other.name).map(|of_model| of_model[0].0);
+    let rows = models.chain(systems().map(|system| &system.cluster));
+    let bounds = rows.map(|row| Depth::Ci.bounds(row).count().saturating_sub(asked.profile.bounds(row).count())).sum();
+    let cases = systems().map(|system| {
+        let cases: Vec<_> = system.cases().into_iter().filter(|case| case.profile == Profile::Ci).collect();
+        cases.len() - asked.profile.cases(cases).len()
+    });
+    let numbers = [
+        (bounds, "larger bound", "larger bounds"),
+        (cases.sum(), "longer case of L6", "longer cases of L6"),
+        (work.other_mutants, "mutant", "mutants"),
+    ];
+    let numbers = numbers.into_iter().filter(|(number, ..)| *number > 0);
+    let mut parts: Vec<_> = numbers.map(|(number, one, many)| plural(number, one, many)).collect();
+    if !work.systems.is_empty() && asked.profile == Depth::Quick {
+        parts.push(format!("{} seeds of each system", Depth::Ci.seeds() - Depth::Quick.seeds()));
+        parts.push("whether the code shows every action and fault".to_owned());
+    }
+    if !work.systems.is_empty() && asked.skips_misses() {
+        parts.push("the links that are expected to miss a mutant".to_owned());
+    }
+    parts
+}
+
+/// Breaks a text into lines, at spaces only.
+fn fill(first_indent: &str, text: &str, indent: &str) -> String {
+    let lines = textwrap::Options::new(WIDTH)
+        .word_separator(WordSeparator::AsciiSpace)
+        .word_splitter(WordSplitter::NoHyphenation)
+        .initial_indent(first_indent)
+        .subsequent_indent(indent);
+    textwrap::fill(text, lines)
+}
+
+/// Width of lists, in columns.
+const WIDTH: usize = 100;
