@@ -14,22 +14,35 @@ concurrency:
 
 jobs:
   run:
+    name: ${{ matrix.job }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [tests, verify, lint, workspaces, browser]
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-      # What the registry serves and the tools that the script built: neither depends on the change.
+      # Downloads, tools and compiled dependencies. Cargo builds our own crates again, since a checkout makes them newer.
       - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: |
             ~/.cargo/registry
+            ~/.npm
             target/tools
-          key: cargo-${{ runner.os }}-${{ hashFiles('Cargo.lock', 'rust-toolchain.toml', '.ci/run') }}
-          restore-keys: cargo-${{ runner.os }}-
-      - run: .ci/run
-      - if: always()
+            target/**/debug/.fingerprint
+            target/**/debug/build
+            target/**/debug/deps/lib*
+            target/**/debug/deps/*.d
+            !target/**/debug/deps/libproofmark*
+          key: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml', 'rust-toolchain.toml', '.ci/steps.sh') }}
+          restore-keys: ci-${{ matrix.job }}-${{ runner.os }}-
+      - run: .ci/run "$JOB"
+        env:
+          JOB: ${{ matrix.job }}
+      - if: always() && matrix.job == 'verify'
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: proofmark-report

@@ -1,0 +1,151 @@
+# The checks that .ci/run, .ci/quick and .ci/deep share. They source this file.
+# shellcheck shell=bash
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+export CARGO_TARGET_DIR="$PWD/target"
+
+# The tools that the scripts install for themselves stay in target/.
+readonly tools="$PWD/target/tools"
+readonly page=harness/explore/page
+readonly deny_version=0.20.2
+PATH="$tools/bin:$PATH"
+
+# The program as the tests build it. `cargo build` would enable other features of dependencies, and compile it all again.
+proofmark="$PWD/target/debug/proofmark"
+
+current="nothing"
+finish() {
+    local status=$? job
+    for job in $(jobs -p); do
+        kill -- "-$job" 2>/dev/null || true
+    done
+    [ "$status" -eq 0 ] || echo "== failed after ${SECONDS} s in: $current (exit $status)" >&2
+}
+trap finish EXIT
+
+step() {
+    current=$1
+    local name=$1 begin=$SECONDS
+    shift
+    echo "== $name: $*"
+    "$@"
+    echo "== $name: done in $((SECONDS - begin)) s"
+}
+
+# Settings for a machine that builds everything once.
+build_once() {
+    export CI=true
+    # Incremental files take time, and more of the disk than all else.
+    export CARGO_INCREMENTAL=0
+}
+
+build() {
+    cargo test --workspace --no-run --quiet
+}
+
+clippy() {
+    cargo clippy --workspace --all-targets -- -D warnings
+}
+
+# A broken link is an error. `--examples` enables the same features as clippy, so cargo reuses its check of dependencies.
+docs() {
+    RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --lib --examples
+}
+
+verify() {
+    local -a github=()
+    [ -z "${GITHUB_ACTIONS:-}" ] || github=(--github)
+    "$proofmark" verify --check-counts --corpus tests/corpus --junit target/verify.xml "${github[@]}" "$@"
+}
+
+# Runs the store as real processes for this long, and the other fault tests and mutants of both services.
+services() {
+    step "faults of the store" "$proofmark" conform kv --duration "$1"
+    step "mutants of the store" "$proofmark" mutants kv
+    step "faults of the lock service" "$proofmark" conform lock-cluster
+    step "mutants of the lock service" "$proofmark" mutants lock-cluster
+}
+
+on_page() {
+    (cd "$page" && "$@")
+}
+
+# The committed page must be the one that its sources make.
+built_page() {
+    on_page npm run build
+    local changed
+    # Only the second column counts: a page that was built and staged is as good as a committed one.
+    changed=$(git status --porcelain -- "$page/dist" harness/export/dist | grep -v '^. ' || true)
+    if [ -n "$changed" ]; then
+        printf 'the built page is not the committed one:\n%s\n' "$changed" >&2
+        return 1
+    fi
+}
+
+page() {
+    step "install the browser" "$page/install"
+    step "types and unit tests of the page" on_page npm run check
+    step "built page" built_page
+}
+
+browser_tests() {
+    PROOFMARK="$proofmark" on_page npm test
+}
+
+# Runs cargo in another workspace. Cargo locks its target directory, so those have their own.
+in_workspace() {
+    local workspace=$1 command=$2
+    shift 2
+    CARGO_TARGET_DIR="$PWD/target/others" cargo "$command" --manifest-path "$workspace/Cargo.toml" "$@"
+}
+
+# Lints and tests packages of the workspace `recorders`.
+test_recorders() {
+    in_workspace recorders clippy -p shared-features "$@" --all-targets -- -D warnings
+    in_workspace recorders test -p shared-features "$@"
+}
+
+# These features of openraft 0.9 change it for the whole build.
+readonly -a openraft_features=(-p proofmark-openraft --features "v0_10,storage-v2,single-term-leader")
+
+recorders() {
+    step "format of the recorders" in_workspace recorders fmt --all --check
+    step "recorders" test_recorders -p proofmark-raft-runs -p proofmark-raft-rs -p proofmark-openraft
+    step "examples of the recorders" test_recorders -p counter -p tally
+    step "clippy with openraft's other features" \
+        in_workspace recorders clippy -p shared-features "${openraft_features[@]}" --all-targets -- -D warnings
+}
+
+benches() {
+    step "format of the benches" in_workspace benches fmt --check -p proofmark-benches -p proofmark-detector-benches \
+        -p proofmark-large-benches -p proofmark-ring-benches -p proofmark-store-benches
+    step "clippy of the benches" in_workspace benches clippy --workspace --all-targets -- -D warnings
+}
+
+# Uses cargo-deny if it is installed, else conda-forge's if micromamba is there, or else builds it. Unoptimised it builds
+# in a third of the time and runs in seconds.
+install_deny() {
+    if cargo deny --version >/dev/null 2>&1; then
+        return
+    fi
+    if command -v micromamba >/dev/null && micromamba create -y -q -p "$tools" -c conda-forge cargo-deny; then
+        return
+    fi
+    CARGO_TARGET_DIR="$PWD/target/tools-build" \
+        cargo install cargo-deny --locked --version "$deny_version" --debug --root "$tools"
+}
+
+# Checks dependencies by `deny.toml`. Licences, bans and sources need nothing but the registry. Advisories need a
+# database that is fetched by git: where it cannot be reached, that is said and the rest stands.
+deny() {
+    local manifest
+    local -a databases=(licenses bans sources)
+    if timeout 120 cargo deny fetch db >/dev/null 2>&1; then
+        databases+=(advisories)
+    else
+        echo "== advisories: NOT checked, since their database cannot be fetched from here"
+    fi
+    for manifest in Cargo.toml benches/Cargo.toml recorders/Cargo.toml; do
+        cargo deny --manifest-path "$manifest" --workspace --log-level error check "${databases[@]}"
+    done
+}
