@@ -51,8 +51,8 @@ pub(super) struct Session<'a> {
     pub(super) exact: bool,
     /// The states that each search has compared.
     pub(super) compared: Vec<Compared>,
-    /// Whether a search has found other counts than the recorded ones.
-    has_other_counts: bool,
+    /// Number of searches that have found other counts than the recorded ones.
+    other_counts: usize,
 }
 
 impl<'a> Session<'a> {
@@ -76,7 +76,7 @@ impl<'a> Session<'a> {
             limits: Vec::new(),
             exact: false,
             compared: Vec::new(),
-            has_other_counts: false,
+            other_counts: 0,
         }
     }
 
@@ -164,7 +164,7 @@ impl<'a> Session<'a> {
             recorded: case.bound.counts,
         };
         if let Some(Counts { generated, distinct, depth }) = checked.other_recorded_counts() {
-            self.has_other_counts = true;
+            self.other_counts += 1;
             note(format_args!(
                 "warning: {label}: the state counts differ from the recorded ones: {} distinct, {} generated, depth {}",
                 words::count(distinct),
@@ -201,7 +201,7 @@ impl<'a> Session<'a> {
     /// Returns whether a number of states or interleavings differs from the recorded one.
     pub(super) fn has_other_counts(&self) -> bool {
         let mut cases = self.conformances.iter().flat_map(|found| &found.cases);
-        self.has_other_counts || cases.any(CaseResult::differs_from_record)
+        self.other_counts > 0 || cases.any(CaseResult::differs_from_record)
     }
 
     /// Shows a judgement in one line, and any violation with the command that reproduces it.

@@ -57,8 +57,8 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Verify) -> Ended {
             exit::INCOMPLETE | exit::INTERRUPTED | exit::VACUOUS => DOUBT,
             _ => BAD,
         };
-        let word = if code == exit::OK { "ok".to_owned() } else { format!("exit code {code}") };
-        session.out.line(format_args!("{style}{word}{style:#}: {}", exit::meaning(code)));
+        let verdict = if code == exit::OK { "ok".to_owned() } else { format!("exit code {code}") };
+        session.out.line(format_args!("{style}{verdict}{style:#}: {}", exit::meaning(code)));
     }
     Ok(code)
 }

@@ -194,7 +194,7 @@ fn what_a_script_sets_wrongly_is_labelled_with_what_is_wrong() {
     assert!(said.contains("clock: `stuck` cannot be `13`: it is a whole number from 0 to 12"), "{said}");
     assert!(said.contains("^^ stuck: where the hand sticks"), "{said}");
     let unfit = InputError::new("clock: a hand that sticks at 2 needs three hours");
-    let wrong = load::unknown(&unfit, 0..1);
+    let wrong = proofmark_input::excerpt::Wrong::from_input_error(&unfit, 0..1);
     assert_eq!(wrong.what, "invalid constants");
     assert_eq!(wrong.label, "clock: a hand that sticks at 2 needs three hours");
 }
