@@ -1,23 +1,32 @@
-//! Says whose threads the sources are compiled against, and lists the public functions that threads share.
+//! Says whose threads the sources are compiled against and whether they are a package's copies, and lists the public
+//! functions that threads share.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 use syn::{GenericParam, ImplItem, Item, ItemImpl, Type, TypeParamBound, Visibility};
 
-/// The sources of the lock table.
-const SOURCES: &str = "../src/locks/table";
+/// The sources of the lock table in a checkout.
+const IN_CHECKOUT: &str = "../src/locks/table";
+/// Their copy in a package.
+const IN_PACKAGE: &str = "src/table";
 
 fn main() {
     println!("cargo::rustc-cfg=threads");
     println!("cargo::rustc-cfg=threads=\"loom\"");
     println!("cargo::rerun-if-changed=build.rs");
-    println!("cargo::rerun-if-changed={SOURCES}");
+    let sources = if Path::new(IN_CHECKOUT).is_dir() {
+        IN_CHECKOUT
+    } else {
+        println!("cargo::rustc-cfg=packaged");
+        IN_PACKAGE
+    };
+    println!("cargo::rerun-if-changed={sources}");
 
-    let entries = fs::read_dir(SOURCES).expect("the sources of the table are here");
+    let entries = fs::read_dir(sources).expect("the sources of the table are here");
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.expect("it can be read").path()).collect();
     files.sort();
     let functions: Vec<_> = files.iter().flat_map(|file| functions(file)).collect();
-    assert!(!functions.is_empty(), "no public function was found in {SOURCES}");
+    assert!(!functions.is_empty(), "no public function was found in {sources}");
     let directory = env::var_os("OUT_DIR").expect("cargo names it");
     fs::write(Path::new(&directory).join("functions.rs"), format!("&{functions:?}")).expect("it can be written");
 }

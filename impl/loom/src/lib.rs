@@ -5,13 +5,15 @@
 
 pub(crate) use loom as explorer;
 
-#[path = "../../cases/mod.rs"]
+// A package has copies of these modules, which `cargo package` makes from the symbolic links in this directory. A
+// checkout does not use the links, because git on Windows writes them as text files.
+#[cfg_attr(not(packaged), path = "../../cases/mod.rs")]
 pub mod cases;
-#[path = "../../src/planted.rs"]
+#[cfg_attr(not(packaged), path = "../../src/planted.rs")]
 pub mod planted;
-#[path = "../../src/sync.rs"]
+#[cfg_attr(not(packaged), path = "../../src/sync.rs")]
 mod sync;
-#[path = "../../src/locks/table/mod.rs"]
+#[cfg_attr(not(packaged), path = "../../src/locks/table/mod.rs")]
 pub mod table;
 
 use cases::{Bug, Case, History, Recorder};
