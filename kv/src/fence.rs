@@ -25,7 +25,7 @@ use watchdog::Watchdog;
 /// Use it within `lock`, around each command that reads or writes the resource. It admits one command at a time.
 /// The next one also waits for processes that the command leaves in the background.
 #[derive(clap::Args)]
-#[command(after_long_help = HELP)]
+#[command(after_long_help = crate::with_program_name(HELP))]
 pub(crate) struct Fence {
     /// File that remembers the greatest sequencer; it is created if it does not exist
     file: PathBuf,
@@ -109,7 +109,7 @@ const FIRST_DESCRIPTOR: i32 = 10;
 
 const HELP: &str = "\
 Example:
-  proofmark lock report -- proofmark fence report.fence -- cp new.txt report.txt
+  {program} lock report -- {program} fence report.fence -- cp new.txt report.txt
 
 Exit codes, besides those of the command:
     2  wrong arguments, or the file is not a fence

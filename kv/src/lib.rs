@@ -104,6 +104,13 @@ fn program() -> String {
     quote(&std::env::args_os().next().unwrap_or_default().to_string_lossy())
 }
 
+/// Replaces `{program}` in a help text by this program's file name, which clap shows in its own usage lines too.
+#[cfg(unix)]
+fn with_program_name(help: &str) -> String {
+    let path = std::path::PathBuf::from(std::env::args_os().next().unwrap_or_default());
+    help.replace("{program}", &path.file_name().unwrap_or_default().to_string_lossy())
+}
+
 /// Quotes a word for a shell.
 fn quote(word: &str) -> String {
     shlex::try_quote(word).unwrap_or_default().into_owned()

@@ -24,10 +24,8 @@ use std::time::Duration;
 /// The command's process group is paused when the lease may have expired, continued if it is renewed, and killed if
 /// the lock is lost. What is left of the group when the command ends is killed before the lock is released.
 #[derive(clap::Args)]
-#[command(after_long_help = HELP, group = clap::ArgGroup::new("task").required(true))]
-#[command(
-    override_usage = "proofmark lock [OPTIONS] <NAME> -- <COMMAND>...\n       proofmark lock <NAME> --status|--watch"
-)]
+#[command(override_usage = crate::with_program_name(USAGE), after_long_help = crate::with_program_name(HELP))]
+#[command(group = clap::ArgGroup::new("task").required(true))]
 pub(crate) struct Lock {
     /// Name of the lock
     name: String,
@@ -198,13 +196,15 @@ impl From<Error> for Failure {
 const LOST: &str = "the lock is lost; the command was killed";
 const LOST_AFTER_EXIT: &str = "the lock is lost; the command has ended, but may have run without it";
 
+const USAGE: &str = "{program} lock [OPTIONS] <NAME> -- <COMMAND>...\n       {program} lock <NAME> --status|--watch";
+
 const HELP: &str = "\
 The command gets PROOFMARK_LOCK and PROOFMARK_SEQUENCER in its environment.
 If this process is paused, the command can outlast the lock; `fence` protects from that.
 Processes of another user, as under `sudo`, cannot be paused or killed; run `lock` as that user.
 
 Example:
-  proofmark lock backup --wait 1m -- ./backup.sh
+  {program} lock backup --wait 1m -- ./backup.sh
 
 Exit codes, besides those of the command:
     2  wrong arguments
