@@ -1,7 +1,7 @@
 //! Appends a line to a file that several machines share, while holding a lock.
 //!
 //! ```sh
-//! proofmark serve --cluster 3
+//! proofmark-kv serve --cluster 3
 //! cargo run -p proofmark-kv --example fenced_file -- journal.txt 'a line'
 //! ```
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs a program twice on a new counter. The first run is frozen while it works, until the second has ended.
-# It needs a cluster, `proofmark` on the PATH, and Linux's `setsid` and `pkill`.
+# It needs a cluster, `proofmark-kv` on the PATH, and Linux's `setsid` and `pkill`.
 program=$(realpath -e "${1:?usage: pause.sh PROGRAM}") || exit 2
 directory=$(mktemp -d) && cd "$directory" || exit 2
 trap 'pkill -KILL -s "$first"; rm -r "$directory"' EXIT

@@ -1,5 +1,5 @@
 #!/bin/sh -e
-proofmark lock counter --lease 2s -- sh -ec '
-    value=$(proofmark fence counter.fence -- cat counter)
+proofmark-kv lock counter --lease 2s -- sh -ec '
+    value=$(proofmark-kv fence counter.fence -- cat counter)
     echo "working"; sleep 1
-    echo $((value + 1)) | proofmark fence counter.fence -- tee counter'
+    echo $((value + 1)) | proofmark-kv fence counter.fence -- tee counter'

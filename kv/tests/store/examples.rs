@@ -31,7 +31,7 @@ async fn the_last_step_of_the_guide_works_as_written() {
     let guide = fs::read_to_string(example("../../docs/guides/locks.md")).unwrap();
     let (cluster, programs) = (Cluster::start(Protocol::Raft, 1, |_| {}), TempDir::new().unwrap());
     cluster.leader().await;
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_proofmark-kv"), programs.path().join("proofmark")).unwrap();
+    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_proofmark-kv"), programs.path().join("proofmark-kv")).unwrap();
     for name in ["unsafe.sh", "safe.sh"] {
         let script = example("counter").join(name);
         assert_has(&guide, fs::read_to_string(&script).unwrap().split_once('\n').unwrap().1);
