@@ -1,12 +1,39 @@
 //! That a record is durable before anything is sent is a matter of types.
 
 use proofmark_core::{Core, Effects, Input, Log, NodeId, Output, Time};
-use std::io;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, fs, io};
 
 /// Outputs cannot be read, taken apart or forgotten: each way to them does not compile.
 #[test]
 fn there_is_no_way_to_the_outputs_but_release() {
-    trybuild::TestCases::new().compile_fail("tests/ui/*.rs");
+    for (file, expected) in [
+        ("forget.rs", "unused `Effects` that must be used"),
+        ("peek.rs", "field `outputs` of struct `Effects` is private"),
+        ("take_apart.rs", "fields `writes` and `outputs` of struct `Effects` are private"),
+    ] {
+        let errors = compile(&Path::new("tests/ui").join(file));
+        assert!(errors.contains(expected) && errors.contains("due to 1 previous error"), "{file}: {errors}");
+    }
+}
+
+/// Checks a program against the newest build of this crate, and returns the compiler's messages.
+fn compile(program: &Path) -> String {
+    let libraries = env::current_exe().unwrap().with_file_name("");
+    let is_ours = |path: &PathBuf| {
+        path.extension().is_some_and(|extension| extension == "rlib")
+            && path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("libproofmark_core-"))
+    };
+    let ours = fs::read_dir(&libraries).unwrap().map(|entry| entry.unwrap().path()).filter(is_ours);
+    let newest = ours.max_by_key(|path| path.metadata().unwrap().modified().unwrap()).expect("the crate is built");
+    let output = Command::new(Path::new(env!("CARGO")).with_file_name("rustc"))
+        .args(["--edition=2024", "--emit=metadata", "--out-dir", env!("CARGO_TARGET_TMPDIR")])
+        .arg(format!("-Ldependency={}", libraries.display()))
+        .arg(format!("--extern=proofmark_core={}", newest.display()))
+        .arg(program)
+        .output();
+    String::from_utf8(output.unwrap().stderr).unwrap()
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
