@@ -1,7 +1,5 @@
 //! Scripted behaviours: what is too deep for a search, or is told in a paper, a model is held to step by step.
 
-mod allocator;
-
 use proofmark_harness::replay::{Ending, Scripted, run};
 use std::path::{Path, PathBuf};
 

@@ -1,8 +1,6 @@
 //! Every counterexample that the engine finds is one that `replay` reproduces, and a mutant's is none of the
 //! sound model's: two judges, one of the whole state space and one of a single behaviour.
 
-mod allocator;
-
 use proofmark_harness::check::{Engine, Options};
 use proofmark_harness::registry::{Case, MutantRow, Row};
 use proofmark_harness::replay::Replay;

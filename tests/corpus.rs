@@ -1,7 +1,5 @@
 //! What is pinned holds: each counterexample is reproduced with its bug, and its events do no harm without.
 
-mod allocator;
-
 use proofmark_harness::corpus::{self, CORPUS, Pinned};
 use std::path::Path;
 

@@ -1,7 +1,5 @@
 //! What the explorer walks through is what `check` explores.
 
-mod allocator;
-
 use proofmark::registry;
 use proofmark_harness::explore::Disabled;
 use proofmark_vocabulary::{Bound, Profile};

@@ -1,8 +1,6 @@
 //! The explorer's server shows what the checker explores and what Stateright's own explorer shows, and answers nobody
 //! else.
 
-mod allocator;
-
 use proofmark::registry;
 use proofmark_harness::explore::Desk;
 use proofmark_harness::explore::server::{Access, Server};

@@ -1,8 +1,6 @@
 //! Files as editors and other programs save them: each kind gives the same result in every form, and other programs'
 //! traces are refused with what to do.
 
-mod allocator;
-
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::path::Path;

@@ -1,8 +1,6 @@
 //! The links of every system: sound code conforms, each mutant is detected, and recorded traces get the right verdict.
 
-mod allocator;
-mod verified;
-
+use crate::verified::has_verified;
 use proofmark::registry;
 use proofmark_harness::beside::BesideVerdict;
 use proofmark_harness::check::{Finding, Options};
@@ -15,7 +13,6 @@ use proofmark_harness::steps::REFINES;
 use proofmark_vocabulary::Profile;
 use proptest::prelude::*;
 use serde_json::Value;
-use verified::has_verified;
 
 const SEEDS: u64 = 150;
 

@@ -2,9 +2,7 @@
 //! both engines, with symmetry reduction and on any number of threads. Models have their recorded counts in the one run
 //! of `verify` that `readme.rs` reads.
 
-mod allocator;
-mod verified;
-
+use crate::verified;
 use proofmark::registry;
 use proofmark_harness::check::{Engine, Options};
 use proofmark_harness::judgement::{Judgement, Verdict};

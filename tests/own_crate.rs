@@ -4,11 +4,14 @@
 //! The example is taken out of Stateright's published sources, so that it is checked unchanged and none of its code
 //! is copied into this repository.
 
-use cargo_metadata::MetadataCommand;
+use crate::project::{self, write};
+use cargo_metadata::Metadata;
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+
+const NAME: &str = "own-crate";
 
 /// What the user adds to the example: a claim that fails, so that there is a counterexample, and the command line.
 const ADDED: &str = r#"
@@ -58,9 +61,10 @@ fn a_crate_of_ones_own_gets_the_command_line() {
     // One action is the shortest way to abort.
     assert_eq!(property["counterexample"]["steps"].as_array().map(Vec::len), Some(2), "{property}");
     // The registry stands in the same file as the model, so the line is found.
-    assert_eq!(property["stated"]["file"], Path::new("src").join("main.rs").to_str().unwrap());
+    let file = Path::new(NAME).join("src").join("main.rs");
+    assert_eq!(property["stated"]["file"], file.to_str().unwrap());
     let line = property["stated"]["line"].as_u64().and_then(|line| usize::try_from(line).ok()).unwrap();
-    let text = fs::read_to_string(own.directory.join("src").join("main.rs")).unwrap();
+    let text = fs::read_to_string(own.directory.join(file)).unwrap();
     assert!(text.lines().nth(line - 1).unwrap().contains("\"nobody aborts\""), "{line}");
 
     let id = property["counterexample"]["id"].as_str().unwrap();
@@ -87,55 +91,41 @@ fn without_a_place_for_the_report(own: &Own) {
     fs::remove_file(own.directory.join(".proofmark")).unwrap();
 }
 
+/// Writes the crate into the workspace of users' projects, and returns its directory.
+pub(crate) fn generate(metadata: &Metadata) -> PathBuf {
+    let directory = project::workspace().join(NAME);
+    let stateright = metadata.packages.iter().find(|package| package.name == "stateright").unwrap();
+    let example = stateright.manifest_path.with_file_name("examples").join("2pc.rs");
+    let example = fs::read_to_string(&example).unwrap_or_else(|error| panic!("cannot read {example}: {error}"));
+    let (model, _) = example.split_once("fn main()").expect("the example has a main function");
+    write(&directory.join("src").join("main.rs"), format!("#![allow(unused)]\n{model}{ADDED}"));
+
+    let harness = Path::new(env!("CARGO_MANIFEST_DIR")).join("harness");
+    let harness = harness.to_str().expect("cargo takes no other path in a manifest");
+    let manifest = format!(
+        "[package]\nname = {NAME:?}\nedition = \"2024\"\n\n[[bin]]\nname = {NAME:?}\ntest = false\n\n\
+         [dependencies]\nproofmark-harness = {{ path = {harness:?} }}\nstateright = \"={}\"\n",
+        stateright.version,
+    );
+    write(&directory.join("Cargo.toml"), manifest);
+    directory
+}
+
 /// The user's crate, built.
 struct Own {
+    /// The root of its workspace.
     directory: PathBuf,
     program: PathBuf,
 }
 
 impl Own {
-    /// Builds the crate where the next run finds it again, beside the artifacts of the workspace: what is compiled
-    /// alike is compiled once.
     fn build() -> Self {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("own-crate");
-        let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
-        let _ = fs::remove_dir_all(directory.join(".proofmark"));
-        fs::create_dir_all(directory.join("src")).unwrap();
-
-        let metadata = MetadataCommand::new().manifest_path(root.join("Cargo.toml")).exec().unwrap();
-        let stateright = metadata.packages.iter().find(|package| package.name == "stateright").unwrap();
-        let example = stateright.manifest_path.with_file_name("examples").join("2pc.rs");
-        let example = fs::read_to_string(&example).unwrap_or_else(|error| panic!("cannot read {example}: {error}"));
-        let (model, _) = example.split_once("fn main()").expect("the example has a main function");
-        write(&directory.join("src").join("main.rs"), &format!("#![allow(unused)]\n{model}{ADDED}"));
-
-        let manifest = fs::read_to_string(root.join("Cargo.toml")).unwrap();
-        // The last sections of the manifest, those of other packages included.
-        let (_, profile) = manifest.split_once("[profile.dev]").expect("the workspace says how it is built");
-        let harness = root.join("harness");
-        let harness = harness.to_str().expect("cargo takes no other path in a manifest");
-        let own = format!(
-            "[package]\nname = \"own-crate\"\nedition = \"2024\"\n\n[workspace]\n\n[dependencies]\n\
-             proofmark-harness = {{ path = {harness:?} }}\nstateright = \"={}\"\n\n[profile.dev]{profile}",
-            stateright.version,
-        );
-        write(&directory.join("Cargo.toml"), &own);
-        // The same versions of everything; what is not needed here falls out.
-        fs::copy(root.join("Cargo.lock"), directory.join("Cargo.lock")).unwrap();
-
-        let built = Command::new(env!("CARGO"))
-            .args(["build", "--offline", "--quiet", "--target-dir"])
-            .arg(target)
-            .current_dir(&directory)
-            .output()
-            .unwrap();
-        assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
-        let program = target.join("debug").join("own-crate").with_extension(std::env::consts::EXE_EXTENSION);
-        Self { directory, program }
+        let own = Self { directory: project::workspace(), program: project::program(NAME) };
+        let _ = fs::remove_dir_all(own.directory.join(".proofmark"));
+        own
     }
 
-    /// Runs the program in the crate's directory: its exit code and what it prints.
+    /// Runs the program in its workspace: its exit code and what it prints.
     fn run(&self, arguments: &[&str]) -> (i32, String) {
         let output = Command::new(&self.program).args(arguments).current_dir(&self.directory).output().unwrap();
         let told = String::from_utf8(output.stdout).unwrap();
@@ -147,12 +137,4 @@ impl Own {
         let (code, told) = self.run(arguments);
         (code, serde_json::from_str(&told).unwrap_or_else(|error| panic!("{arguments:?}: {error}: {told}")))
     }
-}
-
-/// Writes a file unless it says so already, since a new one would be compiled anew.
-fn write(path: &Path, text: &str) {
-    if fs::read_to_string(path).is_ok_and(|known| known == text) {
-        return;
-    }
-    fs::write(path, text).unwrap();
 }

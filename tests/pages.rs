@@ -1,7 +1,5 @@
 //! Every model has a page, and the map of the models says what the registry and the checker say.
 
-mod allocator;
-
 use proofmark::registry;
 use proofmark_harness::check::Options;
 use proofmark_vocabulary::Profile;

@@ -1,8 +1,7 @@
 //! The transcripts of the README and of the guides are what the program prints. Durations and memory differ from run to
 //! run: a page shows those of one run, and any other will do.
 
-mod verified;
-
+use crate::verified;
 use proofmark::registry;
 use proofmark_harness::registry::{Registry, Row};
 use proofmark_harness::report::count;

@@ -1,8 +1,6 @@
 //! What a diagram draws of the models and the code, and the parts of their claims, over all states of small bounds: of
 //! the models as they are and with each of their bugs, for only there is a claim false.
 
-mod allocator;
-
 use proofmark::registry;
 use proofmark_harness::explore::{Breadth, StateId, Step, Truth, Walk};
 use proofmark_harness::registry::{Case, InputError, Row};

@@ -376,10 +376,14 @@ impl Protocol for Cluster {
 }
 
 /// The command line over this model and this code.
-pub(crate) fn registry() -> Registry {
+fn registry() -> Registry {
     Registry::new().model::<StopAndWait>().system_row(SystemRow::of_protocol::<Cluster>())
 }
 
 fn main() -> ExitCode {
     proofmark_harness::cli::main(registry())
 }
+
+#[cfg(test)]
+#[path = "stop_and_wait/tests.rs"]
+mod tests;

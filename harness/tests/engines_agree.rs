@@ -1,10 +1,8 @@
 //! The native engine, Stateright's own, and a naive judge say the same of random models; and whatever is
 //! shown as a counterexample is one.
 
-mod common;
-
-use common::random::{graphs, large, of_behaviours, of_states_and_steps};
-use common::{Claim, Fair, Graph, LABELS, NAMES, check_all, naive, one_thread, property, verdict, verdict_of};
+use crate::common::random::{graphs, large, of_behaviours, of_states_and_steps};
+use crate::common::{Claim, Fair, Graph, LABELS, NAMES, check_all, naive, one_thread, property, verdict, verdict_of};
 use proofmark_harness::check::{Engine, Fingerprint, Options, Outcome};
 use proofmark_vocabulary::Strength;
 use proptest::prelude::*;

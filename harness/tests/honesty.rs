@@ -1,8 +1,6 @@
 //! What Stateright's checker gets wrong, beside what ours says of the same model.
 
-mod common;
-
-use common::{Graph, check_all, one_thread, property, verdict_of};
+use crate::common::{Graph, check_all, one_thread, property, verdict_of};
 use proofmark_check::panics::catch;
 use proofmark_harness::check::{Cut, Engine, Finding, Options, Outcome, check};
 use proofmark_vocabulary::{Describe, Model, Plain, Property, Value};

@@ -1,9 +1,7 @@
 //! A search that was cut says so, never says more than it knows, and still tells the violations that it saw.
 
-mod common;
-
-use common::random::{graphs, of_behaviours, of_states_and_steps};
-use common::{Claim, Graph, NAMES, check_all, check_watched, naive, one_thread, property, verdict_of};
+use crate::common::random::{graphs, of_behaviours, of_states_and_steps};
+use crate::common::{Claim, Graph, NAMES, check_all, check_watched, naive, one_thread, property, verdict_of};
 use proofmark_harness::check::{Cut, Engine, Options, Outcome, Progress, Watch, check};
 use proofmark_harness::memory;
 use proofmark_vocabulary::{Describe, Formula, Model, Plain, Property, Temporal, Value};

@@ -1,8 +1,6 @@
 //! The links of code inside one process: a node without messages, records or timers, of which clients ask at any time.
 
-mod mutex;
-
-use mutex::{MUTEX, MutexModel, Mutexes, Operation, Request};
+use crate::mutex::{MUTEX, MutexModel, Mutexes, Operation, Request};
 use proofmark_harness::check::Options;
 use proofmark_harness::cluster::{Cluster, Event};
 use proofmark_harness::conform::{ConformVerdict, Conformance};

@@ -1,7 +1,6 @@
 //! The simulator: a run is decided by its seed, is a behaviour of the cluster as a model, and sees every fault.
 
-mod tally;
-
+use crate::tally::{Message, Record, Reply, Request, Tallies, Tally, marks};
 use proofmark_core::{NodeId, Time, Wait};
 use proofmark_harness::cluster::{Cluster, Event, Member, State, System};
 use proofmark_harness::sim::{End, Fault, Faults, Fired, Happening, Options, Summary, run};
@@ -9,7 +8,6 @@ use proofmark_vocabulary::{Constants, Describe, Model};
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
-use tally::{Message, Record, Reply, Request, Tallies, Tally, marks};
 
 fn options(seed: u64, faults: Faults) -> Options {
     let between = |least, most| Wait { least: Duration::from_millis(least), most: Duration::from_millis(most) };

@@ -1,8 +1,6 @@
 //! Checks in tests: what they accept, and what they say of everything else.
 
-mod mutex;
-
-use mutex::{AsModel, Bug, Mutex, MutexModel, Mutexes, OneHolder, Reply, Request};
+use crate::mutex::{AsModel, Bug, Mutex, MutexModel, Mutexes, OneHolder, Reply, Request};
 use proofmark_core::NodeId;
 use proofmark_harness::check::Options;
 use proofmark_harness::cluster::{Cluster, Possible, System};
@@ -155,7 +153,7 @@ Counter violates `no increment is lost` (always):
        clients[0]  HasRead(0) -> Done
   4  Write(1)
        clients[1]  HasRead(0) -> Done
-stated in: harness/tests/testing.rs:76
+stated in: harness/tests/testing.rs:74
 To replay this or step through it in a browser, pass the model to `proofmark_harness::cli::main` and run `check`.";
     assert_eq!(message, expected);
 }

@@ -1,8 +1,6 @@
 //! Bounded loads.
 
-mod common;
-
-use common::{members, seeded};
+use crate::common::{members, seeded};
 use proofmark_ring::{BoundedLoads, Error, Member, Ring};
 use proptest::prelude::*;
 

@@ -1,8 +1,6 @@
 //! Balance, monotonicity and replicas of the ring.
 
-mod common;
-
-use common::{members, seeded};
+use crate::common::{members, seeded};
 use proofmark_ring::{Error, Member, Ring};
 use proptest::prelude::*;
 use std::collections::BTreeSet;

@@ -1,65 +1,143 @@
-//! Projects of users, built as they would build them.
+//! Projects of users, built outside our workspace.
+//!
+//! Copies of all projects are the members of one generated workspace, which is built once per run. It shares our target
+//! directory, lock file and profile, so cargo reuses the third-party crates that it has built for our own tests.
+//!
+//! Cargo unifies the features of all that it builds together. With `PROOFMARK_DEEP`, each project is therefore built
+//! alone, which shows that its manifest enables all the features that it needs.
 
-use std::fs;
-use std::path::Path;
-use std::process::Command;
+mod workspace;
 
-/// Builds a project as its user would, outside the workspace, and runs its tests. `to_root` is the path from there to
-/// the workspace.
-///
-/// Build artifacts are shared with the workspace, and the versions of other crates are those of its lock file.
-pub(crate) fn build_and_test(source: &Path, to_root: &str) {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let name = source.strip_prefix(root).expect("the project belongs to the repository");
-    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("projects").join(name);
-    copy(source, &directory);
+use crate::scope::is_deep;
+use cargo_metadata::{Artifact, Message};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+use std::sync::LazyLock;
+use std::{env, fs};
 
-    let manifest = fs::read_to_string(source.join("Cargo.toml")).unwrap();
-    let root_path = root.to_str().expect("cargo takes no other path in a manifest").replace('\\', "/");
-    let workspace = fs::read_to_string(root.join("Cargo.toml")).unwrap();
-    let (_, profile) = workspace.split_once("[profile.dev]").expect("the workspace has a profile");
-    let manifest = manifest.replace(to_root, &root_path) + "\n[profile.dev]" + profile;
-    write_if_changed(&directory.join("Cargo.toml"), manifest.as_bytes());
-    fs::copy(root.join("Cargo.lock"), directory.join("Cargo.lock")).unwrap();
+/// The executables of all projects, or the output of the build that failed.
+static BUILT: LazyLock<Result<Vec<Artifact>, String>> = LazyLock::new(|| {
+    let members = workspace::generate();
+    if is_deep() {
+        let built = members.iter().map(|member| build(member, &[]));
+        built.collect::<Result<Vec<_>, _>>().map(|executables| executables.concat())
+    } else {
+        build(&workspace(), &["--workspace"])
+    }
+});
 
-    let output = Command::new(env!("CARGO"))
-        // As by default, the project itself is not optimised.
-        .args(["test", "--config", "profile.dev.opt-level=0", "--offline", "--quiet", "--target-dir"])
-        .arg(target())
-        .current_dir(&directory)
-        .output()
-        .unwrap();
-    let [out, err] = [&output.stdout, &output.stderr].map(|text| String::from_utf8_lossy(text));
-    assert!(
-        output.status.success(),
-        "{}: a user's crate no longer builds or passes its tests\n{err}{out}",
-        source.display()
-    );
+/// Runs the tests of the project in a directory of this repository.
+pub(crate) fn test(source: &Path) {
+    let member = workspace::copy_of(source);
+    let is_test = |artifact: &&Artifact| artifact.profile.test && artifact.target.src_path.starts_with(&member);
+    let tests: Vec<_> = executables().iter().filter(is_test).filter_map(|test| test.executable.as_ref()).collect();
+    assert!(!tests.is_empty(), "{}: no test was built", source.display());
+    let passes = |command: &mut Command| {
+        let output = command.output().unwrap();
+        assert!(output.status.success(), "{}: a user's test fails\n{}", source.display(), printed(&output));
+    };
+    if is_deep() {
+        // This also runs the examples in the project's documentation.
+        return passes(&mut cargo("test", &member));
+    }
+    for test in tests {
+        passes(Command::new(test).current_dir(&member).env("CARGO_MANIFEST_DIR", &member));
+    }
 }
 
-/// Returns the target directory of the workspace.
-pub(crate) fn target() -> &'static Path {
-    Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("cargo puts it into the target directory")
+/// Returns the path of a program of one of the projects.
+pub(crate) fn program(name: &str) -> PathBuf {
+    let found = executables().iter().find(|artifact| !artifact.profile.test && artifact.target.name == name);
+    let path = found.and_then(|artifact| artifact.executable.clone());
+    path.unwrap_or_else(|| panic!("no project has a program `{name}`")).into()
 }
 
-/// Copies a directory and all that is in it. Files that are the same stay as they are, so that cargo builds nothing
-/// anew.
+/// Returns the directory of the generated workspace.
+pub(crate) fn workspace() -> PathBuf {
+    Path::new(env!("CARGO_TARGET_TMPDIR")).join("users")
+}
+
+/// Returns the projects that the guides describe, except those that belong to another workspace.
+pub(crate) fn of_guides() -> Vec<PathBuf> {
+    in_directory(&root().join("examples"))
+}
+
+/// Returns the subdirectories that hold a project with a workspace of its own.
+fn in_directory(directory: &Path) -> Vec<PathBuf> {
+    let is_project = |path: &PathBuf| {
+        fs::read_to_string(path.join("Cargo.toml")).is_ok_and(|text| text.lines().any(|line| line == "[workspace]"))
+    };
+    let paths = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let mut projects: Vec<_> = paths.filter(is_project).collect();
+    projects.sort();
+    projects
+}
+
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+fn executables() -> &'static [Artifact] {
+    BUILT.as_ref().unwrap_or_else(|printed| panic!("a user's crate no longer builds\n{printed}"))
+}
+
+/// Builds programs and tests, and returns their executables.
+fn build(directory: &Path, selection: &[&str]) -> Result<Vec<Artifact>, String> {
+    let options = ["--bins", "--tests", "--message-format=json-render-diagnostics"];
+    let output = cargo("build", directory).args(selection).args(options).output().unwrap();
+    if !output.status.success() {
+        return Err(String::from_utf8_lossy(&output.stderr).into_owned());
+    }
+    let executables = Message::parse_stream(output.stdout.as_slice()).filter_map(|message| match message.unwrap() {
+        Message::CompilerArtifact(artifact) if artifact.executable.is_some() => Some(artifact),
+        _ => None,
+    });
+    Ok(executables.collect())
+}
+
+fn cargo(subcommand: &str, directory: &Path) -> Command {
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("cargo puts it into the target directory");
+    let mut command = Command::new(env!("CARGO"));
+    command.args([subcommand, "--offline", "--quiet", "--target-dir"]).arg(target).current_dir(directory);
+    // Cargo sets these for a test. Some build scripts, such as that of `ring`, run again when they change.
+    for (name, _) in env::vars_os() {
+        if name.to_str().is_some_and(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")) {
+            command.env_remove(name);
+        }
+    }
+    command
+}
+
+fn printed(output: &Output) -> String {
+    [&output.stderr, &output.stdout].map(|text| String::from_utf8_lossy(text)).concat()
+}
+
+/// Makes `to` a copy of the directory `from`, without manifests and build artifacts.
 pub(crate) fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let path = entry.unwrap().path();
-        let copied = to.join(path.file_name().expect("an entry has a name"));
+    for entry in fs::read_dir(to).unwrap().map(Result::unwrap) {
+        if !from.join(entry.file_name()).exists() {
+            fs::remove_file(entry.path()).or_else(|_| fs::remove_dir_all(entry.path())).unwrap();
+        }
+    }
+    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
+        let (path, copied) = (entry.path(), to.join(entry.file_name()));
+        if ["Cargo.toml", "Cargo.lock", "target"].iter().any(|name| path.ends_with(name)) {
+            continue;
+        }
         if path.is_dir() {
             copy(&path, &copied);
-        } else if !path.ends_with("Cargo.toml") {
-            write_if_changed(&copied, &fs::read(&path).unwrap());
+        } else {
+            write(&copied, fs::read(&path).unwrap());
         }
     }
 }
 
-fn write_if_changed(path: &Path, bytes: &[u8]) {
-    if fs::read(path).is_ok_and(|known| known == bytes) {
+/// Writes a file unless it has this content already, because cargo would compile it again.
+pub(crate) fn write(path: &Path, content: impl AsRef<[u8]>) {
+    if fs::read(path).is_ok_and(|known| known == content.as_ref()) {
         return;
     }
-    fs::write(path, bytes).unwrap();
+    fs::create_dir_all(path.parent().expect("a file is in a directory")).unwrap();
+    fs::write(path, content).unwrap();
 }

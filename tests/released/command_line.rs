@@ -1,6 +1,6 @@
 //! Reads commands, options, their values and the exit codes from the help texts.
 
-use crate::program::run;
+use super::program::run;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! Follows links to the explorer, as its page does.
 
-use crate::program::path_of;
+use super::program::path_of;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

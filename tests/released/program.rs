@@ -1,6 +1,6 @@
 //! Runs the programs of a release.
 
-use crate::project::target;
+use crate::project;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -30,5 +30,5 @@ pub(crate) fn path_of(name: &str) -> PathBuf {
     if name == "proofmark" {
         return env!("CARGO_BIN_EXE_proofmark").into();
     }
-    target().join("debug").join(name).with_extension(std::env::consts::EXE_EXTENSION)
+    project::program(name)
 }

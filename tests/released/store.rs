@@ -1,8 +1,8 @@
 //! Starts today's node on the data directories of a release, and runs the release's client against it.
 
-use crate::program::{path_of, run};
-use crate::project::build_and_test;
-use crate::{files, releases};
+use super::program::{path_of, run};
+use super::{files, releases};
+use crate::project;
 use std::fs;
 use std::net::TcpListener;
 use std::path::Path;
@@ -13,7 +13,7 @@ fn stored_data_opens_and_clients_still_work() {
     let with_store: Vec<_> = releases().into_iter().filter(|release| release.join("store").exists()).collect();
     assert!(!with_store.is_empty());
     for release in with_store {
-        build_and_test(&release.join("store"), "../../../..");
+        project::test(&release.join("store"));
         let client = path_of(&format!("{}-client", release.file_name().unwrap().display()));
         let archives = files(&release.join("data"), "tgz");
         assert!(!archives.is_empty(), "{}: there is no data", release.display());

@@ -1,8 +1,8 @@
 //! Collisions in searches with a disk or several processes.
 
 use super::models::{Graph, Text};
-use super::processes::Processes;
 use super::{counts, result, searched, threads};
+use crate::large::processes::Processes;
 use proofmark_check::large::{Disk, Plan, Searched};
 use proofmark_check::{Compared, Cut, Finding, Options};
 use proofmark_vocabulary::Describe;

@@ -1,8 +1,8 @@
 //! A search continues from any checkpoint with the same result, and refuses those that do not fit.
 
-use crate::models::Maze;
-use crate::processes::Processes;
-use crate::{in_memory, plan, result, when};
+use super::models::Maze;
+use super::processes::Processes;
+use super::{in_memory, plan, result, when};
 use proofmark_check::large::{Disk, Failure, Plan, Searched};
 use proofmark_check::{Cut, Fingerprint, Options};
 use std::fs;

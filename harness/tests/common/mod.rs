@@ -1,7 +1,6 @@
 //! Models given as graphs, a naive judge of them, and random ones.
 
-// Each test file is a crate of its own and uses a part of this.
-#![allow(dead_code, reason = "what one test file leaves unused another uses")]
+#![allow(dead_code, reason = "each test executable uses a part of this module")]
 
 pub(crate) mod naive;
 pub(crate) mod random;

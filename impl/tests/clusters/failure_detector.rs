@@ -1,6 +1,6 @@
 //! The timing of the failure detector, which its model omits, and an agent on the driver. The period is one second.
 
-use crate::virtual_time::Cluster;
+use super::virtual_time::Cluster;
 use proofmark_core::{Core, Input, NodeId};
 use proofmark_impl::drive::{Driver, Identity, Options, Storage, Tcp, TcpOptions};
 use proofmark_impl::failure_detector::*;

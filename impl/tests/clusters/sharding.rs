@@ -1,6 +1,6 @@
 //! Whole nodes of a sharded service on Raft, at sizes for which the model has no room.
 
-use crate::virtual_time::Cluster;
+use super::virtual_time::Cluster;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::raft::{self, Membership, Raft};
 use proofmark_impl::replicated::{Operation, Proposal, Response, Service, StateMachine};

@@ -1,6 +1,6 @@
 //! The leader's clock, and the calls that it holds back.
 
-use crate::{acquire, open, ticket};
+use super::{acquire, open, ticket};
 use proofmark_core::Time;
 use proofmark_impl::Planted;
 use proofmark_impl::locks::service::{Command, Locks, Master, Mode, Request, Response};

@@ -1,6 +1,6 @@
 //! The state machine.
 
-use crate::{acquire, open, ticket};
+use super::{acquire, open, ticket};
 use proofmark_impl::locks::service::{Acquire, Command, Locks, Mode, Request, Response, SessionId, Subject, Ticket};
 use proofmark_impl::replicated::StateMachine;
 use proptest::prelude::*;

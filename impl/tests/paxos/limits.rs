@@ -1,6 +1,6 @@
 //! Flow control, catch-up, and limits of memory.
 
-use crate::cluster::{Cluster, Sent};
+use super::cluster::{Cluster, Sent};
 use proofmark_impl::paxos::{Config, Message, Reply, Request, Timer};
 
 /// Proposes commands that count 100 bytes each.

@@ -1,6 +1,6 @@
 //! Reconfiguration.
 
-use crate::cluster::{Cluster, ids};
+use super::cluster::{Cluster, ids};
 use proofmark_impl::paxos::{Members, Message, Reply, Timer, replace_lost_quorum};
 use proofmark_impl::replicated::ReplicatedLog;
 

@@ -1,6 +1,6 @@
 //! The rules of *Paxos Made Simple* and *Flexible Paxos*, and leader changes.
 
-use crate::cluster::{Cluster, ids};
+use super::cluster::{Cluster, ids};
 use proofmark_core::NodeId;
 use proofmark_impl::paxos::{Config, Members, Message, Reply, Request, Timer};
 

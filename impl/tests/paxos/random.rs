@@ -1,6 +1,6 @@
 //! Random schedules with far more ballots, crashes and changes of members than timed runs have.
 
-use crate::cluster::{Cluster, Server};
+use super::cluster::{Cluster, Server};
 use proofmark_core::Core;
 use proofmark_impl::paxos::{Log, Timer};
 use proofmark_impl::replicated::ReplicatedLog;

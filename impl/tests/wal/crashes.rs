@@ -9,7 +9,7 @@ use proofmark_impl::wal::{Error, Recovered, Wal};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use crate::{open, options, seeded};
+use super::{open, options, seeded};
 
 #[test]
 fn the_log_survives_faults_at_every_point() {

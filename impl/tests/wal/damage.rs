@@ -6,7 +6,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::Index;
 
-use crate::{open, seeded, segment, write_group};
+use super::{open, seeded, segment, write_group};
 
 #[test]
 fn a_torn_group_is_erased_and_its_intact_frames_never_return() {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use proofmark_impl::wal::testing::SimulatedDisk;
 
-use crate::{open, segment, write_group};
+use super::{open, segment, write_group};
 
 #[test]
 fn version_1_is_read() {

@@ -11,16 +11,16 @@ use proofmark_impl::Planted;
 use proofmark_impl::wal::testing::{SimulatedDisk, VolatileDisk};
 use proofmark_impl::wal::{Bug, Recovered, Wal};
 
-use crate::{open, options};
+use super::{open, options};
 
 #[test]
 fn a_thousand_kills_lose_no_acknowledged_write() {
-    assert_eq!(kill_repeatedly("kill::a_thousand_kills_lose_no_acknowledged_write", Planted::none()), Ok(()));
+    assert_eq!(kill_repeatedly("wal::kill::a_thousand_kills_lose_no_acknowledged_write", Planted::none()), Ok(()));
 }
 
 #[test]
 fn kills_lose_writes_without_fdatasync() {
-    assert!(kill_repeatedly("kill::kills_lose_writes_without_fdatasync", Planted::some(Bug::NoSync)).is_err());
+    assert!(kill_repeatedly("wal::kill::kills_lose_writes_without_fdatasync", Planted::some(Bug::NoSync)).is_err());
 }
 
 /// Returns an error if data is lost. Any other failure panics.

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use proofmark_impl::wal::testing::SimulatedDisk;
 use proofmark_impl::wal::{Damage, Error, FileSystem, Wal};
 
-use crate::damage::{edit, refusal};
-use crate::{open, options, segment, write_group};
+use super::damage::{edit, refusal};
+use super::{open, options, segment, write_group};
 
 #[test]
 fn a_stale_sector_is_a_torn_write_only_in_the_last_group() {

@@ -7,7 +7,7 @@ use std::{fs, thread};
 use proofmark_impl::wal::testing::{Fault, SimulatedDisk};
 use proofmark_impl::wal::{Disk, Error, MAX_FRAME_BYTES, Wal};
 
-use crate::{open, options, segment, write_group};
+use super::{open, options, segment, write_group};
 
 #[test]
 fn the_directory_is_locked_until_the_log_and_its_snapshot_writer_are_dropped() {

@@ -1,6 +1,6 @@
 //! Configuration files that are written at random, whole and damaged.
 
-use super::common::{members, seeded};
+use crate::common::{members, seeded};
 use proofmark_ring::Member;
 use proofmark_ring::list::{parse, parse_pool};
 use proptest::prelude::*;

@@ -1,7 +1,7 @@
 //! Lists of URLs, and their credentials.
 
-use super::common::seeded;
 use super::{assert_refused, read};
+use crate::common::seeded;
 use proofmark_ring::list::parse;
 use proptest::prelude::*;
 

@@ -3,8 +3,6 @@
 mod grants;
 mod large;
 mod models;
-#[path = "../large/processes.rs"]
-mod processes;
 mod tally;
 mod timers;
 

@@ -5,15 +5,13 @@ mod explorer;
 mod http;
 mod json;
 mod program;
-#[path = "../project/mod.rs"]
-mod project;
 mod restored;
 #[cfg(unix)]
 mod store;
 
+use crate::project::{self, copy};
 use command_line::CommandLine;
 use program::{path_of, run_json};
-use project::{build_and_test, copy};
 use proofmark_harness::corpus::{self, Pinned};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -44,7 +42,7 @@ struct Invocation {
 #[test]
 fn programs_still_build_and_behave_as_before() {
     for release in releases() {
-        build_and_test(&release.join("program"), "../../../..");
+        project::test(&release.join("program"));
         for file in files(&release.join("sessions"), "json") {
             repeat(&release, &file);
         }
@@ -117,7 +115,7 @@ fn repeat(release: &Path, file: &Path) {
 }
 
 /// The directories of releases, each named after its commit.
-fn releases() -> Vec<PathBuf> {
+pub(crate) fn releases() -> Vec<PathBuf> {
     let entries = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released")).unwrap();
     let mut releases: Vec<_> = entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()).collect();
     releases.sort();

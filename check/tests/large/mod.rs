@@ -2,7 +2,7 @@
 
 mod checkpoints;
 mod models;
-mod processes;
+pub(crate) mod processes;
 
 use models::{Forgetful, Grid, Maze, Swapping};
 use processes::Processes;

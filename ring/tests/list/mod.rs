@@ -1,7 +1,5 @@
 //! Server lists in each format, with mistakes, and at random.
 
-#[path = "../common/mod.rs"]
-mod common;
 mod generated;
 mod haproxy;
 mod nginx;
@@ -9,7 +7,7 @@ mod twemproxy;
 mod urls;
 mod variables;
 
-use common::{members, seeded};
+use crate::common::{members, seeded};
 use proofmark_ring::list::{MAX_IGNORED, MAX_LEN, ServerList, parse, parse_pool};
 use proofmark_ring::{Member, Ring};
 use proptest::prelude::*;

@@ -1,9 +1,6 @@
 //! The example of a protocol in one file: its links say what it names beforehand.
 
-#[path = "../examples/stop_and_wait.rs"]
-#[expect(dead_code, reason = "the test has no command line")]
-mod example;
-
+use super::registry;
 use proofmark_harness::check::Options;
 use proofmark_harness::conform::ConformVerdict;
 use proofmark_harness::judgement::Verdict;
@@ -12,7 +9,7 @@ use proofmark_harness::mutants;
 
 #[test]
 fn the_model_and_the_code_are_sound() {
-    let registry = example::registry();
+    let registry = registry();
     for row in registry.rows_and_clusters() {
         let judgement = row.case(None, &[], None).unwrap().check(&Options::default(), &()).unwrap();
         assert_eq!(judgement.verdict, Verdict::Ok, "{}: {:?}", row.name, judgement.vacuities);
@@ -28,7 +25,7 @@ fn the_model_and_the_code_are_sound() {
 
 #[test]
 fn every_bug_is_noticed_as_it_says() {
-    let registry = example::registry();
+    let registry = registry();
     let [system] = registry.systems() else { panic!("one system") };
     for mutant in &system.cluster.mutants {
         let case = mutants::case(&system.cluster, mutant).unwrap();

@@ -1,0 +1,5 @@
+//! Tests of the search engines.
+
+mod collisions;
+mod large;
+mod simulate;

@@ -1,0 +1,13 @@
+//! Tests of the production code.
+
+mod checkpoints;
+#[cfg(feature = "drive")]
+mod clusters;
+#[cfg(feature = "fence")]
+mod lock_service;
+mod lock_table;
+mod paxos;
+mod raft;
+mod two_phase;
+#[cfg(all(feature = "wal", feature = "mutants"))]
+mod wal;

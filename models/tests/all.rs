@@ -1,0 +1,4 @@
+//! Tests of all models.
+
+mod catalogue;
+mod stateright;

@@ -1,0 +1,27 @@
+//! Tests of the program, of our models and systems, and of users' projects.
+
+mod allocator;
+mod behaviours;
+mod cli;
+mod cli_explore;
+mod cli_hostile;
+mod cli_large;
+mod cli_replay;
+mod corpus;
+mod dependencies;
+mod explore;
+mod explorer;
+mod fairness;
+mod guides;
+mod inputs;
+mod layout;
+mod links;
+mod models;
+mod own_crate;
+mod pages;
+mod project;
+mod readme;
+mod released;
+mod scenes;
+mod scope;
+mod verified;

@@ -1,0 +1,6 @@
+//! How much the tests check.
+
+/// Returns whether `PROOFMARK_DEEP` is set, which asks for the slow and thorough form of each test.
+pub(crate) fn is_deep() -> bool {
+    std::env::var_os("PROOFMARK_DEEP").is_some()
+}
