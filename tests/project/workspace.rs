@@ -30,7 +30,7 @@ pub(super) fn generate() -> Vec<PathBuf> {
     // Cargo removes the entries that it does not need.
     fs::copy(root().join("Cargo.lock"), directory.join("Cargo.lock")).unwrap();
 
-    // Our crates and the projects are not optimised. A change to the profile as a whole would also reach the other crates.
+    // Our crates and the projects are not optimised. They are named one by one, so that other crates stay as they are.
     let generated = MetadataCommand::new().current_dir(&directory).no_deps().exec().unwrap();
     let mut config = String::from("[profile.dev.package]\n");
     for package in [metadata.workspace_packages(), generated.workspace_packages()].concat() {
