@@ -1,5 +1,7 @@
 //! The cases that are open, and what is answered of them.
 
+#[cfg(feature = "server")]
+mod checks;
 mod kept;
 mod runs;
 
@@ -12,12 +14,11 @@ use super::view::{
 };
 use super::{Budget, Refused};
 use proofmark_check::Options;
-use proofmark_check::judgement::Judgement;
 use proofmark_check::memory;
 use proofmark_check::saved;
 use proofmark_check::walk::Walk;
 use proofmark_conform::interleave::Runner;
-use proofmark_registry::store::{self, Saved, Store};
+use proofmark_registry::store::{Saved, Store};
 use proofmark_registry::{Case, InputError, Registry, Row};
 use proofmark_report::words::changes;
 use sha2::{Digest, Sha256};
@@ -83,7 +84,10 @@ impl Desk {
         let view = self.case_view(name, row, &case, &*walk);
         let opened = Arc::new(Open::new(view, case, walk));
         // A case whose check is running is not put away.
+        #[cfg(feature = "server")]
         let idle = |open: &Arc<Open>| !matches!(open.live.told().borrow().state, "running" | "paused");
+        #[cfg(not(feature = "server"))]
+        let idle = |_: &Arc<Open>| true;
         while open.len() >= MOST_OPEN
             && let Some(at) = open.iter().position(idle)
         {
@@ -94,11 +98,6 @@ impl Desk {
         }
         open.push(Arc::clone(&opened));
         Ok(opened)
-    }
-
-    /// Stops all checks: what they know by then is their verdict.
-    pub fn stop_checks(&self) {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner).iter().for_each(|open| open.live.stop());
     }
 
     /// The open case of that name.
@@ -169,30 +168,6 @@ impl Desk {
         }
         let shown = Shown::Path { path, back_to: asked.back_to, property: asked.property.clone() };
         export::page(self.models(), open, shown).map_err(Refused::Broken)
-    }
-
-    /// Checks an open case whose check has begun, to its end, on the thread that calls.
-    pub fn check(&self, open: &Open, options: &Options) {
-        let checked = proofmark_check::panics::catch(|| open.case.check_with(&options.clone().into(), &open.live));
-        let judged = match checked {
-            Ok(judged) => judged,
-            Err(said) => Err(format!("internal error while checking: {said}")),
-        };
-        if let Ok((judgement, _)) = &judged {
-            self.keep(judgement);
-        }
-        let judged = judged
-            .as_ref()
-            .map_err(Clone::clone)
-            .map(|(judgement, comparison)| (judgement, comparison.is_hash_partial().then(|| comparison.to_string())));
-        open.live.end_with(&open.case, judged);
-    }
-
-    fn keep(&self, judgement: &Judgement) {
-        let mut found = self.found.lock().unwrap_or_else(PoisonError::into_inner);
-        found.extend(store::counterexamples(judgement));
-        // Where nothing can be written, those found are still to be opened from here.
-        let _ = self.store.keep(judgement);
     }
 
     /// An open case beside another variant of its model.

@@ -1,18 +1,26 @@
 //! Models to be walked through, state by state, by people who look: the web explorer.
 //!
 //! A [`Walk`] is a model whose states were met one after the other, with its type forgotten. A [`Desk`] has the cases
-//! that are open, and answers in the words of [`view`]. The [`server`] puts that on the network, with the page.
+//! that are open, and answers in the words of [`view`]. The module `server` puts that on the network, with the page.
+//!
+//! The default feature `server` enables the server and what only it needs: predicates, path searches, graph views, live
+//! checks and the `OpenAPI` schemas of the views. Without it, a [`Desk`] still writes pages that open from a file.
 
 pub mod compare;
 pub mod desk;
 pub mod export;
+#[cfg(feature = "server")]
 pub mod find;
+#[cfg(feature = "server")]
 pub mod graph;
+#[cfg(feature = "server")]
 pub mod live;
 pub mod open;
+#[cfg(feature = "server")]
 pub mod predicate;
+#[cfg(feature = "server")]
 pub mod server;
-#[cfg(test)]
+#[cfg(all(test, feature = "server"))]
 mod tests;
 pub mod view;
 

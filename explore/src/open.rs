@@ -1,13 +1,15 @@
 //! A case that is open: its states, and the paths through them.
 
-use super::find::find;
-use super::graph::{self, Abstraction};
+#[cfg(feature = "server")]
+mod search;
+
+#[cfg(feature = "server")]
 use super::live::Live;
 use super::view::{
-    AskedExport, AskedFind, AskedPath, AskedWalk, CaseView, ChangedView, ClustersView, DisabledView, FoundView,
-    NeighbourhoodView, PathView, PointsView, StateView, StepView, TruthView, name_of,
+    AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, PathView, StateView, StepView, TruthView,
+    name_of,
 };
-use super::{Budget, Leased, Refused, known};
+use super::{Leased, Refused, known};
 use proofmark_check as check;
 use proofmark_check::walk::{Edge, StateId, Walk};
 use proofmark_conform::sim::Dice;
@@ -15,7 +17,6 @@ use proofmark_registry::itf;
 use proofmark_registry::store::{self, Saved};
 use proofmark_registry::{Case, InputError};
 use proofmark_vocabulary::Value;
-use std::time::Instant;
 
 /// A case that is open.
 pub struct Open {
@@ -24,6 +25,7 @@ pub struct Open {
     /// The case.
     pub case: Case,
     /// Its check.
+    #[cfg(feature = "server")]
     pub live: Live,
     walk: parking_lot::Mutex<Box<dyn Walk>>,
 }
@@ -31,7 +33,13 @@ pub struct Open {
 impl Open {
     /// A case whose check has not begun.
     pub(super) fn new(view: CaseView, case: Case, walk: Box<dyn Walk>) -> Self {
-        Self { view, live: Live::of(&case), walk: parking_lot::Mutex::new(walk), case }
+        Self {
+            view,
+            #[cfg(feature = "server")]
+            live: Live::of(&case),
+            walk: parking_lot::Mutex::new(walk),
+            case,
+        }
     }
 
     pub(super) fn walk(&self) -> Leased<'_> {
@@ -167,53 +175,6 @@ impl Open {
         Ok(trail.view(&mut **walk))
     }
 
-    /// The shortest path to a goal.
-    ///
-    /// # Errors
-    /// When the state was not met, or the goal is none of the model's.
-    pub fn find(&self, asked: &AskedFind, budget: &Budget) -> Result<FoundView, Refused> {
-        let begun = Instant::now();
-        let mut walk = self.walk();
-        let from = known(&**walk, &asked.from)?;
-        let found = find(&mut walk, from, &asked.goal, budget)?;
-        Ok(FoundView {
-            path: found.path.map(|(start, way)| path_view(&mut **walk, start, &way)),
-            looked_at: found.looked_at,
-            exhaustive: found.exhaustive,
-            failed: found.failed,
-            why: found.why,
-            seconds: begun.elapsed().as_secs_f64(),
-        })
-    }
-
-    /// The states near one.
-    ///
-    /// # Errors
-    /// When it was not met.
-    pub fn neighbourhood(&self, around: &str, layers: u8, nodes: usize) -> Result<NeighbourhoodView, Refused> {
-        let mut walk = self.walk();
-        let around = known(&**walk, around)?;
-        Ok(graph::neighbourhood(&mut **walk, around, layers.into(), nodes.clamp(1, MOST_NODES)))
-    }
-
-    /// The whole graph, states that are alike taken together.
-    ///
-    /// # Errors
-    /// When `by` says nothing by which states are alike.
-    pub fn clusters(&self, by: &str, budget: &Budget) -> Result<ClustersView, Refused> {
-        let by = Abstraction::read(by)?;
-        let mut walk = self.walk();
-        if let Abstraction::Expression(expression) = &by {
-            expression.refuse_unknown(&mut **walk)?;
-        }
-        Ok(graph::clusters(&mut walk, &by, budget))
-    }
-
-    /// States as points.
-    pub fn points(&self, budget: &Budget) -> PointsView {
-        graph::points(&mut self.walk(), budget)
-    }
-
     /// The path that is to be exported, all of which the model goes along.
     pub(super) fn whole_path(&self, asked: &AskedExport) -> Result<PathView, Refused> {
         let path = self.path(&asked.path)?;
@@ -314,7 +275,5 @@ pub(super) fn path_view(walk: &mut dyn Walk, start: StateId, way: &[(StateId, Ed
 
 /// Steps of a path.
 const MOST_STEPS: usize = 10_000;
-/// Nodes of a neighbourhood.
-const MOST_NODES: usize = 1_000;
 /// States whose actions are learnt before it is told which of them cannot happen.
 const LOOKED_AROUND: usize = 5_000;

@@ -4,6 +4,7 @@
 //! Unequal states with the same hash get different names too; links to them work on every run.
 
 mod check;
+#[cfg(feature = "server")]
 mod graph;
 mod models;
 mod paths;
@@ -11,6 +12,7 @@ mod runs;
 mod states;
 
 pub use check::*;
+#[cfg(feature = "server")]
 pub use graph::*;
 pub use models::*;
 pub use paths::*;
@@ -18,7 +20,6 @@ pub use runs::*;
 pub use states::*;
 
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 /// A state's name.
 pub type StateName = String;
@@ -34,7 +35,8 @@ pub fn fingerprint_in(name: &str) -> Option<u64> {
 }
 
 /// Why something is refused.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct RefusalView {
     /// What, where and what to do.
     pub error: String,

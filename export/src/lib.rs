@@ -2,6 +2,8 @@
 //!
 //! A page contains its script, its style sheet and its data. Its content security policy allows this script and this
 //! style sheet only, by their hashes. The data is JSON, which browsers do not execute.
+//!
+//! The default feature `openapi` implements `utoipa::ToSchema` for the views, which the explorer's server needs.
 
 mod run;
 mod scene;

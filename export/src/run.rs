@@ -6,10 +6,10 @@ use proofmark_conform::trace::{Allowed, Difference};
 use proofmark_vocabulary::Value;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use utoipa::ToSchema;
 
 /// A run of the code. Each event has the steps of the model that explain it.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct RunView {
     /// The system.
     pub system: String,
@@ -38,7 +38,8 @@ pub struct RunView {
 }
 
 /// Which of a case's histories is shown.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HistoryView {
     /// Its number among the distinct histories, from 1, in the order in which they are met; null of one in which
     /// something goes wrong before it is judged.
@@ -48,17 +49,19 @@ pub struct HistoryView {
 }
 
 /// An instance of the model.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct RunInstanceView {
     /// Its name.
     pub name: String,
     /// The state in which it begins.
-    #[schema(value_type = Object)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Object))]
     pub begins: Value,
 }
 
 /// An event of the code.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct RunEventView {
     /// It in words.
     pub event: String,
@@ -69,44 +72,47 @@ pub struct RunEventView {
 }
 
 /// An event of the code, as one instance of the model.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct RunExplainedView {
     /// The index of the instance.
     pub instance: usize,
     /// The fields of the model's state that the node determines afterwards, by name.
-    #[schema(value_type = Object)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Object))]
     pub code: BTreeMap<String, Value>,
     /// The actions that explain it; none where it is a stutter, or not explained.
     pub explained_by: Vec<String>,
     /// The model's state afterwards; null where it is not explained.
-    #[schema(value_type = Option<Object>)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<Object>))]
     pub model: Option<Value>,
     /// The states that the model would have allowed, the nearest first, where it is not explained.
     pub allowed: Vec<AllowedView>,
 }
 
 /// A state that the model would have allowed.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AllowedView {
     /// The actions that lead there; none where nothing happened.
     pub actions: Vec<String>,
     /// The state.
-    #[schema(value_type = Object)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Object))]
     pub value: Value,
     /// Where the code differs from it, the first field first.
     pub differs: Vec<DifferenceView>,
 }
 
 /// Where code and model differ.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DifferenceView {
     /// The field; of a message, what it says.
     pub field: String,
     /// The value in the code; null if a message differs.
-    #[schema(value_type = Option<Object>)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<Object>))]
     pub code: Option<Value>,
     /// The value in the model; null if a message differs.
-    #[schema(value_type = Option<Object>)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<Object>))]
     pub model: Option<Value>,
     /// It as a sentence.
     pub words: String,

@@ -2,10 +2,10 @@
 
 use proofmark_vocabulary::{Fault, Message, Scene};
 use serde::Serialize;
-use utoipa::ToSchema;
 
 /// The process of a step, and its messages. Processes are indices among those of the case.
-#[derive(Clone, Debug, Default, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SceneView {
     /// Where it happens; null where that is nowhere in particular.
     pub process: Option<usize>,
@@ -20,7 +20,8 @@ pub struct SceneView {
 }
 
 /// A message. It is received where an equal one was sent.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MessageView {
     /// Who sends it.
     pub from: usize,

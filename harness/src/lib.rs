@@ -2,6 +2,16 @@
 //! [command line](cli::main) over it.
 //!
 //! The parts are crates of their own; they are named here as one.
+//!
+//! # Features
+//!
+//! Both features are enabled by default. With `default-features = false`, the harness builds faster, and the commands
+//! that need a missing feature end with a usage error that names it.
+//!
+//! | Feature | Needed for | Works without it |
+//! | --- | --- | --- |
+//! | `explorer` | the server of `explore`; predicates, searches and live checks in [`explore`] | `explore --export`, `trace --page`, the pages of the HTML report |
+//! | `distributed` | `check --processes` above 1, `check --hosts` | `--threads`, `--spill`, `--checkpoint`, `--resume` |
 
 #![forbid(unsafe_code)]
 

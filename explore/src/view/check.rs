@@ -2,10 +2,10 @@
 
 use super::{CaseView, PathView};
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 /// Asks for a check: limits on it, none where they are absent.
-#[derive(Clone, Copy, Debug, Default, Deserialize, ToSchema)]
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedCheck {
     /// Distinct states after which to stop.
@@ -20,7 +20,8 @@ pub struct AskedCheck {
 }
 
 /// How far a check is, and what it found.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct CheckView {
     /// `none`, `running`, `paused`, `done` or `failed`.
     pub state: &'static str,
@@ -39,7 +40,8 @@ pub struct CheckView {
 }
 
 /// How far a check is.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ProgressView {
     /// `states`, then `liveness`.
     pub phase: &'static str,
@@ -60,7 +62,8 @@ pub struct ProgressView {
 }
 
 /// How often actions of one kind were taken.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct CoverageView {
     /// The kind.
     pub name: String,
@@ -71,7 +74,8 @@ pub struct CoverageView {
 }
 
 /// What is known of a property.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct PropertyView {
     /// Its name.
     pub name: String,
@@ -86,14 +90,16 @@ pub struct PropertyView {
 }
 
 /// The counterexamples that are kept.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct KeptView {
     /// They, by their IDs.
     pub counterexamples: Vec<KeptRow>,
 }
 
 /// A counterexample that is kept.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct KeptRow {
     /// Its ID.
     pub id: String,
@@ -114,7 +120,8 @@ pub struct KeptRow {
 }
 
 /// A counterexample or a script, as a path through the model as it is now.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct CounterexampleView {
     /// The model that it is of.
     pub case: CaseView,

@@ -7,10 +7,10 @@ use proofmark_registry::{Row, SystemRow};
 use proofmark_vocabulary::{Profile, Value};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use utoipa::ToSchema;
 
 /// What can be opened.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ModelsView {
     /// The name of the program.
     pub program: String,
@@ -25,7 +25,8 @@ pub struct ModelsView {
 }
 
 /// Where a page without a link begins.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct StartView {
     /// The model.
     pub model: String,
@@ -40,7 +41,8 @@ pub struct StartView {
 }
 
 /// A model of the registry.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ModelView {
     /// Its name.
     pub name: &'static str,
@@ -57,7 +59,8 @@ pub struct ModelView {
 }
 
 /// A constant.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ConstantView {
     /// Its name.
     pub name: &'static str,
@@ -68,7 +71,8 @@ pub struct ConstantView {
 }
 
 /// A bound.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct BoundView {
     /// Its name.
     pub name: &'static str,
@@ -77,14 +81,15 @@ pub struct BoundView {
     /// `ci` or `deep`.
     pub profile: &'static str,
     /// The constants.
-    #[schema(value_type = Object)]
+    #[cfg_attr(feature = "server", schema(value_type = Object))]
     pub constants: BTreeMap<&'static str, Value>,
     /// Distinct states, where they are recorded.
     pub distinct: Option<u64>,
 }
 
 /// A bug that can be planted.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct MutantView {
     /// Its name.
     pub name: &'static str,
@@ -95,7 +100,8 @@ pub struct MutantView {
 }
 
 /// A system: code that is tied to its model by links.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct SystemView {
     /// Its name.
     pub name: &'static str,
@@ -110,7 +116,8 @@ pub struct SystemView {
 }
 
 /// A case of concurrent code: some threads, in every order.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct RunCaseView {
     /// Its name.
     pub name: &'static str,
@@ -174,7 +181,8 @@ impl RunCaseView {
 }
 
 /// Asks for a model at a bound, perhaps with changed constants or a bug planted.
-#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedCase {
     /// The model.
@@ -191,7 +199,8 @@ pub struct AskedCase {
 }
 
 /// A model that is open.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct CaseView {
     /// Its name in paths; the same for whoever asks for the same.
     pub case: String,
@@ -204,7 +213,7 @@ pub struct CaseView {
     /// What the bound is for.
     pub bound_about: String,
     /// The constants.
-    #[schema(value_type = Object)]
+    #[cfg_attr(feature = "server", schema(value_type = Object))]
     pub constants: BTreeMap<String, Value>,
     /// The planted bug.
     pub mutant: Option<String>,
@@ -225,7 +234,8 @@ pub struct CaseView {
 }
 
 /// The commands that lead to what is shown.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct CommandsView {
     /// Checks it.
     pub check: String,
@@ -234,7 +244,8 @@ pub struct CommandsView {
 }
 
 /// A claim of a model.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ClaimView {
     /// Its name.
     pub name: &'static str,

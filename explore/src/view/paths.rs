@@ -2,10 +2,10 @@
 
 use super::{CaseView, StateName, StepView};
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 /// A behaviour by its actions, as a link tells it.
-#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedPath {
     /// The initial state; the first where it is absent.
@@ -16,7 +16,8 @@ pub struct AskedPath {
 }
 
 /// A step of a link.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedStep {
     /// The action in words.
@@ -27,7 +28,8 @@ pub struct AskedStep {
 }
 
 /// A behaviour.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct PathView {
     /// Its states: one more than there are steps.
     pub states: Vec<StateName>,
@@ -38,7 +40,8 @@ pub struct PathView {
 }
 
 /// Where the model no longer goes along with a link.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ChangedView {
     /// The step, the first being 1; 0 is the initial state.
     pub at: usize,
@@ -47,7 +50,8 @@ pub struct ChangedView {
 }
 
 /// Asks for a random walk.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedWalk {
     /// Where it begins.
@@ -59,7 +63,8 @@ pub struct AskedWalk {
 }
 
 /// Asks for the shortest path to something.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedFind {
     /// Where it begins.
@@ -72,7 +77,8 @@ pub struct AskedFind {
 }
 
 /// What is sought.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Goal {
     /// A state where a predicate in CEL is true.
@@ -117,7 +123,8 @@ fn of_state() -> String {
 }
 
 /// What a search found.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct FoundView {
     /// The shortest path; null where there is none among the states that were looked at.
     pub path: Option<PathView>,
@@ -134,7 +141,8 @@ pub struct FoundView {
 }
 
 /// Asks for a mutant beside the model, or the model beside a mutant.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedCompare {
     /// The mutant; null for the model itself.
@@ -145,7 +153,8 @@ pub struct AskedCompare {
 }
 
 /// The first state in which a model and a mutant of it differ.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ComparedView {
     /// The other one.
     pub other: CaseView,
@@ -164,7 +173,8 @@ pub struct ComparedView {
 }
 
 /// An action that leads elsewhere in a mutant.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct DifferView {
     /// Where it leads here.
     pub here: StepView,
@@ -173,7 +183,8 @@ pub struct DifferView {
 }
 
 /// Asks for a file.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedExport {
     /// The behaviour.

@@ -5,15 +5,15 @@ use proofmark_check::walk;
 use proofmark_export::{SceneView, fault_name};
 use proofmark_vocabulary::{Change, Value};
 use serde::Serialize;
-use utoipa::ToSchema;
 
 /// A state as people see it.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct StateView {
     /// Its name.
     pub id: StateName,
     /// Its fields.
-    #[schema(value_type = Object)]
+    #[cfg_attr(feature = "server", schema(value_type = Object))]
     pub value: Value,
     /// What the claims say of it alone.
     pub truths: Vec<TruthView>,
@@ -26,7 +26,8 @@ pub struct StateView {
 }
 
 /// What a claim says of one state.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct TruthView {
     /// The claim's name.
     pub claim: &'static str,
@@ -41,7 +42,8 @@ pub struct TruthView {
 }
 
 /// A part of a predicate.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ClauseView {
     /// What it says.
     pub name: String,
@@ -50,7 +52,8 @@ pub struct ClauseView {
 }
 
 /// Something that can happen in a state.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct StepView {
     /// The action in words.
     pub action: String,
@@ -70,22 +73,24 @@ pub struct StepView {
 }
 
 /// One place in which two values differ.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ChangeView {
     /// Where, such as `outcome[2]`; empty when the whole value differs.
     pub path: String,
     /// What stood there before; absent where nothing did.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Object>)]
+    #[cfg_attr(feature = "server", schema(value_type = Option<Object>))]
     pub before: Option<Value>,
     /// What stands there now; absent where nothing does.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Object>)]
+    #[cfg_attr(feature = "server", schema(value_type = Option<Object>))]
     pub after: Option<Value>,
 }
 
 /// A claim of steps that a step violates.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ViolationView {
     /// The claim.
     pub claim: &'static str,
@@ -94,7 +99,8 @@ pub struct ViolationView {
 }
 
 /// What happens elsewhere and cannot happen in a state.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct DisabledView {
     /// The actions, by their words.
     pub disabled: Vec<DisabledStepView>,
@@ -105,7 +111,8 @@ pub struct DisabledView {
 }
 
 /// An action that cannot happen in a state.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct DisabledStepView {
     /// The action in words.
     pub action: String,

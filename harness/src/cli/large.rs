@@ -1,28 +1,31 @@
 //! `check` with a disk, with checkpoints or on several processes.
 
+#[cfg(feature = "distributed")]
+mod processes;
+
 use super::args::Scale;
 use super::human::Extra;
 use super::output::note;
 use super::session::Session;
 use super::watch::Watcher;
-use super::{Ended, Failure, exit, interrupt};
+use super::{Ended, Failure, exit};
+#[cfg(feature = "distributed")]
+use processes::connect as connect_processes;
 use proofmark_check::judgement::Judgement;
 use proofmark_check::large::{self, Alone, Disk, Network, Part, Plan, Searched};
 use proofmark_check::{Cut, Options, Watch};
-use proofmark_network::local::{self, Children, Invitation};
-use proofmark_network::{Dataflow, Hosts};
 use proofmark_registry::Case;
 use proofmark_report::words::{bytes, plural};
-use std::path::Path;
-use std::process::Command;
-use std::time::Instant;
+use std::any::Any;
 
 /// The plan and the processes of large searches.
 pub(super) struct Large {
     plan: Plan,
     network: Box<dyn Network>,
-    /// They are killed last, after they were told to end.
-    _children: Option<Children>,
+    /// Whether process 0 has started this process.
+    is_child: bool,
+    /// The processes that this one has started. Dropping kills them, which happens last, after they were told to end.
+    _children: Option<Box<dyn Any>>,
 }
 
 impl Large {
@@ -35,14 +38,10 @@ impl Large {
             super::tuning::prepare(options);
         }
         plan.checkpoint_every = scale.checkpoint_every.unwrap_or(plan.checkpoint_every);
-        let (dataflow, children) = match (scale.hosts.as_ref().zip(scale.rank), scale.local_processes()) {
-            (Some((file, rank)), _) => (meet_hosts(file, rank)?, None),
-            (None, 1) => return Ok(Self { plan, network: Box::new(Alone), _children: None }),
-            (None, processes) => meet_local(processes).map_err(Failure::Lost)?,
-        };
-        let (started, timeout) = (Instant::now(), options.timeout);
-        let must_end = move || interrupt::by_user() || timeout.is_some_and(|timeout| started.elapsed() >= timeout);
-        Ok(Self { plan, network: Box::new(dataflow.giving_up_when(must_end)), _children: children })
+        if scale.hosts.is_none() && scale.local_processes() == 1 {
+            return Ok(Self { plan, network: Box::new(Alone), is_child: false, _children: None });
+        }
+        connect_processes(plan, scale, options)
     }
 
     /// Returns whether another process has the result.
@@ -55,7 +54,7 @@ impl Large {
         let served = self.search(case, options, &Watcher::new(String::new(), true, Some(&[])));
         match served {
             // Process 0 speaks for the processes that it has started.
-            _ if Invitation::of_this_process().is_some() => {}
+            _ if self.is_child => {}
             Ok(Part::Worker(Some(failure))) => return Err(Failure::Lost(failure.to_string())),
             Err(refused) => return Err(Failure::Usage(refused)),
             Ok(_) if session.everywhere.quiet => {}
@@ -136,6 +135,15 @@ impl Large {
     }
 }
 
+#[cfg(not(feature = "distributed"))]
+fn connect_processes(_: Plan, scale: &Scale, _: &Options) -> Result<Large, Failure> {
+    let option = if scale.hosts.is_some() { "--hosts" } else { "--processes" };
+    Err(Failure::Usage(format!(
+        "this program was built without the search on several processes; enable the feature `distributed` of \
+         proofmark-harness, or leave out {option}"
+    )))
+}
+
 fn disk(scale: &Scale) -> Result<Disk, Failure> {
     Ok(match (scale.checkpoint.clone(), scale.resume.clone(), scale.spill.clone()) {
         (Some(new), Some(old), _) if std::path::absolute(&new).ok() != std::path::absolute(&old).ok() => {
@@ -148,31 +156,4 @@ fn disk(scale: &Scale) -> Result<Disk, Failure> {
         (None, None, Some(directory)) => Disk::Spill(directory),
         (None, None, None) => Disk::Unused,
     })
-}
-
-/// Starts the other processes of this machine with the same command line, or joins the one that has started this one.
-fn meet_local(processes: usize) -> Result<(Dataflow, Option<Children>), String> {
-    if let Some(invitation) = Invitation::of_this_process() {
-        return Ok((invitation.accept()?, None));
-    }
-    let mut command = Command::new(std::env::current_exe().map_err(|error| format!("--processes: {error}"))?);
-    command.args(std::env::args_os().skip(1));
-    local::start(processes, command).map(|(dataflow, children)| (dataflow, Some(children)))
-}
-
-fn meet_hosts(file: &Path, rank: usize) -> Result<Dataflow, Failure> {
-    let refuse = |error| Failure::Usage(format!("--hosts {}: {error}", file.display()));
-    let hosts = Hosts::parse(&proofmark_input::read(file)?).map_err(refuse)?;
-    if hosts.is_exposed(rank) {
-        let address = &hosts.addresses()[rank];
-        note(format_args!("warning: anyone who can reach {address} can join the search and change its result"));
-    }
-    let (started, mut is_told) = (Instant::now(), false);
-    let mut go_on = || {
-        if started.elapsed().as_secs() >= 3 && !std::mem::replace(&mut is_told, true) {
-            note(format_args!("waiting up to a minute for all of {}", hosts.addresses().join(", ")));
-        }
-        if interrupt::by_user() { Err("interrupted".to_owned()) } else { Ok(()) }
-    };
-    hosts.connect(rank, &mut go_on).map_err(refuse)
 }

@@ -1,0 +1,39 @@
+//! Checks that are started from a page.
+
+use super::Desk;
+use crate::open::Open;
+use proofmark_check::Options;
+use proofmark_check::judgement::Judgement;
+use proofmark_registry::store;
+use std::sync::PoisonError;
+
+impl Desk {
+    /// Checks an open case whose check has begun, to its end, on the thread that calls.
+    pub fn check(&self, open: &Open, options: &Options) {
+        let checked = proofmark_check::panics::catch(|| open.case.check_with(&options.clone().into(), &open.live));
+        let judged = match checked {
+            Ok(judged) => judged,
+            Err(said) => Err(format!("internal error while checking: {said}")),
+        };
+        if let Ok((judgement, _)) = &judged {
+            self.keep(judgement);
+        }
+        let judged = judged
+            .as_ref()
+            .map_err(Clone::clone)
+            .map(|(judgement, comparison)| (judgement, comparison.is_hash_partial().then(|| comparison.to_string())));
+        open.live.end_with(&open.case, judged);
+    }
+
+    fn keep(&self, judgement: &Judgement) {
+        let mut found = self.found.lock().unwrap_or_else(PoisonError::into_inner);
+        found.extend(store::counterexamples(judgement));
+        // Where nothing can be written, those found are still to be opened from here.
+        let _ = self.store.keep(judgement);
+    }
+
+    /// Stops all checks: what they know by then is their verdict.
+    pub fn stop_checks(&self) {
+        self.open.lock().unwrap_or_else(PoisonError::into_inner).iter().for_each(|open| open.live.stop());
+    }
+}

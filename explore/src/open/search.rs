@@ -1,0 +1,60 @@
+//! Searches in the state graph of an open case.
+
+use super::{Open, path_view};
+use crate::find::find;
+use crate::graph::{self, Abstraction};
+use crate::view::{AskedFind, ClustersView, FoundView, NeighbourhoodView, PointsView};
+use crate::{Budget, Refused, known};
+use std::time::Instant;
+
+impl Open {
+    /// The shortest path to a goal.
+    ///
+    /// # Errors
+    /// When the state was not met, or the goal is none of the model's.
+    pub fn find(&self, asked: &AskedFind, budget: &Budget) -> Result<FoundView, Refused> {
+        let begun = Instant::now();
+        let mut walk = self.walk();
+        let from = known(&**walk, &asked.from)?;
+        let found = find(&mut walk, from, &asked.goal, budget)?;
+        Ok(FoundView {
+            path: found.path.map(|(start, way)| path_view(&mut **walk, start, &way)),
+            looked_at: found.looked_at,
+            exhaustive: found.exhaustive,
+            failed: found.failed,
+            why: found.why,
+            seconds: begun.elapsed().as_secs_f64(),
+        })
+    }
+
+    /// The states near one.
+    ///
+    /// # Errors
+    /// When it was not met.
+    pub fn neighbourhood(&self, around: &str, layers: u8, nodes: usize) -> Result<NeighbourhoodView, Refused> {
+        let mut walk = self.walk();
+        let around = known(&**walk, around)?;
+        Ok(graph::neighbourhood(&mut **walk, around, layers.into(), nodes.clamp(1, MOST_NODES)))
+    }
+
+    /// The whole graph, states that are alike taken together.
+    ///
+    /// # Errors
+    /// When `by` says nothing by which states are alike.
+    pub fn clusters(&self, by: &str, budget: &Budget) -> Result<ClustersView, Refused> {
+        let by = Abstraction::read(by)?;
+        let mut walk = self.walk();
+        if let Abstraction::Expression(expression) = &by {
+            expression.refuse_unknown(&mut **walk)?;
+        }
+        Ok(graph::clusters(&mut walk, &by, budget))
+    }
+
+    /// States as points.
+    pub fn points(&self, budget: &Budget) -> PointsView {
+        graph::points(&mut self.walk(), budget)
+    }
+}
+
+/// Nodes of a neighbourhood.
+const MOST_NODES: usize = 1_000;

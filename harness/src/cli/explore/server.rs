@@ -1,0 +1,58 @@
+//! Runs the explorer's server until Ctrl-C.
+
+use crate::cli::args::Explore;
+use crate::cli::output::note;
+use crate::cli::session::Session;
+use crate::cli::{Ended, Failure, exit, interrupt};
+use proofmark_explore::Desk;
+use proofmark_explore::server::{Access, Server};
+use proofmark_explore::view::AskedCase;
+use serde_json::json;
+use std::io;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+pub(super) fn run(session: &mut Session<'_>, asked: &Explore, desk: Desk, opened: &AskedCase) -> Ended {
+    let shown =
+        format!("{}{}", opened.model, opened.bound.as_ref().map_or_else(String::new, |bound| format!(" at {bound}")));
+    let server = listen(asked.listen)?;
+    let access = Access::to(server.address()).map_err(Failure::Internal)?;
+    let url = access.url();
+    if session.json() {
+        session.json_line(&json!({ "model": opened.model, "url": url }))?;
+    } else {
+        session.out.line(format_args!("{shown}: {url}"));
+        session.out.line("Press Ctrl-C to stop.");
+    }
+    if asked.open
+        && let Err(cause) = open::that_detached(&url)
+    {
+        note(format_args!("no browser could be opened: {cause}"));
+    }
+    let stop = async {
+        while !interrupt::requested() {
+            tokio::time::sleep(LOOK).await;
+        }
+    };
+    server
+        .run(desk, access, stop)
+        .map_err(|cause| Failure::Internal(format!("the explorer's server failed: {cause}")))?;
+    Ok(exit::OK)
+}
+
+/// Listens where it was told, or else on the usual port or, if that is taken, on any.
+fn listen(address: Option<SocketAddr>) -> Result<Server, Failure> {
+    let usual = SocketAddr::from(([127, 0, 0, 1], PORT));
+    let server = match Server::bind(address.unwrap_or(usual)) {
+        Err(cause) if address.is_none() && cause.kind() == io::ErrorKind::AddrInUse => {
+            Server::bind(SocketAddr::from(([127, 0, 0, 1], 0)))
+        }
+        server => server,
+    };
+    server.map_err(|cause| Failure::Usage(format!("cannot listen on {}: {cause}", address.unwrap_or(usual))))
+}
+
+/// Where a page is found when nobody says otherwise.
+const PORT: u16 = 7070;
+/// How often it is asked whether to stop.
+const LOOK: Duration = Duration::from_millis(50);
