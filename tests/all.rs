@@ -24,4 +24,4 @@ mod readme;
 mod released;
 mod scenes;
 mod scope;
-mod verified;
+mod scripts;

@@ -1,6 +1,7 @@
 //! Every counterexample that the engine finds is one that `replay` reproduces, and a mutant's is none of the
 //! sound model's: two judges, one of the whole state space and one of a single behaviour.
 
+use crate::scope;
 use proofmark_harness::check::{Engine, Options};
 use proofmark_harness::registry::{Case, MutantRow, Row};
 use proofmark_harness::replay::Replay;
@@ -12,7 +13,7 @@ use std::collections::BTreeSet;
 /// Returns the counterexamples that our search finds, and those that Stateright's does.
 fn found(case: &Case) -> Vec<Saved> {
     // Some mutants have far more states than their model, and fail long before the last.
-    let options = Options { max_states: Some(20_000), threads: 1, ..Options::default() };
+    let options = Options { max_states: Some(if scope::is_deep() { 20_000 } else { 1_000 }), threads: 1, ..Options::default() };
     let ours = case.check(&options, &()).unwrap();
     let theirs = case.check(&Options { engine: Engine::Stateright, ..options }, &()).unwrap();
     [ours, theirs].iter().flat_map(counterexamples).map(|(_, saved)| saved).collect()
@@ -53,8 +54,9 @@ fn what_the_engine_finds_is_reproduced() {
         let of_bounds: usize = bounds.map(|bound| replay_bound(row, bound)).sum();
         of_bounds + row.mutants.par_iter().map(|mutant| replay_mutant(row, mutant)).sum::<usize>()
     };
-    let replayed: usize = registry.rows().par_iter().map(of_row).sum();
-    assert!(replayed > 50, "only {replayed} counterexamples were found");
+    let models: Vec<_> = registry.rows().iter().filter(|row| scope::includes(&registry, row.name)).collect();
+    let replayed: usize = models.par_iter().map(|row| of_row(row)).sum();
+    assert!(replayed > 2 * models.len(), "only {replayed} counterexamples were found");
 }
 
 /// Whatever a model of ours claims, its line is found, and no other line that has its name.

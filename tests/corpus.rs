@@ -1,7 +1,9 @@
 //! What is pinned holds: each counterexample is reproduced with its bug, and its events do no harm without.
 
-use proofmark_harness::corpus::{self, CORPUS, Pinned};
+use proofmark_harness::corpus::{self, Pinned};
 use std::path::Path;
+
+const CORPUS: &str = "tests/corpus";
 
 #[test]
 fn every_pinned_counterexample_holds() {

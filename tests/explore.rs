@@ -1,5 +1,6 @@
 //! What the explorer walks through is what `check` explores.
 
+use crate::scope;
 use proofmark::registry;
 use proofmark_harness::explore::Disabled;
 use proofmark_vocabulary::{Bound, Profile};
@@ -10,7 +11,7 @@ const MOST: u64 = 12_000;
 
 #[test]
 fn a_walk_meets_exactly_the_states_and_steps_of_the_check() {
-    for row in registry().rows_and_clusters() {
+    for row in scope::rows(&registry()) {
         let small =
             |bound: &&Bound| bound.profile == Profile::Ci && bound.counts.is_some_and(|counts| counts.distinct <= MOST);
         for bound in row.bounds.iter().filter(small) {

@@ -1,16 +1,13 @@
-//! The links of every system: sound code conforms, each mutant is detected, and recorded traces get the right verdict.
+//! The links of every system: sound code conforms, and recorded traces get the right verdict. `verify` plants the mutants.
 
-use crate::verified::has_verified;
+use crate::scope;
 use proofmark::registry;
 use proofmark_harness::beside::BesideVerdict;
 use proofmark_harness::check::{Finding, Options};
 use proofmark_harness::conform::{ConformVerdict, Conformance};
-use proofmark_harness::interleave::Runner;
 use proofmark_harness::links::{Link, Plan};
-use proofmark_harness::mutants;
 use proofmark_harness::registry::SystemRow;
 use proofmark_harness::steps::REFINES;
-use proofmark_vocabulary::Profile;
 use proptest::prelude::*;
 use serde_json::Value;
 
@@ -23,31 +20,13 @@ fn plan() -> Plan<'static> {
 /// No false alarm, and nothing that was to be seen is unseen: every action of the model, every fault.
 #[test]
 fn sound_code_conforms() {
-    for system in registry().systems() {
+    for system in scope::systems(&registry()) {
         let runs = system.links.simulate(&plan(), &[Link::L2, Link::L5], &()).unwrap();
         let driven = system.links.drive(&plan(), &()).unwrap();
         for (found, kept) in runs.into_iter().chain([driven]) {
             let place = format!("{} by {}: {:?}", system.name, found.link, found.divergence);
             assert_eq!(found.verdict, ConformVerdict::Ok, "{place}");
             assert!(kept.is_none(), "{place}");
-        }
-    }
-}
-
-/// Each mutant of the code is reported by exactly the links and the evidence that it names.
-#[test]
-fn every_mutant_is_noticed_as_it_says() {
-    if has_verified() {
-        return;
-    }
-    for system in registry().systems() {
-        for mutant in &system.cluster.mutants {
-            let results = mutants::judge_by_links_with(system, mutant, 1, false, &()).unwrap().unwrap();
-            for result in &results {
-                let place = format!("{} by {}: {:?}, by {:?}", result.mutant, result.link, result.verdict, result.by);
-                assert!(result.foreseen, "{place}");
-            }
-            assert!(!mutant.expected.is_empty(), "no link notices {}", mutant.name);
         }
     }
 }
@@ -95,43 +74,6 @@ fn is_shown_beside(system: &str, mutant: &str, field: &str) {
     assert!(differences.iter().any(|difference| difference.field.contains(field)), "{differences:?}");
 }
 
-/// Concurrent code is sound in every interleaving, of which there are as many as were recorded.
-#[test]
-fn sound_interleavings_conform() {
-    if has_verified() {
-        return;
-    }
-    for system in registry().systems() {
-        let cases: Vec<_> = system.cases().into_iter().filter(|case| case.profile == Profile::Ci).collect();
-        let found = runner().run(system.name, &cases, None, &()).unwrap();
-        assert_eq!(found.len(), cases.len());
-        for case in found {
-            assert_eq!(case.verdict, ConformVerdict::Ok, "{} of {}: {:?}", case.case, system.name, case.why);
-            assert!(!case.differs_from_record(), "{} of {}: {}", case.case, system.name, case.interleavings);
-        }
-    }
-}
-
-/// L6 says of each mutant what the mutant names beforehand.
-#[test]
-fn every_mutant_is_noticed_by_its_cases() {
-    if has_verified() {
-        return;
-    }
-    for system in registry().systems() {
-        for mutant in &system.cluster.mutants {
-            if let Some(result) = mutants::judge_by_cases(system, mutant, false, &runner(), &()).unwrap() {
-                assert!(result.foreseen, "{}: {:?}, by {:?}", result.mutant, result.verdict, result.by);
-            }
-        }
-    }
-}
-
-/// Cases run in child processes of the program, whose registry is the same.
-fn runner() -> Runner {
-    Runner::new(env!("CARGO_BIN_EXE_proofmark").into())
-}
-
 fn recorded(system: &SystemRow, seed: u64) -> String {
     system.links.record(&plan(), seed).unwrap()
 }
@@ -155,7 +97,7 @@ fn two_phase() -> (proofmark_harness::registry::Registry, Vec<String>) {
 #[test]
 fn a_recorded_run_is_explained() {
     let registry = registry();
-    for system in registry.systems() {
+    for system in scope::systems(&registry) {
         for seed in 0..20 {
             let text = recorded(system, seed);
             assert_eq!(text, recorded(system, seed), "seed {seed}");

@@ -1,8 +1,8 @@
 //! Models and clusters of code at bounds of the `ci` profile: recorded and published counts, and the same results from
-//! both engines, with symmetry reduction and on any number of threads. Models have their recorded counts in the one run
-//! of `verify` that `readme.rs` reads.
+//! both engines, with symmetry reduction and on any number of threads. `verify --check-counts` compares the counts of larger
+//! bounds.
 
-use crate::verified;
+use crate::scope;
 use proofmark::registry;
 use proofmark_harness::check::{Engine, Options};
 use proofmark_harness::judgement::{Judgement, Verdict};
@@ -10,15 +10,13 @@ use proofmark_harness::registry::Row;
 use proofmark_vocabulary::{Bound, Counts, Profile};
 use std::collections::BTreeSet;
 
-/// The greatest number of states of a bound that is checked in several ways.
-const SMALL: u64 = 60_000;
-
 fn ci_bounds(row: &Row) -> impl Iterator<Item = &Bound> {
     row.bounds.iter().filter(|bound| bound.profile == Profile::Ci)
 }
 
+/// Returns whether a bound is checked in several ways.
 fn is_small(bound: &Bound) -> bool {
-    bound.counts.is_none_or(|counts| counts.distinct <= SMALL)
+    bound.counts.is_none_or(|counts| counts.distinct <= if scope::is_deep() { 60_000 } else { 5_000 })
 }
 
 fn check(row: &Row, bound: &str, set: &[(&str, &str)], options: &Options) -> Judgement {
@@ -36,15 +34,15 @@ fn every_bound_has_recorded_counts() {
     }
 }
 
-/// `verify` compares the counts too, but it explores clusters with symmetry reduction where it can, which finds fewer
-/// states than the recorded ones.
+/// `verify` explores clusters with symmetry reduction where it can, which finds fewer states than the recorded ones. So
+/// this test searches the first such bound of each cluster without it, and with `PROOFMARK_DEEP` all of them.
 #[test]
-fn large_clusters_have_their_recorded_counts() {
-    let has_verified = verified::has_verified();
-    for system in registry().systems() {
+fn symmetric_clusters_have_their_recorded_counts() {
+    for system in scope::systems(&registry()) {
         let row = &system.cluster;
-        let takes_symmetry = |bound: &Bound| row.case(Some(bound.name), &[], None).unwrap().takes_symmetry();
-        for bound in ci_bounds(row).filter(|bound| !is_small(bound) && (!has_verified || takes_symmetry(bound))) {
+        let takes_symmetry = |bound: &&Bound| row.case(Some(bound.name), &[], None).unwrap().takes_symmetry();
+        let bounds = ci_bounds(row).filter(|bound| !is_small(bound)).filter(takes_symmetry);
+        for bound in bounds.take(if scope::is_deep() { usize::MAX } else { 1 }) {
             has_recorded_counts(&check(row, bound.name, &[], &Options::default()), bound);
         }
     }
@@ -95,8 +93,8 @@ fn symmetry_visits_exactly_the_orbits() {
 
 #[test]
 fn engines_threads_and_symmetry_agree_at_small_bounds() {
-    let mut symmetric = BTreeSet::new();
-    for row in registry().rows_and_clusters() {
+    let (registry, mut symmetric) = (registry(), BTreeSet::new());
+    for row in scope::rows(&registry) {
         for bound in ci_bounds(row).filter(|bound| is_small(bound)) {
             let with = |options: Options| check(row, bound.name, &[], &options);
             let ours = with(Options { threads: 1, ..Options::default() });
@@ -109,7 +107,9 @@ fn engines_threads_and_symmetry_agree_at_small_bounds() {
             }
         }
     }
-    assert!(symmetric.contains("raft") && symmetric.contains("single-decree-paxos"), "{symmetric:?}");
+    for name in ["raft", "single-decree-paxos"] {
+        assert_eq!(symmetric.contains(name), scope::includes(&registry, name), "{name}: {symmetric:?}");
+    }
 }
 
 /// Compares everything but the measurements, counterexamples included.

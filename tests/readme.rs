@@ -1,43 +1,17 @@
 //! The transcripts of the README and of the guides are what the program prints. Durations and memory differ from run to
 //! run: a page shows those of one run, and any other will do.
 
-use crate::verified;
 use proofmark::registry;
 use proofmark_harness::registry::{Registry, Row};
 use proofmark_harness::report::count;
 use proofmark_vocabulary::{Bound, Counts, Profile};
 use std::collections::BTreeSet;
-use std::io::{self, Write};
-use std::path::{Path, PathBuf};
-use std::{env, fs};
+use std::fs;
+use std::path::Path;
 
-/// The command whose run takes minutes.
-const VERIFY: &str = "$ proofmark verify\n";
-
-/// `verify` takes minutes, so its transcript is compared with the output of an earlier run, whose file `VERIFY_OUTPUT`
-/// names. `.ci/run` runs it just before.
 #[test]
 fn the_transcripts_of_the_readme_are_real() {
-    let readme = page("README.md");
-    assert_eq!(readme.matches(VERIFY).count(), 1, "the README shows `verify` once");
-    let Some(output) = env::var_os("VERIFY_OUTPUT").map(PathBuf::from) else {
-        let missing = "VERIFY_OUTPUT does not name a file with the output of `verify`";
-        assert!(env::var_os("CI").is_none(), "{missing}");
-        // Tests that pass do not show what they print.
-        writeln!(io::stderr(), "not tested: the README's transcript of `verify`, since {missing}").unwrap();
-        return transcripts_are_real(&readme.replace(&format!("```console\n{VERIFY}"), "```text\n"));
-    };
-    transcripts_are_real(&readme.replace(VERIFY, &format!("$ cat {}\n", output.display())));
-
-    let printed = fs::read_to_string(&output).unwrap();
-    assert!(verified::has_verified());
-    for (row, bound, counts) in recorded(&registry()) {
-        let found = format!("{} states, depth {},", count(counts.distinct), counts.depth);
-        let label = [row.name, "at", bound.name];
-        let is_found =
-            |line: &str| line.split_whitespace().skip(1).take(3).eq(label.iter().copied()) && line.contains(&found);
-        assert!(printed.lines().any(is_found), "`verify` does not print {} with {found}", label.join(" "));
-    }
+    transcripts_are_real(&page("README.md"));
 }
 
 /// Returns the bounds of models that `verify` checks, with their recorded counts.
@@ -53,8 +27,10 @@ fn the_readme_has_the_recorded_counts() {
     let recorded = recorded(&registry);
     let models = recorded.iter().map(|(row, ..)| row.name).collect::<BTreeSet<_>>().len();
     let states = count(recorded.iter().map(|(.., counts)| counts.distinct).sum());
-    let summary = format!("verified: {models} models at {} bounds, {states} distinct states", recorded.len());
-    assert!(page("README.md").contains(&summary), "{summary}");
+    let of_guards = registry.systems().iter().map(|system| 2 * system.links.guards().len());
+    let mutants: usize = registry.rows_and_clusters().map(|row| row.mutants.len()).chain(of_guards).sum();
+    let summary = format!("{models} models at {} bounds ({states} states) and kills {mutants} mutants", recorded.len());
+    assert!(page("README.md").replace('\n', " ").contains(&summary), "{summary}");
 }
 
 #[test]
@@ -74,15 +50,12 @@ fn page(path: &str) -> String {
 fn transcripts_are_real(page: &str) {
     let directory = tempfile::tempdir().unwrap();
     let timeless = directory.path().join("page.md");
-    // The longest of them, a link and a mutant, tell how far they are after ten seconds, which a busy machine may need.
-    let page = page.replace("\n\nverified: ", "\n...\n\nverified: ");
-    let slow = |line: &str| if line.starts_with("conforms ") && line.contains("(L6): ") { "...\n" } else { "" };
-    let lines = page.lines().map(|line| slow(line).to_owned() + &without_measurements(line) + "\n");
+    let lines = page.lines().map(|line| without_measurements(line) + "\n");
     fs::write(&timeless, lines.collect::<String>()).unwrap();
     // The commands run here, and leave behind what they leave behind.
     fs::create_dir(directory.path().join("page.in")).unwrap();
 
-    trycmd::TestCases::new().register_bin("cat", Path::new("/bin/cat")).case(timeless).run();
+    trycmd::TestCases::new().case(timeless).run();
 }
 
 /// The line with `[..]`, which matches anything, in the place of each measurement.

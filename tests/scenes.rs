@@ -1,6 +1,7 @@
 //! What a diagram draws of the models and the code, and the parts of their claims, over all states of small bounds: of
 //! the models as they are and with each of their bugs, for only there is a claim false.
 
+use crate::scope;
 use proofmark::registry;
 use proofmark_harness::explore::{Breadth, StateId, Step, Truth, Walk};
 use proofmark_harness::registry::{Case, InputError, Row};
@@ -267,9 +268,7 @@ fn truths(walk: &dyn Walk, id: StateId) -> impl Iterator<Item = Truth> {
 /// Every model and every cluster is drawn, claims are their parts, and what a model leaves out is listed above.
 #[test]
 fn models_are_drawn_and_their_claims_are_their_parts() {
-    let registry = registry();
-    let rows: Vec<_> = registry.rows_and_clusters().collect();
-    rows.into_par_iter().for_each(is_drawn);
+    scope::rows(&registry()).into_par_iter().for_each(is_drawn);
 }
 
 fn is_drawn(row: &Row) {

@@ -48,6 +48,7 @@ pub(super) fn stopped() -> u8 {
 pub(super) fn meaning(code: u8) -> &'static str {
     match code {
         OK => "all properties hold within the bounds",
+        USAGE => "an input is wrong",
         DEADLOCK => "deadlock",
         SAFETY => "safety violation",
         LIVENESS => "liveness violation",

@@ -1,4 +1,5 @@
 mod advice;
+mod verify;
 
 use super::*;
 use clap::CommandFactory;

@@ -1,0 +1,58 @@
+//! What `verify` selects, and when it fails.
+
+use super::{Counter, ends, registry};
+use crate::cli::exit;
+use proofmark_registry::{Registry, Row};
+use proofmark_vocabulary::{Bound, Plain};
+use std::sync::Arc;
+
+/// Runs `verify`, and returns its exit code and its results as JUnit XML.
+fn verify(registry: Registry, options: &[&str]) -> (u8, String) {
+    let here = tempfile::tempdir().unwrap();
+    let file = here.path().join("results.xml");
+    let outputs = ["verify", "--quiet", "--report", here.path().to_str().unwrap(), "--junit", file.to_str().unwrap()];
+    (ends(registry, &[&outputs, options].concat()), std::fs::read_to_string(file).unwrap_or_default())
+}
+
+/// Returns the model `counts`, which has 4 states, with bounds that have these recorded counts.
+fn with_bounds(bounds: &[(&'static str, [u64; 3])]) -> Registry {
+    let mut row = Row::new("counts", "", |_, _| Ok(Box::new(Arc::new(Plain(Counter { breaks: false })))));
+    row.bounds = Bound::table(&[], &bounds.iter().map(|&(name, counts)| (name, "", "", counts)).collect::<Vec<_>>());
+    Registry::new().row(row)
+}
+
+#[test]
+fn only_the_named_models_are_checked() {
+    let (code, results) = verify(registry(), &["counts"]);
+    assert!(code == exit::OK && results.contains("counts at ci") && !results.contains("breaks"), "{results}");
+    assert_eq!(verify(registry(), &["counts", "breaks"]).0, exit::INTERNAL);
+    for wrong in [&["counts", "count"][..], &["counts", "--mutant", "none"]] {
+        assert_eq!(verify(registry(), wrong), (exit::USAGE, String::new()), "{wrong:?}");
+    }
+}
+
+#[test]
+fn a_changed_count_fails_only_if_that_is_asked_for() {
+    assert_eq!(verify(with_bounds(&[("ci", [4, 4, 4])]), &["--check-counts"]).0, exit::OK);
+    for counts in [[5, 4, 4], [4, 5, 4], [4, 4, 5]] {
+        assert_eq!(verify(with_bounds(&[("ci", counts)]), &[]).0, exit::OK);
+        assert_eq!(verify(with_bounds(&[("ci", counts)]), &["--check-counts"]).0, exit::OTHER_COUNTS);
+    }
+}
+
+#[test]
+fn the_profile_quick_has_the_first_bound_and_the_small_ones() {
+    let large = [9_000_000, 4, 4];
+    let bounds = [("first", large), ("large", large), ("small", [4, 4, 4]), ("deep", [4, 4, 4])];
+    let (_, results) = verify(with_bounds(&bounds), &["--profile", "quick"]);
+    let checked = bounds.map(|(name, _)| results.contains(&format!("counts at {name}")));
+    assert_eq!(checked, [true, false, true, false], "{results}");
+}
+
+#[test]
+fn a_named_corpus_must_have_counterexamples() {
+    let empty = tempfile::tempdir().unwrap();
+    for corpus in [empty.path(), &empty.path().join("missing")] {
+        assert_eq!(verify(registry(), &["counts", "--corpus", corpus.to_str().unwrap()]).0, exit::USAGE);
+    }
+}

@@ -1,0 +1,75 @@
+//! `.ci/quick` selects the checks that a change can affect, and the scheduled workflow names all models.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+/// Returns what `.ci/quick` would run after a change to these files.
+fn selection(paths: &[&str]) -> String {
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join(".ci/quick");
+    let output = Command::new("bash").arg(script).arg("--dry-run").args(paths).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// Returns the words of the lines with this label.
+fn listed<'a>(selection: &'a str, label: &str) -> Vec<&'a str> {
+    let lines = selection.lines().filter_map(|line| line.strip_prefix("== ")?.strip_prefix(label)?.strip_prefix(':'));
+    lines.flat_map(str::split_whitespace).collect()
+}
+
+#[test]
+fn a_change_to_a_model_selects_it_and_its_code() {
+    let selected = selection(&["models/multi-paxos/src/lib.rs"]);
+    assert_eq!(listed(&selected, "models and systems"), ["multi-paxos", "paxos"]);
+    let packages = listed(&selected, "packages");
+    assert!(packages.contains(&"proofmark-mapping-paxos") && packages.contains(&"proofmark"), "{selected}");
+    assert!(!packages.contains(&"proofmark-model-raft") && !packages.contains(&"proofmark-check"), "{selected}");
+    assert!(selected.contains("== skipped: "), "{selected}");
+}
+
+#[test]
+fn a_change_to_the_conformance_checks_selects_no_crate_of_a_model() {
+    let selected = selection(&["harness/conform/src/lib.rs"]);
+    assert!(listed(&selected, "packages").iter().all(|name| !name.starts_with("proofmark-model")), "{selected}");
+    assert_eq!(listed(&selected, "models and systems"), ["all"]);
+    assert_eq!(listed(&selected, "also"), ["recorders"]);
+}
+
+#[test]
+fn a_page_of_the_manual_selects_the_tests_that_read_it() {
+    assert!(listed(&selection(&["docs/guides/locks.md"]), "packages").contains(&"proofmark-kv"));
+}
+
+#[test]
+fn unknown_paths_select_everything() {
+    for path in ["Cargo.lock", ".ci/run", "new/file.rs"] {
+        assert_eq!(listed(&selection(&["ring/src/lib.rs", path]), "everything is selected by"), [path]);
+    }
+}
+
+/// Otherwise `verify` would refuse a name, or never check a model.
+#[test]
+fn crates_are_named_after_their_models_and_systems() {
+    let selected = selection(&["impl/src/lib.rs", "models/raft-rules/src/lib.rs"]);
+    let registry = proofmark::registry();
+    let mut expected: Vec<_> = registry.systems().iter().map(|system| system.name).chain(["raft-rules"]).collect();
+    expected.sort_unstable();
+    assert_eq!(listed(&selected, "models and systems"), expected);
+
+    let models = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("models")).unwrap().map(Result::unwrap);
+    for model in models.filter(|entry| entry.path().join("Cargo.toml").exists()) {
+        let name = model.file_name().into_string().unwrap();
+        assert!(["parts", "problems"].contains(&name.as_str()) || registry.find(&name).is_ok(), "{name}");
+    }
+}
+
+#[test]
+fn the_scheduled_workflow_checks_the_deep_bounds_of_everything() {
+    let workflow = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(".github/workflows/deep.yml")).unwrap();
+    let jobs = workflow.lines().filter_map(|line| line.trim().strip_prefix("- bounds "));
+    let named: Vec<_> = jobs.flat_map(str::split_whitespace).collect();
+    for row in proofmark::registry().rows_and_clusters() {
+        assert!(named.contains(&row.target.0), "deep.yml has no job for {}", row.target.0);
+    }
+}
