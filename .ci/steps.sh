@@ -128,7 +128,10 @@ install_deny() {
     if cargo deny --version >/dev/null 2>&1; then
         return
     fi
-    if command -v micromamba >/dev/null && micromamba create -y -q -p "$tools" -c conda-forge cargo-deny; then
+    # `create` would remove the other tools.
+    local verb=create
+    [ ! -d "$tools/conda-meta" ] || verb=install
+    if command -v micromamba >/dev/null && micromamba "$verb" -y -q -p "$tools" -c conda-forge cargo-deny; then
         return
     fi
     CARGO_TARGET_DIR="$PWD/target/tools-build" \

@@ -13,7 +13,8 @@ use std::collections::BTreeSet;
 /// Returns the counterexamples that our search finds, and those that Stateright's does.
 fn found(case: &Case) -> Vec<Saved> {
     // Some mutants have far more states than their model, and fail long before the last.
-    let options = Options { max_states: Some(if scope::is_deep() { 20_000 } else { 1_000 }), threads: 1, ..Options::default() };
+    let options =
+        Options { max_states: Some(if scope::is_deep() { 20_000 } else { 1_000 }), threads: 1, ..Options::default() };
     let ours = case.check(&options, &()).unwrap();
     let theirs = case.check(&Options { engine: Engine::Stateright, ..options }, &()).unwrap();
     [ours, theirs].iter().flat_map(counterexamples).map(|(_, saved)| saved).collect()

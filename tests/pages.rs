@@ -15,7 +15,10 @@ fn the_map_has_every_model() {
         let name = row.name;
         assert!(pages.join(name).with_extension("md").exists(), "docs/models has no page {name}.md");
         let case = row.case(None, &[], None).expect("its first bound is a choice of its own");
-        let bytes = case.check(&Options { max_states: Some(1), ..Options::default() }, &()).expect("the options fit").state_bytes;
+        let bytes = case
+            .check(&Options { max_states: Some(1), ..Options::default() }, &())
+            .expect("the options fit")
+            .state_bytes;
         let bounds = row.bounds.iter().filter(|bound| bound.profile == Profile::Ci).count();
         let (begins, goes_on) = (format!("| [{name}]({name}.md) |"), format!("| {bounds} | {bytes} |"));
         let is_told = map.lines().any(|line| line.starts_with(&begins) && line.contains(&goes_on));

@@ -66,7 +66,8 @@ fn crates_are_named_after_their_models_and_systems() {
 
 #[test]
 fn the_scheduled_workflow_checks_the_deep_bounds_of_everything() {
-    let workflow = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(".github/workflows/deep.yml")).unwrap();
+    let workflow =
+        fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(".github/workflows/deep.yml")).unwrap();
     let jobs = workflow.lines().filter_map(|line| line.trim().strip_prefix("- bounds "));
     let named: Vec<_> = jobs.flat_map(str::split_whitespace).collect();
     for row in proofmark::registry().rows_and_clusters() {

@@ -211,7 +211,10 @@ fn the_explorer_names_each_state_and_tells_of_the_collision() {
     assert_eq!(names.iter().collect::<HashSet<_>>().len(), 11);
     assert_eq!(open.state(&names[7]).unwrap().value, Counter.value(&Count(7)));
 
-    desk.check(&open, &Options::default());
-    let words = open.live.told().borrow().words.clone().unwrap();
-    assert!(words.starts_with("violated") && words.contains("have the same hash: Count(0); Count(1)"), "{words}");
+    #[cfg(feature = "explorer")]
+    {
+        desk.check(&open, &Options::default());
+        let words = open.live.told().borrow().words.clone().unwrap();
+        assert!(words.starts_with("violated") && words.contains("have the same hash: Count(0); Count(1)"), "{words}");
+    }
 }
