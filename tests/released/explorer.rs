@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
-/// A link, and what the page reads from it. `explore/page/src/link.test.ts` holds the page to that.
+/// A link, and what the page reads from it. `harness/explore/page/src/link.test.ts` holds the page to that.
 #[derive(Deserialize)]
 pub(crate) struct Link {
     fragment: String,

@@ -87,7 +87,7 @@ test("a page that needs no server is stepped in from its file", async ({ page, s
 });
 
 test("a trace is shown beside its model in a page that needs no server", async ({ stranger }, info) => {
-  const trace = fileURLToPath(new URL("../../../tests/cli/trace.in/named.jsonl", import.meta.url));
+  const trace = fileURLToPath(new URL("../../../../tests/cli/trace.in/named.jsonl", import.meta.url));
   const path = info.outputPath("trace.html");
   expect(spawnSync(program, ["trace", "two-phase-commit", trace, "--page", path]).status).toBe(30);
   await stranger.goto(pathToFileURL(path).href);

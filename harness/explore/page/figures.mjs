@@ -16,7 +16,7 @@ import { extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 
-const program = resolve(process.env.PROOFMARK ?? "../../target/release/proofmark");
+const program = resolve(process.env.PROOFMARK ?? "../../../target/release/proofmark");
 const dist = process.env.DIST ?? fileURLToPath(new URL("dist/", import.meta.url));
 const policy =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; font-src 'self'; " +

@@ -13,8 +13,8 @@ import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { crc32, deflateSync, inflateSync } from "node:zlib";
 
-const program = resolve(process.env.PROOFMARK ?? "../../target/release/proofmark");
-const pictures = fileURLToPath(new URL("../../docs/img/explorer/", import.meta.url));
+const program = resolve(process.env.PROOFMARK ?? "../../../target/release/proofmark");
+const pictures = fileURLToPath(new URL("../../../docs/img/explorer/", import.meta.url));
 /** A page that shows more than fits is no picture for a guide, and a file that is larger slows its page. */
 const MOST_BYTES = 120_000;
 

@@ -2,7 +2,7 @@ import { expect, test } from "@playwright/test";
 import { readdirSync, readFileSync } from "node:fs";
 import { decode } from "./link";
 
-const released = new URL("../../../tests/released/", import.meta.url);
+const released = new URL("../../../../tests/released/", import.meta.url);
 
 test("links that a released version wrote are read as they were", async () => {
   const versions = readdirSync(released, { withFileTypes: true }).filter((entry) => entry.isDirectory());

@@ -163,7 +163,7 @@ test("a counterexample opens from a file, chosen or dropped", async ({ page, req
 });
 
 test("a script opens from a file, and one that its model does not allow is refused with the line", async ({ page }) => {
-  const script = readFileSync("../../models/behaviours/single-decree-paxos-duel.behaviour", "utf8");
+  const script = readFileSync("../../../models/behaviours/single-decree-paxos-duel.behaviour", "utf8");
   const choose = (text: string) =>
     page
       .locator("dialog input[type=file]")

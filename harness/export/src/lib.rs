@@ -49,7 +49,7 @@ pub fn write_trace_page(found: &Conformance, first: &Path, files: &str, beside: 
     Ok(page.into())
 }
 
-/// Returns a page with this title and data. `explore/page/src/recorded.ts` has the types of the data.
+/// Returns a page with this title and data. `harness/explore/page/src/recorded.ts` has the types of the data.
 ///
 /// # Errors
 /// If the data cannot be written as JSON.
@@ -78,7 +78,7 @@ fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
-/// The built page: `npm run build` in `explore/page` writes it.
+/// The built page: `npm run build` in `harness/explore/page` writes it.
 const SCRIPT: &str = include_str!("../dist/export.js");
 const STYLE: &str = include_str!("../dist/export.css");
 
