@@ -6,7 +6,7 @@ use std::path::Path;
 
 #[test]
 fn every_feature_names_its_evidence() {
-    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
+    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs");
     let page = fs::read_to_string(docs.join("RAFT.md")).unwrap();
     let bounds = proofmark_mapping_raft::row().cluster.bounds;
     let table = page.lines().skip_while(|line| !line.starts_with("| Feature | proofmark | Verified by |"));

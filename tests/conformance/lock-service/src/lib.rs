@@ -1,7 +1,7 @@
 //! The lock service: `proofmark_impl::locks::service` and the fence refine `proofmark_model_lock_service`.
 //!
 //! One node, the `world`, has the state machine, the master, the clients and the fence. The replicated log is assumed,
-//! as in the model. `mappings/kv` runs the same code on Raft and Multi-Paxos.
+//! as in the model. `tests/conformance/kv` runs the same code on Raft and Multi-Paxos.
 //!
 //! | model                                   | implementation                                                |
 //! |-----------------------------------------|---------------------------------------------------------------|
