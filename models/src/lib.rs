@@ -32,7 +32,7 @@
 //! explorer can say why an action is not enabled and a mutant can drop it. [`Map`] and the vocabulary's `BitSet` keep a
 //! state in a few words of memory: states are visited by the hundred million.
 //!
-//! No model knows the code that it is compared with: see the crates in `mappings`.
+//! No model knows the code that it is compared with: see the crates in `tests/conformance`.
 
 #![forbid(unsafe_code)]
 
