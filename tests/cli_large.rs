@@ -5,10 +5,15 @@ use std::fs;
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 /// Two-phase commit with 1,745,408 states.
 const EIGHT: &str = "two-phase-commit --bound textbook --set participants=8";
+
+/// The result of a search of [`EIGHT`] in memory.
+static OF_EIGHT: LazyLock<(Option<i32>, Value)> =
+    LazyLock::new(|| run(tempfile::tempdir().unwrap().path(), EIGHT).result());
 
 /// The exit code, the JSON line and the errors of a run.
 struct Run {
@@ -88,7 +93,7 @@ fn a_search_spills_and_stays_within_its_memory() {
     let memory = little_memory(here.path());
     assert_eq!(run(here.path(), &format!("{EIGHT} --memory {memory}")).code, Some(20));
     let spilled = run(here.path(), &format!("{EIGHT} --memory {memory} --threads 2 --spill files"));
-    assert_eq!(spilled.result(), run(here.path(), EIGHT).result());
+    assert_eq!(spilled.result(), *OF_EIGHT);
     // Memory is measured only between rounds.
     assert!(spilled.resource("peak_memory_bytes") <= memory + (4 << 20), "{}", spilled.json["resources"]);
     assert!((3..10).contains(&(spilled.resource("peak_disk_bytes") / 1_745_408)), "{}", spilled.json["resources"]);
@@ -111,7 +116,7 @@ fn a_full_disk_is_incomplete_and_the_search_continues_later() {
         assert_eq!((full.code, &full.json["verdict"]), (Some(20), &"incomplete".into()), "{}", full.errors);
         assert!(full.json["cut"].as_str().unwrap().starts_with("cannot write to"), "{}", full.json["cut"]);
     }
-    assert_eq!(run(here.path(), &format!("{EIGHT} --resume saved")).result(), run(here.path(), EIGHT).result());
+    assert_eq!(run(here.path(), &format!("{EIGHT} --resume saved")).result(), *OF_EIGHT);
 }
 
 #[test]
@@ -188,7 +193,7 @@ fn a_lost_host_is_an_error_and_the_search_continues_on_more_processes() {
     );
     let resumed = run(here.path(), &format!("{EIGHT} --resume saved --processes 3"));
     assert_eq!((resumed.code, &resumed.json["distinct"]), (Some(0), &1_745_408.into()), "{}", resumed.errors);
-    assert_eq!(resumed.result(), run(here.path(), EIGHT).result());
+    assert_eq!(resumed.result(), *OF_EIGHT);
     assert!(resumed.resource("resumed_states") >= 50_000);
 }
 

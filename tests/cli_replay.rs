@@ -55,7 +55,7 @@ fn what_the_engine_finds_is_reproduced() {
         let of_bounds: usize = bounds.map(|bound| replay_bound(row, bound)).sum();
         of_bounds + row.mutants.par_iter().map(|mutant| replay_mutant(row, mutant)).sum::<usize>()
     };
-    let models: Vec<_> = registry.rows().iter().filter(|row| scope::includes(&registry, row.name)).collect();
+    let models: Vec<_> = registry.rows().iter().filter(|row| scope::includes(row.name)).collect();
     let replayed: usize = models.par_iter().map(|row| of_row(row)).sum();
     assert!(replayed > 2 * models.len(), "only {replayed} counterexamples were found");
 }

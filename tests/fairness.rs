@@ -1,5 +1,6 @@
 //! Liveness is owed to the fairness that it states: without it, or without one kind of it, the claim is false.
 
+use crate::scope;
 use proofmark_harness::check::{Finding, Options, check};
 use proofmark_models::failover::Failover;
 use proofmark_models::failure_detector::FailureDetector;
@@ -10,7 +11,7 @@ use proofmark_models::paxos_commit::PaxosCommit;
 use proofmark_models::raft::Raft;
 use proofmark_models::sharding::Sharding;
 use proofmark_models::transactions::Transactions;
-use proofmark_vocabulary::{Catalogued, Constants, Describe, Fairness, Formula, Model, Temporal, Value};
+use proofmark_vocabulary::{Bound, Catalogued, Constants, Describe, Fairness, Formula, Model, Temporal, Value};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -93,21 +94,28 @@ fn at<M: Catalogued>((bound, set): Place) -> M {
     M::new(&constants.expect("the constants exist"), None).expect("the constants fit together")
 }
 
-/// The names of the claims, and of those that fail.
-fn failing<M: Catalogued>(place: Place, dropped: Option<&'static str>) -> (BTreeSet<String>, BTreeSet<String>) {
+/// Returns the names of the claims, and of those that fail. Returns `None` if the model is not in the scope of this run,
+/// or if the bound is large and the run is not deep.
+fn failing<M: Catalogued>(place: Place, dropped: Option<&'static str>) -> Option<(BTreeSet<String>, BTreeSet<String>)> {
+    let is_large =
+        |bound: &Bound| bound.name == place.0 && bound.counts.is_some_and(|counts| counts.distinct > 100_000);
+    if !scope::includes(M::NAME) || !scope::is_deep() && M::bounds().iter().any(is_large) {
+        return None;
+    }
     let model = Arc::new(Unfair { model: at::<M>(place), dropped });
     let found = check(&model, |_| true, &Options::default(), &()).expect("the options fit");
     assert!(found.cut.is_none());
     let fails = |finding: &Finding| matches!(finding, Finding::Violated(_));
     let failed = found.properties.iter().filter(|property| fails(&property.finding));
-    (found.properties.iter().map(|property| property.name.clone()).collect(), failed.map(|p| p.name.clone()).collect())
+    let claimed = found.properties.iter().map(|property| property.name.clone());
+    Some((claimed.collect(), failed.map(|property| property.name.clone()).collect()))
 }
 
 /// Every claim of behaviours of multi-decree Paxos fails if nothing is owed, and needs each kind of what it states.
 #[test]
 fn paxos_needs_the_fairness_that_it_states() {
     for bound in ["live", "recovery"] {
-        let (claimed, failed) = failing::<Paxos>((bound, &[]), None);
+        let Some((claimed, failed)) = failing::<Paxos>((bound, &[]), None) else { continue };
         assert!(!claimed.is_empty());
         assert_eq!(claimed, failed, "{bound}, nothing owed");
     }
@@ -126,7 +134,7 @@ fn paxos_needs_the_fairness_that_it_states() {
         // No claim is owed anything of this kind.
         ("live", "Learn", &[]),
     ] {
-        let (_, failed) = failing::<Paxos>((bound, &[]), Some(dropped));
+        let Some((_, failed)) = failing::<Paxos>((bound, &[]), Some(dropped)) else { continue };
         assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{bound} without {dropped}");
     }
 }
@@ -145,7 +153,7 @@ fn raft_needs_the_fairness_that_it_states() {
     let [ci, joint, transfer, quorum, bridge]: [Place; 5] =
         ["ci", "joint", "transfer", "check-quorum-single", "bridge"].map(|bound| (bound, [].as_slice()));
     for place in [ci, joint, transfer, quorum, bridge, DISK, CRASH] {
-        let (claimed, failed) = failing::<Raft>(place, None);
+        let Some((claimed, failed)) = failing::<Raft>(place, None) else { continue };
         assert!(!claimed.is_empty());
         assert_eq!(claimed, failed, "{place:?}, nothing owed");
     }
@@ -171,7 +179,7 @@ fn raft_needs_the_fairness_that_it_states() {
         (CRASH, "the network moves", basic),
         (ci, "the network moves", &[]),
     ] {
-        let (_, failed) = failing::<Raft>(place, Some(dropped));
+        let Some((_, failed)) = failing::<Raft>(place, Some(dropped)) else { continue };
         assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{place:?} without {dropped}");
     }
 }
@@ -187,7 +195,7 @@ fn the_failure_detector_needs_the_fairness_that_it_states() {
     const AGREE: &str = "live nodes agree on every node";
     const SPREADS: &str = "a death that one node knows of reaches every live node";
     for bound in ["ci", "restart", "rejoin", "false-death", "pair"] {
-        let (claimed, failed) = failing::<FailureDetector>((bound, &[]), None);
+        let Some((claimed, failed)) = failing::<FailureDetector>((bound, &[]), None) else { continue };
         assert!(!claimed.is_empty());
         assert_eq!(claimed, failed, "{bound}, nothing owed");
     }
@@ -200,7 +208,7 @@ fn the_failure_detector_needs_the_fairness_that_it_states() {
         ("Join", &[ALIVE_AGAIN, ACCURACY, AGREE]),
         ("Stabilise", &[ACCURACY, AGREE]),
     ] {
-        let (_, failed) = failing::<FailureDetector>(("rejoin", &[]), Some(dropped));
+        let Some((_, failed)) = failing::<FailureDetector>(("rejoin", &[]), Some(dropped)) else { continue };
         assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "without {dropped}");
     }
 }
@@ -214,7 +222,7 @@ fn transactions_need_the_fairness_that_they_state() {
     let [single, replicated, contention]: [Place; 3] =
         ["ci", "replicated", "contention"].map(|bound| (bound, [].as_slice()));
     for place in [single, replicated, contention] {
-        let (claimed, failed) = failing::<Transactions>(place, None);
+        let Some((claimed, failed)) = failing::<Transactions>(place, None) else { continue };
         assert_eq!(claimed, ["AC4", "AC5 termination", FREED, "non-blocking", ANSWERED].map(String::from).into());
         assert_eq!(claimed, failed, "{place:?}, nothing owed");
     }
@@ -234,7 +242,7 @@ fn transactions_need_the_fairness_that_they_state() {
         (replicated, "Restart", &["AC5 termination"]),
         (single, "Restart", decided),
     ] {
-        let (_, failed) = failing::<Transactions>(place, Some(dropped));
+        let Some((_, failed)) = failing::<Transactions>(place, Some(dropped)) else { continue };
         assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{place:?} without {dropped}");
     }
 }
@@ -247,7 +255,7 @@ fn the_lock_service_needs_the_fairness_that_it_states() {
     const RELEASED: &str = "a released lock is freed";
     const WAITER: &str = "every waiter is granted, times out or is cancelled";
     for bound in ["queue", "watch", "faults"] {
-        let (claimed, failed) = failing::<LockService>((bound, &[]), None);
+        let Some((claimed, failed)) = failing::<LockService>((bound, &[]), None) else { continue };
         assert!(!claimed.is_empty());
         assert_eq!(claimed, failed, "{bound}, nothing owed");
     }
@@ -268,7 +276,7 @@ fn the_lock_service_needs_the_fairness_that_it_states() {
         ("faults", "GiveUp", &[]),
         ("watch", "Sleep", &[]),
     ] {
-        let (_, failed) = failing::<LockService>((bound, &[]), Some(dropped));
+        let Some((_, failed)) = failing::<LockService>((bound, &[]), Some(dropped)) else { continue };
         assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{bound} without {dropped}");
     }
 }
@@ -283,7 +291,7 @@ fn sharding_needs_the_fairness_that_it_states() {
     const GIVES_UP: &str = "an aborted handoff is given up";
     let [crash, disk, chain]: [Place; 3] = ["crash", "disk", "chain-crash"].map(|bound| (bound, [].as_slice()));
     for place in [crash, disk, chain] {
-        let (claimed, failed) = failing::<Sharding>(place, None);
+        let Some((claimed, failed)) = failing::<Sharding>(place, None) else { continue };
         assert!(!claimed.is_empty());
         assert_eq!(claimed, failed, "{place:?}, nothing owed");
     }
@@ -310,7 +318,7 @@ fn sharding_needs_the_fairness_that_it_states() {
         // No claim is owed that data are deleted.
         (crash, "CleanUp", &[]),
     ] {
-        let (_, failed) = failing::<Sharding>(place, Some(dropped));
+        let Some((_, failed)) = failing::<Sharding>(place, Some(dropped)) else { continue };
         assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{place:?} without {dropped}");
     }
 }
@@ -325,7 +333,7 @@ fn the_lease_lock_needs_the_fairness_that_it_states() {
     const DELETED: &str = "a delete that arrives frees the lock";
     const WAITER: &str = "every waiter is granted, times out or is cancelled";
     for bound in ["crash", "paused", "watchdog", "fenced-restart", "redlock-paused"] {
-        let (claimed, failed) = failing::<LeaseLock>((bound, &[]), None);
+        let Some((claimed, failed)) = failing::<LeaseLock>((bound, &[]), None) else { continue };
         assert!(!claimed.is_empty());
         assert_eq!(claimed, failed, "{bound}, nothing owed");
     }
@@ -342,7 +350,7 @@ fn the_lease_lock_needs_the_fairness_that_it_states() {
         // To give up is owed by nobody.
         ("crash", "GiveUp", &[]),
     ] {
-        let (_, failed) = failing::<LeaseLock>((bound, &[]), Some(dropped));
+        let Some((_, failed)) = failing::<LeaseLock>((bound, &[]), Some(dropped)) else { continue };
         assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{bound} without {dropped}");
     }
 }
@@ -352,7 +360,7 @@ fn the_lease_lock_needs_the_fairness_that_it_states() {
 #[test]
 fn paxos_commit_needs_the_fairness_that_it_states() {
     let all = ["AC4", "AC5 termination", "non-blocking"];
-    let (claimed, failed) = failing::<PaxosCommit>(("ci", &[]), None);
+    let Some((claimed, failed)) = failing::<PaxosCommit>(("ci", &[]), None) else { return };
     assert_eq!(claimed, all.map(String::from).into());
     assert_eq!(claimed, failed, "nothing owed");
     let decided = &all[1..];
@@ -368,7 +376,7 @@ fn paxos_commit_needs_the_fairness_that_it_states() {
         ("RMRcvAbortMsg", decided),
         ("Restart", &all[1..2]),
     ] {
-        let (_, failed) = failing::<PaxosCommit>(("ci", &[]), Some(dropped));
+        let Some((_, failed)) = failing::<PaxosCommit>(("ci", &[]), Some(dropped)) else { continue };
         assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "without {dropped}");
     }
 }
@@ -385,7 +393,7 @@ fn failover_needs_the_fairness_that_it_states() {
     const DECIDED: [&str; 2] = ["AC5 termination", "non-blocking"];
     let [crash, restart]: [Place; 2] = ["crash", "restart"].map(|bound| (bound, [].as_slice()));
     for place in [crash, restart] {
-        let (claimed, failed) = failing::<Failover>(place, None);
+        let Some((claimed, failed)) = failing::<Failover>(place, None) else { continue };
         assert!(!claimed.is_empty());
         assert_eq!(claimed, failed, "{place:?}, nothing owed");
     }
@@ -408,7 +416,7 @@ fn failover_needs_the_fairness_that_it_states() {
         // The participant that has crashed need not come back.
         (crash, "Restart", false, &["AC5 termination"]),
     ] {
-        let (_, failed) = failing::<Failover>(place, Some(dropped));
+        let Some((_, failed)) = failing::<Failover>(place, Some(dropped)) else { continue };
         let decides = DECIDED.iter().filter(|_| decides);
         let expected = decides.chain(expected).map(ToString::to_string).collect();
         assert_eq!(failed, expected, "{place:?} without {dropped}");

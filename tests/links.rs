@@ -1,4 +1,5 @@
-//! The links of every system: sound code conforms, and recorded traces get the right verdict. `verify` plants the mutants.
+//! The links of every system: recorded traces get the right verdict. `verify` checks that sound code conforms, and plants
+//! the mutants.
 
 use crate::scope;
 use proofmark::registry;
@@ -17,24 +18,13 @@ fn plan() -> Plan<'static> {
     Plan { seeds: 0..SEEDS, ..Plan::default() }
 }
 
-/// No false alarm, and nothing that was to be seen is unseen: every action of the model, every fault.
-#[test]
-fn sound_code_conforms() {
-    for system in scope::systems(&registry()) {
-        let runs = system.links.simulate(&plan(), &[Link::L2, Link::L5], &()).unwrap();
-        let driven = system.links.drive(&plan(), &()).unwrap();
-        for (found, kept) in runs.into_iter().chain([driven]) {
-            let place = format!("{} by {}: {:?}", system.name, found.link, found.divergence);
-            assert_eq!(found.verdict, ConformVerdict::Ok, "{place}");
-            assert!(kept.is_none(), "{place}");
-        }
-    }
-}
-
 /// Long runs show the model only the entries that a step compares. On small logs, that raises no false alarm and hides
 /// no planted bug.
 #[test]
 fn cutting_the_logs_of_raft_changes_no_verdict() {
+    if !scope::includes("raft") {
+        return;
+    }
     let registry = registry();
     let cluster = &registry.find_system("raft").unwrap().cluster;
     let refines = |bound, mutant| {
@@ -98,7 +88,7 @@ fn two_phase() -> (proofmark_harness::registry::Registry, Vec<String>) {
 fn a_recorded_run_is_explained() {
     let registry = registry();
     for system in scope::systems(&registry) {
-        for seed in 0..20 {
+        for seed in 0..if scope::is_deep() { 20 } else { 5 } {
             let text = recorded(system, seed);
             assert_eq!(text, recorded(system, seed), "seed {seed}");
             let found = judged(system, &lines(&text)).unwrap();
@@ -243,7 +233,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(10))]
+    #![proptest_config(ProptestConfig::with_cases(if scope::is_deep() { 10 } else { 2 }))]
 
     /// The same of a system of one node, which then can have done whatever its model allows.
     #[test]

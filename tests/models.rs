@@ -108,7 +108,7 @@ fn engines_threads_and_symmetry_agree_at_small_bounds() {
         }
     }
     for name in ["raft", "single-decree-paxos"] {
-        assert_eq!(symmetric.contains(name), scope::includes(&registry, name), "{name}: {symmetric:?}");
+        assert_eq!(symmetric.contains(name), scope::includes(name), "{name}: {symmetric:?}");
     }
 }
 

@@ -1,6 +1,7 @@
 //! The transcripts of the README and of the guides are what the program prints. Durations and memory differ from run to
 //! run: a page shows those of one run, and any other will do.
 
+use crate::scope;
 use proofmark::registry;
 use proofmark_harness::registry::{Registry, Row};
 use proofmark_harness::report::count;
@@ -35,7 +36,9 @@ fn the_readme_has_the_recorded_counts() {
 
 #[test]
 fn the_transcripts_of_the_guide_to_locks_are_real() {
-    transcripts_are_real(&page("docs/guides/locks.md"));
+    if ["naive-lock", "lease-lock", "lock-service"].into_iter().any(scope::includes) {
+        transcripts_are_real(&page("docs/guides/locks.md"));
+    }
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use proofmark_harness::registry::{Registry, Row, SystemRow};
 use std::env;
+use std::sync::LazyLock;
 
 /// Returns whether `PROOFMARK_DEEP` is set, which asks for the slow and thorough form of each test.
 pub(crate) fn is_deep() -> bool {
@@ -10,21 +11,24 @@ pub(crate) fn is_deep() -> bool {
 
 /// Returns the models and clusters that a test loops over: all, or those that `PROOFMARK_ONLY` names.
 pub(crate) fn rows(registry: &Registry) -> Vec<&Row> {
-    registry.rows_and_clusters().filter(|row| includes(registry, row.target.0)).collect()
+    registry.rows_and_clusters().filter(|row| includes(row.target.0)).collect()
 }
 
 /// Returns the systems that a test loops over: all, or those that `PROOFMARK_ONLY` names.
 pub(crate) fn systems(registry: &Registry) -> Vec<&SystemRow> {
-    registry.systems().iter().filter(|system| includes(registry, system.name)).collect()
+    registry.systems().iter().filter(|system| includes(system.name)).collect()
 }
 
 /// Returns whether the model or system of that name is tested.
-pub(crate) fn includes(registry: &Registry, name: &str) -> bool {
-    let only = env::var("PROOFMARK_ONLY").unwrap_or_default();
-    let only: Vec<_> = only.split_whitespace().collect();
-    for named in &only {
-        let is_known = registry.rows_and_clusters().any(|row| row.target.0 == *named);
+pub(crate) fn includes(name: &str) -> bool {
+    ONLY.is_empty() || ONLY.iter().any(|named| named == name)
+}
+
+static ONLY: LazyLock<Vec<String>> = LazyLock::new(|| {
+    let (registry, only) = (proofmark::registry(), env::var("PROOFMARK_ONLY").unwrap_or_default());
+    for named in only.split_whitespace() {
+        let is_known = registry.rows_and_clusters().any(|row| row.target.0 == named);
         assert!(is_known, "PROOFMARK_ONLY: no model or system is named `{named}`");
     }
-    only.is_empty() || only.contains(&name)
-}
+    only.split_whitespace().map(ToOwned::to_owned).collect()
+});

@@ -22,9 +22,6 @@ use proofmark_models::two_phase::TwoPhase;
 use proofmark_vocabulary::{Catalogued, Constants, Domain, Formula};
 use std::collections::{HashSet, VecDeque};
 
-/// How many states of each choice of constants are looked at.
-const STATES: usize = 60;
-
 /// The values of every constant, as `--set` takes them.
 fn domains<M: Catalogued>() -> Vec<(&'static str, Vec<String>)> {
     let values = |domain| match domain {
@@ -52,7 +49,7 @@ fn answers<M: Catalogued<State: Eq>>(m: &M) {
     let mut seen: HashSet<M::State> = m.init_states().into_iter().collect();
     let mut queue: VecDeque<M::State> = seen.iter().cloned().collect();
     let mut actions = Vec::new();
-    for turn in 0..STATES {
+    for turn in 0..if crate::is_deep() { 60 } else { 16 } {
         let Some(s) = (if turn % 2 == 0 { queue.pop_front() } else { queue.pop_back() }) else { return };
         let orbit = m.canonical(&s);
         assert_eq!(orbit.as_ref().and_then(|s| m.canonical(s)), orbit, "the representative's representative");

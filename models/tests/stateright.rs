@@ -30,7 +30,7 @@ fn holds<M: Catalogued>() {
 
 /// Of the bounds with so many states at most: this checker is slow. Without `PROOFMARK_DEEP`, the limit is lower still.
 fn holds_up_to<M: Catalogued>(most: u64) {
-    let most = if std::env::var_os("PROOFMARK_DEEP").is_some() { most } else { most.min(20_000) };
+    let most = if crate::is_deep() { most } else { most.min(20_000) };
     let complete = |bound: &proofmark_vocabulary::Bound| bound.profile == Profile::Ci && bound.expected.is_empty();
     let small = |bound: &proofmark_vocabulary::Bound| bound.counts.is_some_and(|counts| counts.distinct <= most);
     for bound in M::bounds().into_iter().filter(complete).filter(small) {

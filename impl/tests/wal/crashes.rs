@@ -28,7 +28,9 @@ fn the_seed_determines_the_result() {
 
 #[test]
 fn each_bug_violates_its_property() {
-    for seed in [0, 1, 2, 3, 50, 100, 150] {
+    let seeds: &[u64] =
+        if std::env::var_os("PROOFMARK_DEEP").is_some() { &[0, 1, 2, 3, 50, 100, 150] } else { &[0, 50] };
+    for &seed in seeds {
         for (bug, property) in MUTANTS {
             let Err(violation) = check(seed, Planted::some(bug)) else { panic!("seed {seed}: {bug:?} survived") };
             assert_eq!(violation.property, property, "seed {seed}: {bug:?}: {violation}");

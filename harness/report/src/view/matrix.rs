@@ -24,7 +24,7 @@ pub(crate) struct ColumnView {
     pub(crate) name: String,
     /// Number killed, of those that it must kill.
     pub(crate) killed: String,
-    /// Number that no other link killed; empty unless every link has judged every mutant.
+    /// Number that no other link killed; empty if the others have not all judged these.
     pub(crate) alone: String,
     /// Number that stress tests alone catch; empty if there are none.
     pub(crate) stress: String,
@@ -98,9 +98,9 @@ impl ColumnView {
         let by_another =
             |name: &str| results.iter().filter(killed).any(|other| other.link != link && other.mutant == name);
         let all = of_link().filter(killed).count();
-        let alone = of_link().filter(killed).filter(|result| !by_another(&result.mutant)).count();
+        let alone: Vec<_> = of_link().filter(killed).filter(|result| !by_another(&result.mutant)).collect();
         let ran = |name: &str, link: Link| results.iter().any(|other| other.link == link && other.mutant == name);
-        let has_gaps = results.iter().any(|one| results.iter().any(|other| !ran(&one.mutant, other.link)));
+        let is_known = alone.iter().all(|one| results.iter().all(|other| ran(&one.mutant, other.link)));
         let owed = || of_link().filter(|result| !result.property.is_empty());
         let (killed_of_owed, owed) = (owed().filter(killed).count(), owed().count());
         Self {
@@ -111,8 +111,8 @@ impl ColumnView {
                 0 => format!("{killed_of_owed} of {owed}"),
                 more => format!("{killed_of_owed} of {owed}, {more} not required"),
             },
-            alone: match alone {
-                _ if has_gaps => String::new(),
+            alone: match alone.len() {
+                _ if !is_known => String::new(),
                 0 => "none by this link alone".to_owned(),
                 alone => format!("{alone} by this link alone"),
             },
