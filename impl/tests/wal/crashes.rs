@@ -13,7 +13,7 @@ use super::{open, options, seeded};
 
 #[test]
 fn the_log_survives_faults_at_every_point() {
-    for seed in 0..3 {
+    for seed in 0..if is_deep() { 3 } else { 1 } {
         let counts = check(seed, Planted::none()).unwrap_or_else(|violation| panic!("seed {seed}: {violation}"));
         println!("{counts:?}");
         assert!(counts.torn_tails > 0 && counts.interrupted_recoveries > 0 && counts.io_errors > 0);
@@ -28,14 +28,18 @@ fn the_seed_determines_the_result() {
 
 #[test]
 fn each_bug_violates_its_property() {
-    let seeds: &[u64] =
-        if std::env::var_os("PROOFMARK_DEEP").is_some() { &[0, 1, 2, 3, 50, 100, 150] } else { &[0, 50] };
+    let seeds: &[u64] = if is_deep() { &[0, 1, 2, 3, 50, 100, 150] } else { &[0, 50] };
     for &seed in seeds {
         for (bug, property) in MUTANTS {
             let Err(violation) = check(seed, Planted::some(bug)) else { panic!("seed {seed}: {bug:?} survived") };
             assert_eq!(violation.property, property, "seed {seed}: {bug:?}: {violation}");
         }
     }
+}
+
+/// Returns whether `PROOFMARK_DEEP` is set, which asks for more seeds.
+fn is_deep() -> bool {
+    std::env::var_os("PROOFMARK_DEEP").is_some()
 }
 
 proptest! {
