@@ -6,7 +6,7 @@ use proofmark_registry::{Registry, Row};
 use proofmark_vocabulary::{Bound, Plain};
 use std::sync::Arc;
 
-/// Runs `verify`, and returns its exit code and its results as JUnit XML.
+/// Runs `verify`, and returns its exit code and its results as XML.
 fn verify(registry: Registry, options: &[&str]) -> (u8, String) {
     let here = tempfile::tempdir().unwrap();
     let file = here.path().join("results.xml");
