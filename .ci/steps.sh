@@ -39,6 +39,14 @@ build_once() {
     export CARGO_INCREMENTAL=0
 }
 
+# The lock files are the ones that were reviewed.
+lock_files() {
+    local manifest
+    for manifest in Cargo.toml benches/Cargo.toml recorders/Cargo.toml; do
+        cargo metadata --locked --format-version 1 --quiet --manifest-path "$manifest" >/dev/null
+    done
+}
+
 build() {
     cargo test --workspace --no-run --quiet
 }

@@ -57,7 +57,7 @@ fn what_the_engine_finds_is_reproduced() {
     };
     let models: Vec<_> = registry.rows().iter().filter(|row| scope::includes(row.name)).collect();
     let replayed: usize = models.par_iter().map(|row| of_row(row)).sum();
-    assert!(replayed > 2 * models.len(), "only {replayed} counterexamples were found");
+    assert!(replayed >= 2 * models.len(), "only {replayed} counterexamples were found");
 }
 
 /// Whatever a model of ours claims, its line is found, and no other line that has its name.

@@ -2,6 +2,7 @@
 
 use proofmark_harness::corpus::{self, Pinned};
 use std::path::Path;
+use std::process::Command;
 
 const CORPUS: &str = "tests/corpus";
 
@@ -25,6 +26,12 @@ fn a_bug_that_comes_back_is_noticed() {
     std::fs::write(&blind, source.replace("2pc-heuristic-decision", "number-wraps")).unwrap();
     let judged = corpus::judge(&proofmark::registry(), &blind).unwrap();
     assert!(matches!(judged, Pinned::Blind(_)), "{judged:?}");
+
+    let arguments = "verify two-phase-commit --profile quick --mutant number-wraps --corpus . --junit results.xml";
+    let mut verify = Command::new(env!("CARGO_BIN_EXE_proofmark"));
+    assert_eq!(verify.args(arguments.split(' ')).current_dir(&directory).output().unwrap().status.code(), Some(31));
+    let results = std::fs::read_to_string(directory.path().join("results.xml")).unwrap();
+    assert!(results.contains("blind.json did not pass"), "{results}");
 }
 
 /// The pinned counterexample of a mutant.

@@ -31,6 +31,10 @@ fn every_bound_has_recorded_counts() {
         for bound in ci_bounds(row) {
             assert!(bound.counts.is_some(), "{} at {}", row.name, bound.name);
         }
+        // `verify --check-counts` would fail on a placeholder, but only in the weekly run.
+        for bound in &row.bounds {
+            assert!(bound.counts.is_none_or(|counts| counts.distinct > 0), "{} at {}", row.name, bound.name);
+        }
     }
 }
 

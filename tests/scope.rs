@@ -21,14 +21,15 @@ pub(crate) fn systems(registry: &Registry) -> Vec<&SystemRow> {
 
 /// Returns whether the model or system of that name is tested.
 pub(crate) fn includes(name: &str) -> bool {
-    ONLY.is_empty() || ONLY.iter().any(|named| named == name)
+    ONLY.as_ref().is_none_or(|only| only.iter().any(|named| named == name))
 }
 
-static ONLY: LazyLock<Vec<String>> = LazyLock::new(|| {
-    let (registry, only) = (proofmark::registry(), env::var("PROOFMARK_ONLY").unwrap_or_default());
+/// The names in `PROOFMARK_ONLY`. If it is set and empty, no model is tested.
+static ONLY: LazyLock<Option<Vec<String>>> = LazyLock::new(|| {
+    let (registry, only) = (proofmark::registry(), env::var("PROOFMARK_ONLY").ok()?);
     for named in only.split_whitespace() {
         let is_known = registry.rows_and_clusters().any(|row| row.target.0 == named);
         assert!(is_known, "PROOFMARK_ONLY: no model or system is named `{named}`");
     }
-    only.split_whitespace().map(ToOwned::to_owned).collect()
+    Some(only.split_whitespace().map(ToOwned::to_owned).collect())
 });

@@ -20,7 +20,7 @@ fn listed<'a>(selection: &'a str, label: &str) -> Vec<&'a str> {
 
 #[test]
 fn a_change_to_a_model_selects_it_and_its_code() {
-    let selected = selection(&["models/multi-paxos/src/lib.rs"]);
+    let selected = selection(&["models/multi-paxos"]);
     assert_eq!(listed(&selected, "models and systems"), ["multi-paxos", "paxos"]);
     let packages = listed(&selected, "packages");
     assert!(packages.contains(&"proofmark-mapping-paxos") && packages.contains(&"proofmark"), "{selected}");
@@ -38,12 +38,14 @@ fn a_change_to_the_conformance_checks_selects_no_crate_of_a_model() {
 
 #[test]
 fn a_page_of_the_manual_selects_the_tests_that_read_it() {
-    assert!(listed(&selection(&["docs/guides/locks.md"]), "packages").contains(&"proofmark-kv"));
+    let selected = selection(&["docs/guides/locks.md"]);
+    assert!(listed(&selected, "packages").contains(&"proofmark-kv"), "{selected}");
+    assert!(listed(&selected, "models and systems").contains(&"lease-lock"), "{selected}");
 }
 
 #[test]
 fn unknown_paths_select_everything() {
-    for path in ["Cargo.lock", ".ci/run", "new/file.rs"] {
+    for path in ["Cargo.lock", ".ci/run", "rustfmt.toml"] {
         assert_eq!(listed(&selection(&["ring/src/lib.rs", path]), "everything is selected by"), [path]);
     }
 }

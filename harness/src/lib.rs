@@ -5,13 +5,8 @@
 //!
 //! # Features
 //!
-//! Both features are enabled by default. With `default-features = false`, the harness builds faster, and the commands
-//! that need a missing feature end with a usage error that names it.
-//!
-//! | Feature | Needed for | Works without it |
-//! | --- | --- | --- |
-//! | `explorer` | the server of `explore`; predicates, searches and live checks in [`explore`] | `explore --export`, `trace --page`, the pages of the HTML report |
-//! | `distributed` | `check --processes` above 1, `check --hosts` | `--threads`, `--spill`, `--checkpoint`, `--resume` |
+//! `explorer` (the server of `explore`) and `distributed` (`check --processes` and `--hosts`) are enabled by default.
+//! Without them the harness builds faster, and a command that needs one ends with a usage error that names it.
 
 #![forbid(unsafe_code)]
 

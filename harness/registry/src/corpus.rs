@@ -3,7 +3,7 @@
 //! A counterexample that was found with a bug planted must be reproduced with that bug, or the link that found it has
 //! become blind; and the same events must do no harm without it. One that was found without a bug must do no harm.
 
-use crate::replay::{Replay, load};
+use crate::replay::{Replay, departed, load};
 use crate::{InputError, Registry};
 use proofmark_input::excerpt::FileError;
 use std::path::{Path, PathBuf};
@@ -49,7 +49,11 @@ pub fn judge(registry: &Registry, path: &Path) -> Result<Pinned, FileError> {
     if saved.mutant.is_some() {
         match case.subject.replay(&saved) {
             Replay::Reproduced(_) => {}
-            other => return Ok(Pinned::Blind(format!("{other:?}"))),
+            Replay::Harmless(why) | Replay::Undecided(why) => return Ok(Pinned::Blind(why)),
+            Replay::Changed { step, departure } => {
+                let first = departed(&saved, step, &departure).into_iter().next().unwrap_or_default();
+                return Ok(Pinned::Blind(format!("at step {step}, {}", first.trim_end_matches(':'))));
+            }
         }
     }
     let set: Vec<_> = saved.constants.iter().map(|(name, value)| (name.clone(), value.to_string())).collect();

@@ -199,18 +199,20 @@ pub fn judge_by_links_with(
     shrink: bool,
     watch: &dyn Watch,
 ) -> Result<Option<Vec<MutantResult>>, InputError> {
-    judge_by_some_links(&system.links.offered(), system, mutant, (repetitions, shrink), watch)
+    judge_by_some_links(&system.links.offered(), system, mutant, repetitions, shrink, watch)
 }
 
 /// Judges a mutant as [`judge_by_links_with`] does, by those of these links that are L2, L3 or L5.
 ///
 /// # Errors
 /// When the mutant is not one.
+#[doc(hidden)]
 pub fn judge_by_some_links(
     links: &[Link],
     system: &SystemRow,
     mutant: &MutantRow,
-    (repetitions, shrink): (u64, bool),
+    repetitions: u64,
+    shrink: bool,
     watch: &dyn Watch,
 ) -> Result<Option<Vec<MutantResult>>, InputError> {
     let plan = |repetition: u64| Plan {

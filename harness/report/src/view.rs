@@ -13,6 +13,7 @@ pub(super) use matrix::{expectation, outcome};
 use super::{Checked, Conclusion, Report, words};
 use matrix::{MatrixView, reported};
 use proofmark_check::judgement::{JudgedAction, JudgedProperty, Judgement, PropertyVerdict, Verdict};
+use proofmark_conform::outcome::ConformVerdict;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use proofmark_vocabulary::Counts;
 
@@ -321,6 +322,13 @@ fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> 
         }
     }
     remarks.extend(code::remarks(systems));
+    let partial =
+        report.conformances.iter().filter(|found| found.verdict == ConformVerdict::Ok && !found.unwitnessed.is_empty());
+    let partial: Vec<_> = partial.map(|found| format!("{} ({})", found.system, found.link)).collect();
+    if !partial.is_empty() {
+        let text = "This short run did not require every action of a model to be witnessed, and some were not";
+        remarks.push(Mark::new("open", format!("{text}: {}.", partial.join(", "))));
+    }
     match report.count(PropertyVerdict::Expected) {
         0 => {}
         some => {

@@ -110,7 +110,7 @@ pub(super) struct Verify {
     /// Run only the links that must catch a bug in code, and not those that are expected to miss it
     #[arg(long)]
     pub(super) skip_misses: bool,
-    /// Fail if a number of states or interleavings differs from the recorded one
+    /// Fail if a number of states or interleavings differs from the recorded one; searches with symmetry have none
     #[arg(long)]
     pub(super) check_counts: bool,
     /// Directory of pinned counterexamples, which must have some (default: corpus, if it exists)

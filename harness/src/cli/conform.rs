@@ -174,12 +174,11 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
     Ok(code)
 }
 
-/// `quick` has too few bounds and seeds to show every action and fault, and its summary says so. A link that has checked
+/// `quick` has too few bounds and seeds to show every action and fault, and its summary and report say so. A link that has checked
 /// no step stays vacuous.
 fn excuse_coverage(depth: Depth, found: &mut Conformance) {
     if depth == Depth::Quick && found.verdict == ConformVerdict::Vacuous && found.steps > 0 {
         found.verdict = ConformVerdict::Ok;
-        found.unwitnessed.clear();
     }
 }
 
@@ -339,7 +338,7 @@ fn show(out: &mut Output, program: &str, found: &Conformance, shown: Shown) {
     if shown == Shown::Each {
         details(out, found);
     }
-    if !found.unwitnessed.is_empty() {
+    if !found.unwitnessed.is_empty() && found.verdict != ConformVerdict::Ok {
         let kinds = found.unwitnessed.join(", ");
         out.line(format_args!("{:12}never witnessed: {kinds}", ""));
     }

@@ -92,7 +92,7 @@ pub(super) struct Plan<'a> {
     suites: Vec<&'a dyn Suite>,
     registry: &'a Registry,
     effort: Effort,
-    /// Whether the guards of the systems' models are made wrong.
+    /// Whether the guards of the systems' models are mutated too.
     has_guards: bool,
 }
 
@@ -150,7 +150,11 @@ impl<'a> Plan<'a> {
     pub(super) fn keep_named(&mut self, names: &[String]) -> Result<(), InputError> {
         let known = self.cases.iter().map(|(_, mutant, _)| mutant.name);
         if let Some(name) = names.iter().find(|name| known.clone().all(|known| known != *name)) {
-            return Err(InputError::unknown("mutant", name, known.collect::<BTreeSet<_>>().into_iter()));
+            return Err(InputError::unknown(
+                "mutant of the selected models and systems",
+                name,
+                known.collect::<BTreeSet<_>>().into_iter(),
+            ));
         }
         self.cases.retain(|(_, mutant, _)| names.iter().any(|name| name == mutant.name));
         self.has_guards = false;
@@ -234,8 +238,8 @@ fn plant_in_code(
     }
     let label = format!("{} with {} planted", system.name, mutant.name);
     let watcher = session.watcher(label.clone());
-    let runs = (effort.repetitions(), effort == Effort::Measure);
-    let judged = panics::catch(|| mutants::judge_by_some_links(&links, system, mutant, runs, &watcher));
+    let (repetitions, shrink) = (effort.repetitions(), effort == Effort::Measure);
+    let judged = panics::catch(|| mutants::judge_by_some_links(&links, system, mutant, repetitions, shrink, &watcher));
     drop(watcher);
     let Some(of_runs) = outcome(&label, judged)? else { return Ok(None) };
     results.extend(of_runs);

@@ -27,7 +27,7 @@ pub(super) fn run(session: &mut Session<'_>, named: &OsStr, corpus: Option<&Path
     if session.json() {
         session.json_line(&json!({ "pinned": pinned.display().to_string() }))?;
     } else {
-        let option = corpus.map_or_else(String::new, |corpus| format!(" --corpus {}", corpus.display()));
+        let option = if corpus.is_some() { " --corpus DIR" } else { "" };
         session.out.line(format_args!(
             "pinned: {}; `{} verify{option}` runs it from now on",
             pinned.display(),

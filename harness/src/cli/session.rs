@@ -225,7 +225,8 @@ impl<'a> Session<'a> {
         self.leave_undone(undone);
     }
 
-    fn leave_undone(&mut self, what: String) {
+    /// Records a failure that is not the result of a check, so that no report calls the run a success.
+    pub(super) fn leave_undone(&mut self, what: String) {
         self.undone = Some(match self.undone.take() {
             Some(earlier) => format!("{earlier}; {what}"),
             None => what,

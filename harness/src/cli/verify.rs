@@ -34,16 +34,17 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Verify) -> Ended {
     code = exit::worse(code, replay_corpus(session, &work.pinned)?);
     if asked.check_counts && session.has_other_counts() {
         code = exit::worse(code, exit::OTHER_COUNTS);
+        session.leave_undone("the recorded counts could not be confirmed".to_owned());
     }
     let all = checked == work.cases.len() && conformed && killed;
     if !all {
-        session.stopped(format!(
-            "{} of {} bounds, {} links and {} mutants were not checked",
-            work.cases.len() - checked,
-            work.cases.len(),
-            if conformed { "no" } else { "some" },
-            if killed { "no" } else { "some" },
-        ));
+        let bounds = work.cases.len();
+        let parts = [
+            (checked < bounds).then(|| format!("{} of {bounds} bounds", bounds - checked)),
+            (!conformed && !work.systems.is_empty()).then(|| "some links".to_owned()),
+            (!killed).then(|| "some mutants".to_owned()),
+        ];
+        session.stopped(format!("not checked: {}", parts.into_iter().flatten().collect::<Vec<_>>().join(", ")));
     }
     let code = exit::ended(session.with_failures(code), all);
     if !session.json() {
@@ -72,6 +73,8 @@ struct Work<'a> {
     /// Number of mutants of these models and systems that are not planted.
     other_mutants: usize,
     pinned: Vec<PathBuf>,
+    /// Number of pinned counterexamples of other models and systems.
+    other_pinned: usize,
 }
 
 impl<'a> Work<'a> {
@@ -98,7 +101,8 @@ impl<'a> Work<'a> {
             mutants.keep_quick();
         }
         let other_mutants = all_mutants - mutants.planted();
-        Ok(Self { cases, systems, mutants, other_mutants, pinned: pinned(registry, asked)? })
+        let (pinned, others) = pinned(registry, asked)?;
+        Ok(Self { cases, systems, mutants, other_mutants, pinned, other_pinned: others.len() })
     }
 }
 
@@ -129,19 +133,21 @@ fn refuse_unknown(registry: &Registry, names: &[String]) -> Result<(), InputErro
     }
 }
 
-/// Returns the pinned counterexamples of the models and systems that are checked, and those that cannot be read.
-fn pinned(registry: &Registry, asked: &Verify) -> Result<Vec<PathBuf>, InputError> {
-    let mut files = corpus::files(asked.corpus.as_deref().unwrap_or(Path::new(CORPUS)));
+/// Returns the pinned counterexamples of the models and systems that are checked, with those that cannot be read, and
+/// then the others.
+fn pinned(registry: &Registry, asked: &Verify) -> Result<(Vec<PathBuf>, Vec<PathBuf>), InputError> {
+    let files = corpus::files(asked.corpus.as_deref().unwrap_or(Path::new(CORPUS)));
     if let Some(directory) = asked.corpus.as_ref().filter(|_| files.is_empty()) {
-        let why = if directory.is_dir() { "it has no pinned counterexamples" } else { "there is no such directory" };
+        let why = if directory.is_dir() { "it has no pinned counterexamples" } else { "this is not a directory" };
         return Err(InputError::new(format!("--corpus {}: {why}", directory.display())));
     }
     let target = |file: &Path| {
         let (saved, _) = panics::catch(|| load(registry, file)).ok()?.ok()?;
         Some(registry.find(&saved.model).ok()?.target.0)
     };
-    files.retain(|file| asked.names.is_empty() || target(file).is_none_or(|name| asked.includes(name)));
-    Ok(files)
+    Ok(files
+        .into_iter()
+        .partition(|file| asked.names.is_empty() || target(file).is_none_or(|name| asked.includes(name))))
 }
 
 /// Checks the models. Returns their exit code, and the number of bounds that were tried.
@@ -190,6 +196,7 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> Ended {
             Pinned::Blind(why) => (exit::SURVIVED, format!("its planted bug is no longer caught: {why}")),
         };
         code = exit::worse(code, found);
+        session.leave_undone(format!("the pinned counterexample {} did not pass: {told}", file.display()));
         if session.json() {
             session.json_line(&json!({ "pinned": file.display().to_string(), "failure": told }))?;
         } else {

@@ -36,7 +36,8 @@ fn a_changed_count_fails_only_if_that_is_asked_for() {
     assert_eq!(verify(with_bounds(&[("ci", [4, 4, 4])]), &["--check-counts"]).0, exit::OK);
     for counts in [[5, 4, 4], [4, 5, 4], [4, 4, 5]] {
         assert_eq!(verify(with_bounds(&[("ci", counts)]), &[]).0, exit::OK);
-        assert_eq!(verify(with_bounds(&[("ci", counts)]), &["--check-counts"]).0, exit::OTHER_COUNTS);
+        let (code, results) = verify(with_bounds(&[("ci", counts)]), &["--check-counts"]);
+        assert!(code == exit::OTHER_COUNTS && results.contains("counts could not be confirmed"), "{code}: {results}");
     }
 }
 

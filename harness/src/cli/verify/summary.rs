@@ -144,7 +144,7 @@ fn conforms(Conformance { system, link, verdict, steps, .. }: &Conformance) -> O
         .then(|| format!("code: {system} conforms to its model: {}, {}", words::link(*link), judged(*link, *steps)))
 }
 
-/// Lists what `verify` without options checks of the same models and systems, and this run has not.
+/// Lists what the options have excluded from the checks of the selected models and systems.
 fn left_out(asked: &Verify, work: &Work<'_>) -> Vec<String> {
     let systems = || work.systems.iter().map(|planned| planned.system);
     let models = work.cases.chunk_by(|(one, _), (other, _)| one.name == other.name).map(|of_model| of_model[0].0);
@@ -158,6 +158,7 @@ fn left_out(asked: &Verify, work: &Work<'_>) -> Vec<String> {
         (bounds, "larger bound", "larger bounds"),
         (cases.sum(), "longer case of L6", "longer cases of L6"),
         (work.other_mutants, "mutant", "mutants"),
+        (work.other_pinned, "pinned counterexample of another model", "pinned counterexamples of other models"),
     ];
     let numbers = numbers.into_iter().filter(|(number, ..)| *number > 0);
     let mut parts: Vec<_> = numbers.map(|(number, one, many)| plural(number, one, many)).collect();

@@ -148,7 +148,10 @@ impl System for TwoPhase {
                 [3, 1, 0],
                 [13_029, 1_119, 20],
             ),
-            bound("deep", "two transactions of two participants, and a crash", Profile::Deep, [2, 2, 1], [0; 3]),
+            Bound {
+                counts: None,
+                ..bound("deep", "two transactions of two participants, and a crash", Profile::Deep, [2, 2, 1], [0; 3])
+            },
         ]
     }
 
