@@ -29,6 +29,18 @@ fn a_change_to_a_model_selects_it_and_its_code() {
 }
 
 #[test]
+fn a_change_to_a_protocol_selects_its_system() {
+    for (module, system) in
+        [("raft", "raft"), ("two_phase", "two-phase-commit"), ("failure_detector", "failure-detector")]
+    {
+        let selected = selection(&[&format!("impl/src/{module}.rs")]);
+        assert_eq!(listed(&selected, "at all bounds"), [system]);
+        assert!(listed(&selected, "packages").contains(&"proofmark-impl"), "{selected}");
+    }
+    assert!(listed(&selection(&["impl/src/raft.rs", "impl/src/wal.rs"]), "packages").contains(&"proofmark-kv"));
+}
+
+#[test]
 fn a_change_to_the_conformance_checks_selects_no_crate_of_a_model() {
     let selected = selection(&["harness/conform/src/lib.rs"]);
     assert!(listed(&selected, "packages").iter().all(|name| !name.starts_with("proofmark-model")), "{selected}");

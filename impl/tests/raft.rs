@@ -105,6 +105,26 @@ fn a_follower_says_who_leads() {
     assert_eq!(running.take(asked()), refused(Some(NodeId(2))));
 }
 
+/// "If the logs have last entries with different terms, then the log with the later term is more up-to-date. If the logs
+/// end with the same term, then whichever log is longer is more up-to-date." (Ongaro and Ousterhout, section 5.4.1)
+#[test]
+fn a_vote_compares_the_last_term_before_the_length() {
+    let disk = {
+        let mut running = Running::new(3);
+        let entries = vec![Entry { term: 2, payload: Payload::Blank }; 2].into();
+        let stamp = in_round(0);
+        running
+            .receive(2, Message::AppendEntries { term: 2, previous: 0, previous_term: 0, entries, commit: 0, stamp });
+        running.disk
+    };
+    for (last_term, last, granted) in [(1, 5, false), (2, 1, false), (2, 2, true), (3, 1, true)] {
+        let mut running = Running { server: Server::recover(&config(3), &disk).0, disk: Vec::new() };
+        let outputs = running.receive(1, Message::RequestVote { term: 4, last, last_term, transfer: false });
+        let answer = Output::Send { to: NodeId(1), message: Message::RequestVoteResponse { term: 4, granted } };
+        assert!(outputs.contains(&answer), "last entry {last} of term {last_term}: {outputs:?}");
+    }
+}
+
 /// Entries leave while the leader's disk syncs, and the leader's own copy counts once it is durable.
 #[test]
 fn a_leader_sends_entries_before_they_are_durable() {
