@@ -10,7 +10,8 @@ readonly page=harness/explore/page
 readonly deny_version=0.20.2
 PATH="$tools/bin:$PATH"
 
-# The program as the tests build it. `cargo build` would enable other features of dependencies, and compile it all again.
+# The program as the tests build it. `cargo build` would enable other features of dependencies, and compile it all
+# again.
 proofmark="$PWD/target/debug/proofmark"
 
 current="nothing"
@@ -55,7 +56,8 @@ clippy() {
     cargo clippy --workspace --all-targets -- -D warnings
 }
 
-# A broken link is an error. `--examples` enables the same features as clippy, so cargo reuses its check of dependencies.
+# A broken link is an error. `--examples` enables the same features as clippy, so cargo reuses its check of
+# dependencies.
 docs() {
     RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --lib --examples
 }
@@ -130,8 +132,8 @@ benches() {
     step "clippy of the benches" in_workspace benches clippy --workspace --all-targets -- -D warnings
 }
 
-# Uses cargo-deny if it is installed, else conda-forge's if micromamba is there, or else builds it. Unoptimised it builds
-# in a third of the time and runs in seconds.
+# Uses cargo-deny if it is installed, else conda-forge's if micromamba is there, or else builds it. Unoptimised it
+# builds in a third of the time and runs in seconds.
 install_deny() {
     if cargo deny --version >/dev/null 2>&1; then
         return

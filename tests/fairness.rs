@@ -94,8 +94,8 @@ fn at<M: Catalogued>((bound, set): Place) -> M {
     M::new(&constants.expect("the constants exist"), None).expect("the constants fit together")
 }
 
-/// Returns the names of the claims, and of those that fail. Returns `None` if the model is not in the scope of this run,
-/// or if the bound is large and the run is not deep.
+/// Returns the names of the claims, and of those that fail. Returns `None` if the model is not in the scope of this
+/// run, or if the bound is large and the run is not deep.
 fn failing<M: Catalogued>(place: Place, dropped: Option<&'static str>) -> Option<(BTreeSet<String>, BTreeSet<String>)> {
     let is_large =
         |bound: &Bound| bound.name == place.0 && bound.counts.is_some_and(|counts| counts.distinct > 100_000);

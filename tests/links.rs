@@ -1,5 +1,5 @@
-//! The links of every system: recorded traces get the right verdict. `verify` checks that sound code conforms, and plants
-//! the mutants.
+//! The links of every system: recorded traces get the right verdict. `verify` checks that sound code conforms, and
+//! plants the mutants.
 
 use crate::scope;
 use proofmark::registry;

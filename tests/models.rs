@@ -1,6 +1,6 @@
 //! Models and clusters of code at bounds of the `ci` profile: recorded and published counts, and the same results from
-//! both engines, with symmetry reduction and on any number of threads. `verify --check-counts` compares the counts of larger
-//! bounds.
+//! both engines, with symmetry reduction and on any number of threads. `verify --check-counts` compares the counts of
+//! larger bounds.
 
 use crate::scope;
 use proofmark::registry;

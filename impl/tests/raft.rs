@@ -105,8 +105,9 @@ fn a_follower_says_who_leads() {
     assert_eq!(running.take(asked()), refused(Some(NodeId(2))));
 }
 
-/// "If the logs have last entries with different terms, then the log with the later term is more up-to-date. If the logs
-/// end with the same term, then whichever log is longer is more up-to-date." (Ongaro and Ousterhout, section 5.4.1)
+/// "If the logs have last entries with different terms, then the log with the later term is more up-to-date. If the
+/// logs end with the same term, then whichever log is longer is more up-to-date." (Ongaro and Ousterhout, section
+/// 5.4.1)
 #[test]
 fn a_vote_compares_the_last_term_before_the_length() {
     let disk = {

@@ -128,8 +128,8 @@ impl Registry {
         )
     }
 
-    /// Adds a model like [`Registry::plain_with`], and declares that its states' `Hash` omits some variables on purpose,
-    /// such as "the history". States that differ only there count as one, and the output says so.
+    /// Adds a model like [`Registry::plain_with`], and declares that its states' `Hash` omits some variables on
+    /// purpose, such as "the history". States that differ only there count as one, and the output says so.
     #[must_use]
     #[track_caller]
     pub fn plain_omitting<M: Checkable>(

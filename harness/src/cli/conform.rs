@@ -174,8 +174,8 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
     Ok(code)
 }
 
-/// `quick` has too few bounds and seeds to show every action and fault, and its summary and report say so. A link that has checked
-/// no step stays vacuous.
+/// `quick` has too few bounds and seeds to show every action and fault, and its summary and report say so. A link that
+/// has checked no step stays vacuous.
 fn excuse_coverage(depth: Depth, found: &mut Conformance) {
     if depth == Depth::Quick && found.verdict == ConformVerdict::Vacuous && found.steps > 0 {
         found.verdict = ConformVerdict::Ok;

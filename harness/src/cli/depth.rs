@@ -30,8 +30,8 @@ impl Depth {
         bounds.filter(move |(at, bound)| self != Self::Quick || *at == 0 || is_small(bound)).map(|(_, bound)| bound)
     }
 
-    /// Returns the cases of concurrent code that are run, of those of the profile. If none is known to be short, `quick`
-    /// runs the first.
+    /// Returns the cases of concurrent code that are run, of those of the profile. If none is known to be short,
+    /// `quick` runs the first.
     pub(super) fn cases(self, mut cases: Vec<Case>) -> Vec<Case> {
         let is_short = |case: &Case| {
             matches!(case.explorer, Explorer::Loom { .. })
