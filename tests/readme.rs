@@ -37,13 +37,13 @@ fn the_readme_has_the_recorded_counts() {
 #[test]
 fn the_transcripts_of_the_guide_to_locks_are_real() {
     if ["naive-lock", "lease-lock", "lock-service"].into_iter().any(scope::includes) {
-        transcripts_are_real(&page("docs/guides/locks.md"));
+        transcripts_are_real(&page("docs/tutorials/locks.md"));
     }
 }
 
 #[test]
 fn the_transcripts_of_the_guide_to_large_state_spaces_are_real() {
-    transcripts_are_real(&page("docs/guides/large.md"));
+    transcripts_are_real(&page("docs/how-to/large.md"));
 }
 
 fn page(path: &str) -> String {

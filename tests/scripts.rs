@@ -50,7 +50,7 @@ fn a_change_to_the_conformance_checks_selects_no_crate_of_a_model() {
 
 #[test]
 fn a_page_of_the_manual_selects_the_tests_that_read_it() {
-    let selected = selection(&["docs/guides/locks.md"]);
+    let selected = selection(&["docs/tutorials/locks.md"]);
     assert!(listed(&selected, "packages").contains(&"proofmark-kv"), "{selected}");
     assert!(listed(&selected, "models and systems").contains(&"lease-lock"), "{selected}");
 }

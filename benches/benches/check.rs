@@ -1,4 +1,4 @@
-//! What a check costs at small sizes, beside Stateright's. The numbers are discussed in docs/BENCHMARKS.md;
+//! What a check costs at small sizes, beside Stateright's. The numbers are discussed in docs/reference/benchmarks.md;
 //! the sizes that matter take a process each and are measured by this package's binary.
 
 use clap::ValueEnum;

@@ -1,5 +1,5 @@
 //! What a cycle of lock and unlock costs one thread that is alone, beside the peers. The numbers are discussed in
-//! docs/BENCHMARKS.md; crowds are measured by this package's binary.
+//! docs/reference/benchmarks.md; crowds are measured by this package's binary.
 
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 use proofmark_benches::locks::contender::{Calls, Contender};

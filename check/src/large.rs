@@ -1,5 +1,5 @@
 //! The search for state spaces that are larger than memory or than one machine. It finds exactly what
-//! [`check`](crate::check()) finds, but judges no liveness property. See `docs/SEARCH.md` for the design.
+//! [`check`](crate::check()) finds, but judges no liveness property. See `docs/internals/search.md` for the design.
 //!
 //! Every process calls [`search`]. Each is a *worker*: it expands pieces of the frontier and owns some partitions of
 //! the visited set. Process 0 is also the *coordinator*, which has the frontier, the counts and the findings.

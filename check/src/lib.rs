@@ -2,7 +2,7 @@
 //!
 //! The search is breadth first, level by level, on several threads, and finds exactly what a sequential
 //! breadth-first search finds, in the same order. So a counterexample is a shortest one, and it is the same on
-//! every run and with any number of threads. See `docs/SEARCH.md` for the invariants.
+//! every run and with any number of threads. See `docs/internals/search.md` for the invariants.
 //!
 //! | module | what it has |
 //! | --- | --- |

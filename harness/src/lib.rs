@@ -43,5 +43,5 @@ struct Readme;
 
 /// The guide's example compiles, and its test passes.
 #[cfg(doctest)]
-#[doc = include_str!("../../docs/guides/own-model.md")]
+#[doc = include_str!("../../docs/how-to/own-model.md")]
 struct OwnModel;

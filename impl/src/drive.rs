@@ -1,4 +1,5 @@
-//! A tokio driver for any [`Service`]: disk, timers, peers and clients. `docs/DRIVER.md` has limits and formats.
+//! A tokio driver for any [`Service`]: disk, timers, peers and clients. `docs/reference/driver.md` has limits and
+//! formats.
 //!
 //! The calls have a fixed order. Each takes the result of the one before, so no other order compiles:
 //!

@@ -1,4 +1,4 @@
-//! A failure detector, as a sans-io core. `docs/FAILURE_DETECTOR.md` has its settings and limits. Sources:
+//! A failure detector, as a sans-io core. `docs/reference/failure-detector.md` has its settings and limits. Sources:
 //!
 //! - Das, Gupta and Motivala, *SWIM* (DSN 2002): probes, indirect probes, suspicion, incarnations and gossip;
 //! - Dadgar, Phillips and Currey, *Lifeguard* (DSN 2018): local health, and suspicions that confirmations shorten;

@@ -1,5 +1,5 @@
-//! A replicated key-value store with transactions, watches and leases. Its API has etcd's names. `docs/KV.md` is the
-//! manual.
+//! A replicated key-value store with transactions, watches and leases. Its API has etcd's names.
+//! `docs/operating/store.md` is the manual.
 //!
 //! [`Store`] is the state machine, and [`Node`] a core without I/O that runs it on any replicated log. [`serve`] runs
 //! such a node with a [`Protocol`], a disk and a network. [`Client`] talks to a cluster of them. The same cluster runs

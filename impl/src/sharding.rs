@@ -1,4 +1,5 @@
-//! Spreads keys over nodes, and moves them while they are in use. `docs/SHARDING.md` has the settings and limits.
+//! Spreads keys over nodes, and moves them while they are in use. `docs/reference/sharding.md` has the settings and
+//! limits.
 //!
 //! Each key holds a [`StateMachine`] of its own, and clients see each key as one linearizable object. The keys' hashes
 //! are divided into a fixed number of *arcs*. A [`View`] names the owner of each arc. Sources: `MongoDB`'s manual,

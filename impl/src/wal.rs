@@ -1,6 +1,6 @@
 //! A write-ahead log with preallocated segments, checksummed frames, group commit and snapshots.
 //!
-//! `docs/WAL.md` has the guarantees, the assumptions about the disk, and the file format.
+//! `docs/reference/wal.md` has the guarantees, the assumptions about the disk, and the file format.
 //!
 //! ```
 //! use proofmark_impl::wal::{Options, Wal};

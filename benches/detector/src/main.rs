@@ -1,4 +1,5 @@
-//! Benchmarks of the failure detector, and of the failover that it triggers. `docs/FAILURE_DETECTOR.md` has the method.
+//! Benchmarks of the failure detector, and of the failover that it triggers. `docs/reference/failure-detector.md` has
+//! the method.
 
 mod failover;
 mod simulate;

@@ -1,6 +1,6 @@
 //! Compares `proofmark-ring` with `hashring`, `maglev` and `jumphash`, and prints two Markdown tables.
 //!
-//! `docs/RING.md` describes the method.
+//! `docs/reference/ring.md` describes the method.
 
 mod hashers;
 mod lookup;

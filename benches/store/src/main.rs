@@ -1,5 +1,5 @@
-//! Benchmarks of the key-value store, the lock service, the driver and the write-ahead log. `docs/BENCHMARKS.md`
-//! describes the method.
+//! Benchmarks of the key-value store, the lock service, the driver and the write-ahead log.
+//! `docs/reference/benchmarks.md` describes the method.
 
 mod cluster;
 mod interrupt;

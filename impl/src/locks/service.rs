@@ -1,6 +1,6 @@
 //! A replicated lock service, without I/O: Burrows, *The Chubby Lock Service for Loosely-Coupled Distributed Systems*
 //! (OSDI 2006), sections 2.4 (locks, sequencers, lock-delay), 2.8 (sessions) and 2.9 (fail-overs). It refines the model
-//! `lock-service`. `docs/LOCK_SERVICE.md` is the manual.
+//! `lock-service`. `docs/operating/lock-service.md` is the manual.
 //!
 //! - [`Locks`] is the state machine. It has no clock, and runs on any [replicated log](crate::replicated).
 //! - [`Master`] runs on the leader. Its clock decides when a lease or a lock-delay ends, and it proposes that as a

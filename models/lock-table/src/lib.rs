@@ -1,7 +1,7 @@
-//! The lock table of one process: `docs/models/lock-table.md`, whose rules are quoted here by their numbers. Modes,
-//! queue and conversion are those of Gray and Reuter, *Transaction Processing*, sections 7.8.1 to 7.8.4; wait-die and
-//! wound-wait those of Rosenkrantz, Stearns and Lewis, *System Level Concurrency Control for Distributed Database
-//! Systems* (TODS 1978), section 4.
+//! The lock table of one process: `docs/reference/models/lock-table.md`, whose rules are quoted here by their numbers.
+//! Modes, queue and conversion are those of Gray and Reuter, *Transaction Processing*, sections 7.8.1 to 7.8.4;
+//! wait-die and wound-wait those of Rosenkrantz, Stearns and Lewis, *System Level Concurrency Control for Distributed
+//! Database Systems* (TODS 1978), section 4.
 //!
 //! Left out: threads and the latches between them, since a rule is one step here and code that tears one apart has a
 //! bug that its own tests must find; what an owner does with what it holds; crashes, since table and owners die

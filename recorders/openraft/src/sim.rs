@@ -125,14 +125,15 @@ impl Simulation {
         Self { faulty, ..self }
     }
 
-    /// Lets a leader remove itself from the members. openraft 0.9 does not withstand this (`docs/THIRD_PARTY.md`).
+    /// Lets a leader remove itself from the members. openraft 0.9 does not withstand this
+    /// (`docs/reference/defects.md`).
     #[must_use]
     pub const fn removes_leaders(self) -> Self {
         Self { removes_leaders: true, ..self }
     }
 
     /// Lets a leader of openraft 0.10 lead on after a restart, which is its default. This is not safe if the storage syncs
-    /// entries late (`docs/THIRD_PARTY.md`).
+    /// entries late (`docs/reference/defects.md`).
     #[must_use]
     pub const fn leads_on(self) -> Self {
         Self { leads_on: true, ..self }

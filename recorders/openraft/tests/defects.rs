@@ -1,4 +1,4 @@
-//! Defects of openraft 0.9 itself, which the simulation has found. `docs/THIRD_PARTY.md` describes them.
+//! Defects of openraft 0.9 itself, which the simulation has found. `docs/reference/defects.md` describes them.
 
 use proofmark_openraft::Simulation;
 use proofmark_openraft::v0_9::sample::Sample;

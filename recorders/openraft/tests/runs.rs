@@ -10,7 +10,7 @@ fn fault(run: &Run) -> Option<Finding> {
 }
 
 /// Runs all seeds, on all processors. Defects of openraft itself may spoil so many runs, and show by this evidence
-/// (`docs/THIRD_PARTY.md`).
+/// (`docs/reference/defects.md`).
 fn withstands_all_faults(run: impl Fn(u64) -> Run + Sync, spoilt: usize, known: &[&str]) {
     let all: Vec<(Counts, bool)> = on_all_processors(SEEDS, |seed| {
         let run = run(seed);

@@ -30,7 +30,7 @@ fn each_bug_is_named_by_its_evidence() {
     }
 }
 
-/// `docs/THIRD_PARTY.md` describes this.
+/// `docs/reference/defects.md` describes this.
 #[test]
 fn a_leader_leads_on_without_entries_that_it_has_sent() {
     let finding = |seed| Simulation::new().leads_on().run_0_10(Sample::default(), seed).finding();

@@ -1,4 +1,4 @@
-//! Events and messages as lines of a trace. `docs/TRACES.md` has the format.
+//! Events and messages as lines of a trace. `docs/reference/traces.md` has the format.
 
 use crate::configuration::voters;
 use fnv::FnvHasher;

@@ -429,5 +429,5 @@ const MOST_YIELDS: usize = 64;
 
 /// The guide's examples are tests.
 #[cfg(all(doctest, not(threads)))]
-#[doc = include_str!("../../../../docs/LOCK_TABLE.md")]
+#[doc = include_str!("../../../../docs/reference/lock-table.md")]
 struct Guide;

@@ -1,4 +1,4 @@
-//! Tests of the key-value store with faults. `docs/KV_LINKS.md` is the manual.
+//! Tests of the key-value store with faults. `docs/internals/store-tests.md` is the manual.
 //!
 //! The `simulator` and the cluster of `processes` run the same `workload`, and produce a `recording`. L2 checks its
 //! `trace` against the rules of Raft, and L5 its `history` against the sequential `specification`. Both run on

@@ -1,4 +1,5 @@
-//! L2: records the Raft events of a node in the format of `docs/TRACES.md`, and checks them against `raft-rules`.
+//! L2: records the Raft events of a node in the format of `docs/reference/traces.md`, and checks them against
+//! `raft-rules`.
 //!
 //! All nodes append to one trace, and record a message before it leaves. So the lines are in causal order, and messages
 //! that the rules ignore can be left out.

@@ -1,4 +1,4 @@
-//! Events of any Raft implementation, in the format of `docs/TRACES.md`.
+//! Events of any Raft implementation, in the format of `docs/reference/traces.md`.
 //!
 //! An implementation decides for itself when to send what, and a trace need not have every variable. So each event is
 //! explained by what it shows: the message received, the variables afterwards, and the messages sent.

@@ -3,7 +3,7 @@
 //! | format | written by |
 //! | --- | --- |
 //! | `etcd` | etcd's raft, built with the tag `with_tla` |
-//! | `events` | any program, in the format of `docs/TRACES.md` |
+//! | `events` | any program, in the format of `docs/reference/traces.md` |
 
 #![forbid(unsafe_code)]
 
