@@ -84,10 +84,15 @@ impl Wrong {
 
     /// Renders the error with the lines of the text that it is about.
     pub fn show(&self, path: &str, text: &str) -> FileError {
+        self.show_from(path, 1, text)
+    }
+
+    /// Renders the error like [`show`](Self::show), for a part of a file that starts at the line `first_line`.
+    pub fn show_from(&self, path: &str, first_line: usize, text: &str) -> FileError {
         // The renderer goes over all that it is given, and a file may be large: it is given these lines alone.
         let start = text[..self.place.start].rfind('\n').map_or(0, |end| end + 1);
         let end = text[self.place.end..].find('\n').map_or(text.len(), |end| self.place.end + end);
-        let line = text[..start].matches('\n').count() + 1;
+        let line = text[..start].matches('\n').count() + first_line;
         let place = self.place.start - start..self.place.end - start;
         let snippet = Snippet::source(&text[start..end])
             .line_start(line)

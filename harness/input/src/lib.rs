@@ -4,9 +4,12 @@
 
 #![forbid(unsafe_code)]
 
+mod decode;
 pub mod excerpt;
 pub mod names;
 mod read;
+mod stream;
 pub mod units;
 
 pub use read::{DEEPEST, Kind, LARGEST, clean, decode, read, too_large};
+pub use stream::{Input, Lines};

@@ -47,6 +47,14 @@ fn nearest<'a>(name: &str, existing: &[&'a str]) -> Option<&'a str> {
     alike.filter(|(alike, _)| *alike > ALIKE).max_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, other)| other)
 }
 
+/// Returns whether `name` is not `known`, but differs from it only in letter case and at most one typing mistake: a
+/// wrong, missing or extra character, or two that are swapped.
+pub fn is_misspelling(name: &str, known: &str) -> bool {
+    name != known
+        && name.len().abs_diff(known.len()) <= 1
+        && strsim::osa_distance(&name.to_ascii_lowercase(), &known.to_ascii_lowercase()) <= 1
+}
+
 impl fmt::Display for InputError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.0)

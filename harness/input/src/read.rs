@@ -7,16 +7,18 @@
 //! | --- | --- |
 //! | UTF-8, with or without a byte-order mark | as it is |
 //! | UTF-16 with a byte-order mark, which Windows calls *Unicode* | decoded |
+//! | gzip, with one member or several | decompressed; refused if it is cut off or damaged |
 //! | another encoding | refused, with the place or the encoding |
 //! | lines that end in CR LF or CR | as if they ended in LF |
 //! | a pipe or a device | up to the limit |
-//! | more than [`LARGEST`] bytes | refused, without reading them where the size is known |
+//! | more than [`LARGEST`] bytes | refused, without reading them where the size is known; [`Input`](crate::Input) reads more |
 //! | JSON that is nested more than [`DEEPEST`] levels deep | refused by the parser |
 
+use crate::decode::{Decoder, with_line_feeds};
 use crate::excerpt::FileError;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use std::fs::File;
+use std::fs::{File, Metadata};
 use std::io::Read;
 use std::path::Path;
 
@@ -44,13 +46,9 @@ pub enum Kind {
 /// # Errors
 /// When it cannot be read, is too large or is not text.
 pub fn read(path: &Path) -> Result<String, FileError> {
-    let refuse = |why: String| FileError::new(format!("error: cannot read {}: {why}", path.display()));
-    let file = File::open(path).map_err(|cause| refuse(cause.to_string()))?;
-    let about = file.metadata().map_err(|cause| refuse(cause.to_string()))?;
-    if about.is_dir() {
-        return Err(refuse("it is a directory".into()));
-    }
-    if about.len() > LARGEST {
+    let refuse = |why: String| cannot_read(&path.display().to_string(), &why);
+    let (file, metadata) = open(path).map_err(refuse)?;
+    if metadata.len() > LARGEST {
         return Err(refuse(too_large()));
     }
     let mut bytes = Vec::new();
@@ -66,13 +64,32 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
     if bytes.len() as u64 > LARGEST {
         return Err(too_large());
     }
-    let text = match bytes.as_slice() {
-        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => return Err(format!("it is UTF-32 text; {SAVE}")),
-        [0xff, 0xfe, units @ ..] => utf_16(units, u16::from_le_bytes)?,
-        [0xfe, 0xff, units @ ..] => utf_16(units, u16::from_be_bytes)?,
-        _ => utf_8(bytes)?,
-    };
-    Ok(clean(text))
+    whole(Decoder::new(std::io::Cursor::new(bytes))?)
+}
+
+/// Opens anything but a directory.
+pub(crate) fn open(path: &Path) -> Result<(File, Metadata), String> {
+    let file = File::open(path).map_err(|cause| cause.to_string())?;
+    let metadata = file.metadata().map_err(|cause| cause.to_string())?;
+    if metadata.is_dir() { Err("it is a directory".to_owned()) } else { Ok((file, metadata)) }
+}
+
+/// Returns all the text of a decoder, up to the limit.
+pub(crate) fn whole(mut decoder: Decoder<'_>) -> Result<String, String> {
+    let mut text = String::new();
+    loop {
+        let has_more = decoder.fill(&mut text)?;
+        if text.len() as u64 > LARGEST {
+            return Err(too_large());
+        }
+        if !has_more {
+            return Ok(text);
+        }
+    }
+}
+
+pub(crate) fn cannot_read(name: &str, why: &str) -> FileError {
+    FileError::new(format!("error: cannot read {name}: {why}"))
 }
 
 /// Returns text that was decoded elsewhere, such as by a browser, without a byte-order mark and with lines that end in
@@ -82,7 +99,7 @@ pub fn clean(text: String) -> String {
         Some(rest) => rest.to_owned(),
         None => text,
     };
-    if text.contains('\r') { text.replace("\r\n", "\n").replace('\r', "\n") } else { text }
+    if text.contains('\r') { with_line_feeds(&text) } else { text }
 }
 
 /// Returns the error message for a file above the limit.
@@ -121,41 +138,6 @@ impl Kind {
         }
     }
 }
-
-fn utf_8(bytes: Vec<u8>) -> Result<String, String> {
-    // Latin letters in UTF-16 have a zero byte each, and no text has one in UTF-8.
-    if let Some(at) = bytes.iter().position(|&byte| byte == 0) {
-        let line = line_at(&bytes[..at]);
-        return Err(format!(
-            "line {line} has a NUL character: it is binary, or UTF-16 without a byte-order mark; {SAVE}"
-        ));
-    }
-    String::from_utf8(bytes).map_err(|error| {
-        let at = error.utf8_error().valid_up_to();
-        let (byte, line) = (error.as_bytes()[at], line_at(&error.as_bytes()[..at]));
-        format!("it is not UTF-8 text: line {line} has the byte 0x{byte:02X}; {SAVE}")
-    })
-}
-
-fn utf_16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, String> {
-    let (pairs, rest) = bytes.as_chunks();
-    let mut text = String::with_capacity(bytes.len());
-    for decoded in char::decode_utf16(pairs.iter().map(|pair| unit(*pair))) {
-        match decoded {
-            Ok(c) => text.push(c),
-            Err(_) => return Err(format!("it is invalid UTF-16 text at line {}; {SAVE}", line_at(text.as_bytes()))),
-        }
-    }
-    if rest.is_empty() { Ok(text) } else { Err("it is UTF-16 text whose last character is incomplete".into()) }
-}
-
-/// The number of the line that follows these bytes.
-fn line_at(before: &[u8]) -> usize {
-    before.split(|&byte| byte == b'\n').count()
-}
-
-/// What to do with a file in another encoding.
-const SAVE: &str = "save it as UTF-8";
 
 #[cfg(test)]
 mod tests;
