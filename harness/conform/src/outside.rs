@@ -3,22 +3,29 @@
 //! The program need not implement our interfaces, and its trace may have a format of its own.
 
 mod event;
+mod general;
+mod line;
 mod order;
 mod search;
 mod shown;
 mod shrink;
+mod stream;
 #[cfg(test)]
 mod tests;
 
-pub use event::{Event, Header, Placed, VERSION, header, in_words, ordered, read_events};
+pub use event::{Event, Header, Placed, VERSION, header, header_of, in_words, ordered, read_events};
+pub use general::GeneralFormat;
+pub use line::{Format, Line, json_object, parse_line};
 pub use order::in_causal_order;
-pub use proofmark_input::excerpt::FileError;
-pub use search::{follow, value};
+pub use proofmark_input::Input;
+pub use proofmark_input::excerpt::{FileError, Wrong};
+pub use proofmark_input::names::is_misspelling;
+pub use search::{follow, follow_inputs, value};
 pub use shrink::shrink;
+pub use stream::{Causality, Events, Ordered, Skipped, Stream};
 
 use crate::beside::{Beside, BesideVerdict};
 use crate::outcome::Conformance;
-use proofmark_input::excerpt::{Wrong, describe, offset, place_of};
 use serde::de::DeserializeOwned;
 
 /// A file of a trace.
@@ -31,7 +38,7 @@ pub struct Source<'a> {
 }
 
 /// The place of a line in a trace: the index of its file, and its number there, from 1.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Place {
     /// Index of the file.
     pub file: usize,
@@ -49,12 +56,14 @@ pub struct Followed {
     pub missing: Vec<String>,
     /// The latest events beside the model, for the explorer.
     pub beside: Option<Beside>,
+    /// The lines that are not events, if there are any.
+    pub skipped: Option<Skipped>,
 }
 
 impl Followed {
     /// Returns the result for a trace that does not have these variables.
     pub const fn new(found: Conformance, missing: Vec<String>) -> Self {
-        Self { found, missing, beside: None }
+        Self { found, missing, beside: None, skipped: None }
     }
 
     /// Returns the last events before the one that is not explained, in words. Empty if all are explained.
@@ -72,6 +81,11 @@ impl Place {
     pub fn of(&self, sources: &[Source<'_>]) -> String {
         format!("{}:{}", sources[self.file].name, self.line)
     }
+
+    /// Returns the place as text: the name of the input and the number of the line.
+    pub fn in_inputs(&self, inputs: &[Input<'_>]) -> String {
+        format!("{}:{}", inputs[self.file].name(), self.line)
+    }
 }
 
 /// Checks traces that have a format of their own.
@@ -84,9 +98,42 @@ pub trait Traces: Send + Sync {
     /// # Errors
     /// If a file is no trace of a known format, or a line is damaged.
     fn judge(&self, sources: &[Source<'_>]) -> Result<Followed, FileError>;
+
+    /// Returns whether the inputs are such a trace. The default passes the text of the first one to
+    /// [`recognises`](Self::recognises), so it is limited to 64 MiB.
+    ///
+    /// # Errors
+    /// If an input cannot be read.
+    fn recognises_inputs(&self, inputs: &[Input<'_>]) -> Result<bool, FileError> {
+        Ok(self.recognises(&inputs.first().map(Input::read).transpose()?.unwrap_or_default()))
+    }
+
+    /// Checks a trace of any size. The default passes the texts to [`judge`](Self::judge), so it is limited to 64 MiB
+    /// for each input. Override it with a [`Stream`].
+    ///
+    /// # Errors
+    /// If an input cannot be read or is no trace of a known format, or a line is damaged.
+    fn judge_inputs(&self, inputs: &[Input<'_>]) -> Result<Followed, FileError> {
+        Source::with_texts(inputs, |sources| self.judge(sources))?
+    }
 }
 
-impl Source<'_> {
+impl<'a> Source<'a> {
+    /// Returns texts in memory as inputs.
+    pub fn inputs(sources: &[Self]) -> Vec<Input<'a>> {
+        sources.iter().map(|source| Input::text(source.name, source.text)).collect()
+    }
+
+    /// Reads inputs into memory, and calls `work` with their texts.
+    ///
+    /// # Errors
+    /// If one cannot be read or has more than 64 MiB.
+    pub fn with_texts<T>(inputs: &[Input<'_>], work: impl FnOnce(&[Source<'_>]) -> T) -> Result<T, FileError> {
+        let texts: Vec<_> = inputs.iter().map(Input::read).collect::<Result<_, _>>()?;
+        let sources = inputs.iter().zip(&texts).map(|(input, text)| Source { name: input.name(), text });
+        Ok(work(&sources.collect::<Vec<_>>()))
+    }
+
     /// Reads the lines of a file of JSON lines, each with its number. Blank lines are skipped, and so are those for
     /// which `is_event` is false.
     ///
@@ -95,17 +142,7 @@ impl Source<'_> {
     pub fn read<T: DeserializeOwned>(&self, is_event: impl Fn(&str) -> bool) -> Result<Vec<(usize, T)>, FileError> {
         let mut events = Vec::new();
         for (at, line) in self.text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty() && is_event(line)) {
-            let mut parser = serde_json::Deserializer::from_str(line);
-            let event = serde_path_to_error::deserialize(&mut parser).map_err(|error| {
-                let field = match error.path().to_string() {
-                    path if path == "." => String::new(),
-                    path => format!("field `{path}`: "),
-                };
-                let (within, start) = (place_of(error.inner(), line), offset(self.text, line).start);
-                let place = start + within.start..start + within.end;
-                let label = format!("{field}{}", describe(error.inner()));
-                Wrong::new("this line of the trace cannot be read", label, place).show(self.name, self.text)
-            })?;
+            let event = parse_line(line).map_err(|wrong| wrong.show_from(self.name, at + 1, line))?;
             events.push((at + 1, event));
         }
         Ok(events)

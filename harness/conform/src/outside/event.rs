@@ -1,7 +1,6 @@
 //! The trace format that any program can write.
 
-use super::{FileError, Place, Source, in_causal_order};
-use proofmark_input::excerpt::{Wrong, offset};
+use super::{FileError, Format, GeneralFormat, Input, Line, Place, Source, Stream, in_causal_order};
 use proofmark_vocabulary::Value;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,40 +51,42 @@ impl Header {
 /// An event with its place in the files.
 pub type Placed = (Place, Event);
 
-fn is_header(line: &str) -> bool {
-    line.trim_start().starts_with("{\"trace\"")
-}
-
 /// Reads the events of all files, in their order there.
 ///
 /// # Errors
 /// If a line cannot be read, the version is another one, or there are no events.
 pub fn read_events(sources: &[Source<'_>]) -> Result<Vec<Placed>, FileError> {
-    let mut events: Vec<Placed> = Vec::new();
-    for (file, source) in sources.iter().enumerate() {
-        for (line, Header { trace, .. }) in source.read(is_header)? {
-            if trace != VERSION {
-                let text = source.text.lines().nth(line - 1).unwrap_or_default();
-                let label =
-                    format!("field `trace`: this is version {VERSION}; use `conform --trace` for versions 1 and 2");
-                let wrong = Wrong::new("unsupported version of the trace format", label, offset(source.text, text));
-                return Err(wrong.show(source.name, source.text));
-            }
-        }
-        let lines = source.read(|line| !is_header(line))?;
-        events.extend(lines.into_iter().map(|(line, event)| (Place { file, line }, event)));
-    }
-    if events.is_empty() {
-        return Err(FileError::new("the trace has no events".to_owned()));
-    }
+    let mut events = Vec::new();
+    Stream::scan(GeneralFormat::default(), &Source::inputs(sources), |place, event| {
+        events.push((place, event));
+        Ok(())
+    })?;
     Ok(events)
 }
 
-/// Returns the first line of a trace, if it has the version of the format.
+/// Returns the header of a trace, if it has one of this version before its first event.
 pub fn header(text: &str) -> Option<Header> {
-    let first = text.lines().find(|line| !line.trim().is_empty())?;
-    serde_json::from_str(first).ok().filter(|header: &Header| header.trace == VERSION)
+    header_of(&Input::text("", text)).ok().flatten()
 }
+
+/// Returns the header of a trace, if it has one of this version before its first event.
+///
+/// # Errors
+/// If the input cannot be read.
+pub fn header_of(input: &Input<'_>) -> Result<Option<Header>, FileError> {
+    let (format, mut lines) = (GeneralFormat::default(), input.lines()?);
+    while let Some((number, line)) = lines.next_line()? {
+        match format.read(line) {
+            Ok(Line::Header) => return Ok(serde_json::from_str(line).ok()),
+            Ok(Line::Other) if number < LAST_HEADER_LINE => {}
+            _ => break,
+        }
+    }
+    Ok(None)
+}
+
+/// The last line that can be the header. In another format no line is an event, and the search would read everything.
+const LAST_HEADER_LINE: usize = 10_000;
 
 /// Puts events in an order in which messages are sent before they are received.
 pub fn ordered(events: Vec<Placed>) -> Vec<Placed> {

@@ -1,7 +1,8 @@
 //! The order of events that several nodes have recorded.
 
+use foldhash::quality::FixedState;
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
-use std::hash::Hash;
+use std::hash::{BuildHasher, Hash};
 
 /// Puts events in an order in which each message is sent before it is received. The events of a node keep their order.
 /// Clocks play no part.
@@ -15,47 +16,160 @@ pub fn in_causal_order<E, M: Hash + Eq>(
     received: impl Fn(&E) -> Option<M>,
 ) -> Vec<E> {
     let nodes = events.iter().map(|event| node(event) + 1).max().unwrap_or(0);
-    let mut queues: Vec<VecDeque<(usize, E)>> = (0..nodes).map(|_| VecDeque::new()).collect();
-    for (place, event) in events.into_iter().enumerate() {
-        queues[node(&event)].push_back((place, event));
+    let mut merge = Merge::new(nodes, usize::MAX);
+    for (rank, event) in events.into_iter().enumerate() {
+        let (sent, received) = (sent(&event).iter().map(fingerprint).collect(), received(&event));
+        let received = received.as_ref().map(fingerprint);
+        merge.push(node(&event), Queued { rank, sent, received, bytes: 0, event });
     }
-    // The nodes whose next event can be taken, and those that wait for a message, by the place of that event.
-    let heads = queues.iter().enumerate().filter_map(|(at, queue)| Some((queue.front()?.0, at)));
-    let (mut ready, mut blocked): (BTreeSet<_>, BTreeSet<(usize, usize)>) = (heads.collect(), BTreeSet::new());
-    let (mut known, mut waiting) = (HashSet::new(), HashMap::<M, Vec<(usize, usize)>>::new());
-    let mut ordered = Vec::new();
-    loop {
-        let (next, forced) = match ready.pop_first() {
-            Some(next) => (next, false),
-            None => match blocked.pop_first() {
-                Some(next) => (next, true),
-                None => return ordered,
-            },
-        };
-        let queue = &mut queues[next.1];
-        let Some((_, event)) = queue.front() else { continue };
-        if !forced
-            && let Some(message) = received(event)
-            && !known.contains(&message)
+    std::iter::from_fn(|| {
+        let (_, node) = merge.first_ready().or_else(|| merge.first_blocked())?;
+        Some(merge.pop(node)?.event)
+    })
+    .collect()
+}
+
+/// A hash that stands for a message. With 128 bits, different messages of one trace do not collide in practice.
+pub(super) type Fingerprint = u128;
+
+pub(super) fn fingerprint(message: &impl Hash) -> Fingerprint {
+    let [high, low] = [0x9e37_79b9_7f4a_7c15, 0xc2b2_ae3d_27d4_eb4f]
+        .map(|seed| Fingerprint::from(FixedState::with_seed(seed).hash_one((seed, message))));
+    high << 64 | low
+}
+
+/// An event that waits for its turn.
+pub(super) struct Queued<R, E> {
+    /// Of the events that can be next, the one with the lowest rank is.
+    pub(super) rank: R,
+    pub(super) sent: Vec<Fingerprint>,
+    pub(super) received: Option<Fingerprint>,
+    /// Length of its line.
+    pub(super) bytes: usize,
+    pub(super) event: E,
+}
+
+/// A queue of events for each node. The first event of a queue is *blocked* until the message that it receives is sent,
+/// and otherwise *ready*.
+pub(super) struct Merge<R, E> {
+    queues: Vec<VecDeque<Queued<R, E>>>,
+    /// The nodes whose first event is ready or blocked, by its rank.
+    ready: BTreeSet<(R, usize)>,
+    blocked: BTreeSet<(R, usize)>,
+    /// The blocked nodes, by the message that they wait for.
+    waiting: HashMap<Fingerprint, Vec<(R, usize)>, FixedState>,
+    /// The messages that were sent. When `recent` has `remembered` of them, it replaces `older`.
+    recent: HashSet<Fingerprint, FixedState>,
+    older: HashSet<Fingerprint, FixedState>,
+    remembered: usize,
+    has_forgotten: bool,
+    /// Bytes of the events behind the first of each queue.
+    backlog: usize,
+}
+
+impl<R: Copy + Ord, E> Merge<R, E> {
+    /// Returns empty queues. At least the last `remembered` different messages are known to be sent.
+    pub(super) fn new(nodes: usize, remembered: usize) -> Self {
+        Self {
+            queues: (0..nodes).map(|_| VecDeque::new()).collect(),
+            ready: BTreeSet::new(),
+            blocked: BTreeSet::new(),
+            waiting: HashMap::default(),
+            recent: HashSet::default(),
+            older: HashSet::default(),
+            remembered,
+            has_forgotten: false,
+            backlog: 0,
+        }
+    }
+
+    pub(super) fn queue(&self, node: usize) -> &VecDeque<Queued<R, E>> {
+        &self.queues[node]
+    }
+
+    pub(super) fn first_ready(&self) -> Option<(R, usize)> {
+        self.ready.first().copied()
+    }
+
+    pub(super) fn first_blocked(&self) -> Option<(R, usize)> {
+        self.blocked.first().copied()
+    }
+
+    pub(super) fn backlog(&self) -> usize {
+        self.backlog
+    }
+
+    /// Returns whether an event may be blocked although its message was sent.
+    pub(super) fn has_forgotten(&self) -> bool {
+        self.has_forgotten
+    }
+
+    pub(super) fn is_awaited(&self, message: Fingerprint) -> bool {
+        self.waiting.contains_key(&message)
+    }
+
+    fn is_sent(&self, message: Fingerprint) -> bool {
+        self.recent.contains(&message) || self.older.contains(&message)
+    }
+
+    /// Appends an event to the queue of its node.
+    pub(super) fn push(&mut self, node: usize, event: Queued<R, E>) {
+        self.backlog += event.bytes;
+        self.queues[node].push_back(event);
+        if self.queues[node].len() == 1 {
+            self.schedule(node);
+        }
+    }
+
+    /// Takes the first event of a node, even if it is blocked.
+    pub(super) fn pop(&mut self, node: usize) -> Option<Queued<R, E>> {
+        let first = self.queues[node].pop_front()?;
+        let key = (first.rank, node);
+        if !self.ready.remove(&key)
+            && let Some(message) = first.received
         {
-            waiting.entry(message).or_default().push(next);
-            blocked.insert(next);
-            continue;
+            self.blocked.remove(&key);
+            let mut others = self.waiting.remove(&message).unwrap_or_default();
+            others.retain(|other| *other != key);
+            self.waiting.extend((!others.is_empty()).then_some((message, others)));
         }
-        let Some((_, event)) = queue.pop_front() else { continue };
-        if let Some(&(place, _)) = queue.front() {
-            ready.insert((place, next.1));
+        first.sent.iter().for_each(|&message| self.send(message));
+        self.schedule(node);
+        Some(first)
+    }
+
+    /// Notes that a message was sent, which unblocks its receivers.
+    pub(super) fn send(&mut self, message: Fingerprint) {
+        for key in self.waiting.remove(&message).into_iter().flatten() {
+            self.blocked.remove(&key);
+            self.ready.insert(key);
         }
-        for message in sent(&event) {
-            for waits in waiting.remove(&message).into_iter().flatten() {
-                // One that was taken by force no longer waits.
-                if blocked.remove(&waits) {
-                    ready.insert(waits);
-                }
-            }
-            known.insert(message);
+        if self.recent.len() == self.remembered {
+            self.has_forgotten |= !self.older.is_empty();
+            std::mem::swap(&mut self.recent, &mut self.older);
+            self.recent.clear();
         }
-        ordered.push(event);
+        self.recent.insert(message);
+    }
+
+    /// Drops all events of a node but the first, and returns their number.
+    pub(super) fn drop_backlog(&mut self, node: usize) -> usize {
+        let dropped = self.queues[node].split_off(1);
+        self.queues[node].shrink_to_fit();
+        self.backlog -= dropped.iter().map(|event| event.bytes).sum::<usize>();
+        dropped.len()
+    }
+
+    /// Marks the event that has become the first of a node as ready or blocked.
+    fn schedule(&mut self, node: usize) {
+        let Some(&Queued { rank, received, bytes, .. }) = self.queues[node].front() else { return };
+        self.backlog -= bytes;
+        if let Some(message) = received.filter(|&message| !self.is_sent(message)) {
+            self.waiting.entry(message).or_default().push((rank, node));
+            self.blocked.insert((rank, node));
+        } else {
+            self.ready.insert((rank, node));
+        }
     }
 }
 

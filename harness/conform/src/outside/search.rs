@@ -7,9 +7,9 @@
 //! The first pass keeps the states that the fewest unrecorded steps lead to. If they do not explain the whole trace, the
 //! second pass keeps all.
 
-use super::event::{Event, Placed, ordered, read_events};
+use super::event::Event;
 use super::shown::{MOST_SHOWN, beside};
-use super::{FileError, Followed, Source};
+use super::{Causality, Events, FileError, Followed, GeneralFormat, Input, Ordered, Place, Source, Stream};
 use crate::links::Link;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use crate::trace::{Allowed, Difference};
@@ -27,30 +27,42 @@ use std::time::Instant;
 /// # Errors
 /// If a file is no such trace, or names an action or a variable that the model does not have.
 pub fn follow(name: &str, model: &AnyModel, sources: &[Source<'_>], states: usize) -> Result<Followed, FileError> {
+    follow_inputs(name, model, &Source::inputs(sources), states)
+}
+
+/// Decides like [`follow`], for inputs of any size.
+///
+/// # Errors
+/// If an input is no such trace, or names an action or a variable that the model does not have.
+pub fn follow_inputs(name: &str, model: &AnyModel, inputs: &[Input<'_>], states: usize) -> Result<Followed, FileError> {
     let started = Instant::now();
     let initial = model.init_states();
-    let mut events = read_events(sources)?;
-    check_names(name, model, &initial, &mut events, sources)?;
-    let events = ordered(events);
-    let recorded: BTreeSet<_> =
-        events.iter().filter_map(|(_, event)| Some(kind_of(event.action.as_deref()?).to_owned())).collect();
+    let (variables, kinds) = (variables(model, &initial), model.action_kinds());
+    let (mut recorded, mut known) = (BTreeSet::new(), BTreeSet::new());
+    let format = GeneralFormat::new(kinds.iter().copied(), variables.iter().map(String::as_str));
+    let stream = Stream::scan(format, inputs, |_, event| {
+        check_names(name, &variables, kinds, &event).map_err(|error| error.to_string())?;
+        recorded.extend(event.action.as_deref().map(|action| kind_of(action).to_owned()));
+        known.extend(event.state.keys().map(|path| variable(path).to_owned()));
+        Ok(())
+    })?;
     let mut search = Search::new(model, &recorded, states);
-    let mut end = search.pass(&events, &initial, false);
+    let mut end = search.pass(stream.events(), &initial, false)?;
     if end.is_some() {
         search = Search::new(model, &recorded, states);
-        end = search.pass(&events, &initial, true);
+        end = search.pass(stream.events(), &initial, true)?;
     }
-    let mut found = Conformance::begun(name, Link::L2, 1, events.len() as u64);
-    if let Some((at, nearest)) = &end {
+    let mut found = Conformance::begun(name, Link::L2, 1, stream.count() as u64);
+    if let Some(End { at, place, event, nearest, limit }) = &end {
+        search.is_cut |= limit.is_some();
         found.verdict = if search.is_cut { ConformVerdict::Incomplete } else { ConformVerdict::Diverged };
-        let (place, event) = &events[*at];
-        let why = if search.is_cut {
-            format!("no explanation among {states} states; there may be one among more")
-        } else {
-            nearest.why()
+        let why = match limit {
+            Some(limit) => limit.clone(),
+            None if search.is_cut => format!("no explanation among {states} states; there may be one among more"),
+            None => nearest.why(),
         };
         found.divergence = Some(FoundDivergence {
-            at: place.of(sources),
+            at: place.in_inputs(inputs),
             property: "every event is explained".to_owned(),
             evidence: event.action.clone().unwrap_or_else(|| "state".to_owned()),
             event: Some(event.to_string()),
@@ -61,43 +73,26 @@ pub fn follow(name: &str, model: &AnyModel, sources: &[Source<'_>], states: usiz
     }
     found.witnessed = std::mem::take(&mut search.witnessed);
     found.seconds = started.elapsed().as_secs_f64();
-    let known: BTreeSet<_> =
-        events.iter().flat_map(|(_, event)| event.state.keys().map(|path| variable(path))).collect();
-    let missing = variables(model, &initial).into_iter().filter(|variable| !known.contains(variable.as_str()));
-    let mut followed = Followed::new(found, missing.collect());
-    followed.beside = Some(beside(&search, &events, &initial, end));
+    let missing = variables.iter().filter(|variable| !known.contains(*variable));
+    let mut followed = Followed::new(found, missing.cloned().collect());
+    followed.beside = Some(beside(&search, stream.nodes(), &initial, end));
+    followed.skipped = stream.skipped();
     Ok(followed)
 }
 
-/// Refuses variables and actions that the model does not have. Actions get the model's spelling.
-fn check_names(
-    name: &str,
-    model: &AnyModel,
-    initial: &[AnyState],
-    events: &mut [Placed],
-    sources: &[Source<'_>],
-) -> Result<(), FileError> {
-    let (known, kinds) = (variables(model, initial), model.action_kinds());
-    for (place, event) in events {
-        let refuse = |error: InputError| FileError::new(format!("{}: {error}", place.of(sources)));
-        if let Some(path) = event.state.keys().find(|path| !known.iter().any(|known| known == variable(path))) {
-            let known = known.iter().map(String::as_str);
-            return Err(refuse(InputError::unknown(&format!("variable of {name}"), variable(path), known)));
-        }
-        if let Some(path) = event.state.keys().find(|path| !closes_its_brackets(path)) {
-            return Err(refuse(InputError::new(format!(
-                "invalid variable `{path}`: write it like `clients[1].holds`"
-            ))));
-        }
-        if let Some(action) = event.action.as_mut().filter(|_| !kinds.is_empty()) {
-            let Some(kind) = kinds.iter().find(|kind| kind.eq_ignore_ascii_case(action)) else {
-                let kinds = kinds.iter().copied();
-                return Err(refuse(InputError::unknown(&format!("action of {name}"), action, kinds)));
-            };
-            (*kind).clone_into(action);
-        }
+/// Refuses variables and actions that the model does not have.
+fn check_names(name: &str, known: &[String], kinds: &[&str], event: &Event) -> Result<(), InputError> {
+    if let Some(path) = event.state.keys().find(|path| !known.iter().any(|known| known == variable(path))) {
+        let known = known.iter().map(String::as_str);
+        return Err(InputError::unknown(&format!("variable of {name}"), variable(path), known));
     }
-    Ok(())
+    if let Some(path) = event.state.keys().find(|path| !closes_its_brackets(path)) {
+        return Err(InputError::new(format!("invalid variable `{path}`: write it like `clients[1].holds`")));
+    }
+    match event.action.as_deref().filter(|action| !kinds.is_empty() && !kinds.contains(action)) {
+        Some(action) => Err(InputError::unknown(&format!("action of {name}"), action, kinds.iter().copied())),
+        None => Ok(()),
+    }
 }
 
 /// Returns the names of the variables of a model.
@@ -117,7 +112,7 @@ pub fn value(model: &AnyModel, state: &AnyState) -> Value {
 }
 
 /// Returns the variable that a path begins with.
-fn variable(path: &str) -> &str {
+pub(super) fn variable(path: &str) -> &str {
     path.split(['.', '[']).next().unwrap_or(path)
 }
 
@@ -173,6 +168,19 @@ pub(super) struct Search<'a> {
     witnessed: BTreeMap<&'static str, u64>,
     /// The states that are possible after each of the latest events.
     pub(super) latest: VecDeque<Vec<Possible>>,
+    /// The latest events.
+    pub(super) events: VecDeque<Event>,
+}
+
+/// The first event that is not explained.
+pub(super) struct End {
+    /// Number of events before it.
+    at: usize,
+    place: Place,
+    pub(super) event: Event,
+    pub(super) nearest: Nearest,
+    /// The limit of ordering that leaves it undecided.
+    pub(super) limit: Option<String>,
 }
 
 /// A state that is possible after an event.
@@ -203,25 +211,37 @@ pub(super) struct Nearest {
 
 impl<'a> Search<'a> {
     fn new(model: &'a AnyModel, recorded: &'a BTreeSet<String>, left: usize) -> Self {
-        Self { model, recorded, left, is_cut: false, witnessed: BTreeMap::new(), latest: VecDeque::new() }
+        let (latest, events) = (VecDeque::new(), VecDeque::new());
+        Self { model, recorded, left, is_cut: false, witnessed: BTreeMap::new(), latest, events }
     }
 
     /// Explains the events up to the first that has no explanation, and returns that one.
-    fn pass(&mut self, events: &[Placed], initial: &[AnyState], keeps_all: bool) -> Option<(usize, Nearest)> {
-        for (at, (_, event)) in events.iter().enumerate() {
+    fn pass(
+        &mut self,
+        mut events: Events<'_, GeneralFormat>,
+        initial: &[AnyState],
+        keeps_all: bool,
+    ) -> Result<Option<End>, FileError> {
+        for at in 0.. {
+            let Some(Ordered { place, event, causality }) = events.next().transpose()? else { break };
+            if let Causality::Unknown(limit) = causality {
+                return Ok(Some(End { at, place, event, nearest: Nearest::default(), limit: Some(limit) }));
+            }
             let before: Vec<AnyState> = match self.latest.back() {
                 Some(possible) => possible.iter().map(|possible| possible.state.clone()).collect(),
                 None => initial.to_vec(),
             };
-            match self.explain(&before, event, keeps_all) {
+            match self.explain(&before, &event, keeps_all) {
                 Ok(possible) => self.latest.push_back(possible),
-                Err(nearest) => return Some((at, nearest)),
+                Err(nearest) => return Ok(Some(End { at, place, event, nearest, limit: events.doubt() })),
             }
+            self.events.push_back(event);
             if self.latest.len() > MOST_SHOWN {
                 self.latest.pop_front();
+                self.events.pop_front();
             }
         }
-        None
+        Ok(None)
     }
 
     /// Returns the states that are possible after an event.

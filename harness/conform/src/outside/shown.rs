@@ -1,35 +1,34 @@
 //! A trace beside the model, as the explorer shows it.
 
-use super::event::{Event, Placed, in_words};
-use super::search::{Nearest, Possible, Search, value};
+use super::event::{Event, in_words};
+use super::search::{End, Possible, Search, value};
 use crate::beside::{Beside, BesideEvent, BesideInstance, BesideVerdict};
 use proofmark_check::AnyState;
 use proofmark_vocabulary::{Describe, Scene, Value};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Number of events that are shown.
 pub(super) const MOST_SHOWN: usize = 400;
 
 /// Returns the latest events, each beside a step of the model.
-pub(super) fn beside(
+pub(super) fn beside<'a>(
     search: &Search<'_>,
-    events: &[Placed],
+    nodes: impl Iterator<Item = &'a Value>,
     initial: &[AnyState],
-    end: Option<(usize, Nearest)>,
+    end: Option<End>,
 ) -> Beside {
-    let nodes: BTreeSet<_> = events.iter().map(|(_, event)| event.node.clone()).collect();
+    let nodes: Vec<_> = nodes.cloned().collect();
     let mut scenes = Scenes { numbers: nodes.iter().cloned().zip(0..).collect(), sent: Vec::new() };
-    let explained = end.as_ref().map_or(events.len(), |(at, _)| *at);
     let mut shown = Vec::new();
-    for ((_, event), (actions, model)) in events[explained - search.latest.len()..].iter().zip(behaviour(search)) {
+    for (event, (actions, model)) in search.events.iter().zip(behaviour(search)) {
         let code = event.state.clone();
         let of_model = BesideInstance { instance: 0, code, actions, model: Some(model), allowed: Vec::new() };
         shown.push(BesideEvent { event: event.to_string(), scene: scenes.of(event), instances: vec![of_model] });
     }
     let verdict = match end {
         None => BesideVerdict::Explained,
-        Some((at, nearest)) => {
-            let ((_, event), why, last) = (&events[at], nearest.why(), shown.len());
+        Some(End { event, nearest, limit, .. }) => {
+            let (event, why, last) = (&event, limit.unwrap_or_else(|| nearest.why()), shown.len());
             let (code, allowed) = (event.state.clone(), nearest.allowed.into_iter().collect());
             let of_model = BesideInstance { instance: 0, code, actions: Vec::new(), model: None, allowed };
             shown.push(BesideEvent { event: event.to_string(), scene: scenes.of(event), instances: vec![of_model] });

@@ -7,24 +7,21 @@ use crate::disk::Disk;
 use crate::follower::{Follower, Unexplained};
 use crate::message::{Kind, Message};
 use crate::names::Names;
-use crate::variables::{Variables, Vote, known};
+use crate::shown::MOST;
+use crate::variables::{KNOWN, Variables, Vote};
+use digests::Digests;
 use proofmark_conform::outside::{
-    Event, FileError, Followed, Place, Source, header, in_causal_order, in_words, read_events,
+    Causality, Event, FileError, Followed, GeneralFormat, Input, Ordered, Stream, in_words,
 };
 use proofmark_model_raft_rules::{Action, Role, Server, State};
-use proofmark_vocabulary::{BitSet, Scene, Value};
-use std::collections::{BTreeSet, HashMap};
+use proofmark_vocabulary::Scene;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
+use survey::Survey;
 
+mod digests;
 mod stored;
-
-/// An event with its place. Its messages are numbers, the same one for equal messages.
-struct Recorded<'a> {
-    place: Place,
-    event: &'a Event,
-    received: Option<usize>,
-    sent: Vec<usize>,
-}
+mod survey;
 
 /// An event whose contents were read.
 struct Read {
@@ -48,79 +45,45 @@ enum Step {
     Store,
 }
 
-/// Returns whether a text has events of this format.
-pub(crate) fn recognises(text: &str) -> bool {
-    let first = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
-    header(text).is_some() || serde_json::from_str::<Event>(first).is_ok()
-}
+/// The names of the steps.
+const STEPS: [(&str, Step); 4] =
+    [("Start", Step::Start), ("Write", Step::Write), ("Sync", Step::Sync), ("Store", Step::Store)];
 
 /// Checks a trace.
-pub(crate) fn judge(sources: &[Source<'_>]) -> Result<Followed, FileError> {
-    let events = read_events(sources)?;
-    // Few nodes are different, and to collect the set would sort all.
-    let mut nodes = BTreeSet::new();
-    nodes.extend(events.iter().map(|(_, event)| &event.node));
-    let voters = events
-        .iter()
-        .flat_map(|(_, event)| [event.state.get("voters"), event.state.get("latest_voters")].into_iter().flatten());
-    nodes.extend(voters.flat_map(members));
-    // A server may have joined and recorded nothing yet.
-    let sent = events.iter().flat_map(|(_, event)| &event.sent);
-    nodes.extend(sent.filter_map(|sent| if let Value::Record(fields) = sent { fields.get("to") } else { None }));
-    let names = Names::of(nodes, events.iter().map(|(_, event)| event));
-    if names.len() > BitSet::<1>::CAPACITY {
-        let most = BitSet::<1>::CAPACITY;
-        return Err(FileError::new(format!("the trace has {} servers; the limit is {most}", names.len())));
-    }
-    let (recorded, messages) = with_numbers(&events);
-    let recorded = in_causal_order(
-        recorded,
-        |recorded| names.number(&recorded.event.node).unwrap_or_default(),
-        |recorded| recorded.sent.clone(),
-        |recorded| recorded.received,
-    );
-    let mut read = Vec::with_capacity(recorded.len());
-    for recorded in recorded {
-        let contents = Read::of(recorded.event, &names);
-        let contents = contents.map_err(|why| FileError::new(format!("{}: {why}", recorded.place.of(sources))))?;
-        read.push((recorded, contents));
-    }
-    let syncs = read.iter().filter(|(_, read)| read.kind == Some(Step::Sync)).map(|(_, read)| read.node).collect();
-    // Such a program does not tell which voters it acts by: they are always the latest.
-    let at_once = read.iter().any(|(_, Read { kind, variables, .. })| {
-        *kind == Some(Step::Start) && variables.voters.is_none() && variables.latest_voters.is_some()
-    });
-    let mut run = Run::new(names, messages, at_once, &syncs);
-    let end = read.iter().enumerate().find_map(|(before, (recorded, read))| match run.take(recorded, read) {
-        Ok(()) => {
-            run.follower.explained(before, read.node);
-            None
+pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<Followed, FileError> {
+    let mut survey = Survey::new();
+    let format = GeneralFormat::new(STEPS.map(|(name, _)| name), KNOWN);
+    let stream = Stream::scan(format, inputs, |_, event| survey.add(&event))?;
+    let names = survey.names()?;
+    let syncs = survey.syncing.iter().filter_map(|node| names.number(node)).collect();
+    let mut run = Run::new(names.clone(), survey.at_once, &syncs);
+    // The events that can be shown, and the number of those before them.
+    let (mut latest, mut dropped, mut end) = (VecDeque::new(), 0, None);
+    for (before, ordered) in stream.events().enumerate() {
+        let Ordered { place, event, causality, .. } = ordered?;
+        let read = Read::of(&event, &names);
+        let read = read.map_err(|why| FileError::new(format!("{}: {why}", place.in_inputs(inputs))))?;
+        // The rest is still read, since a damaged event anywhere is an error and may be the cause.
+        if end.is_some() {
+            continue;
         }
-        Err(why) => Some((recorded.place.of(sources), before, why)),
-    });
-    let missing = known().filter(|variable| !events.iter().any(|(_, event)| event.state.contains_key(*variable)));
-    let missing = missing.map(ToOwned::to_owned).collect();
+        match run.take(&read, causality) {
+            Ok(()) => run.follower.explained(before, read.node),
+            Err(why) => end = Some((place.in_inputs(inputs), before, why)),
+        }
+        if latest.len() > MOST {
+            latest.pop_front();
+            dropped += 1;
+        }
+        latest.push_back((event, read));
+    }
     let show = |at: usize| {
-        let (Recorded { event, .. }, read) = &read[at];
+        let (event, read) = &latest[at - dropped];
         (event.to_string(), scene(event, read), event.state.clone())
     };
-    Ok(run.follower.finish(read.len(), end, missing, show))
-}
-
-/// Returns the events with the numbers of their messages, and how many different messages there are.
-fn with_numbers(events: &[(Place, Event)]) -> (Vec<Recorded<'_>>, usize) {
-    let mut numbers = HashMap::new();
-    let mut number = |message| {
-        let next = numbers.len();
-        *numbers.entry(message).or_insert(next)
-    };
-    let recorded = events.iter().map(|(place, event)| Recorded {
-        place: *place,
-        event,
-        received: event.received.as_ref().map(&mut number),
-        sent: event.sent.iter().map(&mut number).collect(),
-    });
-    (recorded.collect(), numbers.len())
+    let mut followed = run.follower.finish(stream.count(), end, survey.missing(), show);
+    followed.skipped = stream.skipped();
+    Ok(followed)
 }
 
 /// Returns an event as a diagram shows it.
@@ -133,31 +96,22 @@ fn scene(event: &Event, read: &Read) -> Scene {
     }
 }
 
-/// Returns the names in a list of voters, which is a list of two lists if the configuration is joint.
-fn members(voters: &Value) -> Vec<&Value> {
-    match voters {
-        Value::List(names) => names.iter().flat_map(members).collect(),
-        name => vec![name],
+impl Step {
+    /// Returns the step that an event names.
+    fn of(event: &Event) -> Result<Option<Self>, String> {
+        let Some(action) = &event.action else { return Ok(None) };
+        let step = STEPS.iter().find(|(name, _)| name == action).map(|&(_, step)| Some(step));
+        step.ok_or_else(|| {
+            format!("field `action`: `{action}` is unknown; use `Start`, `Write`, `Sync` or `Store`, or leave it out")
+        })
     }
 }
 
 impl Read {
     fn of(event: &Event, names: &Names) -> Result<Self, String> {
-        let kind = match event.action.as_deref() {
-            None => None,
-            Some(name) if name.eq_ignore_ascii_case("start") => Some(Step::Start),
-            Some(name) if name.eq_ignore_ascii_case("write") => Some(Step::Write),
-            Some(name) if name.eq_ignore_ascii_case("sync") => Some(Step::Sync),
-            Some(name) if name.eq_ignore_ascii_case("store") => Some(Step::Store),
-            Some(other) => {
-                return Err(format!(
-                    "field `action`: `{other}` is unknown; use `Start`, `Write`, `Sync` or `Store`, or leave it out"
-                ));
-            }
-        };
         Ok(Self {
             node: names.number(&event.node).ok_or("the node is unknown")?,
-            kind,
+            kind: Step::of(event)?,
             received: event.received.as_ref().map(|message| Message::read(message, names)).transpose()?,
             variables: Variables::read(&event.state, names)?,
             sent: event.sent.iter().map(|message| Message::read(message, names)).collect::<Result<_, _>>()?,
@@ -169,10 +123,7 @@ impl Read {
 struct Run {
     follower: Follower,
     nodes: Vec<Node>,
-    /// Whether each message was sent.
-    sent: Vec<bool>,
-    /// Digests of the state machine after each entry, and the server that had it first.
-    digests: HashMap<u64, (Value, usize)>,
+    digests: Digests,
 }
 
 /// Facts about a server that the model has no variables for.
@@ -188,7 +139,7 @@ struct Node {
 }
 
 impl Run {
-    fn new(names: Names, messages: usize, at_once: bool, syncs: &BTreeSet<usize>) -> Self {
+    fn new(names: Names, at_once: bool, syncs: &BTreeSet<usize>) -> Self {
         let nodes = (0..names.len()).map(|i| Node {
             has_started: false,
             has_stored: false,
@@ -196,17 +147,16 @@ impl Run {
             sent: 0,
             disk: Disk::new(syncs.contains(&i)),
         });
-        Self {
-            nodes: nodes.collect(),
-            follower: Follower::new(names, at_once),
-            sent: vec![false; messages],
-            digests: HashMap::new(),
-        }
+        Self { nodes: nodes.collect(), follower: Follower::new(names, at_once), digests: Digests::default() }
     }
 
-    fn take(&mut self, recorded: &Recorded<'_>, read: &Read) -> Result<(), Unexplained> {
+    fn take(&mut self, read: &Read, causality: Causality) -> Result<(), Unexplained> {
+        let is_sent = match causality {
+            Causality::Holds => true,
+            Causality::NeverSent => false,
+            Causality::Unknown(limit) => return Err(Unexplained::undecided(limit)),
+        };
         let i = read.node;
-        recorded.sent.iter().for_each(|&message| self.sent[message] = true);
         self.nodes[i].disk.note_match(self.follower.state(), i);
         match read.kind {
             Some(Step::Start) => self.start(i, &read.variables)?,
@@ -223,8 +173,8 @@ impl Run {
             }
             None => {}
         }
-        if let (Some(message), Some(received)) = (recorded.received, &read.received) {
-            if !self.sent[message] {
+        if let Some(received) = &read.received {
+            if !is_sent {
                 return Err(Unexplained::new("message-sent", "no event sends this message"));
             }
             if received.to != i {
@@ -572,7 +522,7 @@ impl Run {
             return Err(Unexplained::new("applied-committed", why));
         }
         let Some(digest) = &shown.digest else { return Ok(()) };
-        let (first, other) = self.digests.entry(applied).or_insert_with(|| (digest.clone(), i));
+        let (first, other) = self.digests.first(applied, digest, i)?;
         if first == digest {
             return Ok(());
         }

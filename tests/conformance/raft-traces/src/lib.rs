@@ -16,7 +16,7 @@ mod names;
 mod shown;
 mod variables;
 
-use proofmark_conform::outside::{FileError, Followed, Source, Traces};
+use proofmark_conform::outside::{FileError, Followed, Format, GeneralFormat, Input, Line, Source, Traces};
 
 /// Traces of Raft implementations.
 #[derive(Clone, Copy, Debug)]
@@ -24,11 +24,44 @@ pub struct RaftTraces;
 
 impl Traces for RaftTraces {
     fn recognises(&self, text: &str) -> bool {
-        etcd::recognises(text) || events::recognises(text)
+        self.recognises_inputs(&[Input::text("", text)]).unwrap_or(false)
     }
 
     fn judge(&self, sources: &[Source<'_>]) -> Result<Followed, FileError> {
-        let is_of_etcd = sources.first().is_some_and(|source| etcd::recognises(source.text));
-        if is_of_etcd { etcd::judge(sources) } else { events::judge(sources) }
+        self.judge_inputs(&Source::inputs(sources))
     }
+
+    fn recognises_inputs(&self, inputs: &[Input<'_>]) -> Result<bool, FileError> {
+        Ok(writer_of(inputs)?.is_some())
+    }
+
+    fn judge_inputs(&self, inputs: &[Input<'_>]) -> Result<Followed, FileError> {
+        match writer_of(inputs)? {
+            Some(Writer::Etcd) => Source::with_texts(inputs, etcd::judge)?,
+            Some(Writer::Any) | None => events::judge(inputs),
+        }
+    }
+}
+
+/// The program that has written a trace.
+enum Writer {
+    Etcd,
+    Any,
+}
+
+/// Determines the format by the first line that is an event in one of them.
+fn writer_of(inputs: &[Input<'_>]) -> Result<Option<Writer>, FileError> {
+    let general = GeneralFormat::default();
+    for input in inputs {
+        let mut lines = input.lines()?;
+        while let Some((_, line)) = lines.next_line()? {
+            if etcd::recognises(line) {
+                return Ok(Some(Writer::Etcd));
+            }
+            if matches!(general.read(line), Ok(Line::Event(_))) {
+                return Ok(Some(Writer::Any));
+            }
+        }
+    }
+    Ok(None)
 }

@@ -22,26 +22,9 @@ impl Names {
         Self { nodes: nodes.into_iter().collect(), pairs: Vec::new() }
     }
 
-    /// Returns the names in a trace. The nodes are ordered.
-    pub(crate) fn of<'a>(nodes: BTreeSet<&Value>, events: impl Iterator<Item = &'a Event>) -> Self {
-        let pairs = events.flat_map(|event| {
-            let messages = event.sent.iter().chain(&event.received);
-            let fields = messages.filter_map(|message| match message {
-                Value::Record(fields) => Some(fields),
-                _ => None,
-            });
-            let lists = fields.chain([&event.state]).flatten().filter(|(_, value)| matches!(value, Value::List(_)));
-            let terms = lists.filter(|(name, _)| TERMS.contains(&name.as_str())).map(|(_, value)| value);
-            let log = match event.state.get("log") {
-                Some(Value::List(runs)) => runs.as_slice(),
-                _ => &[],
-            };
-            terms.chain(log.iter().filter_map(first)).filter(|term| matches!(term, Value::List(_)))
-        });
-        // Few pairs are different, and to collect the set would sort all.
-        let mut ordered = BTreeSet::new();
-        ordered.extend(pairs);
-        Self { nodes: nodes.into_iter().cloned().collect(), pairs: ordered.into_iter().cloned().collect() }
+    /// Returns the names in a trace: its nodes, and its terms that are pairs.
+    pub(crate) fn of(nodes: BTreeSet<Value>, pairs: BTreeSet<Value>) -> Self {
+        Self { nodes: nodes.into_iter().collect(), pairs: pairs.into_iter().collect() }
     }
 
     /// Returns the number of nodes.
@@ -97,6 +80,22 @@ impl Names {
     pub(crate) fn variables(&self, server: &Server) -> Value {
         variables(server, |term| self.term(term))
     }
+}
+
+/// Returns the terms in an event that are pairs.
+pub(crate) fn term_pairs(event: &Event) -> impl Iterator<Item = &Value> {
+    let messages = event.sent.iter().chain(&event.received);
+    let fields = messages.filter_map(|message| match message {
+        Value::Record(fields) => Some(fields),
+        _ => None,
+    });
+    let lists = fields.chain([&event.state]).flatten().filter(|(_, value)| matches!(value, Value::List(_)));
+    let terms = lists.filter(|(name, _)| TERMS.contains(&name.as_str())).map(|(_, value)| value);
+    let log = match event.state.get("log") {
+        Some(Value::List(runs)) => runs.as_slice(),
+        _ => &[],
+    };
+    terms.chain(log.iter().filter_map(first)).filter(|term| matches!(term, Value::List(_)))
 }
 
 /// Returns the first value of a list.

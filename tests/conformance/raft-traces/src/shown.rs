@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 /// Number of events that are shown.
-const MOST: usize = 400;
+pub(crate) const MOST: usize = 400;
 
 /// The latest events that were explained.
 #[derive(Default)]

@@ -35,7 +35,8 @@ pub(crate) struct Variables {
     pub(crate) write: Option<u64>,
 }
 
-const KNOWN: [&str; 13] = [
+/// The names that the `state` of an event can have.
+pub(crate) const KNOWN: [&str; 13] = [
     "role",
     "current_term",
     "voted_for",
