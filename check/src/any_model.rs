@@ -178,6 +178,10 @@ impl Describe for AnyModel {
     fn hash_omits(&self) -> Option<&'static str> {
         self.0.hash_omits()
     }
+
+    fn synonyms(&self) -> &'static [(&'static str, &'static str)] {
+        self.0.synonyms()
+    }
 }
 
 /// The methods of [`Describe`], for any type of states and actions.
@@ -205,6 +209,7 @@ trait ErasedModel: Any + Send + Sync {
     fn may_end(&self, state: &AnyState) -> bool;
     fn canonical(&self, state: &AnyState) -> Option<AnyState>;
     fn hash_omits(&self) -> Option<&'static str>;
+    fn synonyms(&self) -> &'static [(&'static str, &'static str)];
 }
 
 impl<D: Describe> ErasedModel for D {
@@ -301,6 +306,10 @@ impl<D: Describe> ErasedModel for D {
 
     fn hash_omits(&self) -> Option<&'static str> {
         Describe::hash_omits(self)
+    }
+
+    fn synonyms(&self) -> &'static [(&'static str, &'static str)] {
+        Describe::synonyms(self)
     }
 }
 

@@ -132,6 +132,12 @@ pub trait Describe: Checkable {
     fn hash_omits(&self) -> Option<&'static str> {
         None
     }
+
+    /// Other names for this model's actions, variables and values in TLA+ traces. Each pair has the name in a trace and
+    /// the name in the model. A name in a trace may stand for several values.
+    fn synonyms(&self) -> &'static [(&'static str, &'static str)] {
+        &[]
+    }
 }
 
 /// A plain Stateright model, checked as it is: its states and actions are shown by their `Debug` text, its

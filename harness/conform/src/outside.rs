@@ -3,6 +3,7 @@
 //! The program need not implement our interfaces, and its trace may have a format of its own.
 
 mod event;
+mod follow;
 mod general;
 mod line;
 mod order;
@@ -12,15 +13,17 @@ mod shrink;
 mod stream;
 #[cfg(test)]
 mod tests;
+mod tla;
 
 pub use event::{Event, Header, Placed, VERSION, header, header_of, in_words, ordered, read_events};
+pub use follow::{follow, follow_inputs};
 pub use general::GeneralFormat;
 pub use line::{Format, Line, json_object, parse_line};
 pub use order::in_causal_order;
 pub use proofmark_input::Input;
 pub use proofmark_input::excerpt::{FileError, Wrong};
 pub use proofmark_input::names::is_misspelling;
-pub use search::{follow, follow_inputs, value};
+pub use search::value;
 pub use shrink::shrink;
 pub use stream::{Causality, Events, Ordered, Skipped, Stream};
 

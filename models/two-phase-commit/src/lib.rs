@@ -533,6 +533,11 @@ impl Describe for TwoPhase {
         ]
     }
 
+    /// Later editions of `TwoPhase` have one state for a coordinator that has decided.
+    fn synonyms(&self) -> &'static [(&'static str, &'static str)] {
+        &[("done", "committed"), ("done", "aborted")]
+    }
+
     /// Sorts the participants by all that differs between them: their phase, and whether they voted, acknowledged the
     /// commit, had their vote counted, and are down. So all states of an orbit have the same representative.
     fn canonical(&self, s: &State) -> Option<State> {

@@ -4,8 +4,8 @@
 //! without any sign of an event is skipped. `docs/TRACES.md` lists the rules.
 
 use super::event::{Event, Header, VERSION};
+use super::follow::variable;
 use super::line::{Format, Line, json_object, parse_line, wrong_field};
-use super::search::variable;
 use proofmark_input::excerpt::Wrong;
 use proofmark_input::names::is_misspelling;
 use proofmark_vocabulary::Value;

@@ -1,6 +1,6 @@
 //! Traces of a small model.
 
-use super::search::at;
+use super::follow::at;
 use super::{FileError, Followed, Source, follow, shrink};
 use crate::outcome::ConformVerdict;
 use proofmark_check::AnyModel;

@@ -1,0 +1,128 @@
+//! The questions that the search asks about the events of a trace, whatever their format.
+
+use crate::outside::Event;
+use crate::trace::Difference;
+use proofmark_check::state_text::structured;
+use proofmark_check::{AnyAction, AnyModel, AnyState};
+use proofmark_vocabulary::{Describe, Value};
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
+use std::fmt::Display;
+
+/// The facts that a trace has recorded about one step.
+pub(in crate::outside) trait Observation: Display {
+    /// Returns the step as an event of the general format.
+    fn event(&self) -> &Event;
+
+    /// Returns where a step of the model differs from the recorded one.
+    ///
+    /// # Errors
+    /// If the two cannot be compared, with the reason.
+    fn differences(&self, before: &Valued<'_>, after: &Valued<'_>) -> Result<Vec<Difference>, String>;
+
+    /// Returns the name of the step's action, if it is recorded.
+    fn action(&self) -> Option<&str> {
+        self.event().action.as_deref()
+    }
+
+    /// Returns whether the step may leave the model's state as it is, without an action.
+    fn may_stutter(&self) -> bool {
+        self.action().is_none()
+    }
+
+    /// Returns whether the step may be an action of this name. If the model has kinds, the answer depends only on the
+    /// kind.
+    fn may_have_name_of(&self, model: &AnyModel, action: &AnyAction) -> bool {
+        self.action().is_none_or(|name| match model.action_kinds().get(model.action_kind(action)) {
+            Some(kind) => *kind == name,
+            None => begins_with_name(&model.action_in_words(action), name),
+        })
+    }
+
+    /// Returns whether the step may be this action.
+    fn may_be(&self, model: &AnyModel, action: &AnyAction) -> bool {
+        self.may_have_name_of(model, action)
+    }
+}
+
+/// A state with its variables, which are computed when they are first needed.
+pub(in crate::outside) struct Valued<'a> {
+    model: &'a AnyModel,
+    state: AnyState,
+    value: OnceCell<Value>,
+}
+
+impl<'a> Valued<'a> {
+    pub(super) const fn new(model: &'a AnyModel, state: AnyState) -> Self {
+        Self { model, state, value: OnceCell::new() }
+    }
+
+    pub(super) const fn state(&self) -> &AnyState {
+        &self.state
+    }
+
+    pub(super) fn into_state(self) -> AnyState {
+        self.state
+    }
+
+    pub(in crate::outside) fn value(&self) -> &Value {
+        self.value.get_or_init(|| value(self.model, &self.state))
+    }
+}
+
+/// Returns a state as a value. A plain model has only its `Debug` text.
+pub fn value(model: &AnyModel, state: &AnyState) -> Value {
+    match model.value(state) {
+        Value::Text(text) => structured(&text),
+        value => value,
+    }
+}
+
+/// The actions that may happen without an event.
+pub(in crate::outside) enum Hidden {
+    /// Each step has an event.
+    None,
+    /// The kinds of action for which this list is true.
+    Kinds(Vec<bool>),
+    /// The actions of a plain model that have none of these names.
+    AllBut(BTreeSet<String>),
+}
+
+impl Hidden {
+    /// Returns the actions that a trace with these names never records.
+    pub(in crate::outside) fn all_but(model: &AnyModel, recorded: BTreeSet<String>) -> Self {
+        match model.action_kinds() {
+            [] => Self::AllBut(recorded),
+            kinds => Self::Kinds(kinds.iter().map(|kind| !recorded.contains(*kind)).collect()),
+        }
+    }
+
+    pub(super) fn is_possible(&self) -> bool {
+        match self {
+            Self::None => false,
+            Self::Kinds(kinds) => kinds.contains(&true),
+            Self::AllBut(_) => true,
+        }
+    }
+
+    pub(super) fn contains(&self, model: &AnyModel, action: &AnyAction) -> bool {
+        match self {
+            Self::None => false,
+            Self::Kinds(kinds) => kinds.get(model.action_kind(action)).is_none_or(|is_hidden| *is_hidden),
+            Self::AllBut(recorded) => {
+                let text = model.action_in_words(action);
+                !recorded.iter().any(|name| begins_with_name(&text, name))
+            }
+        }
+    }
+}
+
+fn begins_with_name(text: &str, name: &str) -> bool {
+    text.strip_prefix(name).is_some_and(|rest| !rest.starts_with(|next: char| next.is_alphanumeric() || next == '_'))
+}
+
+/// Returns the name of an action without its arguments, if it has the form `Complete(0, 2)`.
+pub(in crate::outside) fn kind_of(action: &str) -> &str {
+    let end = action.find(|next: char| !next.is_alphanumeric() && next != '_').unwrap_or(action.len());
+    if action[end..].starts_with(['(', '{']) || action[end..].starts_with(" {") { &action[..end] } else { action }
+}

@@ -1,0 +1,308 @@
+//! A depth-first search for a behaviour that has the events of a trace, in a window of the latest events.
+//!
+//! Each event has a layer: the states that the model may be in before it. The search keeps to the first explanation of
+//! each event, and leaves the others open. Only if an event has no explanation does it take hidden steps, or go back to
+//! an earlier layer. It never visits a state twice in one layer.
+
+use super::nearest::Nearest;
+use super::observation::{Hidden, Observation, Valued};
+use super::symmetry::{self, DeadStates};
+use proofmark_check::distinct::Distinct;
+use proofmark_check::{AnyAction, AnyModel, AnyState};
+use proofmark_vocabulary::{Describe, Model};
+use std::collections::{BTreeMap, VecDeque};
+
+/// Number of events that the search can go back.
+const WINDOW: usize = 1_000;
+/// Number of tasks after which an event without an explanation makes the search go back, although later layers are
+/// still open. Hidden steps may never end.
+const PATIENCE: usize = 256;
+/// Number of tasks for one event after which the search first uses symmetry.
+const FIRST_SYMMETRY: usize = 4_096;
+/// Ratio of the states that a search by symmetry may visit to the tasks that have failed before it. The next one comes
+/// after as many times more tasks.
+const SYMMETRY_RATIO: usize = 16;
+
+/// The search for one trace.
+pub(in crate::outside) struct Search<'a> {
+    model: &'a AnyModel,
+    hidden: &'a Hidden,
+    /// Whether a layer is searched completely before it leaves the window.
+    is_exhaustive: bool,
+    /// Number of states that may be visited for the events of one window.
+    limit: usize,
+    /// Number of states that may still be visited.
+    left: usize,
+    /// Number of tasks since the latest event was read.
+    effort: usize,
+    /// Whether a layer had open tasks when it left the window.
+    has_dropped_tasks: bool,
+    /// The layers of the events in the window, and one for the states after the last of them.
+    layers: VecDeque<Layer>,
+    events: VecDeque<Box<dyn Observation>>,
+    nearest: Nearest,
+    witnessed: BTreeMap<&'static str, u64>,
+}
+
+/// The reason why a search stopped at an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::outside) enum Stop {
+    /// No behaviour of the model has the events up to this one.
+    NoBehaviour,
+    /// No behaviour continues the explanations that were chosen for the events before the window.
+    WindowExhausted,
+    /// The search reached its limit of states.
+    Limit,
+}
+
+/// An explained event, with the actions that explain it and the state after it.
+pub(in crate::outside) type Explained<'a> = (&'a dyn Observation, Vec<&'a AnyAction>, &'a AnyState);
+
+/// The states that are possible before an event.
+struct Layer {
+    states: Distinct<AnyState>,
+    origins: Vec<Origin>,
+    /// The tasks that are still to do. Those with fewer hidden steps come first.
+    open: VecDeque<(usize, Task)>,
+    dead: DeadStates,
+}
+
+/// The step that first led to a state.
+enum Origin {
+    Initial,
+    /// The previous event, from a state of its layer. A stuttering step has no action.
+    Event(usize, Option<AnyAction>),
+    /// A hidden step from a state of the same layer.
+    Hidden(usize, AnyAction),
+}
+
+/// The steps to try from a state.
+#[derive(Clone, Copy)]
+enum Task {
+    Event,
+    HiddenSteps,
+}
+
+impl<'a> Search<'a> {
+    pub(super) fn new(model: &'a AnyModel, hidden: &'a Hidden, limit: usize, is_exhaustive: bool) -> Self {
+        let mut first = Layer::new();
+        for state in model.init_states() {
+            let added = first.add(model, state, Origin::Initial);
+            first.open.extend(added);
+        }
+        Self {
+            model,
+            hidden,
+            is_exhaustive,
+            limit,
+            left: limit,
+            effort: 0,
+            has_dropped_tasks: false,
+            layers: VecDeque::from([first]),
+            events: VecDeque::new(),
+            nearest: Nearest::default(),
+            witnessed: BTreeMap::new(),
+        }
+    }
+
+    /// Finds a behaviour that has the earlier events and this one. No event may follow one that has none.
+    pub(super) fn advance(&mut self, event: Box<dyn Observation>) -> Result<(), Stop> {
+        self.add_layer(event);
+        if self.events.len() > WINDOW {
+            self.drop_oldest_layer()?;
+        }
+        let last = self.events.len();
+        let mut entered = None;
+        while self.layers[last].origins.is_empty() {
+            let Some(at) = entered.filter(|at| self.is_open(*at)).or_else(|| self.layer_to_resume()) else {
+                return Err(if self.has_dropped_tasks { Stop::WindowExhausted } else { Stop::NoBehaviour });
+            };
+            entered = self.do_next_task(at)?.then_some(at + 1);
+        }
+        if let Origin::Event(_, Some(action)) = &self.layers[last].origins[0] {
+            let kind = self.model.action_kinds().get(self.model.action_kind(action));
+            *self.witnessed.entry(kind.copied().unwrap_or("steps")).or_default() += 1;
+        }
+        Ok(())
+    }
+
+    /// Returns a behaviour with the explained events of the window.
+    pub(in crate::outside) fn behaviour(&self) -> Vec<Explained<'_>> {
+        let explained = self.layers.iter().rposition(|layer| !layer.origins.is_empty()).unwrap_or(0);
+        let (mut steps, mut index) = (Vec::new(), 0);
+        for at in (0..explained).rev() {
+            let (before, after) = (&self.layers[at], &self.layers[at + 1]);
+            let Origin::Event(from, action) = &after.origins[index] else { break };
+            let (mut actions, state): (Vec<_>, _) = (action.iter().collect(), &after.states.all()[index]);
+            index = *from;
+            while let Origin::Hidden(from, action) = &before.origins[index] {
+                actions.push(action);
+                index = *from;
+            }
+            actions.reverse();
+            steps.push((&*self.events[at], actions, state));
+        }
+        steps.reverse();
+        steps
+    }
+
+    /// Ends the search at an event, without looking for an explanation.
+    pub(super) fn give_up_at(&mut self, event: Box<dyn Observation>) -> Stop {
+        self.add_layer(event);
+        Stop::Limit
+    }
+
+    pub(in crate::outside) const fn model(&self) -> &AnyModel {
+        self.model
+    }
+
+    pub(in crate::outside) fn latest_event(&self) -> Option<&dyn Observation> {
+        self.events.back().map(|event| &**event)
+    }
+
+    /// Returns the steps that came nearest to explaining the latest event.
+    pub(in crate::outside) const fn nearest(&self) -> &Nearest {
+        &self.nearest
+    }
+
+    /// Returns whether there are explanations that the search has not tried.
+    pub(super) fn has_reached_limit(&self) -> bool {
+        self.has_dropped_tasks || self.left == 0
+    }
+
+    /// Returns the number of events that each kind of action has explained.
+    pub(super) fn witnessed(&self) -> BTreeMap<&'static str, u64> {
+        self.witnessed.clone()
+    }
+
+    fn add_layer(&mut self, event: Box<dyn Observation>) {
+        (self.effort, self.nearest) = (0, Nearest::default());
+        self.left = self.limit.min(self.left.saturating_add(self.limit.div_ceil(WINDOW)));
+        self.events.push_back(event);
+        self.layers.push_back(Layer::new());
+    }
+
+    fn is_open(&self, at: usize) -> bool {
+        !self.layers[at].open.is_empty()
+    }
+
+    fn drop_oldest_layer(&mut self) -> Result<(), Stop> {
+        while self.is_exhaustive && self.is_open(0) {
+            self.do_next_task(0)?;
+        }
+        self.has_dropped_tasks |= self.is_open(0);
+        self.layers.pop_front();
+        self.events.pop_front();
+        Ok(())
+    }
+
+    /// Chooses an open layer. At first that is the latest one. Later the `n`th from the end gets about `1 / n²` of the
+    /// tasks, so that no layer starves the earlier ones.
+    fn layer_to_resume(&self) -> Option<usize> {
+        let turn = self.effort.saturating_sub(PATIENCE) as u32;
+        // Reversed bits spread the turns evenly over all numbers.
+        let rank = u32::MAX / (!turn.reverse_bits()).max(1);
+        (0..self.events.len()).rev().filter(|at| self.is_open(*at)).take(rank as usize).last()
+    }
+
+    /// Does the first open task of a layer. Returns whether that added a state to the next layer.
+    fn do_next_task(&mut self, at: usize) -> Result<bool, Stop> {
+        self.effort += 1;
+        if self.effort >= FIRST_SYMMETRY && self.effort == SYMMETRY_RATIO.pow(self.effort.ilog(SYMMETRY_RATIO)) {
+            self.close_dead_states();
+        }
+        match self.layers[at].open.pop_front() {
+            Some((from, Task::Event)) => {
+                self.left = self.left.checked_sub(1).ok_or(Stop::Limit)?;
+                if self.hidden.is_possible() {
+                    self.layers[at].open.push_back((from, Task::HiddenSteps));
+                }
+                Ok(self.try_event(at, from))
+            }
+            Some((from, Task::HiddenSteps)) => {
+                self.take_hidden_steps(at, from);
+                Ok(false)
+            }
+            None => Ok(false),
+        }
+    }
+
+    /// Adds the states to which the layer's event can lead from one of its states. Returns whether any was new.
+    fn try_event(&mut self, at: usize, from: usize) -> bool {
+        let (model, event) = (self.model, &self.events[at]);
+        let before = Valued::new(model, self.layers[at].states.all()[from].clone());
+        let mut nearest = (at + 1 == self.events.len()).then_some(&mut self.nearest);
+        let mut actions = Vec::new();
+        model.actions(before.state(), &mut actions);
+        let actions = actions.into_iter().filter(|action| event.may_be(model, action)).map(Some);
+        let (next, mut added) = (&mut self.layers[at + 1], Vec::new());
+        for action in event.may_stutter().then_some(None).into_iter().chain(actions) {
+            let after = match &action {
+                Some(action) => model.next_state(before.state(), action.clone()),
+                None => Some(before.state().clone()),
+            };
+            let Some(after) = after.map(|after| Valued::new(model, after)) else {
+                if let (Some(nearest), Some(action), Some(_)) = (&mut nearest, &action, event.action()) {
+                    nearest.note_disabled(model, before.state(), action);
+                }
+                continue;
+            };
+            match (event.differences(&before, &after), &mut nearest) {
+                (Ok(differences), _) if differences.is_empty() => {
+                    added.extend(next.add(model, after.into_state(), Origin::Event(from, action)));
+                }
+                (mismatch, Some(nearest)) => nearest.note_mismatch(model, action.as_ref(), &after, mismatch),
+                (_, None) => {}
+            }
+        }
+        for task in added.iter().rev() {
+            next.open.push_front(*task);
+        }
+        !added.is_empty()
+    }
+
+    fn take_hidden_steps(&mut self, at: usize, from: usize) {
+        let (model, layer) = (self.model, &mut self.layers[at]);
+        let state = layer.states.all()[from].clone();
+        let mut actions = Vec::new();
+        model.actions(&state, &mut actions);
+        for action in actions.into_iter().filter(|action| self.hidden.contains(model, action)) {
+            if let Some(next) = model.next_state(&state, action.clone()) {
+                let added = layer.add(model, next, Origin::Hidden(from, action));
+                layer.open.extend(added);
+            }
+        }
+    }
+
+    /// Removes the tasks of states from which, as the model's symmetry shows, the latest event cannot be reached.
+    fn close_dead_states(&mut self) {
+        // A small search would spend its limit before it came near the latest event.
+        let skipped = self.events.len().saturating_sub(self.effort / SYMMETRY_RATIO);
+        let layers = self.layers.iter().zip(&self.events).skip(skipped).map(|(layer, event)| {
+            let open = layer.open.iter().map(|(index, _)| &layer.states.all()[*index]);
+            (open, &**event)
+        });
+        let limit = self.limit.min(self.effort.saturating_mul(SYMMETRY_RATIO));
+        let dead = symmetry::dead_states(self.model, self.hidden, layers, limit);
+        for (layer, mut dead) in self.layers.iter_mut().skip(skipped).zip(dead) {
+            layer.open.retain(|(index, _)| !dead.contains(self.model, &layer.states.all()[*index]));
+            layer.dead = dead;
+        }
+    }
+}
+
+impl Layer {
+    fn new() -> Self {
+        Self { states: Distinct::of([]), origins: Vec::new(), open: VecDeque::new(), dead: DeadStates::none() }
+    }
+
+    /// Adds a state, and returns its first task. Returns `None` if the state is known or dead.
+    fn add(&mut self, model: &AnyModel, state: AnyState, origin: Origin) -> Option<(usize, Task)> {
+        let index = self.origins.len();
+        if self.dead.contains(model, &state) || self.states.insert(state) as usize != index {
+            return None;
+        }
+        self.origins.push(origin);
+        Some((index, Task::Event))
+    }
+}

@@ -1,0 +1,241 @@
+//! Checks traces in the format of the TLA+ trace validation tools: Cirstea, Kuppe, Loillier and Merz, *Validating Traces
+//! of Distributed Programs Against TLA+ Specifications* (2024).
+//!
+//! Each line is exactly one step, so no action is hidden. It may name the action, give its arguments, and list updates
+//! of variables. A variable with updates must have the value that they give; any other may change freely.
+
+mod format;
+mod matching;
+#[cfg(test)]
+mod tests;
+mod update;
+
+pub(super) use format::recognises;
+
+use super::search::{Attempt, Hidden, Observation, Step, Steps, Valued, initial_value, kind_of};
+use super::{Event, FileError, Followed, Input, Ordered, Place, Skipped, Stream};
+use crate::trace::Difference;
+use format::{STUTTERING, TlaFormat, TlaLine};
+use matching::{Matcher, Numbering, number_in_name};
+use proofmark_check::state_text::structured;
+use proofmark_check::{AnyAction, AnyModel};
+use proofmark_vocabulary::{Describe, Value};
+use std::collections::BTreeSet;
+use std::fmt;
+use std::rc::Rc;
+
+/// Number of events of a file that can be sorted by their clocks, which is done in memory.
+const MOST_UNSORTED: usize = 200_000;
+
+/// Decides whether a trace is a behaviour of a model.
+pub(super) fn follow(name: &str, model: &AnyModel, inputs: &[Input<'_>], states: usize) -> Result<Followed, FileError> {
+    let trace = Trace::scan(name, model, inputs)?;
+    let initial = Rc::new(initial_value(model));
+    let attempt = |numbering| {
+        let matcher = Matcher { numbering, synonyms: model.synonyms() };
+        Attempt::run(model, &Hidden::None, states, &|| trace.steps(matcher, &initial))
+    };
+    let mut best = attempt(Numbering::default())?;
+    for numbering in trace.other_numberings() {
+        if !best.has_succeeded() {
+            best = best.or(attempt(numbering)?);
+        }
+    }
+    let events = trace.files.iter().map(|file| file.stream.count()).sum();
+    let mut followed = best.into_result(name, inputs, events, &[format::NODE.into()], &trace.variables);
+    let skipped = trace.files.iter().filter_map(|file| file.stream.skipped());
+    followed.skipped = skipped.reduce(|all, more| Skipped { lines: all.lines + more.lines, ..all });
+    Ok(followed)
+}
+
+/// A trace whose lines were validated.
+#[derive(Default)]
+struct Trace<'a> {
+    files: Vec<File<'a>>,
+    /// Whether any line has no clock. The lines then keep the order of the files.
+    lacks_clock: bool,
+    /// The variables that have updates.
+    variables: BTreeSet<String>,
+    /// The smallest number in a name such as `rm-1`, and the smallest index in a path.
+    least_name: Option<i64>,
+    least_index: Option<i64>,
+}
+
+struct File<'a> {
+    index: usize,
+    stream: Stream<'a, TlaFormat>,
+    is_sorted: bool,
+}
+
+type Lines<'a> = Box<dyn Iterator<Item = Result<(Place, TlaLine), FileError>> + 'a>;
+
+impl<'a> Trace<'a> {
+    fn scan(name: &str, model: &AnyModel, inputs: &'a [Input<'a>]) -> Result<Self, FileError> {
+        let mut trace = Self::default();
+        for (index, input) in inputs.iter().enumerate() {
+            // A process may have logged nothing.
+            if input.lines()?.next_line()?.is_none() {
+                continue;
+            }
+            let (mut clock, mut is_sorted) = (None, true);
+            let stream = Stream::scan(TlaFormat::new(name, model), std::slice::from_ref(input), |_, line| {
+                is_sorted &= std::mem::replace(&mut clock, line.clock) <= line.clock;
+                trace.note(&line);
+                Ok(())
+            })?;
+            trace.files.push(File { index, stream, is_sorted });
+        }
+        let is_too_large =
+            |file: &&File<'_>| !trace.lacks_clock && !file.is_sorted && file.stream.count() > MOST_UNSORTED;
+        if let Some(file) = trace.files.iter().find(is_too_large) {
+            return Err(FileError::new(format!(
+                "{} has more than {MOST_UNSORTED} events that are not in the order of their clocks; sort them, or pass \
+                 one file for each process",
+                inputs[file.index].name()
+            )));
+        }
+        Ok(trace)
+    }
+
+    fn note(&mut self, line: &TlaLine) {
+        self.lacks_clock |= line.clock.is_none();
+        line.arguments.iter().for_each(|value| self.note_names(value));
+        for (variable, updates) in &line.updates {
+            self.variables.insert(variable.clone());
+            for update in updates {
+                update.path.iter().chain(&update.args).for_each(|value| self.note_names(value));
+                let indexes =
+                    update.keys().filter_map(|key| if let Value::Integer(at) = key { Some(*at) } else { None });
+                self.least_index = indexes.chain(self.least_index).min();
+            }
+        }
+    }
+
+    fn note_names(&mut self, value: &Value) {
+        match value {
+            Value::Text(name) => self.least_name = number_in_name(name).into_iter().chain(self.least_name).min(),
+            Value::List(members) => members.iter().for_each(|member| self.note_names(member)),
+            Value::Record(fields) => fields.values().for_each(|field| self.note_names(field)),
+            _ => {}
+        }
+    }
+
+    /// Returns the numberings that begin with 1 where the trace never has a 0.
+    fn other_numberings(&self) -> impl Iterator<Item = Numbering> {
+        let firsts = |least: Option<i64>| 0..=least.unwrap_or(0).clamp(0, 1);
+        let indexes = firsts(self.least_index);
+        let with_name = move |first_name| indexes.clone().map(move |first_index| Numbering { first_name, first_index });
+        firsts(self.least_name).flat_map(with_name).skip(1)
+    }
+
+    /// Returns the lines of all files in the order of their clocks.
+    fn steps(&'a self, matcher: Matcher, initial: &Rc<Value>) -> Steps<'a> {
+        let clock = |line: &Result<(Place, TlaLine), _>| line.as_ref().ok()?.1.clock.filter(|_| !self.lacks_clock);
+        let lines = |file: &'a File<'a>| -> Lines<'a> {
+            let placed = |Ordered { place, event, .. }| (Place { file: file.index, ..place }, event);
+            let lines = file.stream.events().map(move |ordered| ordered.map(placed));
+            if file.is_sorted || self.lacks_clock {
+                return Box::new(lines);
+            }
+            let mut lines: Vec<_> = lines.collect();
+            lines.sort_by_key(clock);
+            Box::new(lines.into_iter())
+        };
+        let mut files: Vec<_> = self.files.iter().map(|file| lines(file).peekable()).collect();
+        let initial = Rc::clone(initial);
+        Box::new(std::iter::from_fn(move || {
+            let heads = files.iter_mut().enumerate().filter_map(|(at, lines)| Some((clock(lines.peek()?), at)));
+            let (_, earliest) = heads.min()?;
+            Some(files[earliest].next()?.map(|(place, line)| {
+                let event = Box::new(TlaStep { line, matcher, initial: Rc::clone(&initial) });
+                Step { place, event, doubt: None, is_last: false }
+            }))
+        }))
+    }
+}
+
+/// A line with what is needed to compare it with a step of the model.
+struct TlaStep {
+    line: TlaLine,
+    matcher: Matcher,
+    initial: Rc<Value>,
+}
+
+impl TlaStep {
+    /// Returns whether an action has the recorded arguments, which may be only the first of its own.
+    fn has_arguments_of(&self, action: &AnyAction) -> bool {
+        let (arguments, matcher) = (&self.line.arguments, &self.matcher);
+        if arguments.is_empty() {
+            return true;
+        }
+        match structured(&format!("{action:#?}")) {
+            Value::Variant(_, content) => {
+                let in_order =
+                    |parts: &[Value]| arguments.iter().zip(parts).all(|(one, part)| matcher.matches(one, part));
+                in_order(std::slice::from_ref(&content)) || matches!(&*content, Value::List(parts) if in_order(parts))
+            }
+            // Named fields have lost their order.
+            Value::Record(fields) => {
+                let is_field = |argument| fields.values().any(|field| matcher.matches(argument, field));
+                arguments.iter().take(fields.len()).all(is_field)
+            }
+            _ => true,
+        }
+    }
+}
+
+impl Observation for TlaStep {
+    fn event(&self) -> &Event {
+        &self.line.event
+    }
+
+    fn may_stutter(&self) -> bool {
+        self.action().is_none_or(|name| name == STUTTERING)
+    }
+
+    fn may_have_name_of(&self, model: &AnyModel, action: &AnyAction) -> bool {
+        self.action().is_none_or(|name| match model.action_kinds().get(model.action_kind(action)) {
+            Some(kind) => self.matcher.same_name(name, kind),
+            None => self.matcher.same_name(name, kind_of(&format!("{action:?}"))),
+        })
+    }
+
+    fn may_be(&self, model: &AnyModel, action: &AnyAction) -> bool {
+        self.may_have_name_of(model, action) && self.has_arguments_of(action)
+    }
+
+    fn differences(&self, before: &Valued<'_>, after: &Valued<'_>) -> Result<Vec<Difference>, String> {
+        fn field<'a>(state: &'a Value, name: &str) -> Option<&'a Value> {
+            if let Value::Record(fields) = state { fields.get(name) } else { None }
+        }
+        let mut differences = Vec::new();
+        for (name, updates) in &self.line.updates {
+            let (Some(old), Some(new)) = (field(before.value(), name), field(after.value(), name)) else {
+                return Err(format!("this state of the model has no variable `{name}`"));
+            };
+            let mut recorded = old.clone();
+            for update in updates {
+                update.apply(&self.matcher, &mut recorded, field(&self.initial, name)).ok_or_else(|| {
+                    format!("`{name}{update}` cannot be applied to {old}; check the model's constants and types")
+                })?;
+            }
+            if !self.matcher.matches(&recorded, new) {
+                differences.push(Difference::of_field(name, recorded, new.clone()));
+            }
+        }
+        Ok(differences)
+    }
+}
+
+/// Reads like `RMPrepare(rm-0), rm_state[rm-0] Update(prepared)`.
+impl fmt::Display for TlaStep {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.action().unwrap_or("a step"))?;
+        if !self.line.arguments.is_empty() {
+            let arguments: Vec<_> = self.line.arguments.iter().map(ToString::to_string).collect();
+            write!(f, "({})", arguments.join(", "))?;
+        }
+        let mut updates = self.line.updates.iter().flat_map(|(name, all)| all.iter().map(move |update| (name, update)));
+        updates.try_for_each(|(name, update)| write!(f, ", {name}{update}"))
+    }
+}
