@@ -46,6 +46,15 @@ fn the_transcripts_of_the_guide_to_large_state_spaces_are_real() {
     transcripts_are_real(&page("docs/how-to/large.md"));
 }
 
+#[test]
+fn the_transcripts_of_the_concepts_are_real() {
+    if ["consensus", "two-phase-commit"].into_iter().any(scope::includes) {
+        for path in ["docs/concepts/models.md", "docs/concepts/links.md", "docs/reference/conformance.md"] {
+            transcripts_are_real(&page(path));
+        }
+    }
+}
+
 fn page(path: &str) -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap()
 }

@@ -36,10 +36,10 @@ pub mod registry {
     pub use proofmark_registry::{Case, Claim, InputError, MutantRow, Registry, Row, Subject, SystemRow};
 }
 
-/// The README's example compiles.
+/// The tutorial's example compiles.
 #[cfg(doctest)]
-#[doc = include_str!("../../README.md")]
-struct Readme;
+#[doc = include_str!("../../docs/tutorials/check-model.md")]
+struct Tutorial;
 
 /// The guide's example compiles, and its test passes.
 #[cfg(doctest)]

@@ -43,5 +43,5 @@ const REAL_BUGS: [&str; 4] = [
 
 const NEXT: &str = "
 The full program also has leases, the lock service, sharding, failure detection and the store:
-  cargo run --release -- verify                 checks all models and code
+  cargo run --release -- verify                 checks all models, and the code linked to them
   cargo run --release -- explore raft --open    shows a model's states in a browser";
