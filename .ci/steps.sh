@@ -7,7 +7,7 @@ export CARGO_TARGET_DIR="$PWD/target"
 # The tools that the scripts install for themselves stay in target/.
 readonly tools="$PWD/target/tools"
 readonly page=harness/explore/page
-readonly deny_version=0.20.2
+readonly deny_version=0.20.2 mdbook_version=0.5.2 lychee_version=0.23.0
 PATH="$tools/bin:$PATH"
 
 # The program as the tests build it. `cargo build` would enable other features of dependencies, and compile it all
@@ -132,20 +132,58 @@ benches() {
     step "clippy of the benches" in_workspace benches clippy --workspace --all-targets -- -D warnings
 }
 
-# Uses cargo-deny if it is installed, else conda-forge's if micromamba is there, or else builds it. Unoptimised it
-# builds in a third of the time and runs in seconds.
-install_deny() {
-    if cargo deny --version >/dev/null 2>&1; then
+# Uses a tool if it is installed, else conda-forge's if micromamba is there, or else builds that version of its crate.
+# Unoptimised it builds in a third of the time and runs in seconds.
+install_tool() {
+    local name=$1 version=$2
+    if command -v "$name" >/dev/null; then
         return
     fi
     # `create` would remove the other tools.
     local verb=create
     [ ! -d "$tools/conda-meta" ] || verb=install
-    if command -v micromamba >/dev/null && micromamba "$verb" -y -q -p "$tools" -c conda-forge cargo-deny; then
+    if command -v micromamba >/dev/null && micromamba "$verb" -y -q -p "$tools" -c conda-forge "$name"; then
         return
     fi
     CARGO_TARGET_DIR="$PWD/target/tools-build" \
-        cargo install cargo-deny --locked --version "$deny_version" --debug --root "$tools"
+        cargo install "$name" --locked --version "$version" --debug --root "$tools"
+}
+
+install_deny() {
+    cargo deny --version >/dev/null 2>&1 || install_tool cargo-deny "$deny_version"
+}
+
+# Checks links and their anchors twice, because mdBook and GitHub resolve them differently: in the book, and in all
+# Markdown files. Links to other sites are not followed.
+links() {
+    local -a lychee=(lychee --offline --include-fragments --no-progress)
+    find target/book -name '*.html' ! -name 404.html | "${lychee[@]}" --files-from -
+    git ls-files --cached --others --exclude-standard -- '*.md' | "${lychee[@]}" --files-from -
+}
+
+# The book has only the pages that SUMMARY.md lists. It cannot link to sources, so pages write their paths in code font,
+# and those must exist. So must the pages that comments name.
+manual_paths() {
+    local path status=0
+    local folders='\.ci|\.github|benches|check|core|examples|harness|impl|models|recorders?|ring|tests|vocabulary'
+    for path in $(git ls-files --cached --others --exclude-standard -- 'docs/*.md' ':!docs/SUMMARY.md'); do
+        grep -qF "(${path#docs/})" docs/SUMMARY.md || { echo "error: docs/SUMMARY.md lacks $path" >&2 && status=1; }
+    done
+    for path in $(
+        git grep --untracked -hoE "\`($folders)/[a-zA-Z0-9_./-]+\`" -- 'docs/*.md' | tr -d '`'
+        git grep --untracked -hoE '(^|[ `(])docs/[a-zA-Z_/-]+\.md' -- '*.rs' '*.md' ':!tests/released' | tr -d ' `('
+    ); do
+        [ -e "$path" ] || { echo "error: $path does not exist; find its mention with git grep" >&2 && status=1; }
+    done
+    return "$status"
+}
+
+manual() {
+    step "install mdBook" install_tool mdbook "$mdbook_version"
+    step "install lychee" install_tool lychee "$lychee_version"
+    step "the manual" mdbook build docs
+    step "links" links
+    step "paths in the manual" manual_paths
 }
 
 # Checks dependencies by `deny.toml`. Licences, bans and sources need nothing but the registry. Advisories need a

@@ -53,6 +53,7 @@ fn a_page_of_the_manual_selects_the_tests_that_read_it() {
     let selected = selection(&["docs/tutorials/locks.md"]);
     assert!(listed(&selected, "packages").contains(&"proofmark-kv"), "{selected}");
     assert!(listed(&selected, "models and systems").contains(&"lease-lock"), "{selected}");
+    assert_eq!(listed(&selected, "also"), ["manual"]);
 }
 
 #[test]
