@@ -1,4 +1,4 @@
-//! Every model has a page, and the map of the models says what the registry and the checker say.
+//! Every model has a page, the table of models agrees with the checker, and quoted code agrees with its source.
 
 use proofmark::registry;
 use proofmark_harness::check::Options;
@@ -23,5 +23,27 @@ fn the_map_has_every_model() {
         let (begins, goes_on) = (format!("| [{name}](models/{name}.md) |"), format!("| {bounds} | {bytes} |"));
         let is_told = map.lines().any(|line| line.starts_with(&begins) && line.contains(&goes_on));
         assert!(is_told, "docs/reference/models.md has no line {begins} … {goes_on}");
+    }
+}
+
+/// A block that is marked `rust,ignore` is not compiled. Each of its lines must occur in a source that is.
+#[test]
+fn quoted_code_is_in_its_source() {
+    let read = |path: &str| fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap();
+    for (page, sources) in [
+        ("docs/concepts/models.md", "models/two-phase-commit/src/lib.rs models/problems/src/consensus.rs"),
+        ("docs/operating/lock-service.md", "impl/src/locks/client.rs"),
+        ("docs/reference/ring.md", "ring/src/lib.rs"),
+        ("docs/reference/store-api.md", "impl/src/kv/client.rs"),
+        ("docs/reference/wal.md", "impl/src/wal.rs"),
+        ("docs/tutorials/replicated-log.md", "examples/key-value/src/lib.rs"),
+    ] {
+        let text = read(page);
+        let code: String = sources.split(' ').map(read).collect();
+        let blocks: Vec<_> = text.split("```").filter_map(|block| block.strip_prefix("rust,ignore\n")).collect();
+        assert!(!blocks.is_empty(), "{page} quotes no code");
+        for line in blocks.iter().flat_map(|block| block.lines()) {
+            assert!(code.contains(line.trim()), "{page} quotes a line that is not in {sources}: {line}");
+        }
     }
 }
