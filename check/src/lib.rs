@@ -9,6 +9,7 @@
 //! | (root) | [`check()`] and [`check_with`], their [`Settings`] and their [`Outcome`] |
 //! | [`large`] | the same search on disk, with checkpoints and on several processes |
 //! | [`simulate`] | random walks, for models that are too large to search |
+//! | [`shrink`] | the shrinker, which deletes chunks of a failing sequence |
 //! | [`judgement`] | what an outcome means at a bound |
 //! | [`saved`] | a counterexample with everything that replaying it needs |
 //! | [`behaviour`] | whether a given behaviour violates a property |
@@ -50,6 +51,7 @@ mod retry;
 pub mod saved;
 mod scope;
 mod search;
+pub mod shrink;
 pub mod simulate;
 mod slots;
 pub mod state_text;

@@ -8,6 +8,7 @@ use crate::distinct::equal;
 use crate::fingerprint::fingerprint;
 use crate::order::Order;
 use crate::panics::isolate;
+use crate::shrink::{Attempt, Schedule, delete_chunks};
 use crate::{AnyAction, AnyModel, AnyState};
 use proofmark_vocabulary::{Formula, Model};
 use std::collections::HashMap;
@@ -90,16 +91,10 @@ impl Minimiser<'_> {
 
     /// Deletes runs of actions, from the whole trace down to single ones.
     fn delete_chunks(&mut self) {
-        let mut size = self.steps();
-        while size > 0 {
-            let mut start = 0;
-            while start < self.steps() && self.budget > 0 {
-                if !self.attempt(start, &[], (start + size).min(self.steps())) {
-                    start += size;
-                }
-            }
-            size = if size == 3 { 2 } else { size / 2 };
-        }
+        delete_chunks(self.steps(), Schedule::SingleRound, &mut |chunk| match self.budget {
+            0 => Attempt::Stop,
+            _ => self.attempt(chunk.start, &[], chunk.end).then(|| self.steps()).into(),
+        });
     }
 
     /// Replaces several steps by one that leads to the same state.

@@ -2,6 +2,7 @@
 
 use super::{FileError, Followed, Source};
 use crate::outcome::ConformVerdict;
+use proofmark_check::shrink::{self, Attempt, Schedule};
 use std::time::{Duration, Instant};
 
 /// Returns the text of a shorter trace in which the same event fails for the same reason, and whether no single line of
@@ -30,22 +31,9 @@ pub fn shrink(
     };
     let lines = sources.iter().flat_map(|source| source.text.lines());
     let mut kept: Vec<&str> = lines.filter(|line| !line.trim().is_empty() && !line.starts_with("{\"trace\"")).collect();
-    let mut length = kept.len().div_ceil(2);
-    while length > 0 {
-        // From the end, since later events need earlier ones.
-        let (mut end, mut is_shorter) = (kept.len(), false);
-        while end > 0 {
-            if started.elapsed() > limit {
-                return Ok(Some((text(&kept), false)));
-            }
-            let begin = end.saturating_sub(length);
-            let rest = [&kept[..begin], &kept[end..]].concat();
-            if fails(&rest) {
-                (kept, is_shorter) = (rest, true);
-            }
-            end = begin;
-        }
-        length = if length > 1 { length.div_ceil(2) } else { usize::from(is_shorter) };
-    }
-    Ok(Some((text(&kept), true)))
+    // From the end, since later events need earlier ones.
+    let is_minimal = shrink::shrink(&mut kept, Schedule::Backward, |rest| {
+        if started.elapsed() > limit { Attempt::Stop } else { fails(&rest).then_some(rest).into() }
+    });
+    Ok(Some((text(&kept), is_minimal)))
 }
