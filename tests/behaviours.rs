@@ -1,6 +1,6 @@
 //! Scripted behaviours: what is too deep for a search, or is told in a paper, a model is held to step by step.
 
-use proofmark_harness::replay::{Ending, Scripted, run};
+use proofmark_harness::replay::{ReplayedScript, ScriptVerdict, run};
 use std::path::{Path, PathBuf};
 
 fn scripts() -> Vec<PathBuf> {
@@ -11,13 +11,13 @@ fn scripts() -> Vec<PathBuf> {
     scripts
 }
 
-fn stepped(script: &Path) -> Scripted {
+fn stepped(script: &Path) -> ReplayedScript {
     run(&proofmark::registry(), script).unwrap_or_else(|error| panic!("{error}"))
 }
 
-fn violated(ending: &Ending) -> Vec<&str> {
+fn violated(ending: &ScriptVerdict) -> Vec<&str> {
     match ending {
-        Ending::Violated(found) => found.iter().map(|found| found.property.as_str()).collect(),
+        ScriptVerdict::Violated(found) => found.iter().map(|found| found.property.as_str()).collect(),
         _ => Vec::new(),
     }
 }
@@ -29,8 +29,8 @@ fn every_script_is_as_it_says() {
     assert!(scripts.len() >= 15, "scripts were lost: {scripts:?}");
     for file in scripts {
         let scripted = stepped(&file);
-        let (case, told) = scripted.told();
-        assert!(scripted.is_as_said(), "{}: {:?}, {:?}", file.display(), scripted.played.ending, told.ending);
+        let (case, told) = scripted.main_run();
+        assert!(scripted.is_as_expected(), "{}: {:?}, {:?}", file.display(), scripted.played.ending, told.ending);
         if let Some(mutant) = &case.mutant {
             let registry = proofmark::registry();
             let named = &registry.find(case.model).unwrap().mutant(mutant).unwrap().expected;

@@ -3,7 +3,7 @@
 
 use crate::scope;
 use proofmark_harness::check::{Engine, Options};
-use proofmark_harness::registry::{Case, MutantRow, Row};
+use proofmark_harness::registry::{Case, ModelEntry, MutantEntry};
 use proofmark_harness::replay::Replay;
 use proofmark_harness::store::{Saved, counterexamples};
 use proofmark_vocabulary::Bound;
@@ -21,7 +21,7 @@ fn found(case: &Case) -> Vec<Saved> {
 }
 
 /// Replays all counterexamples of a bound that is expected to fail.
-fn replay_bound(row: &Row, bound: &Bound) -> usize {
+fn replay_bound(row: &ModelEntry, bound: &Bound) -> usize {
     let case = row.case(Some(bound.name), &[], None).unwrap();
     let found = found(&case);
     for saved in &found {
@@ -32,7 +32,7 @@ fn replay_bound(row: &Row, bound: &Bound) -> usize {
 }
 
 /// Replays all counterexamples of a mutant. The model without the bug has none of them.
-fn replay_mutant(row: &Row, mutant: &MutantRow) -> usize {
+fn replay_mutant(row: &ModelEntry, mutant: &MutantEntry) -> usize {
     let case = row.case(None, &[], Some(mutant.name)).unwrap();
     let sound = row.case(Some(mutant.bound), &[], None).unwrap();
     let found = found(&case);
@@ -50,12 +50,12 @@ fn replay_mutant(row: &Row, mutant: &MutantRow) -> usize {
 #[test]
 fn what_the_engine_finds_is_reproduced() {
     let registry = proofmark::registry();
-    let of_row = |row: &Row| {
+    let of_row = |row: &ModelEntry| {
         let bounds = row.bounds.par_iter().filter(|bound| !bound.expected.is_empty());
         let of_bounds: usize = bounds.map(|bound| replay_bound(row, bound)).sum();
         of_bounds + row.mutants.par_iter().map(|mutant| replay_mutant(row, mutant)).sum::<usize>()
     };
-    let models: Vec<_> = registry.rows().iter().filter(|row| scope::includes(row.name)).collect();
+    let models: Vec<_> = registry.models().iter().filter(|row| scope::includes(row.name)).collect();
     let replayed: usize = models.par_iter().map(|row| of_row(row)).sum();
     assert!(replayed >= 2 * models.len(), "only {replayed} counterexamples were found");
 }
@@ -65,7 +65,7 @@ fn what_the_engine_finds_is_reproduced() {
 fn every_property_has_the_line_that_states_it() {
     let registry = proofmark::registry();
     let mut strange = BTreeSet::new();
-    for row in registry.rows() {
+    for row in registry.models() {
         let case = row.case(None, &[], None).unwrap();
         let claims = row.bounds.iter().flat_map(|bound| row.case(Some(bound.name), &[], None).unwrap().claims());
         for claim in claims {

@@ -1,6 +1,6 @@
 //! What is pinned holds: each counterexample is reproduced with its bug, and its events do no harm without.
 
-use proofmark_harness::corpus::{self, Pinned};
+use proofmark_harness::corpus::{self, PinnedResult};
 use std::path::Path;
 use std::process::Command;
 
@@ -12,7 +12,7 @@ fn every_pinned_counterexample_holds() {
     assert!(files.len() >= 4, "the corpus was lost: {files:?}");
     for file in files {
         let judged = corpus::judge(&proofmark::registry(), &file).unwrap_or_else(|error| panic!("{error}"));
-        assert_eq!(judged, Pinned::Holds, "{}", file.display());
+        assert_eq!(judged, PinnedResult::Holds, "{}", file.display());
     }
 }
 
@@ -25,7 +25,7 @@ fn a_bug_that_comes_back_is_noticed() {
     // The same events, said to be found with a bug that they do not show.
     std::fs::write(&blind, source.replace("2pc-heuristic-decision", "number-wraps")).unwrap();
     let judged = corpus::judge(&proofmark::registry(), &blind).unwrap();
-    assert!(matches!(judged, Pinned::Blind(_)), "{judged:?}");
+    assert!(matches!(judged, PinnedResult::Blind(_)), "{judged:?}");
 
     let arguments = "verify two-phase-commit --profile quick --mutant number-wraps --corpus . --junit results.xml";
     let mut verify = Command::new(env!("CARGO_BIN_EXE_proofmark"));

@@ -2,7 +2,7 @@
 //! else.
 
 use proofmark::registry;
-use proofmark_harness::explore::Desk;
+use proofmark_harness::explore::ExplorerState;
 use proofmark_harness::explore::server::{Access, Server};
 use proofmark_harness::explore::view::StartView;
 use proofmark_harness::interleave::Runner;
@@ -32,14 +32,14 @@ impl Site {
     fn of(registry: Registry) -> Self {
         let directory = tempfile::tempdir().unwrap();
         let start = StartView {
-            model: registry.rows()[0].name.to_owned(),
+            model: registry.models()[0].name.to_owned(),
             bound: None,
             set: BTreeMap::new(),
             mutant: None,
             counterexample: None,
         };
         let store = Store::within(directory.path());
-        let desk = Desk::new(Arc::new(registry), store, "proofmark".to_owned(), start);
+        let desk = ExplorerState::new(Arc::new(registry), store, "proofmark".to_owned(), start);
         let desk = desk.with_runner(Runner::new(env!("CARGO_BIN_EXE_proofmark").into()));
         let server = Server::bind("127.0.0.1:0".parse().unwrap()).unwrap();
         let address = server.address();

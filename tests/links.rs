@@ -3,11 +3,11 @@
 
 use crate::scope;
 use proofmark::registry;
-use proofmark_harness::beside::BesideVerdict;
+use proofmark_harness::alignment::AlignmentVerdict;
 use proofmark_harness::check::{Finding, Options};
 use proofmark_harness::conform::{ConformVerdict, Conformance};
 use proofmark_harness::links::{Link, Plan};
-use proofmark_harness::registry::SystemRow;
+use proofmark_harness::registry::SystemEntry;
 use proofmark_harness::steps::REFINES;
 use proptest::prelude::*;
 use serde_json::Value;
@@ -53,22 +53,22 @@ fn is_shown_beside(system: &str, mutant: &str, field: &str) {
     let system = registry.find_system(system).unwrap();
     let shown = |mutant| system.links.beside_run(&Plan { mutant, ..Plan::default() }, 0).unwrap();
     let sound = shown(None);
-    assert_eq!(sound.verdict, BesideVerdict::Explained);
+    assert_eq!(sound.verdict, AlignmentVerdict::Explained);
     let instances = || sound.events.iter().flat_map(|event| &event.instances);
     assert!(instances().count() > 300 && instances().all(|instance| instance.model.is_some()));
 
     let broken = shown(Some(mutant));
-    let BesideVerdict::Diverges(at, _) = broken.verdict else { panic!("{:?}", broken.verdict) };
+    let AlignmentVerdict::Diverges(at, _) = broken.verdict else { panic!("{:?}", broken.verdict) };
     assert_eq!(at + 1, broken.events.len());
     let differences = &broken.events[at].instances[0].allowed[0].differences;
     assert!(differences.iter().any(|difference| difference.field.contains(field)), "{differences:?}");
 }
 
-fn recorded(system: &SystemRow, seed: u64) -> String {
+fn recorded(system: &SystemEntry, seed: u64) -> String {
     system.links.record(&plan(), seed).unwrap()
 }
 
-fn judged(system: &SystemRow, lines: &[String]) -> Result<Conformance, String> {
+fn judged(system: &SystemEntry, lines: &[String]) -> Result<Conformance, String> {
     system.links.validate("trace", &(lines.join("\n") + "\n")).map_err(|error| error.to_string())
 }
 
@@ -175,7 +175,7 @@ fn a_divergence_of_a_run_is_kept_in_few_steps() {
     assert_eq!(found.divergence.unwrap().id, id);
     assert!(kept.steps.len() < 10, "{} steps", kept.steps.len());
     let shown = raft.links.beside_kept(&kept).unwrap();
-    let BesideVerdict::Diverges(at, _) = shown.verdict else { panic!("{:?}", shown.verdict) };
+    let AlignmentVerdict::Diverges(at, _) = shown.verdict else { panic!("{:?}", shown.verdict) };
     assert_eq!(at + 2, kept.steps.len(), "the last step is the one that diverges");
 }
 

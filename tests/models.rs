@@ -6,11 +6,11 @@ use crate::scope;
 use proofmark::registry;
 use proofmark_harness::check::{Engine, Options};
 use proofmark_harness::judgement::{Judgement, Verdict};
-use proofmark_harness::registry::Row;
+use proofmark_harness::registry::ModelEntry;
 use proofmark_vocabulary::{Bound, Counts, Profile};
 use std::collections::BTreeSet;
 
-fn ci_bounds(row: &Row) -> impl Iterator<Item = &Bound> {
+fn ci_bounds(row: &ModelEntry) -> impl Iterator<Item = &Bound> {
     row.bounds.iter().filter(|bound| bound.profile == Profile::Ci)
 }
 
@@ -19,7 +19,7 @@ fn is_small(bound: &Bound) -> bool {
     bound.counts.is_none_or(|counts| counts.distinct <= if scope::is_deep() { 60_000 } else { 5_000 })
 }
 
-fn check(row: &Row, bound: &str, set: &[(&str, &str)], options: &Options) -> Judgement {
+fn check(row: &ModelEntry, bound: &str, set: &[(&str, &str)], options: &Options) -> Judgement {
     let set: Vec<_> = set.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())).collect();
     let case = row.case(Some(bound), &set, None).expect("the bound and its constants exist");
     case.check(options, &()).expect("the options fit")
@@ -27,7 +27,7 @@ fn check(row: &Row, bound: &str, set: &[(&str, &str)], options: &Options) -> Jud
 
 #[test]
 fn every_bound_has_recorded_counts() {
-    for row in registry().rows_and_clusters() {
+    for row in registry().models_and_clusters() {
         for bound in ci_bounds(row) {
             assert!(bound.counts.is_some(), "{} at {}", row.name, bound.name);
         }

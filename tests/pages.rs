@@ -11,7 +11,7 @@ use std::path::Path;
 fn the_map_has_every_model() {
     let pages = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/models");
     let map = fs::read_to_string(pages.with_extension("md")).unwrap();
-    for row in registry().rows() {
+    for row in registry().models() {
         let name = row.name;
         assert!(pages.join(name).with_extension("md").exists(), "docs/reference/models has no page {name}.md");
         let case = row.case(None, &[], None).expect("its first bound is a choice of its own");

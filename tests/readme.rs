@@ -3,7 +3,7 @@
 
 use crate::scope;
 use proofmark::registry;
-use proofmark_harness::registry::{Registry, Row};
+use proofmark_harness::registry::{ModelEntry, Registry};
 use proofmark_harness::report::count;
 use proofmark_vocabulary::{Bound, Counts, Profile};
 use std::collections::BTreeSet;
@@ -16,8 +16,8 @@ fn the_transcripts_of_the_readme_are_real() {
 }
 
 /// Returns the bounds of models that `verify` checks, with their recorded counts.
-fn recorded(registry: &Registry) -> Vec<(&Row, &Bound, Counts)> {
-    let bounds = registry.rows().iter().flat_map(|row| row.bounds.iter().map(move |bound| (row, bound)));
+fn recorded(registry: &Registry) -> Vec<(&ModelEntry, &Bound, Counts)> {
+    let bounds = registry.models().iter().flat_map(|row| row.bounds.iter().map(move |bound| (row, bound)));
     let bounds = bounds.filter(|(_, bound)| bound.profile == Profile::Ci);
     bounds.map(|(row, bound)| (row, bound, bound.counts.expect("every bound has recorded counts"))).collect()
 }
@@ -29,7 +29,7 @@ fn the_readme_has_the_recorded_counts() {
     let models = recorded.iter().map(|(row, ..)| row.name).collect::<BTreeSet<_>>().len();
     let states = count(recorded.iter().map(|(.., counts)| counts.distinct).sum());
     let of_guards = registry.systems().iter().map(|system| 2 * system.links.guards().len());
-    let mutants: usize = registry.rows_and_clusters().map(|row| row.mutants.len()).chain(of_guards).sum();
+    let mutants: usize = registry.models_and_clusters().map(|row| row.mutants.len()).chain(of_guards).sum();
     let summary = format!("{models} models at {} bounds ({states} states) and kills {mutants} mutants", recorded.len());
     assert!(page("README.md").replace('\n', " ").contains(&summary), "{summary}");
 }

@@ -4,7 +4,7 @@
 use crate::scope;
 use proofmark::registry;
 use proofmark_harness::explore::{Breadth, StateId, Step, Truth, Walk};
-use proofmark_harness::registry::{Case, InputError, Row};
+use proofmark_harness::registry::{Case, InputError, ModelEntry};
 use proofmark_vocabulary::{Bound, Clause, Fault, Message, Profile};
 use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
@@ -140,7 +140,7 @@ type Actions = BTreeMap<String, (Option<usize>, Option<Fault>)>;
 
 impl Seen {
     /// Looks at a model at its small bounds, and with each of its bugs at the bound that shows it.
-    fn of(row: &Row) -> Self {
+    fn of(row: &ModelEntry) -> Self {
         let is_small = |bound: &&Bound| {
             bound.profile == Profile::Ci && bound.counts.is_some_and(|counts| counts.distinct <= SMALL)
         };
@@ -271,7 +271,7 @@ fn models_are_drawn_and_their_claims_are_their_parts() {
     scope::rows(&registry()).into_par_iter().for_each(is_drawn);
 }
 
-fn is_drawn(row: &Row) {
+fn is_drawn(row: &ModelEntry) {
     let (name, seen) = (row.name, Seen::of(row));
     let nobody = NOBODY.iter().any(|(model, _)| *model == name);
     assert_eq!(seen.processes, !nobody, "whether {name} tells of processes");

@@ -1,6 +1,6 @@
 //! How much the tests check.
 
-use proofmark_harness::registry::{Registry, Row, SystemRow};
+use proofmark_harness::registry::{ModelEntry, Registry, SystemEntry};
 use std::env;
 use std::sync::LazyLock;
 
@@ -10,12 +10,12 @@ pub(crate) fn is_deep() -> bool {
 }
 
 /// Returns the models and clusters that a test loops over: all, or those that `PROOFMARK_ONLY` names.
-pub(crate) fn rows(registry: &Registry) -> Vec<&Row> {
-    registry.rows_and_clusters().filter(|row| includes(row.target.0)).collect()
+pub(crate) fn rows(registry: &Registry) -> Vec<&ModelEntry> {
+    registry.models_and_clusters().filter(|row| includes(row.target.0)).collect()
 }
 
 /// Returns the systems that a test loops over: all, or those that `PROOFMARK_ONLY` names.
-pub(crate) fn systems(registry: &Registry) -> Vec<&SystemRow> {
+pub(crate) fn systems(registry: &Registry) -> Vec<&SystemEntry> {
     registry.systems().iter().filter(|system| includes(system.name)).collect()
 }
 
@@ -28,7 +28,7 @@ pub(crate) fn includes(name: &str) -> bool {
 static ONLY: LazyLock<Option<Vec<String>>> = LazyLock::new(|| {
     let (registry, only) = (proofmark::registry(), env::var("PROOFMARK_ONLY").ok()?);
     for named in only.split_whitespace() {
-        let is_known = registry.rows_and_clusters().any(|row| row.target.0 == named);
+        let is_known = registry.models_and_clusters().any(|row| row.target.0 == named);
         assert!(is_known, "PROOFMARK_ONLY: no model or system is named `{named}`");
     }
     Some(only.split_whitespace().map(ToOwned::to_owned).collect())

@@ -85,7 +85,7 @@ fn the_scheduled_workflow_checks_the_deep_bounds_of_everything() {
         fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(".github/workflows/deep.yml")).unwrap();
     let jobs = workflow.lines().filter_map(|line| line.trim().strip_prefix("- bounds "));
     let named: Vec<_> = jobs.flat_map(str::split_whitespace).collect();
-    for row in proofmark::registry().rows_and_clusters() {
+    for row in proofmark::registry().models_and_clusters() {
         assert!(named.contains(&row.target.0), "deep.yml has no job for {}", row.target.0);
     }
 }

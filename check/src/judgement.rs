@@ -40,7 +40,7 @@ pub enum PropertyVerdict {
 
 /// The parameters of a check: a model at a bound, perhaps with a planted bug.
 #[derive(Clone, Debug)]
-pub struct Asked {
+pub struct CheckRequest {
     /// The model's name.
     pub model: String,
     /// The bound's name.
@@ -154,7 +154,7 @@ impl Judgement {
     /// Judges an outcome. `id` names the counterexample of a property; `stated` tells where the property of a name
     /// and kind is stated.
     pub fn new(
-        asked: &Asked,
+        asked: &CheckRequest,
         outcome: Outcome,
         peak_memory_bytes: u64,
         id: impl Fn(&str, &Counterexample) -> String,
@@ -286,3 +286,7 @@ pub fn violation_code(kind: &str) -> u8 {
         _ => 13,
     }
 }
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::CheckRequest as Asked;

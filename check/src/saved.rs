@@ -1,6 +1,6 @@
 //! A counterexample with everything that is needed to replay it, and its ID.
 
-use crate::judgement::{Asked, Judgement};
+use crate::judgement::{CheckRequest, Judgement};
 use crate::{Counterexample, Step};
 use proofmark_vocabulary::Value;
 use serde::{Deserialize, Serialize};
@@ -42,7 +42,7 @@ pub const SCHEMA: u32 = 1;
 
 /// The ID of a counterexample: the model's name and a hash of everything that tells it from another. It is the
 /// same on every run and machine.
-pub fn id(asked: &Asked, property: &str, found: &Counterexample) -> String {
+pub fn id(asked: &CheckRequest, property: &str, found: &Counterexample) -> String {
     let constants: BTreeMap<_, _> = asked.constants.iter().collect();
     let told = serde_json::json!([
         SCHEMA,
@@ -69,7 +69,7 @@ pub fn hex(bytes: &[u8]) -> String {
 }
 
 /// Returns a counterexample of a property as it is kept, with its ID.
-pub fn keep(asked: &Asked, property: &str, kind: &str, found: Counterexample) -> (String, Saved) {
+pub fn keep(asked: &CheckRequest, property: &str, kind: &str, found: Counterexample) -> (String, Saved) {
     let id = id(asked, property, &found);
     let saved = Saved {
         schema: SCHEMA,

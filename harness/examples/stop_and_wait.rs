@@ -10,7 +10,7 @@
 use proofmark_core::{Core, Effects, Input, NodeId, Time, Wait};
 use proofmark_harness::cluster::Envelope;
 use proofmark_harness::links::{CodeMutant, Link};
-use proofmark_harness::registry::{Registry, SystemRow};
+use proofmark_harness::registry::{Registry, SystemEntry};
 use proofmark_harness::steps::{Event, Node as Held, Protocol, Run, Scenario, TAKES_ALL};
 use proofmark_vocabulary::{
     Bound, Catalogued, Constant, ConstantError, Constants, Describe, Domain, Model, Mutant, Profile, Property,
@@ -377,7 +377,7 @@ impl Protocol for Cluster {
 
 /// The command line over this model and this code.
 fn registry() -> Registry {
-    Registry::new().model::<StopAndWait>().system_row(SystemRow::of_protocol::<Cluster>())
+    Registry::new().model::<StopAndWait>().system_entry(SystemEntry::of_protocol::<Cluster>())
 }
 
 fn main() -> ExitCode {

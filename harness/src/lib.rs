@@ -15,7 +15,7 @@ pub mod testing;
 
 pub use proofmark_check::{judgement, memory, place};
 pub use proofmark_conform::{
-    beside, cluster, cover, explain, history, interleave, links, mapping, outcome as conform, outside, sim, steps,
+    alignment, cluster, cover, explain, history, interleave, links, mapping, outcome as conform, outside, sim, steps,
     trace,
 };
 pub use proofmark_explore as explore;
@@ -33,7 +33,11 @@ pub mod check {
 
 /// The models and systems that a command line offers.
 pub mod registry {
-    pub use proofmark_registry::{Case, Claim, InputError, MutantRow, Registry, Row, Subject, SystemRow};
+    pub use proofmark_registry::{Case, Claim, InputError, ModelEntry, MutantEntry, Registry, Subject, SystemEntry};
+
+    // Former names, which released programs use.
+    #[doc(hidden)]
+    pub use self::{ModelEntry as Row, MutantEntry as MutantRow, SystemEntry as SystemRow};
 }
 
 /// The tutorial's example compiles.
@@ -45,3 +49,7 @@ struct Tutorial;
 #[cfg(doctest)]
 #[doc = include_str!("../../docs/how-to/own-model.md")]
 struct OwnModel;
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::alignment as beside;

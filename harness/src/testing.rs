@@ -20,12 +20,12 @@ use crate::cli::trace::MOST_STATES;
 use crate::cli::{behaviour, human};
 use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{Options, Settings, Step, memory, panics};
-use proofmark_conform::links::{Link, Linkage, Linked, Plan};
+use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_export::write_trace_page;
 use proofmark_registry::trace::{Files, follow};
-use proofmark_registry::{Registry, Row};
-use proofmark_report::words;
+use proofmark_registry::{ModelEntry, Registry};
+use proofmark_report::format;
 use proofmark_vocabulary::{Catalogued, Checkable, Profile};
 use std::fmt::{Display, Write as _};
 use std::path::Path;
@@ -71,7 +71,7 @@ fn check_plain<M: Checkable>(model: M, settings: Settings) {
     let model = Mutex::new(Some(model));
     let take = move || model.lock().unwrap_or_else(PoisonError::into_inner).take().expect("a model is made once");
     let registry = Registry::new().plain(name, "", take);
-    let judgement = judge(&registry.rows()[0], None, settings);
+    let judgement = judge(&registry.models()[0], None, settings);
     accept(name, &judgement, &in_a_program("model", "check"));
 }
 
@@ -95,7 +95,7 @@ pub fn check_bounds<M: Catalogued>() {
 #[track_caller]
 pub fn check_bound<M: Catalogued>(bound: &str) {
     let registry = Registry::new().model::<M>();
-    let judgement = judge(&registry.rows()[0], Some(bound), failing_fast());
+    let judgement = judge(&registry.models()[0], Some(bound), failing_fast());
     let next = in_a_program("model", &format!("check {} --bound {bound}", M::NAME));
     accept(&human::title(&judgement), &judgement, &next);
 }
@@ -165,7 +165,7 @@ pub fn trace(registry: &Registry, model: &str, files: &[impl AsRef<Path>]) {
 
 /// Checks a model at a bound, the first where none is named.
 #[track_caller]
-fn judge(row: &Row, bound: Option<&str>, mut settings: Settings) -> Judgement {
+fn judge(row: &ModelEntry, bound: Option<&str>, mut settings: Settings) -> Judgement {
     let (judgement, comparison) = in_turn(row.name, || {
         let case = row.case(bound, &[], None).map_err(|refused| refused.to_string())?;
         settings.options.memory = settings.options.memory.or_else(memory::safe_share);
@@ -230,14 +230,14 @@ fn violation(title: &str, judgement: &Judgement) -> String {
 
 /// Panics unless the code conforms by a link. `next` is what to do about a violation.
 #[track_caller]
-fn accept_link((found, kept): &Linkage, next: &str) {
+fn accept_link((found, kept): &LinkResult, next: &str) {
     let Conformance { system, link, verdict, unwitnessed, fired, divergence, .. } = found;
     if *verdict == ConformVerdict::Ok {
         return;
     }
-    let link = words::link(*link);
+    let link = format::link(*link);
     let Some(divergence) = divergence else {
-        let mut text = format!("{system} is {} in {link}\n", words::conformance(*verdict));
+        let mut text = format!("{system} is {} in {link}\n", format::conformance(*verdict));
         if !unwitnessed.is_empty() {
             let _ = writeln!(text, "never witnessed: {}", unwitnessed.join(", "));
         }

@@ -2,7 +2,7 @@
 
 use proofmark_harness::check::Options;
 use proofmark_harness::mutants::{self, MutantVerdict};
-use proofmark_harness::registry::Row;
+use proofmark_harness::registry::ModelEntry;
 use proofmark_vocabulary::{
     Bound, Catalogued, Constant, ConstantError, Constants, Describe, Model, Mutant, Property, Value,
 };
@@ -90,7 +90,7 @@ impl Catalogued for Counters {
 
 #[test]
 fn bugs_that_break_the_symmetry_are_killed() {
-    let row = Row::of::<Counters>();
+    let row = ModelEntry::of::<Counters>();
     let cases: Vec<_> = row.mutants.iter().map(|mutant| mutants::case(&row, mutant).unwrap()).collect();
     let reduced = cases[0].subject.check(&|_| true, &Options { symmetry: true, ..Options::default() }, &()).unwrap();
     assert!(reduced.properties[0].counterexample().is_none(), "the reduction misses the first bug");

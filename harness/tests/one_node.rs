@@ -7,7 +7,7 @@ use proofmark_harness::conform::{ConformVerdict, Conformance};
 use proofmark_harness::judgement::Verdict;
 use proofmark_harness::links::{EXPLAINED, LINEARIZABLE, Link, Plan};
 use proofmark_harness::mutants::{self, MutantVerdict};
-use proofmark_harness::registry::{Registry, SystemRow};
+use proofmark_harness::registry::{Registry, SystemEntry};
 use proofmark_harness::replay::Replay;
 use proofmark_harness::trace;
 use proofmark_vocabulary::{Describe, Model};
@@ -17,7 +17,7 @@ fn registry() -> Registry {
     Registry::new().model::<MutexModel>().system::<Mutexes>()
 }
 
-fn system(registry: &Registry) -> &SystemRow {
+fn system(registry: &Registry) -> &SystemEntry {
     registry.find_system("mutex").unwrap()
 }
 

@@ -3,11 +3,11 @@
 use proofmark_core::{Core, Effects, Input, Never, NodeId, Time};
 use proofmark_harness::check::{Compared, Options, Settings};
 use proofmark_harness::cluster::Envelope;
-use proofmark_harness::explore::Desk;
+use proofmark_harness::explore::ExplorerState;
 use proofmark_harness::explore::view::{AskedCase, AskedPath, AskedStep, StartView};
 use proofmark_harness::judgement::Verdict;
 use proofmark_harness::links::CodeMutant;
-use proofmark_harness::registry::{Registry, SystemRow};
+use proofmark_harness::registry::{Registry, SystemEntry};
 use proofmark_harness::steps::{Event, Node, Protocol, REFINES, Scenario};
 use proofmark_harness::store::Store;
 use proofmark_harness::testing;
@@ -154,7 +154,7 @@ impl Protocol for Skipping {
 }
 
 fn registry() -> Registry {
-    let registry = Registry::new().model::<Counter>().system_row(SystemRow::of_protocol::<Skipping>());
+    let registry = Registry::new().model::<Counter>().system_entry(SystemEntry::of_protocol::<Skipping>());
     registry.plain_omitting("declared", "", "the count", Vec::new(), |_| Counter)
 }
 
@@ -204,7 +204,7 @@ fn the_explorer_names_each_state_and_tells_of_the_collision() {
     let asked = AskedCase { model: "counter".into(), ..AskedCase::default() };
     let AskedCase { model, bound, set, mutant } = asked.clone();
     let start = StartView { model, bound, set, mutant, counterexample: None };
-    let desk = Desk::new(Arc::new(registry()), Store::within(directory.path()), "toy".into(), start);
+    let desk = ExplorerState::new(Arc::new(registry()), Store::within(directory.path()), "toy".into(), start);
     let open = desk.open(&asked).unwrap();
     let steps = (0..10).map(|_| AskedStep { action: "add one".into(), to: None }).collect();
     let names = open.path(&AskedPath { start: None, steps }).unwrap().states;
@@ -214,7 +214,7 @@ fn the_explorer_names_each_state_and_tells_of_the_collision() {
     #[cfg(feature = "explorer")]
     {
         desk.check(&open, &Options::default());
-        let words = open.live.told().borrow().words.clone().unwrap();
+        let words = open.live.subscribe().borrow().words.clone().unwrap();
         assert!(words.starts_with("violated") && words.contains("have the same hash: Count(0); Count(1)"), "{words}");
     }
 }

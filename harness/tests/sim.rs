@@ -3,7 +3,7 @@
 use crate::tally::{Message, Record, Reply, Request, Tallies, Tally, marks};
 use proofmark_core::{NodeId, Time, Wait};
 use proofmark_harness::cluster::{Cluster, Event, Member, State, System};
-use proofmark_harness::sim::{End, Fault, Faults, Fired, Happening, Options, Summary, run};
+use proofmark_harness::sim::{End, Fault, FaultCounts, Faults, Options, SimEvent, Summary, run};
 use proofmark_vocabulary::{Constants, Describe, Model};
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -42,7 +42,7 @@ struct Seen {
 
 fn seen(seed: u64, faults: Faults) -> (Vec<Seen>, Summary) {
     let mut all = Vec::new();
-    let summary = run(&cluster(seed), &options(seed, faults), &mut |happening: &Happening<'_, Tally>| {
+    let summary = run(&cluster(seed), &options(seed, faults), &mut |happening: &SimEvent<'_, Tally>| {
         assert_eq!(happening.node, happening.event.node());
         all.push(Seen {
             event: happening.event.clone(),
@@ -100,12 +100,12 @@ fn every_run_is_a_behaviour_of_the_model() {
 
 #[test]
 fn every_fault_fires_and_runs_end_quiet_when_faults_have_ceased() {
-    let mut fired = Fired::default();
+    let mut fired = FaultCounts::default();
     let (mut calm, mut torn) = (0, [false; 3]);
     for seed in 0..100 {
         let (happenings, summary) = seen(seed, Faults::all());
         assert_eq!(summary.end, End::Quiet, "seed {seed}");
-        calm += u32::from(summary.fired == Fired::default());
+        calm += u32::from(summary.fired == FaultCounts::default());
         fired.add(&summary.fired);
         for Seen { event, .. } in happenings {
             let Event::Torn { cause, kept } = event else { continue };
@@ -141,7 +141,7 @@ fn a_fault_that_is_left_out_stays_away() {
     for fault in Fault::ALL {
         let others = Fault::ALL.into_iter().filter(|&other| other != fault);
         let alone = others.fold(Faults::all(), Faults::without);
-        let mut fired = Fired::default();
+        let mut fired = FaultCounts::default();
         (0..40).for_each(|seed| fired.add(&seen(seed, alone).1.fired));
         let stayed_away: Vec<_> = Fault::ALL.into_iter().filter(|&other| other != fault).collect();
         assert_eq!(fired.never_fired(), stayed_away, "only this may fire: {fault}");

@@ -3,7 +3,7 @@
 use crate::mutex::{AsModel, Bug, Mutex, MutexModel, Mutexes, OneHolder, Reply, Request};
 use proofmark_core::NodeId;
 use proofmark_harness::check::Options;
-use proofmark_harness::cluster::{Cluster, Possible, System};
+use proofmark_harness::cluster::{Cluster, RequestFilter, System};
 use proofmark_harness::links::{self, CodeMutant, Linked};
 use proofmark_harness::mapping::Refines;
 use proofmark_harness::registry::Registry;
@@ -230,7 +230,7 @@ impl<const TOO_EARLY: bool> System for Broken<TOO_EARLY> {
         self.0.requests()
     }
 
-    fn at_any_time(&self) -> Option<Possible<Mutex>> {
+    fn at_any_time(&self) -> Option<RequestFilter<Mutex>> {
         self.0.at_any_time()
     }
 

@@ -12,7 +12,7 @@ mod store;
 use crate::project::{self, copy};
 use command_line::CommandLine;
 use program::{path_of, run_json};
-use proofmark_harness::corpus::{self, Pinned};
+use proofmark_harness::corpus::{self, PinnedResult};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -56,7 +56,7 @@ fn pinned_counterexamples_still_hold() {
         assert!(!pinned.is_empty(), "{}: nothing is pinned", release.display());
         for file in pinned {
             let judged = corpus::judge(&proofmark::registry(), &file).unwrap_or_else(|error| panic!("{error}"));
-            assert_eq!(judged, Pinned::Holds, "{}", file.display());
+            assert_eq!(judged, PinnedResult::Holds, "{}", file.display());
         }
     }
 }

@@ -6,7 +6,7 @@ use proofmark_harness::explore::graph::Abstraction;
 use proofmark_harness::explore::predicate::Predicate;
 use proofmark_harness::judgement::Verdict;
 use proofmark_harness::registry::{Case, Claim, Subject};
-use proofmark_harness::replay::{Missed, Played, Replay, Script};
+use proofmark_harness::replay::{Replay, Script, ScriptMismatch, ScriptOutcome};
 use proofmark_harness::store::{Saved, counterexamples};
 use proofmark_models::raft::{Bug, Guard, Progress, ProgressState, Raft};
 use proofmark_vocabulary::{Catalogued, Constants};
@@ -41,7 +41,12 @@ impl Subject for Forwarding {
         self.0.rerun(saved)
     }
 
-    fn play(&self, script: &Script, planted: bool, selected: &dyn Fn(&str) -> bool) -> Result<Played, Missed> {
+    fn play(
+        &self,
+        script: &Script,
+        planted: bool,
+        selected: &dyn Fn(&str) -> bool,
+    ) -> Result<ScriptOutcome, ScriptMismatch> {
         self.0.play(script, planted, selected)
     }
 

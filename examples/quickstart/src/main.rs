@@ -22,15 +22,15 @@ fn main() -> ExitCode {
 
 fn registry() -> Registry {
     Registry::new()
-        .row(proofmark_model_single_decree_paxos::row())
-        .row(proofmark_model_multi_paxos::row())
-        .row(proofmark_model_raft::row())
-        .row(proofmark_model_two_phase_commit::row())
-        .row(proofmark_model_lock_table::row())
-        .system_row(proofmark_mapping_paxos::row())
-        .system_row(proofmark_mapping_raft::row())
-        .system_row(proofmark_mapping_two_phase_commit::row())
-        .system_row(proofmark_mapping_lock_table::row())
+        .model_entry(proofmark_model_single_decree_paxos::row())
+        .model_entry(proofmark_model_multi_paxos::row())
+        .model_entry(proofmark_model_raft::row())
+        .model_entry(proofmark_model_two_phase_commit::row())
+        .model_entry(proofmark_model_lock_table::row())
+        .system_entry(proofmark_mapping_paxos::row())
+        .system_entry(proofmark_mapping_raft::row())
+        .system_entry(proofmark_mapping_two_phase_commit::row())
+        .system_entry(proofmark_mapping_lock_table::row())
 }
 
 /// Mutants that repeat bugs of real systems. `list` shows their sources.

@@ -59,7 +59,7 @@ pub trait System: Clone + Send + Sync + 'static {
     /// moment and any number of times. What a node that holds this cannot be asked for is no event.
     ///
     /// The states of such a system hold no replies, to which there is no end: links see those of each event.
-    fn at_any_time(&self) -> Option<Possible<Self::Core>> {
+    fn at_any_time(&self) -> Option<RequestFilter<Self::Core>> {
         None
     }
 
@@ -96,14 +96,14 @@ pub trait System: Clone + Send + Sync + 'static {
 }
 
 /// Whether a node, as it is, can be asked for something.
-pub type Possible<C> = fn(&C, &<C as Core>::Request) -> bool;
+pub type RequestFilter<C> = fn(&C, &<C as Core>::Request) -> bool;
 
 /// A system as a model.
 pub struct Cluster<S: System> {
     system: S,
     pub(crate) configs: Vec<<S::Core as Core>::Config>,
     pub(crate) requests: Vec<(NodeId, <S::Core as Core>::Request)>,
-    pub(crate) at_any_time: Option<Possible<S::Core>>,
+    pub(crate) at_any_time: Option<RequestFilter<S::Core>>,
     pub(crate) crashes: u32,
 }
 
@@ -196,9 +196,9 @@ impl<C: Core> Event<C> {
     }
 
     /// What it brings to its node: itself, unless the node's disk stops meanwhile.
-    fn brought(&self) -> &Self {
+    fn trigger(&self) -> &Self {
         match self {
-            Event::Torn { cause, .. } => cause.brought(),
+            Event::Torn { cause, .. } => cause.trigger(),
             event => event,
         }
     }
@@ -247,18 +247,18 @@ impl<S: System> Cluster<S> {
     /// What clients can ask for now, and of whom, where they ask at any time.
     pub(crate) fn offered<'a>(
         &'a self,
-        possible: Possible<S::Core>,
+        possible: RequestFilter<S::Core>,
         core: impl Fn(NodeId) -> Option<&'a S::Core>,
     ) -> impl Iterator<Item = &'a (NodeId, <S::Core as Core>::Request)> {
         self.requests.iter().filter(move |(to, request)| core(*to).is_some_and(|core| possible(core, request)))
     }
 
-    /// Where an event leads, if it can happen; what it makes its node put out is shown to `see`.
-    pub(crate) fn lead(
+    /// Where an event leads, if it can happen; what it makes its node put out is shown to `on_output`.
+    pub(crate) fn apply(
         &self,
         state: &State<S::Core>,
         event: Event<S::Core>,
-        see: impl FnMut(&Output<S::Core>),
+        on_output: impl FnMut(&Output<S::Core>),
     ) -> Option<State<S::Core>> {
         let node = event.node();
         let mut after = state.clone();
@@ -279,26 +279,26 @@ impl<S: System> Cluster<S> {
             }
             event => {
                 let effects = self.take(&mut after, event)?;
-                self.carry_out(&mut after, node, effects, see);
+                self.apply_outputs(&mut after, node, effects, on_output);
             }
         }
         Some(after)
     }
 
-    /// Writes the records, then does what the outputs say, each of which is shown to `see`.
-    fn carry_out(
+    /// Writes the records, then does what the outputs say, each of which is shown to `on_output`.
+    fn apply_outputs(
         &self,
         state: &mut State<S::Core>,
         node: NodeId,
         effects: Effects<S::Core>,
-        mut see: impl FnMut(&Output<S::Core>),
+        mut on_output: impl FnMut(&Output<S::Core>),
     ) {
         let mut written = MemoryLog::new();
         let outputs = effects.release(&mut written).unwrap_or_default();
         let member = Arc::make_mut(&mut state.nodes[node.index()]);
         member.disk.extend_from_slice(written.durable());
         for output in outputs {
-            see(&output);
+            on_output(&output);
             match output {
                 Output::Send { to, message } => {
                     let envelope = Envelope { from: node, to, message };
@@ -328,8 +328,8 @@ impl<S: System> Cluster<S> {
             self.requests.iter().any(|(node, other)| node == to && other == request).then_some(())?;
             state.node(*to).core.as_ref().filter(|core| possible(core, request))?;
         } else if let Event::Request(to, request) = &event {
-            let to_come = self.requests.get(state.requested..)?;
-            let left_out = to_come.iter().position(|(node, other)| node == to && other == request)?;
+            let remaining = self.requests.get(state.requested..)?;
+            let left_out = remaining.iter().position(|(node, other)| node == to && other == request)?;
             state.requested += left_out + 1;
         }
         // No core that is checked compares moments.
@@ -337,7 +337,11 @@ impl<S: System> Cluster<S> {
     }
 
     /// The same event, for every number of records that may be on the disk when it stops.
-    fn tear(&self, state: &State<S::Core>, cause: &Event<S::Core>) -> impl Iterator<Item = Event<S::Core>> + use<S> {
+    fn torn_writes(
+        &self,
+        state: &State<S::Core>,
+        cause: &Event<S::Core>,
+    ) -> impl Iterator<Item = Event<S::Core>> + use<S> {
         let written = self.take(&mut state.clone(), cause.clone()).and_then(unsynced);
         let kept = written.map_or(0..0, |records| 0..records.len() + 1);
         let cause = Box::new(cause.clone());
@@ -383,14 +387,14 @@ impl<C: Core> State<C> {
 
 /// The records that effects would write, when there are any; their outputs are lost.
 fn unsynced<C: Core>(effects: Effects<C>) -> Option<Vec<C::Record>> {
-    let mut disk = Stopping(Vec::new());
+    let mut disk = FailingDisk(Vec::new());
     effects.release(&mut disk).err().map(|_| disk.0)
 }
 
 /// A disk that stops before anything on it is synced.
-struct Stopping<R>(Vec<R>);
+struct FailingDisk<R>(Vec<R>);
 
-impl<R: Clone> Log<R> for Stopping<R> {
+impl<R: Clone> Log<R> for FailingDisk<R> {
     fn append(&mut self, records: &[R]) -> io::Result<()> {
         self.0.extend_from_slice(records);
         Ok(())
@@ -428,15 +432,15 @@ impl<S: System> Model for Cluster<S> {
 
     fn actions(&self, state: &State<S::Core>, events: &mut Vec<Event<S::Core>>) {
         let first = events.len();
-        let to_the_living = |envelope: &&Envelope<_>| state.nodes.get(envelope.to.index()).is_some();
-        events.extend(state.network.iter().filter(to_the_living).cloned().map(Event::Receive));
-        let ask = |(to, request): &(NodeId, <S::Core as Core>::Request)| Event::Request(*to, request.clone());
+        let has_receiver = |envelope: &&Envelope<_>| state.nodes.get(envelope.to.index()).is_some();
+        events.extend(state.network.iter().filter(has_receiver).cloned().map(Event::Receive));
+        let request_event = |(to, request): &(NodeId, <S::Core as Core>::Request)| Event::Request(*to, request.clone());
         if let Some(possible) = self.at_any_time {
             let core = |node: NodeId| state.nodes.get(node.index())?.core.as_ref();
-            events.extend(self.offered(possible, core).map(ask));
+            events.extend(self.offered(possible, core).map(request_event));
         } else {
             let next = if self.system.is_simulated() { usize::MAX } else { 1 };
-            events.extend(self.requests.iter().skip(state.requested).take(next).map(ask));
+            events.extend(self.requests.iter().skip(state.requested).take(next).map(request_event));
         }
         for (node, member) in (0..).map(NodeId).zip(&state.nodes) {
             events.extend(member.timers.iter().map(|timer| Event::Fire(node, timer.clone())));
@@ -447,13 +451,13 @@ impl<S: System> Model for Cluster<S> {
             }
         }
         if self.system.is_simulated() && state.crashes < self.crashes {
-            let torn: Vec<_> = events[first..].iter().flat_map(|event| self.tear(state, event)).collect();
+            let torn: Vec<_> = events[first..].iter().flat_map(|event| self.torn_writes(state, event)).collect();
             events.extend(torn);
         }
     }
 
     fn next_state(&self, state: &State<S::Core>, event: Event<S::Core>) -> Option<State<S::Core>> {
-        self.lead(state, event, |_| ())
+        self.apply(state, event, |_| ())
     }
 }
 
@@ -501,23 +505,23 @@ impl<S: System> Describe for Cluster<S> {
         let message = |from, to, text: &dyn Debug| Message { from, to: Some(to), text: format!("{text:?}") };
         let mut scene = Scene { fault: event.fault(), ..Scene::at(node) };
         let mut sent = Vec::new();
-        let see = |output: &Output<S::Core>| match output {
+        let on_output = |output: &Output<S::Core>| match output {
             Output::Send { to, message: text } => sent.push(message(node, to.index(), text)),
             Output::Reply(reply) => sent.push(message(node, clients, reply)),
             Output::Arm { .. } | Output::Disarm(_) => {}
         };
-        if self.lead(before, event.clone(), see).is_none() {
+        if self.apply(before, event.clone(), on_output).is_none() {
             return scene;
         }
         scene.received = sent.iter().filter(|message| message.to == Some(clients)).cloned().collect();
-        match event.brought() {
+        match event.trigger() {
             Event::Receive(Envelope { from, message: text, .. }) => {
                 scene.received.push(message(from.index(), node, text));
             }
             Event::Request(_, request) => {
-                let asked = message(clients, node, request);
-                scene.received.push(asked.clone());
-                scene.sent.push(asked);
+                let invocation = message(clients, node, request);
+                scene.received.push(invocation.clone());
+                scene.sent.push(invocation);
             }
             _ => {}
         }
@@ -551,3 +555,7 @@ impl<S: System> Describe for Cluster<S> {
 
 /// The kinds of event.
 pub(crate) const EVENTS: &[&str] = &["Receive", "Request", "Fire", "Crash", "Restart", "Torn"];
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::RequestFilter as Possible;

@@ -31,7 +31,7 @@ pub fn cover(successors: &[Vec<u32>], initial: &[u32], longest: usize) -> Vec<Pa
     // An edge that is taken stays taken, so a node that has no other left need not be looked at again.
     for &node in &reached.nodes {
         while cover.open(node) {
-            let mut path = reached.way_to(node);
+            let mut path = reached.path_to(node);
             cover.extend(&mut path, node, longest);
             paths.push(path);
         }
@@ -47,7 +47,7 @@ struct Cover<'a> {
     /// By node: that no edge is left to take from here on. What is so stays so.
     exhausted: Vec<bool>,
     /// By node: the edge by which the search with this number came here, and from where.
-    came: Vec<Arrival>,
+    parents: Vec<Arrival>,
     search: u32,
 }
 
@@ -61,8 +61,8 @@ struct Arrival {
 impl<'a> Cover<'a> {
     fn of(successors: &'a [Vec<u32>]) -> Self {
         let nodes = successors.len();
-        let (taken, exhausted, came) = (vec![0; nodes], vec![false; nodes], vec![Arrival::default(); nodes]);
-        Self { successors, taken, exhausted, came, search: 0 }
+        let (taken, exhausted, parents) = (vec![0; nodes], vec![false; nodes], vec![Arrival::default(); nodes]);
+        Self { successors, taken, exhausted, parents, search: 0 }
     }
 
     /// Whether an edge of this node is left to take.
@@ -83,7 +83,7 @@ impl<'a> Cover<'a> {
             let way = path.edges.len();
             let mut back = found;
             while back != node {
-                let arrival = self.came[back as usize];
+                let arrival = self.parents[back as usize];
                 path.edges.push(arrival.edge);
                 back = arrival.from;
             }
@@ -99,10 +99,10 @@ impl<'a> Cover<'a> {
         self.successors[node as usize][edge as usize]
     }
 
-    /// The nearest node with an edge that is left, at most `farthest` edges away; `came` then tells the way.
+    /// The nearest node with an edge that is left, at most `farthest` edges away; `parents` then tells the way.
     fn nearest(&mut self, node: u32, farthest: usize) -> Option<u32> {
         self.search += 1;
-        self.came[node as usize].search = self.search;
+        self.parents[node as usize].search = self.search;
         let (mut queue, mut seen, mut cut) = (VecDeque::from([(node, 0)]), Vec::new(), false);
         while let Some((from, distance)) = queue.pop_front() {
             if self.open(from) {
@@ -114,7 +114,7 @@ impl<'a> Cover<'a> {
             }
             seen.push(from);
             for (edge, &to) in (0..).zip(&self.successors[from as usize]) {
-                let arrival = &mut self.came[to as usize];
+                let arrival = &mut self.parents[to as usize];
                 if arrival.search != self.search && !self.exhausted[to as usize] {
                     *arrival = Arrival { search: self.search, from, edge };
                     queue.push_back((to, distance + 1));
@@ -135,30 +135,30 @@ impl<'a> Cover<'a> {
 struct Reached {
     nodes: Vec<u32>,
     /// By node: the edge by which it was reached first, and from where. An initial node has none.
-    came: Vec<Option<(u32, u32)>>,
+    parents: Vec<Option<(u32, u32)>>,
 }
 
 impl Reached {
     fn from(successors: &[Vec<u32>], initial: &[u32]) -> Self {
-        let (mut known, mut came) = (vec![false; successors.len()], vec![None; successors.len()]);
+        let (mut known, mut parents) = (vec![false; successors.len()], vec![None; successors.len()]);
         let first_seen = |known: &mut Vec<bool>, node: u32| !std::mem::replace(&mut known[node as usize], true);
         let mut nodes: Vec<u32> = initial.iter().copied().filter(|&node| first_seen(&mut known, node)).collect();
         let mut next = 0;
         while let Some(&from) = nodes.get(next) {
             for (edge, &to) in (0..).zip(&successors[from as usize]) {
                 if first_seen(&mut known, to) {
-                    came[to as usize] = Some((from, edge));
+                    parents[to as usize] = Some((from, edge));
                     nodes.push(to);
                 }
             }
             next += 1;
         }
-        Self { nodes, came }
+        Self { nodes, parents }
     }
 
-    fn way_to(&self, node: u32) -> Path {
+    fn path_to(&self, node: u32) -> Path {
         let (mut start, mut edges) = (node, Vec::new());
-        while let Some((from, edge)) = self.came[start as usize] {
+        while let Some((from, edge)) = self.parents[start as usize] {
             edges.push(edge);
             start = from;
         }
@@ -236,7 +236,7 @@ mod tests {
                 node = edges[edge as usize];
             }
             prop_assert!(taken.len() > before && last_is_new, "steps for nothing");
-            let needed = reached.way_to(last).edges.len() + 1;
+            let needed = reached.path_to(last).edges.len() + 1;
             prop_assert!(path.edges.len() <= longest.max(needed), "too long");
         }
         let edges = |&node: &u32| (0..successors[node as usize].len()).map(move |edge| (node, edge as u32));

@@ -28,15 +28,15 @@ pub enum Step<M: Model> {
     /// The model does not allow this action.
     Refuses(M::Action),
     /// The model's state is so.
-    Finds(Look<M>),
+    Finds(StatePredicate<M>),
 }
 
 /// A predicate of a model's states.
-pub type Look<M> = Box<dyn Fn(&<M as Model>::State) -> bool>;
+pub type StatePredicate<M> = Box<dyn Fn(&<M as Model>::State) -> bool>;
 
 /// A step of a call that a behaviour of the model has.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Taken<T> {
+pub struct TakenStep<T> {
     /// Before which moment it is taken: by its place among the moments of the history, in their order.
     pub before: usize,
     /// The call, by its place.
@@ -56,7 +56,7 @@ pub struct Unexplained<T> {
     /// answered so.
     pub call: usize,
     /// The steps of a behaviour that comes as far as to this response.
-    pub steps: Vec<Taken<T>>,
+    pub steps: Vec<TakenStep<T>>,
 }
 
 /// The steps of a behaviour of the model that explains every response: a call begins at once if it can, and else no step
@@ -67,46 +67,46 @@ pub struct Unexplained<T> {
 ///
 /// # Errors
 /// The response that no behaviour comes to, of those that were met the latest.
-pub fn explain<M>(model: &M, calls: &[Call<M>]) -> Result<Vec<Taken<M::State>>, Unexplained<M::State>>
+pub fn explain<M>(model: &M, calls: &[Call<M>]) -> Result<Vec<TakenStep<M::State>>, Unexplained<M::State>>
 where
     M: Model,
     M::State: Clone + Eq + Hash,
     M::Action: Clone,
 {
     let moments = moments(calls);
-    let nothing = vec![Progress::default(); calls.len()];
-    let begin = |state| (Place { moment: 0, progress: nothing.clone(), state }, None, None);
+    let not_started = vec![Progress::default(); calls.len()];
+    let begin = |state| (Configuration { moment: 0, progress: not_started.clone(), state }, None, None);
     let mut to_visit: Vec<_> = model.init_states().into_iter().map(begin).collect();
-    let mut visited: HashSet<Place<M::State>, FixedState> = HashSet::default();
+    let mut visited: HashSet<Configuration<M::State>, FixedState> = HashSet::default();
     // The steps that were tried, each with the one before it.
-    let mut tried: Vec<(Taken<M::State>, Option<usize>)> = Vec::new();
+    let mut tried: Vec<(TakenStep<M::State>, Option<usize>)> = Vec::new();
     let mut latest: Option<(usize, usize, Option<usize>)> = None;
-    while let Some((place, taken, before)) = to_visit.pop() {
-        if visited.contains(&place) {
+    while let Some((at, taken, before)) = to_visit.pop() {
+        if visited.contains(&at) {
             continue;
         }
         let last = taken.map_or(before, |taken| {
             tried.push((taken, before));
             Some(tried.len() - 1)
         });
-        let Some(&(call, responds)) = moments.get(place.moment) else { return Ok(way(tried, last)) };
-        visited.insert(place.clone());
+        let Some(&(call, responds)) = moments.get(at.moment) else { return Ok(way(tried, last)) };
+        visited.insert(at.clone());
         // The first that comes there is the one that goes the way that is tried first.
-        if latest.is_none_or(|(moment, ..)| place.moment > moment) {
-            latest = Some((place.moment, call, last));
+        if latest.is_none_or(|(moment, ..)| at.moment > moment) {
+            latest = Some((at.moment, call, last));
         }
         // What is pushed last is tried first: a call begins at once, and else no step is taken before it is needed.
-        let newest = place.moment.checked_sub(1).map(|before| moments[before].0).filter(|&call| place.is_open(call));
+        let newest = at.moment.checked_sub(1).map(|before| moments[before].0).filter(|&call| at.is_open(call));
         let steps_of = |index: usize| {
-            let steps = calls[index].steps(model, &place, index);
-            steps.map(|(place, taken)| (place, Some(taken), last))
+            let steps = calls[index].steps(model, &at, index);
+            steps.map(|(at, taken)| (at, Some(taken), last))
         };
         let others = (0..calls.len()).filter(|&index| index != call && Some(index) != newest);
         to_visit.extend(others.chain([call]).flat_map(steps_of));
         // The moment passes, which a response does when its call has taken all its steps.
-        let progress = place.progress[call];
+        let progress = at.progress[call];
         if !responds || calls[call].is_done(progress) {
-            let mut after = place.clone();
+            let mut after = at.clone();
             after.moment += 1;
             after.progress[call] = if responds { Progress::Over } else { Progress::Open };
             to_visit.push((after, None, last));
@@ -118,11 +118,11 @@ where
 }
 
 /// The steps up to and with one of those that were tried.
-fn way<T>(tried: Vec<(Taken<T>, Option<usize>)>, last: Option<usize>) -> Vec<Taken<T>> {
+fn way<T>(tried: Vec<(TakenStep<T>, Option<usize>)>, last: Option<usize>) -> Vec<TakenStep<T>> {
     let (mut way, mut next) = (Vec::new(), last);
     // Each stands behind the one before it.
-    for (place, (taken, before)) in tried.into_iter().enumerate().rev() {
-        if next == Some(place) {
+    for (at, (taken, before)) in tried.into_iter().enumerate().rev() {
+        if next == Some(at) {
             way.push(taken);
             next = before;
         }
@@ -133,14 +133,14 @@ fn way<T>(tried: Vec<(Taken<T>, Option<usize>)>, last: Option<usize>) -> Vec<Tak
 
 /// How far a search has come.
 #[derive(Clone, PartialEq, Eq, Hash)]
-struct Place<T> {
+struct Configuration<T> {
     /// Of the moments of invocations and responses, which comes next.
     moment: usize,
     progress: Vec<Progress>,
     state: T,
 }
 
-impl<T> Place<T> {
+impl<T> Configuration<T> {
     /// Whether a call was invoked, and has taken no step.
     fn is_open(&self, call: usize) -> bool {
         self.progress[call] == Progress::Open
@@ -182,31 +182,31 @@ where
     fn steps(
         &self,
         model: &M,
-        place: &Place<M::State>,
+        at: &Configuration<M::State>,
         index: usize,
-    ) -> impl Iterator<Item = (Place<M::State>, Taken<M::State>)> {
-        let ways = match place.progress[index] {
+    ) -> impl Iterator<Item = (Configuration<M::State>, TakenStep<M::State>)> {
+        let ways = match at.progress[index] {
             Progress::NotYet | Progress::Over => 0..0,
             Progress::Open => 0..self.ways.len(),
             Progress::On { way, .. } => usize::from(way)..usize::from(way) + 1,
         };
-        let taken = match place.progress[index] {
+        let taken = match at.progress[index] {
             Progress::On { taken, .. } => taken,
             _ => 0,
         };
         let step = move |way: usize| {
             let state = match self.ways[way].get(usize::from(taken))? {
-                Step::Takes(action) => model.next_state(&place.state, action.clone())?,
+                Step::Takes(action) => model.next_state(&at.state, action.clone())?,
                 Step::Refuses(action) => {
-                    model.next_state(&place.state, action.clone()).is_none().then(|| place.state.clone())?
+                    model.next_state(&at.state, action.clone()).is_none().then(|| at.state.clone())?
                 }
-                Step::Finds(holds) => holds(&place.state).then(|| place.state.clone())?,
+                Step::Finds(holds) => holds(&at.state).then(|| at.state.clone())?,
             };
-            let mut progress = place.progress.clone();
+            let mut progress = at.progress.clone();
             progress[index] = Progress::On { way: u8::try_from(way).ok()?, taken: taken + 1 };
             let step = usize::from(taken);
-            let taken = Taken { before: place.moment, call: index, way, step, state: state.clone() };
-            Some((Place { moment: place.moment, progress, state }, taken))
+            let taken = TakenStep { before: at.moment, call: index, way, step, state: state.clone() };
+            Some((Configuration { moment: at.moment, progress, state }, taken))
         };
         ways.filter_map(step)
     }
@@ -219,6 +219,10 @@ where
         }
     }
 }
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{StatePredicate as Look, TakenStep as Taken};
 
 #[cfg(test)]
 mod tests {
@@ -275,7 +279,7 @@ mod tests {
 
     /// The steps of the behaviour that explains these calls, or the call that none explains.
     fn explained(calls: &[Call<Queue>]) -> Result<Vec<(usize, usize, Vec<u8>)>, usize> {
-        let told = |steps: Vec<Taken<Vec<u8>>>| steps.into_iter().map(|t| (t.before, t.call, t.state)).collect();
+        let told = |steps: Vec<TakenStep<Vec<u8>>>| steps.into_iter().map(|t| (t.before, t.call, t.state)).collect();
         explain(&Queue, calls).map(told).map_err(|unexplained| unexplained.call)
     }
 

@@ -26,7 +26,7 @@ pub use minimal::{Violation, minimise};
 pub use recording::{Client, Recording};
 
 use foldhash::fast::FixedState;
-use search::{Piece, Search};
+use search::{Search, SearchOp};
 use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash};
 
@@ -123,7 +123,7 @@ pub struct History<O, R> {
 struct Operation<O, R> {
     /// Who asked, where that is known.
     client: Option<usize>,
-    asked: O,
+    input: O,
     invoked: usize,
     answer: Option<Answer<R>>,
 }
@@ -142,17 +142,17 @@ impl<O, R> History<O, R> {
 
     /// Somebody asks, after everything that was told before.
     pub fn invoke(&mut self, operation: O) -> OperationId {
-        self.ask(None, operation)
+        self.push_invocation(None, operation)
     }
 
     /// A client asks, after everything that was told before. Clients are told apart where a history is drawn; that one
     /// asks again before it was answered is as if another did.
     pub fn invoke_by(&mut self, client: usize, operation: O) -> OperationId {
-        self.ask(Some(client), operation)
+        self.push_invocation(Some(client), operation)
     }
 
-    fn ask(&mut self, client: Option<usize>, operation: O) -> OperationId {
-        self.operations.push(Operation { client, asked: operation, invoked: self.events, answer: None });
+    fn push_invocation(&mut self, client: Option<usize>, operation: O) -> OperationId {
+        self.operations.push(Operation { client, input: operation, invoked: self.events, answer: None });
         self.events += 1;
         OperationId(self.operations.len() - 1)
     }
@@ -182,9 +182,9 @@ impl<O, R> History<O, R> {
     /// The invocations and the responses, in the order of real time.
     pub fn events(&self) -> Vec<Event> {
         let mut events: Vec<_> = (0..self.events).map(|_| None).collect();
-        for (index, told) in self.operations.iter().enumerate() {
-            events[told.invoked] = Some(Event::Invoked(OperationId(index)));
-            if let Some(answer) = &told.answer {
+        for (index, entry) in self.operations.iter().enumerate() {
+            events[entry.invoked] = Some(Event::Invoked(OperationId(index)));
+            if let Some(answer) = &entry.answer {
                 events[answer.at] = Some(Event::Answered(OperationId(index)));
             }
         }
@@ -193,7 +193,7 @@ impl<O, R> History<O, R> {
 
     /// What was asked; `None` of an operation of another history.
     pub fn operation(&self, id: OperationId) -> Option<&O> {
-        Some(&self.operations.get(id.0)?.asked)
+        Some(&self.operations.get(id.0)?.input)
     }
 
     /// What was answered; `None` of a pending operation.
@@ -273,7 +273,7 @@ pub fn linearize<S: Sequential>(
 ) -> Linearizability {
     let parts = parts(spec, history).into_iter();
     let search = |part: Vec<usize>| {
-        Search::new(spec, history, part.into_iter().map(|operation| Piece::of(history, operation)).collect())
+        Search::new(spec, history, part.into_iter().map(|operation| SearchOp::of(history, operation)).collect())
     };
     let mut open: Vec<_> = parts.map(search).collect();
     let mut orders = Vec::new();
@@ -300,7 +300,7 @@ pub fn linearize<S: Sequential>(
 
 /// The operations by the part that they concern, in the order of the first operation of each.
 fn parts<S: Sequential>(spec: &S, history: &History<S::Operation, S::Response>) -> Vec<Vec<usize>> {
-    let part_of: Option<Vec<Part>> = history.operations.iter().map(|told| spec.part(&told.asked)).collect();
+    let part_of: Option<Vec<Part>> = history.operations.iter().map(|entry| spec.part(&entry.input)).collect();
     part_of.map_or_else(|| vec![(0..history.len()).collect()], grouped)
 }
 

@@ -9,18 +9,19 @@
 
 mod child;
 mod limits;
+mod panics;
 mod runner;
-mod words;
 
 pub use child::run as run_here;
 pub use limits::limits;
-pub use runner::RUN_CASE;
-pub use runner::{CaseResult, CaseResults, NoHistory, Runner, ShownHistory};
-pub use words::{
-    ASSERTIONS, AWAKE, EVIDENCE, Found, HISTORIES, LEAKS, LIVES, RACES, evidence_of, undecided, unexplained,
+pub use panics::{
+    ASSERTIONS, EVIDENCE, HISTORIES, LEAKS, NO_ABORT, NO_DEADLOCK, PanicKind, RACES, evidence_of, undecided,
+    unexplained,
 };
+pub use runner::RUN_CASE;
+pub use runner::{CaseResult, CaseResults, HistoryError, RecordedHistory, Runner};
 
-use crate::beside::Beside;
+use crate::alignment::AlignedRun;
 use foldhash::quality::FixedState;
 use proofmark_vocabulary::Profile;
 use std::collections::{BTreeSet, HashSet};
@@ -57,7 +58,7 @@ pub trait Interleavings: Send + Sync {
     ///
     /// # Errors
     /// Why it cannot be shown.
-    fn beside(&self, case: &str, history: &serde_json::Value) -> Result<Beside, String> {
+    fn beside(&self, case: &str, history: &serde_json::Value) -> Result<AlignedRun, String> {
         let _ = history;
         Err(format!("{case} does not record histories"))
     }
@@ -65,35 +66,35 @@ pub trait Interleavings: Send + Sync {
 
 /// Which history of a case somebody wants to see.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wanted {
+pub enum HistorySelector {
     /// The one of the interleaving in which something is wrong; the first, where nothing is.
     Wrong,
     /// Of those that are unlike every earlier one, the one of this number, from 1.
     Number(u64),
 }
 
-impl Wanted {
+impl HistorySelector {
     /// As the command of a child takes it.
     fn argument(self) -> String {
         match self {
-            Wanted::Wrong => format!("{HISTORY}{WRONG}"),
-            Wanted::Number(number) => format!("{HISTORY}{number}"),
+            HistorySelector::Wrong => format!("{HISTORY}{WRONG}"),
+            HistorySelector::Number(number) => format!("{HISTORY}{number}"),
         }
     }
 
     /// What the argument of a child says.
     pub fn of_argument(argument: &str) -> Option<Self> {
         match argument.strip_prefix(HISTORY)? {
-            WRONG => Some(Wanted::Wrong),
-            number => number.parse().ok().filter(|number| *number > 0).map(Wanted::Number),
+            WRONG => Some(HistorySelector::Wrong),
+            number => number.parse().ok().filter(|number| *number > 0).map(HistorySelector::Number),
         }
     }
 
     /// The number of the history that is kept for it.
     const fn number(self) -> u64 {
         match self {
-            Wanted::Wrong => 1,
-            Wanted::Number(number) => number,
+            HistorySelector::Wrong => 1,
+            HistorySelector::Number(number) => number,
         }
     }
 }
@@ -168,7 +169,7 @@ struct Counts {
     /// The public functions that were called.
     called: Mutex<BTreeSet<String>>,
     /// Who is to be told of the history that somebody wants to see.
-    wanted: Option<(Wanted, Tell)>,
+    wanted: Option<(HistorySelector, OnHistory)>,
     /// Reads the history of the interleaving that runs, as far as it has come.
     now: Mutex<Option<Reader>>,
 }
@@ -176,10 +177,10 @@ struct Counts {
 /// Reads a history.
 type Reader = Box<dyn Fn() -> serde_json::Value + Send>;
 /// Takes a history.
-type Tell = Box<dyn Fn(Met) + Send + Sync>;
+type OnHistory = Box<dyn Fn(NewHistory) + Send + Sync>;
 
 /// A history that was met.
-struct Met {
+struct NewHistory {
     history: serde_json::Value,
     /// Its number.
     number: u64,
@@ -193,8 +194,8 @@ impl Counter {
 
     /// Nothing yet, for somebody who is told of a history when it is met: of the one of that number, or, where the one
     /// that is wrong is wanted, of the first.
-    fn for_a_history(wanted: Wanted, tell: impl Fn(Met) + Send + Sync + 'static) -> Self {
-        Self(Arc::new(Counts { wanted: Some((wanted, Box::new(tell))), ..Counts::default() }))
+    fn selecting(wanted: HistorySelector, on_history: impl Fn(NewHistory) + Send + Sync + 'static) -> Self {
+        Self(Arc::new(Counts { wanted: Some((wanted, Box::new(on_history))), ..Counts::default() }))
     }
 
     /// Tells where the history of the interleaving that begins can be read, at any time and by any thread: what has
@@ -222,11 +223,11 @@ impl Counter {
         let mut histories = self.0.histories.lock().unwrap_or_else(PoisonError::into_inner);
         let is_new = histories.insert(print);
         if is_new
-            && let Some((wanted, tell)) = &self.0.wanted
+            && let Some((wanted, on_history)) = &self.0.wanted
             && wanted.number() == histories.len() as u64
             && let Some(history) = self.now()
         {
-            tell(Met { history, number: wanted.number() });
+            on_history(NewHistory { history, number: wanted.number() });
         }
         is_new
     }
@@ -259,3 +260,10 @@ const HISTORY: &str = "--history=";
 const WRONG: &str = "wrong";
 /// The first digits of pi and of e, in hexadecimal.
 const SEEDS: [u64; 2] = [0x243f_6a88_85a3_08d3, 0xb7e1_5162_8aed_2a6a];
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{
+    HistoryError as NoHistory, HistorySelector as Wanted, NO_ABORT as LIVES, NO_DEADLOCK as AWAKE, PanicKind as Found,
+    RecordedHistory as ShownHistory,
+};

@@ -13,7 +13,7 @@
 
 #![forbid(unsafe_code)]
 
-pub mod beside;
+pub mod alignment;
 pub mod cluster;
 mod counts;
 pub mod cover;
@@ -28,3 +28,7 @@ pub mod sim;
 mod step;
 pub mod steps;
 pub mod trace;
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::alignment as beside;

@@ -4,7 +4,7 @@
 //! They share the system's [`Mapping`]. Whatever strays is made as small as it gets and kept as a counterexample of the
 //! system's cluster (L4), whose claims then are those of [`claims`]: so `replay` steps it like any other.
 
-mod beside;
+mod alignment;
 mod drive;
 mod runs;
 mod seeds;
@@ -14,10 +14,10 @@ mod tally;
 pub use proofmark_vocabulary::Link;
 pub use runs::links_of;
 pub(crate) use runs::options;
-pub use runs::{Linkage, Links, Plan};
+pub use runs::{LinkResult, Links, Plan};
 pub use seeds::judge_seeds;
-pub(crate) use shrink::fewer;
-pub(crate) use tally::{Judged, Seeds, Shrunk};
+pub(crate) use shrink::shrink_events;
+pub(crate) use tally::{Seeds, Shrunk, Tally};
 
 use crate::cluster::{Cluster, Envelope, Event, Member, State, System};
 use crate::history::{
@@ -25,7 +25,7 @@ use crate::history::{
 };
 use crate::interleave::Interleavings;
 use crate::mapping::{Mapping, MessageOf};
-use crate::trace::{self, LineOf, Recorder, Validated};
+use crate::trace::{self, LineOf, Recorder, TraceCoverage};
 use proofmark_core::{Core, NodeId, Output};
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Catalogued, Temporal, Value};
@@ -67,7 +67,7 @@ pub(crate) fn planted<B: Copy>(
 /// In what way a guard of the model is wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Wrong {
+pub enum GuardMutation {
     /// It is dropped: the model allows more than the code does.
     Loosened,
     /// It never holds: the model allows less.
@@ -129,25 +129,25 @@ pub const EXPLAINED: &str = "the model explains every event";
 pub const LINEARIZABLE: &str = "clients see one object";
 
 /// The claim that L5 makes of a run's end: once faults have ceased and everything was asked, nothing goes on for ever.
-pub const AT_REST: &str = "the system comes to rest";
+pub const QUIESCENCE: &str = "the system comes to rest";
 
 /// What is claimed of single runs of a system: a system that is simulated adds them to its claims.
 pub fn claims<S: Linked>(system: &S) -> Vec<Temporal<Cluster<S>>> {
     let (mapping, service) = (system.mapping(), system.service());
     vec![
         Temporal::run(EXPLAINED, "trace", move |model, states, events| {
-            let seen = observe::<S>(model, &mapping, states, events);
-            judge_trace::<S>(&mapping, &seen).map(drop).map_err(|fault| fault.why)
+            let observation = observe::<S>(model, &mapping, states, events);
+            judge_trace::<S>(&mapping, &observation).map(drop).map_err(|failure| failure.why)
         }),
         Temporal::run(LINEARIZABLE, "history", move |model: &Cluster<S>, states, events| {
-            let seen = observe::<S>(model, &model.system().mapping(), states, events);
-            judge_history::<S>(&service, &seen).map_err(|fault| fault.why)
+            let observation = observe::<S>(model, &model.system().mapping(), states, events);
+            judge_history::<S>(&service, &observation).map_err(|failure| failure.why)
         }),
     ]
 }
 
 /// What is seen of a run: a trace, and what clients see.
-pub(crate) struct Seen<S: Linked> {
+pub(crate) struct Observation<S: Linked> {
     pub(crate) lines: Vec<LineOf<S::Mapping>>,
     pub(crate) history: History<RequestOf<S>, ReplyOf<S>>,
 }
@@ -157,23 +157,23 @@ pub(crate) struct Observer<'a, S: Linked> {
     recorder: Recorder<'a, S::Mapping>,
     /// The operations without a response, in the order of their invocation.
     open: Vec<(RequestOf<S>, OperationId)>,
-    pub(crate) seen: Seen<S>,
+    pub(crate) observation: Observation<S>,
 }
 
 impl<'a, S: Linked> Observer<'a, S> {
     /// Watches from the start: the nodes have recovered from nothing, which is an event of each.
     pub(crate) fn new(mapping: &'a S::Mapping, start: &State<S::Core>) -> Self {
-        let seen = Seen { lines: Vec::new(), history: History::new() };
-        let mut observer = Self { recorder: Recorder::new(mapping), open: Vec::new(), seen };
+        let observation = Observation { lines: Vec::new(), history: History::new() };
+        let mut observer = Self { recorder: Recorder::new(mapping), open: Vec::new(), observation };
         for (node, member) in (0..).map(NodeId).zip(&start.nodes) {
             let sent: Vec<_> = start.network.iter().filter(|sent| sent.from == node).cloned().collect();
-            observer.see(&Event::Restart(node), node, member, &sent, &[]);
+            observer.on_event(&Event::Restart(node), node, member, &sent, &[]);
         }
         observer
     }
 
     /// An event, and what came of it.
-    pub(crate) fn see(
+    pub(crate) fn on_event(
         &mut self,
         event: &Event<S::Core>,
         node: NodeId,
@@ -181,15 +181,15 @@ impl<'a, S: Linked> Observer<'a, S> {
         sent: &[Envelope<MessageOf<S::Mapping>>],
         replies: &[ReplyOf<S>],
     ) {
-        self.seen.lines.push(self.recorder.line(event, node, after, sent));
+        self.observation.lines.push(self.recorder.line(event, node, after, sent));
         if let Some(request) = request_in(event) {
-            let id = self.seen.history.invoke(request.clone());
+            let id = self.observation.history.invoke(request.clone());
             self.open.push((request.clone(), id));
         }
         for reply in replies {
             if let Some(place) = self.open.iter().rposition(|(request, _)| S::answers(request, reply)) {
                 let (_, id) = self.open.remove(place);
-                self.seen.history.respond(id, reply.clone());
+                self.observation.history.respond(id, reply.clone());
             }
         }
     }
@@ -210,25 +210,25 @@ fn observe<S: Linked>(
     mapping: &S::Mapping,
     states: &[State<S::Core>],
     events: &[Event<S::Core>],
-) -> Seen<S> {
+) -> Observation<S> {
     let mut observer = Observer::<S>::new(mapping, &states[0]);
     for (event, around) in events.iter().zip(states.windows(2)) {
         let [before, after] = around else { continue };
         let node = event.node();
         let (mut sent, mut replies) = (Vec::new(), Vec::new());
-        cluster.lead(before, event.clone(), |output| match output {
+        cluster.apply(before, event.clone(), |output| match output {
             Output::Send { to, message } => sent.push(Envelope { from: node, to: *to, message: message.clone() }),
             Output::Reply(reply) => replies.push(reply.clone()),
             Output::Arm { .. } | Output::Disarm(_) => {}
         });
-        observer.see(event, node, after.node(node), &sent, &replies);
+        observer.on_event(event, node, after.node(node), &sent, &replies);
     }
-    observer.seen
+    observer.observation
 }
 
 /// What is wrong with a run, by one link.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Fault {
+pub(crate) struct Failure {
     pub(crate) link: Link,
     /// The evidence by name.
     pub(crate) evidence: String,
@@ -243,8 +243,8 @@ pub(crate) struct Fault {
 }
 
 /// Whether clients see one object.
-fn judge_history<S: Linked>(service: &S::Service, seen: &Seen<S>) -> Result<(), Fault> {
-    let fault = |why: String, certain| Fault {
+fn judge_history<S: Linked>(service: &S::Service, observation: &Observation<S>) -> Result<(), Failure> {
+    let failure = |why: String, certain| Failure {
         link: Link::L5,
         evidence: LINEARIZABLE.to_owned(),
         at: None,
@@ -252,48 +252,52 @@ fn judge_history<S: Linked>(service: &S::Service, seen: &Seen<S>) -> Result<(), 
         why,
         certain,
     };
-    match linearize(service, &seen.history, BUDGET) {
+    match linearize(service, &observation.history, BUDGET) {
         Linearizability::Linearizable(_) => Ok(()),
-        Linearizability::NotLinearizable { stuck } => Err(fault(in_words::<S>(&stuck, &seen.history), true)),
+        Linearizability::NotLinearizable { stuck } => Err(failure(in_words::<S>(&stuck, &observation.history), true)),
         Linearizability::Unknown => {
-            Err(fault("the search for an order of the operations reached its limit".to_owned(), false))
+            Err(failure("the search for an order of the operations reached its limit".to_owned(), false))
         }
     }
 }
 
 /// A picture of why clients cannot have seen one object, with as few operations as show it; `None` where they can have.
-fn draw_history<S: Linked>(service: &S::Service, seen: &Seen<S>) -> Option<Drawing> {
-    let violation = minimise(service, &seen.history, BUDGET)?;
+fn draw_history<S: Linked>(service: &S::Service, observation: &Observation<S>) -> Option<Drawing> {
+    let violation = minimise(service, &observation.history, BUDGET)?;
     Some(Drawing::of(&violation.history, &Linearizability::NotLinearizable { stuck: violation.stuck }))
 }
 
 /// Why clients cannot have seen one object.
 fn in_words<S: Linked>(stuck: &Stuck, history: &History<RequestOf<S>, ReplyOf<S>>) -> String {
-    let told = |id: OperationId| match (history.operation(id), history.response(id)) {
+    let describe = |id: OperationId| match (history.operation(id), history.response(id)) {
         (Some(operation), Some(response)) => format!("{operation:?} -> {response:?}"),
         (Some(operation), None) => format!("{operation:?} (pending)"),
         _ => String::new(),
     };
-    let prefix: Vec<_> = stuck.prefix.iter().map(|&id| told(id)).collect();
+    let prefix: Vec<_> = stuck.prefix.iter().map(|&id| describe(id)).collect();
     let after = if prefix.is_empty() { "at the start".to_owned() } else { format!("after {}", prefix.join(", then ")) };
     let next = stuck.next.iter().map(|&(id, obstacle)| match obstacle {
-        Obstacle::Refused => format!("{} is impossible", told(id)),
-        Obstacle::Fruitless => format!("{} is a dead end", told(id)),
+        Obstacle::Refused => format!("{} is impossible", describe(id)),
+        Obstacle::Fruitless => format!("{} is a dead end", describe(id)),
     });
     format!("no order of the operations explains the responses: {after}, {}", next.collect::<Vec<_>>().join(", and "))
 }
 
 /// Whether the model explains a trace.
-fn judge_trace<S: Linked>(mapping: &S::Mapping, seen: &Seen<S>) -> Result<Validated, Fault> {
-    trace::validate(mapping, &seen.lines, &BTreeMap::new()).map_err(|strayed| Fault {
+fn judge_trace<S: Linked>(mapping: &S::Mapping, observation: &Observation<S>) -> Result<TraceCoverage, Failure> {
+    trace::validate(mapping, &observation.lines, &BTreeMap::new()).map_err(|mismatch| Failure {
         link: Link::L2,
-        evidence: strayed.evidence.clone(),
-        at: Some(strayed.at),
-        event: Some(strayed.event.clone()),
-        why: strayed.why(),
-        certain: strayed.certain,
+        evidence: mismatch.evidence.clone(),
+        at: Some(mismatch.at),
+        event: Some(mismatch.event.clone()),
+        why: mismatch.why(),
+        certain: mismatch.certain,
     })
 }
 
 /// Configurations that the search for an order of a history looks at.
 const BUDGET: u64 = 1_000_000;
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{GuardMutation as Wrong, LinkResult as Linkage, QUIESCENCE as AT_REST};

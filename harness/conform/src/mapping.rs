@@ -5,7 +5,7 @@
 //! node that an event happened at is seen, so [`Field`]s name what of the model's state that node alone decides (L2).
 
 use crate::cluster::{Envelope, Event, Member, State};
-use crate::step::{Led, check};
+use crate::step::{Applied, check};
 use proofmark_core::{Core, NodeId, Part};
 use proofmark_vocabulary::{Catalogued, Describe, Model, Refinement, Value};
 use serde::{Deserialize, Serialize};
@@ -109,7 +109,7 @@ impl Field {
     pub fn name(&self) -> String {
         match self {
             Field::Whole(name) => (*name).to_owned(),
-            Field::Place(name, place) => format!("{name}[{place}]"),
+            Field::Place(name, index) => format!("{name}[{index}]"),
             Field::Member(name, Value::Text(member)) => format!("{name}[{member}]"),
             Field::Member(name, member) => format!("{name}[{member}]"),
         }
@@ -121,7 +121,7 @@ impl Field {
         let variable = fields.get(self.variable())?;
         match (self, variable) {
             (Field::Whole(_), value) => Some(value.clone()),
-            (Field::Place(_, place), Value::List(items)) => items.get(*place).cloned(),
+            (Field::Place(_, index), Value::List(items)) => items.get(*index).cloned(),
             (Field::Member(_, member), Value::Set(members)) => Some(members.contains(member).into()),
             _ => None,
         }
@@ -132,13 +132,13 @@ impl Field {
 /// are about.
 pub struct Refines<M> {
     mapping: M,
-    place: usize,
+    index: usize,
 }
 
 impl<M: Mapping> Refines<M> {
     /// The instance of that place, from 0.
-    pub const fn instance(mapping: M, place: usize) -> Self {
-        Self { mapping, place }
+    pub const fn instance(mapping: M, index: usize) -> Self {
+        Self { mapping, index }
     }
 
     /// The mapping.
@@ -155,7 +155,7 @@ impl<M: Mapping> Refines<M> {
             state.network.iter().filter_map(|sent| self.mapping.of_message(&sent.message)).collect();
         begun.sort_unstable();
         begun.dedup();
-        begun.into_iter().nth(self.place)
+        begun.into_iter().nth(self.index)
     }
 }
 
@@ -203,7 +203,7 @@ pub(crate) fn crash_of<M: Mapping>(mapping: &M, node: NodeId) -> Vec<SpecAction<
 }
 
 /// Takes some actions in a row.
-pub(crate) fn take<S: Describe>(spec: &S, from: &S::State, actions: &[S::Action]) -> Led<S::State> {
+pub(crate) fn take<S: Describe>(spec: &S, from: &S::State, actions: &[S::Action]) -> Applied<S::State> {
     let mut state = from.clone();
     for (taken, action) in actions.iter().enumerate() {
         let Some(next) = spec.next_state(&state, action.clone()) else { return Err((taken, state)) };
@@ -242,7 +242,7 @@ impl<M: Mapping> Refinement for Refines<M> {
             }
         }
         match check(&candidates, |actions| take(spec, &from, actions), |state| *state == to) {
-            Ok(place) | Err(Some((place, _))) => candidates.swap_remove(place),
+            Ok(index) | Err(Some((index, _))) => candidates.swap_remove(index),
             Err(None) => Vec::new(),
         }
     }

@@ -4,7 +4,7 @@ use crate::counts::Counts;
 use crate::history::Drawing;
 use crate::interleave::{self, CaseResult};
 use crate::links::Link;
-use crate::sim::{Fault, Fired};
+use crate::sim::{Fault, FaultCounts};
 use proofmark_check::judgement::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_check::text::count;
 use serde::{Serialize, Serializer};
@@ -91,7 +91,7 @@ pub struct FoundDivergence {
 
 impl Conformance {
     /// Of a link that has found nothing yet.
-    pub fn begun(system: &str, link: Link, runs: usize, steps: u64) -> Self {
+    pub fn new(system: &str, link: Link, runs: usize, steps: u64) -> Self {
         Self {
             system: system.to_owned(),
             link,
@@ -111,7 +111,7 @@ impl Conformance {
     }
 
     /// Records how often each of the faults that the system can have has fired.
-    pub(crate) fn count_faults(&mut self, faults: &[Fault], fired: &Fired) {
+    pub(crate) fn count_faults(&mut self, faults: &[Fault], fired: &FaultCounts) {
         self.fired = faults.iter().map(|&fault| (fault, fired.of(fault))).collect();
     }
 
@@ -124,8 +124,8 @@ impl Conformance {
     ) {
         self.witnessed = Counts::of_kinds(kinds).0;
         self.witnessed.extend(seen);
-        let silent = self.witnessed.iter().filter(|(_, times)| expects_all && **times == 0);
-        self.unwitnessed = silent.map(|(&kind, _)| kind).collect();
+        let unused = self.witnessed.iter().filter(|(_, times)| expects_all && **times == 0);
+        self.unwitnessed = unused.map(|(&kind, _)| kind).collect();
     }
 
     /// Returns whether a fault has never fired, or an expected action has explained no step.
@@ -143,13 +143,15 @@ impl Conformance {
             }
         }
         let unwitnessed: Vec<_> = witnessed.iter().filter(|(_, count)| **count == 0).map(|(&kind, _)| kind).collect();
-        let strays = judgements.iter().find_map(|judgement| found_in(judgement, |kind| kind == "refinement"));
-        let has_strayed = strays.is_some();
-        let divergence = strays.or_else(|| judgements.iter().find_map(|judgement| found_in(judgement, |_| true)));
+        let refinement_failure =
+            judgements.iter().find_map(|judgement| first_violation(judgement, |kind| kind == "refinement"));
+        let has_diverged = refinement_failure.is_some();
+        let divergence =
+            refinement_failure.or_else(|| judgements.iter().find_map(|judgement| first_violation(judgement, |_| true)));
         // A search that ended there says nothing of what it did not come to.
         let unwitnessed = if divergence.is_some() { Vec::new() } else { unwitnessed };
         let any = |verdict| judgements.iter().any(|judgement| judgement.verdict == verdict);
-        let verdict = if has_strayed {
+        let verdict = if has_diverged {
             ConformVerdict::Diverged
         } else if any(Verdict::Violated) {
             ConformVerdict::Violated
@@ -168,7 +170,7 @@ impl Conformance {
             unwitnessed,
             divergence,
             seconds: judgements.iter().map(|judgement| judgement.seconds).sum(),
-            ..Self::begun(system, Link::L1, judgements.len(), steps)
+            ..Self::new(system, Link::L1, judgements.len(), steps)
         }
     }
 }
@@ -203,8 +205,8 @@ impl Conformance {
             }
         });
         let interleavings = cases.iter().map(|case| case.interleavings).sum();
-        let begun = Self::begun(system, Link::L6, cases.len(), interleavings);
-        Self { mutant: mutant.map(ToOwned::to_owned), verdict, cases, divergence, seconds, ..begun }
+        let empty = Self::new(system, Link::L6, cases.len(), interleavings);
+        Self { mutant: mutant.map(ToOwned::to_owned), verdict, cases, divergence, seconds, ..empty }
     }
 }
 
@@ -231,7 +233,7 @@ fn cases_and_limits<S: Serializer>(cases: &[CaseResult], serializer: S) -> Resul
 }
 
 /// The first violated property of such a kind, as where code and model part.
-fn found_in(judgement: &Judgement, is_such: impl Fn(&str) -> bool) -> Option<FoundDivergence> {
+fn first_violation(judgement: &Judgement, is_such: impl Fn(&str) -> bool) -> Option<FoundDivergence> {
     let fails = |property: &&JudgedProperty| property.verdict == PropertyVerdict::Violated && is_such(property.kind);
     let property = judgement.properties.iter().find(fails)?;
     let kept = property.counterexample.as_ref()?;
@@ -246,4 +248,12 @@ fn found_in(judgement: &Judgement, is_such: impl Fn(&str) -> bool) -> Option<Fou
         events: kept.behaviour.steps.len() - 1,
         drawing: None,
     })
+}
+
+// Former names, which released programs use.
+#[doc(hidden)]
+impl Conformance {
+    pub fn begun(system: &str, link: Link, runs: usize, steps: u64) -> Self {
+        Self::new(system, link, runs, steps)
+    }
 }

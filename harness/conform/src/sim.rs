@@ -12,20 +12,20 @@
 //! for a while and then cease: partitions heal, disks have space, nodes recover. What is still due then happens, so that
 //! code that makes progress when the world is well can be seen to.
 
-mod agenda;
 mod clock;
-mod dice;
 mod disk;
 mod faults;
 mod network;
+mod queue;
 mod recovery;
+mod rng;
 mod schedule;
 
-pub use dice::Dice;
-pub use faults::{Fault, Faults, Fired, Spell};
+pub use faults::{Fault, FaultCounts, Faults, RecurringFault};
 pub use network::Network;
 pub(crate) use recovery::RecoveryCheck;
 pub use recovery::{Checkpoint, SAME_RECOVERY, compare_recoveries};
+pub use rng::SimRng;
 
 use crate::cluster::{Cluster, Envelope, Event, Member, System};
 use proofmark_check::saved::hex;
@@ -64,7 +64,7 @@ pub struct Options {
 /// The nodes have started before the first one: what they wrote, sent and replied then is in the initial state of
 /// the [`Cluster`] as a model. From there on each event leads from a state of that model to the next.
 #[derive(Clone, Copy, Debug)]
-pub struct Happening<'a, C: Core> {
+pub struct SimEvent<'a, C: Core> {
     /// When, since the start of the run.
     pub at: Duration,
     /// What the node's clock showed, which is what the node was told.
@@ -87,7 +87,7 @@ pub struct Summary {
     /// How many events there were, by the kinds that the model names them by.
     pub events: BTreeMap<&'static str, u64>,
     /// How often each fault has fired.
-    pub fired: Fired,
+    pub fired: FaultCounts,
     /// How it ended.
     pub end: End,
     /// When the last event was.
@@ -121,12 +121,12 @@ impl Summary {
 pub fn run<S: System>(
     cluster: &Cluster<S>,
     options: &Options,
-    see: &mut dyn FnMut(&Happening<'_, S::Core>) -> ControlFlow<()>,
+    see: &mut dyn FnMut(&SimEvent<'_, S::Core>) -> ControlFlow<()>,
 ) -> Summary {
     let mut transcript = Sha256::new();
-    let summary = simulate(cluster, options, &mut |happening| {
-        transcript.update(line(happening));
-        see(happening)
+    let summary = simulate(cluster, options, &mut |sim_event| {
+        transcript.update(line(sim_event));
+        see(sim_event)
     });
     Summary { fingerprint: hex(&transcript.finalize()), ..summary }
 }
@@ -135,7 +135,7 @@ pub fn run<S: System>(
 pub(crate) fn simulate<S: System>(
     cluster: &Cluster<S>,
     options: &Options,
-    see: &mut dyn FnMut(&Happening<'_, S::Core>) -> ControlFlow<()>,
+    see: &mut dyn FnMut(&SimEvent<'_, S::Core>) -> ControlFlow<()>,
 ) -> Summary {
     let mut schedule = Schedule::new(cluster, options);
     let mut events = BTreeMap::new();
@@ -145,12 +145,12 @@ pub(crate) fn simulate<S: System>(
             break End::Limit;
         }
         let Some(due) = schedule.next() else { break End::Quiet };
-        let Some(done) = schedule.happen(due) else { continue };
-        let happening = schedule.happening(&done);
+        let Some(done) = schedule.execute(due) else { continue };
+        let sim_event = schedule.sim_event(&done);
         count += 1;
-        duration = happening.at;
+        duration = sim_event.at;
         *events.entry(done.event.name()).or_default() += 1;
-        if see(&happening).is_break() {
+        if see(&sim_event).is_break() {
             break End::Stopped;
         }
     };
@@ -158,8 +158,8 @@ pub(crate) fn simulate<S: System>(
 }
 
 /// A happening as a line. What the node holds is not in it: that follows from what the node was given.
-fn line<C: Core>(happening: &Happening<'_, C>) -> String {
-    let Happening { at, clock, event, node, after, sent, replies } = happening;
+fn line<C: Core>(sim_event: &SimEvent<'_, C>) -> String {
+    let SimEvent { at, clock, event, node, after, sent, replies } = sim_event;
     let (at, clock, up, disk) = (at.as_nanos(), clock.as_nanos(), after.core.is_some(), after.disk.len());
     let sent: Vec<_> = sent.iter().map(|sent| format!("{} {}", sent.to, json(&sent.message))).collect();
     format!("{at} {node} {clock} {} {up} {disk} {sent:?} {}\n", words(event), json(replies))
@@ -180,4 +180,15 @@ fn words<C: Core>(event: &Event<C>) -> String {
 /// Canonical text. What JSON has no words for, such as a map whose keys are no text, is said as `Debug` does.
 fn json(part: &(impl Serialize + Debug + ?Sized)) -> String {
     serde_json::to_string(part).unwrap_or_else(|_| format!("{part:?}"))
+}
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{FaultCounts as Fired, RecurringFault as Spell, SimEvent as Happening, SimRng as Dice};
+
+#[doc(hidden)]
+impl SimRng {
+    pub fn place(&mut self, length: usize) -> Option<usize> {
+        self.index(length)
+    }
 }

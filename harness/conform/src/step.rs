@@ -1,7 +1,7 @@
 //! The check of one step of the code: whether actions of the model lead to where the code went.
 
 /// The state after some actions or, if one of them is refused, the number of actions before it and the state there.
-pub(crate) type Led<S> = Result<S, (usize, S)>;
+pub(crate) type Applied<S> = Result<S, (usize, S)>;
 
 /// Returns the place of the first explanation that leads to a state that fits.
 ///
@@ -9,20 +9,20 @@ pub(crate) type Led<S> = Result<S, (usize, S)>;
 /// If there is none, the place of the one that comes nearest, and where it leads. `None` without explanations.
 pub(crate) fn check<A, S>(
     explanations: &[Vec<A>],
-    take: impl Fn(&[A]) -> Led<S>,
+    take: impl Fn(&[A]) -> Applied<S>,
     fits: impl Fn(&S) -> bool,
-) -> Result<usize, Option<(usize, Led<S>)>> {
+) -> Result<usize, Option<(usize, Applied<S>)>> {
     let (mut nearest, mut furthest) = (None, 0);
-    for (place, actions) in explanations.iter().enumerate() {
-        let led = take(actions);
+    for (index, actions) in explanations.iter().enumerate() {
+        let applied = take(actions);
         // An action that is refused tells more than a state that is wrong.
-        let far = match &led {
-            Ok(state) if fits(state) => return Ok(place),
+        let far = match &applied {
+            Ok(state) if fits(state) => return Ok(index),
             Ok(_) => 2 * actions.len(),
             Err((taken, _)) => 2 * taken + 1,
         };
         if nearest.is_none() || far > furthest {
-            (nearest, furthest) = (Some((place, led)), far);
+            (nearest, furthest) = (Some((index, applied)), far);
         }
     }
     Err(nearest)
@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     /// Adds numbers, but never beyond 10.
-    fn add(numbers: &[u8]) -> Led<u8> {
+    fn add(numbers: &[u8]) -> Applied<u8> {
         numbers.iter().enumerate().try_fold(
             0,
             |sum, (taken, number)| {

@@ -10,12 +10,12 @@
 //!
 //! `harness/examples/stop_and_wait.rs` is a complete protocol in one file.
 
-mod beside;
+mod alignment;
 mod cache;
 mod cluster;
 mod code;
 mod event;
-mod explored;
+mod exhaustive;
 mod framed;
 mod judge;
 mod links;
@@ -31,7 +31,7 @@ pub use cluster::{Cluster, State};
 pub use event::Event;
 pub use links::links_of;
 pub use node::Node;
-pub use runs::{CALM, ENDLESS, Run, Seen};
+pub use runs::{FAULT_FREE_PERIOD, NO_MESSAGE_STORM, ObservedEvent, Run};
 pub use scenario::Scenario;
 pub use trace::Recorder;
 
@@ -188,3 +188,7 @@ pub type MessageOf<P> = <<P as Protocol>::Core as Core>::Message;
 pub const TAKES_ALL: &str = "the code can take every step of the model";
 /// The name of the property that every step of the code is one of the model's.
 pub const REFINES: &str = "every step is one of the model";
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{FAULT_FREE_PERIOD as CALM, NO_MESSAGE_STORM as ENDLESS, ObservedEvent as Seen};

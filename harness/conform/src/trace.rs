@@ -21,7 +21,7 @@ mod validate;
 
 pub use read::{header, in_header, read};
 pub(crate) use read::{read_lines, settings};
-pub use validate::{Allowed, Difference, Explained, Strayed, Validated, explain, validate};
+pub use validate::{AllowedState, Difference, ExplainedEvent, TraceCoverage, TraceMismatch, explain, validate};
 
 use crate::cluster::{Envelope, Event, Member};
 use crate::mapping::{Field, Mapping, MessageOf, SpecState, initial};
@@ -227,3 +227,9 @@ fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> String {
     }
     hex(&sum)
 }
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{
+    AllowedState as Allowed, ExplainedEvent as Explained, TraceCoverage as Validated, TraceMismatch as Strayed,
+};

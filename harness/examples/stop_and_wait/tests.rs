@@ -10,7 +10,7 @@ use proofmark_harness::mutants;
 #[test]
 fn the_model_and_the_code_are_sound() {
     let registry = registry();
-    for row in registry.rows_and_clusters() {
+    for row in registry.models_and_clusters() {
         let judgement = row.case(None, &[], None).unwrap().check(&Options::default(), &()).unwrap();
         assert_eq!(judgement.verdict, Verdict::Ok, "{}: {:?}", row.name, judgement.vacuities);
     }

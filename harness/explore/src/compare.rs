@@ -1,11 +1,11 @@
 //! Two variants of a model side by side: where do they part?
 
-use super::{Budget, Leased};
+use super::{Budget, WalkGuard};
 use proofmark_check::walk::{Breadth, Edge, StateId, Step, Walk};
 use std::collections::{HashMap, HashSet};
 
 /// Where two variants part.
-pub struct Compared {
+pub struct Comparison {
     /// The state in which both begin, and the edges of the first variant to where they part, each with the state that
     /// it leaves; `None` where they do not part in what was looked at.
     pub path: Option<(StateId, Vec<(StateId, Edge)>)>,
@@ -23,15 +23,15 @@ pub struct Compared {
 
 /// The first state, breadth first, that both variants reach and whose steps differ. An initial state that one of them
 /// alone has is no such state: `None` is answered where they share none.
-pub fn compare(here: &mut Leased<'_>, there: &mut dyn Walk, budget: &Budget) -> Option<Compared> {
+pub fn compare(here: &mut WalkGuard<'_>, there: &mut dyn Walk, budget: &Budget) -> Option<Comparison> {
     // The state of the other variant that is the same as each.
-    let mut twins = HashMap::new();
-    pair(&mut twins, (&***here, here.initial()), (there, there.initial()));
-    let shared: Vec<_> = here.initial().iter().copied().filter(|id| twins.contains_key(id)).collect();
+    let mut counterparts = HashMap::new();
+    pair(&mut counterparts, (&***here, here.initial()), (there, there.initial()));
+    let shared: Vec<_> = here.initial().iter().copied().filter(|id| counterparts.contains_key(id)).collect();
     if shared.is_empty() {
         return None;
     }
-    let mut compared = Compared {
+    let mut comparison = Comparison {
         path: None,
         only_here: Vec::new(),
         only_there: Vec::new(),
@@ -41,34 +41,34 @@ pub fn compare(here: &mut Leased<'_>, there: &mut dyn Walk, budget: &Budget) -> 
     };
     let mut breadth = Breadth::from(&***here, &shared);
     loop {
-        compared.looked_at = breadth.len();
+        comparison.looked_at = breadth.len();
         let Some((place, id)) = breadth.take() else {
-            compared.exhaustive = true;
-            return Some(compared);
+            comparison.exhaustive = true;
+            return Some(comparison);
         };
         if budget.is_spent(breadth.len(), &***here) || budget.is_spent(breadth.len(), there) {
-            return Some(compared);
+            return Some(comparison);
         }
-        Leased::bump(here);
-        let twin = twins[&id];
-        let (edges, others) = (here.edges(id), there.edges(twin));
+        WalkGuard::bump(here);
+        let counterpart = counterparts[&id];
+        let (edges, others) = (here.edges(id), there.edges(counterpart));
         let name = naming(&***here, there);
-        if told(&***here, id, &edges, name) != told(there, twin, &others, name) {
+        if step_keys(&***here, id, &edges, name) != step_keys(there, counterpart, &others, name) {
             let (start, way) = breadth.way(place);
-            compared.path = Some((start, way.into_iter().collect()));
-            part(
-                &mut compared,
+            comparison.path = Some((start, way.into_iter().collect()));
+            split_steps(
+                &mut comparison,
                 here.steps(id),
-                there.steps(twin),
+                there.steps(counterpart),
                 |step| (step.to.map(|to| name(&***here, to)), step.action.clone()),
                 |step| (step.to.map(|to| name(there, to)), step.action.clone()),
             );
-            return Some(compared);
+            return Some(comparison);
         }
         let is_new = |edge: &Edge| edge.to().filter(|&to| breadth.offer(to, Some((place, *edge))));
         let new: Vec<_> = edges.iter().filter_map(is_new).collect();
         let theirs: Vec<_> = others.iter().filter_map(|edge| edge.to()).collect();
-        pair(&mut twins, (&***here, &new), (there, &theirs));
+        pair(&mut counterparts, (&***here, &new), (there, &theirs));
     }
 }
 
@@ -85,37 +85,41 @@ fn naming(here: &dyn Walk, there: &dyn Walk) -> Naming {
 }
 
 /// Records for some states of the first variant which of some states of the second is the same.
-fn pair(twins: &mut HashMap<StateId, StateId>, here: (&dyn Walk, &[StateId]), there: (&dyn Walk, &[StateId])) {
+fn pair(counterparts: &mut HashMap<StateId, StateId>, here: (&dyn Walk, &[StateId]), there: (&dyn Walk, &[StateId])) {
     let name = naming(here.0, there.0);
     let theirs: HashMap<_, _> = there.1.iter().map(|&id| (name(there.0, id), id)).collect();
-    twins.extend(here.1.iter().filter_map(|&id| Some((id, *theirs.get(&name(here.0, id))?))));
+    counterparts.extend(here.1.iter().filter_map(|&id| Some((id, *theirs.get(&name(here.0, id))?))));
 }
 
 /// Returns the steps from a state, by the words of the action and the name of the state that it leads to.
-fn told(walk: &dyn Walk, id: StateId, edges: &[Edge], name: Naming) -> HashSet<(String, Option<u64>)> {
+fn step_keys(walk: &dyn Walk, id: StateId, edges: &[Edge], name: Naming) -> HashSet<(String, Option<u64>)> {
     edges.iter().map(|&edge| (walk.action(id, edge).0, edge.to().map(|to| name(walk, to)))).collect()
 }
 
-type Told = (Option<u64>, String);
+type StepKey = (Option<u64>, String);
 
 /// Sorts the steps of the state where they part.
-fn part(
-    compared: &mut Compared,
+fn split_steps(
+    comparison: &mut Comparison,
     here: Vec<Step>,
     there: Vec<Step>,
-    tell: impl Fn(&Step) -> Told,
-    tell_other: impl Fn(&Step) -> Told,
+    key_of: impl Fn(&Step) -> StepKey,
+    key_of_other: impl Fn(&Step) -> StepKey,
 ) {
-    let both: HashSet<Told> = {
-        let theirs: HashSet<_> = there.iter().map(&tell_other).collect();
-        here.iter().map(&tell).filter(|told| theirs.contains(told)).collect()
+    let both: HashSet<StepKey> = {
+        let theirs: HashSet<_> = there.iter().map(&key_of_other).collect();
+        here.iter().map(&key_of).filter(|key| theirs.contains(key)).collect()
     };
-    let mut there: Vec<_> = there.into_iter().filter(|step| !both.contains(&tell_other(step))).collect();
-    for step in here.into_iter().filter(|step| !both.contains(&tell(step))) {
+    let mut there: Vec<_> = there.into_iter().filter(|step| !both.contains(&key_of_other(step))).collect();
+    for step in here.into_iter().filter(|step| !both.contains(&key_of(step))) {
         match there.iter().position(|other| other.action == step.action) {
-            Some(at) => compared.differ.push((step, there.remove(at))),
-            None => compared.only_here.push(step),
+            Some(at) => comparison.differ.push((step, there.remove(at))),
+            None => comparison.only_here.push(step),
         }
     }
-    compared.only_there = there;
+    comparison.only_there = there;
 }
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::Comparison as Compared;

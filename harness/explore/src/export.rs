@@ -1,6 +1,6 @@
 //! Pages without a server: a part of the state graph, a path, or a counterexample.
 
-use super::open::Open;
+use super::loaded::LoadedModel;
 use super::view::{
     CaseView, CounterexampleView, DisabledView, ModelsView, PathView, StateName, StateView, fingerprint_in, name_of,
 };
@@ -22,7 +22,7 @@ struct Recorded {
 }
 
 /// What a page shows.
-pub enum Shown {
+pub enum PageContent {
     /// The states near the initial ones.
     Start,
     /// A path, and what can happen beside it; where a lasso returns to, and the property that it is about.
@@ -42,32 +42,32 @@ pub enum Shown {
 ///
 /// # Errors
 /// If it cannot be written as JSON.
-pub fn page(models: ModelsView, open: &Open, shown: Shown) -> Result<String, String> {
+pub fn page(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Result<String, String> {
     let title = match &shown {
-        Shown::Counterexample(shown) => format!("{}: {}", shown.case.model, shown.property),
-        Shown::Path { property: Some(property), .. } => format!("{}: {property}", open.view.model),
-        Shown::Start | Shown::Path { .. } => format!("{} at {}", open.view.model, open.view.bound),
+        PageContent::Counterexample(shown) => format!("{}: {}", shown.case.model, shown.property),
+        PageContent::Path { property: Some(property), .. } => format!("{}: {property}", open.view.model),
+        PageContent::Start | PageContent::Path { .. } => format!("{} at {}", open.view.model, open.view.bound),
     };
     let recorded = record(models, open, shown);
     proofmark_export::page(&title, &recorded).map_err(|error| format!("cannot write the page: {error}"))
 }
 
-fn record(models: ModelsView, open: &Open, shown: Shown) -> Recorded {
-    let beside = if matches!(shown, Shown::Start) { u32::MAX } else { 1 };
+fn record(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Recorded {
+    let distance = if matches!(shown, PageContent::Start) { u32::MAX } else { 1 };
     let (path, counterexample, back_to) = match shown {
-        Shown::Start => {
+        PageContent::Start => {
             let states = open.view.initial.first().cloned().into_iter().collect();
             (PathView { states, steps: Vec::new(), changed: None }, None, None)
         }
-        Shown::Path { path, back_to, .. } => (path, None, back_to),
-        Shown::Counterexample(shown) => (shown.path.clone(), Some(*shown.clone()), shown.back_to),
+        PageContent::Path { path, back_to, .. } => (path, None, back_to),
+        PageContent::Counterexample(shown) => (shown.path.clone(), Some(*shown.clone()), shown.back_to),
     };
     let mut walk = open.walk();
     let on_path: Vec<_> = path.states.iter().filter_map(|name| walk.find(fingerprint_in(name)?)).collect();
-    let kept = near(&mut **walk, &on_path, beside);
-    walk.look_around(LOOKED_AROUND);
+    let kept = near(&mut **walk, &on_path, distance);
+    walk.look_around(SAMPLED_STATES);
     let first: Vec<_> = on_path.iter().chain(kept.iter().filter(|id| !on_path.contains(id))).copied().collect();
-    let disabled = first.into_iter().take(MOST_DISABLED).map(|id| {
+    let disabled = first.into_iter().take(MAX_DISABLED).map(|id| {
         let (looked_at, exhaustive) = walk.look_around(0);
         let disabled = walk.disabled(id).into_iter().map(Into::into).collect();
         (name_of(walk.fingerprint(id)), DisabledView { disabled, looked_at, exhaustive })
@@ -89,18 +89,22 @@ fn record(models: ModelsView, open: &Open, shown: Shown) -> Recorded {
 fn near(walk: &mut dyn Walk, path: &[StateId], steps: u32) -> BTreeSet<StateId> {
     let mut breadth = Breadth::from(walk, path);
     while let Some((place, _)) = breadth.take() {
-        if breadth.depth(place) >= steps || breadth.len() >= MOST_STATES {
+        if breadth.depth(place) >= steps || breadth.len() >= MAX_STATES {
             break;
         }
         breadth.expand(walk, place);
     }
     // A path is held in whole, however long it is.
-    (0..breadth.len().min(MOST_STATES.max(path.len()))).map(|place| breadth.at(place).0).collect()
+    (0..breadth.len().min(MAX_STATES.max(path.len()))).map(|place| breadth.at(place).0).collect()
 }
 
 /// States of a page.
-const MOST_STATES: usize = 300;
+const MAX_STATES: usize = 300;
 /// States of a page of which it is told what cannot happen.
-const MOST_DISABLED: usize = 60;
+const MAX_DISABLED: usize = 60;
 /// States whose actions are learnt for that.
-const LOOKED_AROUND: usize = 500;
+const SAMPLED_STATES: usize = 500;
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::PageContent as Shown;

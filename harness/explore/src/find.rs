@@ -2,11 +2,11 @@
 
 use super::predicate::Predicate;
 use super::view::Goal;
-use super::{Budget, Leased, Refused};
+use super::{Budget, RequestError, WalkGuard};
 use proofmark_check::walk::{Breadth, Edge, StateId, Walk};
 
 /// What a search found.
-pub struct Found {
+pub struct SearchResult {
     /// The state in which the path begins, and its edges, each with the state that it leaves.
     pub path: Option<(StateId, Vec<(StateId, Edge)>)>,
     /// How many states were looked at.
@@ -20,7 +20,7 @@ pub struct Found {
 }
 
 /// What is sought, ready to be asked.
-enum Sought {
+enum Target {
     Predicate(Predicate),
     /// The claim, the predicate of it and its truth.
     Claim(String, String, bool),
@@ -33,13 +33,21 @@ enum Sought {
 ///
 /// # Errors
 /// When the goal is none of the model's.
-pub fn find(walk: &mut Leased<'_>, from: StateId, goal: &Goal, budget: &Budget) -> Result<Found, Refused> {
-    let sought = sought(&***walk, from, goal)?;
-    if let Sought::Predicate(predicate) = &sought {
+pub fn find(
+    walk: &mut WalkGuard<'_>,
+    from: StateId,
+    goal: &Goal,
+    budget: &Budget,
+) -> Result<SearchResult, RequestError> {
+    let target = target(&***walk, from, goal)?;
+    if let Target::Predicate(predicate) = &target {
         predicate.refuse_unknown(&mut ***walk)?;
     }
-    let mut search =
-        Search { sought, asked: 0, found: Found { path: None, looked_at: 0, exhaustive: false, failed: 0, why: None } };
+    let mut search = Search {
+        target,
+        evaluations: 0,
+        found: SearchResult { path: None, looked_at: 0, exhaustive: false, failed: 0, why: None },
+    };
     let mut breadth = Breadth::from(&***walk, &[from]);
     if search.is_state(&***walk, from, None) {
         search.found.path = Some((from, Vec::new()));
@@ -52,9 +60,9 @@ pub fn find(walk: &mut Leased<'_>, from: StateId, goal: &Goal, budget: &Budget) 
         if budget.is_spent(breadth.len(), &***walk) {
             break;
         }
-        Leased::bump(walk);
+        WalkGuard::bump(walk);
         let edges = walk.edges(id);
-        if matches!(search.sought, Sought::Deadlock) && edges.is_empty() && !walk.may_end(id) {
+        if matches!(search.target, Target::Deadlock) && edges.is_empty() && !walk.may_end(id) {
             search.found.path = Some(way(&breadth, place, None));
             break;
         }
@@ -70,9 +78,9 @@ pub fn find(walk: &mut Leased<'_>, from: StateId, goal: &Goal, budget: &Budget) 
         }
     }
     search.found.looked_at = breadth.len();
-    let Found { path, failed, .. } = &search.found;
+    let SearchResult { path, failed, .. } = &search.found;
     match &search.found.why {
-        Some(why) if path.is_none() && *failed == search.asked => Err(Refused::wrong(why.clone())),
+        Some(why) if path.is_none() && *failed == search.evaluations => Err(RequestError::wrong(why.clone())),
         _ => Ok(search.found),
     }
 }
@@ -82,60 +90,65 @@ fn way(breadth: &Breadth, place: usize, last: Option<(StateId, Edge)>) -> (State
     (start, way.into_iter().chain(last).collect())
 }
 
-fn sought(walk: &dyn Walk, from: StateId, goal: &Goal) -> Result<Sought, Refused> {
+fn target(walk: &dyn Walk, from: StateId, goal: &Goal) -> Result<Target, RequestError> {
     let truth = |claim: &str, predicate: &str| {
-        walk.holds(from, claim, predicate)
-            .ok_or_else(|| Refused::wrong(format!("no property of single states is named `{claim}` ({predicate})")))
+        walk.holds(from, claim, predicate).ok_or_else(|| {
+            RequestError::wrong(format!("no property of single states is named `{claim}` ({predicate})"))
+        })
     };
     Ok(match goal {
-        Goal::Predicate { text } => Sought::Predicate(Predicate::compile(text).map_err(Refused::wrong)?),
+        Goal::Predicate { text } => Target::Predicate(Predicate::compile(text).map_err(RequestError::wrong)?),
         Goal::Claim { claim, predicate, holds } => {
             truth(claim, predicate)?;
-            Sought::Claim(claim.clone(), predicate.clone(), *holds)
+            Target::Claim(claim.clone(), predicate.clone(), *holds)
         }
-        Goal::Change { claim, predicate } => Sought::Claim(claim.clone(), predicate.clone(), !truth(claim, predicate)?),
-        Goal::Violation { claim } if walk.judges_steps(claim) => Sought::Violation(claim.clone()),
+        Goal::Change { claim, predicate } => Target::Claim(claim.clone(), predicate.clone(), !truth(claim, predicate)?),
+        Goal::Violation { claim } if walk.judges_steps(claim) => Target::Violation(claim.clone()),
         Goal::Violation { claim } => {
-            return Err(Refused::wrong(format!("no property of single steps is named `{claim}`")));
+            return Err(RequestError::wrong(format!("no property of single steps is named `{claim}`")));
         }
-        Goal::Deadlock => Sought::Deadlock,
-        Goal::State { id } => Sought::State(super::known(walk, id)?),
+        Goal::Deadlock => Target::Deadlock,
+        Goal::State { id } => Target::State(super::known(walk, id)?),
     })
 }
 
 struct Search {
-    sought: Sought,
+    target: Target,
     /// How often a predicate was asked.
-    asked: usize,
-    found: Found,
+    evaluations: usize,
+    found: SearchResult,
 }
 
 impl Search {
     /// Whether what is sought depends on the step by which a state is reached.
     fn asks_step(&self) -> bool {
-        matches!(&self.sought, Sought::Predicate(predicate) if predicate.asks_action())
+        matches!(&self.target, Target::Predicate(predicate) if predicate.asks_action())
     }
 
     fn is_step(&self, walk: &dyn Walk, id: StateId, edge: Edge) -> bool {
-        match &self.sought {
-            Sought::Violation(claim) => walk.violated(id, edge).iter().any(|(violated, _)| violated == claim),
+        match &self.target {
+            Target::Violation(claim) => walk.violated(id, edge).iter().any(|(violated, _)| violated == claim),
             _ => false,
         }
     }
 
     fn is_state(&mut self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> bool {
-        match &self.sought {
-            Sought::Predicate(predicate) => {
-                self.asked += 1;
+        match &self.target {
+            Target::Predicate(predicate) => {
+                self.evaluations += 1;
                 predicate.holds(walk, id, by).unwrap_or_else(|why| {
                     self.found.failed += 1;
                     self.found.why.get_or_insert(why);
                     false
                 })
             }
-            Sought::Claim(claim, predicate, truth) => walk.holds(id, claim, predicate) == Some(*truth),
-            Sought::State(sought) => *sought == id,
-            Sought::Violation(_) | Sought::Deadlock => false,
+            Target::Claim(claim, predicate, truth) => walk.holds(id, claim, predicate) == Some(*truth),
+            Target::State(target) => *target == id,
+            Target::Violation(_) | Target::Deadlock => false,
         }
     }
 }
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::SearchResult as Found;

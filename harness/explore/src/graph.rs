@@ -4,7 +4,7 @@ use super::predicate::Predicate;
 use super::view::{
     ClusterEdgeView, ClusterView, ClustersView, EdgeView, NeighbourhoodView, NodeView, PointsView, name_of,
 };
-use super::{Budget, Leased, Refused};
+use super::{Budget, RequestError, WalkGuard};
 use proofmark_check::walk::{Breadth, StateId, Walk};
 use std::collections::{BTreeMap, HashMap};
 
@@ -55,7 +55,7 @@ pub fn neighbourhood(walk: &mut dyn Walk, around: StateId, layers: i64, nodes: u
         id: name_of(walk.fingerprint(id)),
         layer,
         initial: initial.contains(&id),
-        deadlock: stops(walk, id),
+        deadlock: is_deadlock(walk, id),
         violates: walk.broken(id),
         label,
     };
@@ -75,13 +75,13 @@ impl Abstraction {
     ///
     /// # Errors
     /// When it is none of them, or the expression is none.
-    pub fn read(text: &str) -> Result<Self, Refused> {
+    pub fn read(text: &str) -> Result<Self, RequestError> {
         if text == "depth" {
             return Ok(Self::Depth);
         }
         match text.strip_prefix("field:").or_else(|| text.strip_prefix("predicate:")) {
-            Some(expression) => Ok(Self::Expression(Predicate::compile(expression).map_err(Refused::wrong)?)),
-            None => Err(Refused::wrong(format!(
+            Some(expression) => Ok(Self::Expression(Predicate::compile(expression).map_err(RequestError::wrong)?)),
+            None => Err(RequestError::wrong(format!(
                 "cannot group states by `{text}`: write `depth`, `field:…` or `predicate:…`"
             ))),
         }
@@ -89,7 +89,7 @@ impl Abstraction {
 }
 
 /// All states that are within the budget, in the order of a breadth-first search, each with its depth.
-fn all(walk: &mut Leased<'_>, budget: &Budget) -> (Vec<(StateId, u32)>, bool) {
+fn all(walk: &mut WalkGuard<'_>, budget: &Budget) -> (Vec<(StateId, u32)>, bool) {
     let initial = walk.initial().to_vec();
     let mut breadth = Breadth::from(&***walk, &initial);
     let mut exhaustive = true;
@@ -98,7 +98,7 @@ fn all(walk: &mut Leased<'_>, budget: &Budget) -> (Vec<(StateId, u32)>, bool) {
             exhaustive = false;
             break;
         }
-        Leased::bump(walk);
+        WalkGuard::bump(walk);
         breadth.expand(&mut ***walk, place);
     }
     let state = |place| (breadth.at(place).0, breadth.depth(place));
@@ -106,16 +106,16 @@ fn all(walk: &mut Leased<'_>, budget: &Budget) -> (Vec<(StateId, u32)>, bool) {
 }
 
 /// The whole graph, states that are alike taken together.
-pub fn clusters(walk: &mut Leased<'_>, by: &Abstraction, budget: &Budget) -> ClustersView {
+pub fn clusters(walk: &mut WalkGuard<'_>, by: &Abstraction, budget: &Budget) -> ClustersView {
     let (mut states, mut exhaustive) = all(walk, budget);
     let mut members: BTreeMap<(Option<i64>, String), Vec<usize>> = BTreeMap::new();
     for (at, &(id, depth)) in states.iter().enumerate() {
-        if budget.is_late() {
+        if budget.is_expired() {
             states.truncate(at);
             exhaustive = false;
             break;
         }
-        Leased::bump(walk);
+        WalkGuard::bump(walk);
         let key = match by {
             Abstraction::Depth => depth.to_string(),
             Abstraction::Expression(expression) => expression.key(&***walk, id),
@@ -123,11 +123,11 @@ pub fn clusters(walk: &mut Leased<'_>, by: &Abstraction, budget: &Budget) -> Clu
         members.entry(in_order(key)).or_default().push(at);
     }
     let mut shown: Vec<_> = members.into_iter().collect();
-    let merged = shown.len().saturating_sub(MOST_CLUSTERS);
+    let merged = shown.len().saturating_sub(MAX_CLUSTERS);
     if merged > 0 {
         // The largest are shown, the others as one.
         shown.sort_by_key(|(_, members)| std::cmp::Reverse(members.len()));
-        let rest = shown.split_off(MOST_CLUSTERS - 1);
+        let rest = shown.split_off(MAX_CLUSTERS - 1);
         shown.sort();
         shown.push(((None, "…".to_owned()), rest.into_iter().flat_map(|(_, members)| members).collect()));
     }
@@ -152,7 +152,7 @@ pub fn clusters(walk: &mut Leased<'_>, by: &Abstraction, budget: &Budget) -> Clu
             sample: ids().next().map(|id| name_of(walk.fingerprint(id))).unwrap_or_default(),
             initial: ids().any(|id| initial.contains(&id)),
             violating: ids().filter(|&id| !walk.broken(id).is_empty()).count(),
-            deadlocks: ids().filter(|&id| stops(&***walk, id)).count(),
+            deadlocks: ids().filter(|&id| is_deadlock(&***walk, id)).count(),
         }
     });
     ClustersView {
@@ -170,12 +170,12 @@ fn in_order(key: String) -> (Option<i64>, String) {
 }
 
 /// Whether a state that was expanded is a deadlock.
-fn stops(walk: &dyn Walk, id: StateId) -> bool {
+fn is_deadlock(walk: &dyn Walk, id: StateId) -> bool {
     walk.known_edges(id).is_some_and(|edges| edges.is_empty()) && !walk.may_end(id)
 }
 
 /// States as points: those of one depth side by side in the order in which they are found, so that steps seldom cross.
-pub fn points(walk: &mut Leased<'_>, budget: &Budget) -> PointsView {
+pub fn points(walk: &mut WalkGuard<'_>, budget: &Budget) -> PointsView {
     let (states, exhaustive) = all(walk, budget);
     let mut points = PointsView { exhaustive, ..PointsView::default() };
     let mut widths: Vec<u32> = Vec::new();
@@ -196,12 +196,12 @@ pub fn points(walk: &mut Leased<'_>, budget: &Budget) -> PointsView {
         if !walk.broken(id).is_empty() {
             points.violating.push(at);
         }
-        if stops(&***walk, id) {
+        if is_deadlock(&***walk, id) {
             points.deadlocks.push(at);
         }
         for to in walk.known_edges(id).iter().flat_map(|edges| edges.iter()).filter_map(|edge| edge.to()) {
             match index.get(&to) {
-                Some(&to) if points.edges.len() < 2 * MOST_EDGES => points.edges.extend([at, to]),
+                Some(&to) if points.edges.len() < 2 * MAX_EDGES => points.edges.extend([at, to]),
                 Some(_) => points.left_out_edges += 1,
                 None => {}
             }
@@ -211,6 +211,6 @@ pub fn points(walk: &mut Leased<'_>, budget: &Budget) -> PointsView {
 }
 
 /// More clusters than this are not told apart by eye.
-const MOST_CLUSTERS: usize = 200;
+const MAX_CLUSTERS: usize = 200;
 /// Steps that are drawn between points.
-const MOST_EDGES: usize = 200_000;
+const MAX_EDGES: usize = 200_000;

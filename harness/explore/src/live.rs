@@ -4,76 +4,76 @@ use super::view::{CheckView, CoverageView, ProgressView, PropertyView};
 use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{Details, Progress, Watch};
 use proofmark_registry::Case;
-use proofmark_report::words::{count, verdict};
+use proofmark_report::format::{count, verdict};
 use std::sync::{Condvar, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
 
 /// The check of one case: at most one at a time.
-pub struct Live {
-    steering: Mutex<Steering>,
-    steered: Condvar,
-    told: watch::Sender<CheckView>,
+pub struct LiveCheck {
+    command: Mutex<Command>,
+    command_changed: Condvar,
+    status: watch::Sender<CheckView>,
     /// When what is found was told last, and how many states there were.
     last: Mutex<(Duration, u64)>,
 }
 
 /// What the user wants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Steering {
+enum Command {
     Idle,
     Run,
     Pause,
     Stop,
 }
 
-impl Live {
+impl LiveCheck {
     /// The check of a case that was not begun.
     pub fn of(case: &Case) -> Self {
         Self {
-            steering: Mutex::new(Steering::Idle),
-            steered: Condvar::new(),
-            told: watch::Sender::new(begun(case, "none")),
+            command: Mutex::new(Command::Idle),
+            command_changed: Condvar::new(),
+            status: watch::Sender::new(initial_status(case, "none")),
             last: Mutex::default(),
         }
     }
 
     /// How far it is, now and whenever that changes.
-    pub fn told(&self) -> watch::Receiver<CheckView> {
-        self.told.subscribe()
+    pub fn subscribe(&self) -> watch::Receiver<CheckView> {
+        self.status.subscribe()
     }
 
     /// Begins, unless it is running; whether it was not.
     pub fn begin(&self, case: &Case) -> bool {
-        let mut steering = self.steering.lock().unwrap_or_else(PoisonError::into_inner);
-        if *steering != Steering::Idle {
+        let mut command = self.command.lock().unwrap_or_else(PoisonError::into_inner);
+        if *command != Command::Idle {
             return false;
         }
-        *steering = Steering::Run;
+        *command = Command::Run;
         *self.last.lock().unwrap_or_else(PoisonError::into_inner) = (Duration::ZERO, 0);
-        self.told.send_replace(begun(case, "running"));
+        self.status.send_replace(initial_status(case, "running"));
         true
     }
 
     /// Makes it wait, or go on; nothing where it is not running.
     pub fn pause(&self, pause: bool) {
-        self.steer(if pause { Steering::Pause } else { Steering::Run }, if pause { "paused" } else { "running" });
+        self.send_command(if pause { Command::Pause } else { Command::Run }, if pause { "paused" } else { "running" });
     }
 
     /// Stops it: what it knows by then is its verdict.
     pub fn stop(&self) {
-        self.steer(Steering::Stop, "running");
+        self.send_command(Command::Stop, "running");
     }
 
-    fn steer(&self, to: Steering, state: &'static str) {
-        let mut steering = self.steering.lock().unwrap_or_else(PoisonError::into_inner);
+    fn send_command(&self, to: Command, state: &'static str) {
+        let mut command = self.command.lock().unwrap_or_else(PoisonError::into_inner);
         // Whoever was told to stop stops.
-        if matches!(*steering, Steering::Idle | Steering::Stop) {
+        if matches!(*command, Command::Idle | Command::Stop) {
             return;
         }
-        *steering = to;
-        self.told.send_modify(|told| told.state = state);
-        self.steered.notify_all();
+        *command = to;
+        self.status.send_modify(|status| status.state = state);
+        self.command_changed.notify_all();
     }
 
     /// Ends with a judgement, or with the reason why there is none.
@@ -83,30 +83,30 @@ impl Live {
 
     /// Ends like [`Self::end`], and appends a remark to the words of the verdict.
     pub(super) fn end_with(&self, case: &Case, judged: Result<(&Judgement, Option<String>), String>) {
-        let mut steering = self.steering.lock().unwrap_or_else(PoisonError::into_inner);
-        *steering = Steering::Idle;
-        self.told.send_modify(|told| match judged {
+        let mut command = self.command.lock().unwrap_or_else(PoisonError::into_inner);
+        *command = Command::Idle;
+        self.status.send_modify(|status| match judged {
             Ok((judgement, remark)) => {
-                show(told, case, judgement);
-                told.words = Some([words(judgement)].into_iter().chain(remark).collect::<Vec<_>>().join("; "));
+                show(status, case, judgement);
+                status.words = Some([words(judgement)].into_iter().chain(remark).collect::<Vec<_>>().join("; "));
             }
-            Err(why) => (told.state, told.error) = ("failed", Some(why)),
+            Err(why) => (status.state, status.error) = ("failed", Some(why)),
         });
     }
 }
 
-impl Watch for Live {
+impl Watch for LiveCheck {
     fn progress(&self, progress: &Progress) {
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let (at, distinct) = *last;
         let since = progress.elapsed.saturating_sub(at);
-        if since < EVERY {
+        if since < UPDATE_INTERVAL {
             return;
         }
         *last = (progress.elapsed, progress.distinct);
         let rate = progress.distinct.saturating_sub(distinct) as f64 / since.as_secs_f64();
-        self.told.send_modify(|told| {
-            told.progress = Some(ProgressView {
+        self.status.send_modify(|status| {
+            status.progress = Some(ProgressView {
                 phase: progress.phase,
                 generated: progress.generated,
                 distinct: progress.distinct,
@@ -121,12 +121,12 @@ impl Watch for Live {
 
     fn details(&self, details: &dyn Fn() -> Details) {
         let Details { actions, decided } = details();
-        self.told.send_if_modified(|told| {
-            for (shown, (generated, distinct)) in told.actions.iter_mut().zip(actions) {
+        self.status.send_if_modified(|status| {
+            for (shown, (generated, distinct)) in status.actions.iter_mut().zip(actions) {
                 (shown.generated, shown.distinct) = (generated, Some(distinct));
             }
             for (name, holds) in decided {
-                let known = told.properties.iter_mut().find(|property| property.name == name);
+                let known = status.properties.iter_mut().find(|property| property.name == name);
                 if let Some(property) = known {
                     let fails = if property.expected { "expected" } else { "violated" };
                     property.verdict = if holds { "holds" } else { fails };
@@ -138,16 +138,16 @@ impl Watch for Live {
     }
 
     fn interrupted(&self) -> bool {
-        let mut steering = self.steering.lock().unwrap_or_else(PoisonError::into_inner);
-        while *steering == Steering::Pause {
-            steering = self.steered.wait(steering).unwrap_or_else(PoisonError::into_inner);
+        let mut command = self.command.lock().unwrap_or_else(PoisonError::into_inner);
+        while *command == Command::Pause {
+            command = self.command_changed.wait(command).unwrap_or_else(PoisonError::into_inner);
         }
-        *steering == Steering::Stop
+        *command == Command::Stop
     }
 }
 
 /// What is known before anything is.
-fn begun(case: &Case, state: &'static str) -> CheckView {
+fn initial_status(case: &Case, state: &'static str) -> CheckView {
     let property = |claim: proofmark_registry::Claim| PropertyView {
         name: claim.name.to_owned(),
         kind: claim.kind,
@@ -168,9 +168,9 @@ fn begun(case: &Case, state: &'static str) -> CheckView {
     }
 }
 
-fn show(told: &mut CheckView, case: &Case, judgement: &Judgement) {
-    told.state = "done";
-    told.progress = Some(ProgressView {
+fn show(status: &mut CheckView, case: &Case, judgement: &Judgement) {
+    status.state = "done";
+    status.progress = Some(ProgressView {
         phase: "done",
         generated: judgement.generated,
         distinct: judgement.distinct,
@@ -185,7 +185,7 @@ fn show(told: &mut CheckView, case: &Case, judgement: &Judgement) {
         generated: action.generated,
         distinct: action.distinct,
     };
-    told.actions = judgement.actions.iter().map(coverage).collect();
+    status.actions = judgement.actions.iter().map(coverage).collect();
     let property = |property: &proofmark_check::judgement::JudgedProperty| PropertyView {
         name: property.name.clone(),
         kind: property.kind,
@@ -199,8 +199,8 @@ fn show(told: &mut CheckView, case: &Case, judgement: &Judgement) {
         expected: case.bound.expected.contains(&property.name.as_str()),
         counterexample: property.counterexample.as_ref().map(|kept| kept.id.clone()),
     };
-    told.properties = judgement.properties.iter().map(property).collect();
-    told.verdict = Some(verdict(judgement.verdict).to_owned());
+    status.properties = judgement.properties.iter().map(property).collect();
+    status.verdict = Some(verdict(judgement.verdict).to_owned());
 }
 
 /// A verdict with the bound that it is of.
@@ -232,4 +232,15 @@ fn words(judgement: &Judgement) -> String {
 }
 
 /// How often a page is told.
-const EVERY: Duration = Duration::from_millis(100);
+const UPDATE_INTERVAL: Duration = Duration::from_millis(100);
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::LiveCheck as Live;
+
+#[doc(hidden)]
+impl LiveCheck {
+    pub fn told(&self) -> watch::Receiver<CheckView> {
+        self.subscribe()
+    }
+}

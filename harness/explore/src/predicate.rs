@@ -6,7 +6,7 @@
 
 mod expression;
 
-use super::Refused;
+use super::RequestError;
 use cel::objects::{Key, Map};
 use cel::{Context, Env, Program};
 use expression::Expression;
@@ -36,8 +36,8 @@ impl Predicate {
     /// # Errors
     /// When it is none, is too long, or calls a function that CEL does not have.
     pub fn compile(text: &str) -> Result<Self, String> {
-        if text.len() > LONGEST {
-            return Err(format!("a predicate has at most {LONGEST} characters; this one has {}", text.len()));
+        if text.len() > MAX_LENGTH {
+            return Err(format!("a predicate has at most {MAX_LENGTH} characters; this one has {}", text.len()));
         }
         let environment = Arc::new(Env::stdlib());
         let program = environment.compile(text).map_err(|wrong| wrong.to_string())?;
@@ -47,10 +47,10 @@ impl Predicate {
 
     /// Whether it asks by which step a state is reached.
     pub fn asks_action(&self) -> bool {
-        self.asks("action") || self.asks("kind")
+        self.uses("action") || self.uses("kind")
     }
 
-    fn asks(&self, name: &str) -> bool {
+    fn uses(&self, name: &str) -> bool {
         self.names.variables.contains(name)
     }
 
@@ -59,10 +59,10 @@ impl Predicate {
     ///
     /// # Errors
     /// When there is such a variable. The error names it.
-    pub fn refuse_unknown(&self, walk: &mut dyn Walk) -> Result<(), Refused> {
+    pub fn refuse_unknown(&self, walk: &mut dyn Walk) -> Result<(), RequestError> {
         self.refuse_unknown_properties(walk)?;
         let names = &self.names;
-        let mut known: BTreeSet<String> = BESIDE_FIELDS.iter().map(ToString::to_string).collect();
+        let mut known: BTreeSet<String> = BUILT_IN_VARIABLES.iter().map(ToString::to_string).collect();
         let asked: BTreeSet<String> = names.variables.difference(&names.types).chain(&names.fields).cloned().collect();
         let mut look = |walk: &dyn Walk, states: usize| {
             for id in 0..walk.met().min(states) {
@@ -78,15 +78,15 @@ impl Predicate {
         if look(walk, 1) {
             return Ok(());
         }
-        walk.look_around(LOOKED_AT);
-        if look(walk, LOOKED_AT) {
+        walk.look_around(SAMPLED_STATES);
+        if look(walk, SAMPLED_STATES) {
             return Ok(());
         }
         let unknown = asked.difference(&known).next().cloned().unwrap_or_default();
         Err(InputError::unknown("field of the state", &unknown, known.iter().map(String::as_str)).into())
     }
 
-    fn refuse_unknown_properties(&self, walk: &dyn Walk) -> Result<(), Refused> {
+    fn refuse_unknown_properties(&self, walk: &dyn Walk) -> Result<(), RequestError> {
         let Some(&first) = walk.initial().first().filter(|_| !self.names.properties.is_empty()) else { return Ok(()) };
         let known: BTreeSet<_> = walk.truths(first).iter().map(name_of).collect();
         match self.names.properties.difference(&known).next() {
@@ -106,14 +106,14 @@ impl Predicate {
         let mut context = Context::with_env(Arc::clone(&self.environment));
         let value = walk.value(id);
         if let Value::Record(fields) = &value {
-            for (name, field) in fields.iter().filter(|(name, _)| self.asks(name)) {
+            for (name, field) in fields.iter().filter(|(name, _)| self.uses(name)) {
                 context.add_variable_from_value(name.as_str(), converted(field));
             }
         }
-        if self.asks("state") {
+        if self.uses("state") {
             context.add_variable_from_value("state", converted(&value));
         }
-        if self.asks("properties") {
+        if self.uses("properties") {
             let truths = walk.truths(id).into_iter();
             let truths = truths.map(|truth| (Key::from(name_of(&truth)), cel::Value::Bool(truth.holds)));
             context.add_variable_from_value("properties", map(truths.collect()));
@@ -194,11 +194,11 @@ fn shown(value: &cel::Value) -> String {
 }
 
 /// The most characters of a predicate.
-const LONGEST: usize = 1_000;
+const MAX_LENGTH: usize = 1_000;
 /// Variables that every state has beside its fields.
-const BESIDE_FIELDS: [&str; 4] = ["action", "kind", "properties", "state"];
+const BUILT_IN_VARIABLES: [&str; 4] = ["action", "kind", "properties", "state"];
 /// States in which a variable is looked for before it is refused.
-const LOOKED_AT: usize = 5_000;
+const SAMPLED_STATES: usize = 5_000;
 
 #[cfg(test)]
 mod tests;

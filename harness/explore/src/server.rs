@@ -1,4 +1,4 @@
-//! The explorer's server: a [`Desk`] and the page, on the network.
+//! The explorer's server: a [`ExplorerState`] and the page, on the network.
 //!
 //! It listens on this machine alone unless it is told otherwise, and then it asks for a token. A page of another site
 //! cannot use it: `Host` must be an address that it listens on, which a rebound name is not, and `Origin`, where there is
@@ -11,7 +11,7 @@ mod routes;
 pub use access::Access;
 pub use routes::document;
 
-use super::Desk;
+use super::ExplorerState;
 use axum::Router;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -28,8 +28,8 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
 /// What every request has at hand.
-pub(crate) struct Site {
-    pub(crate) desk: Desk,
+pub(crate) struct ServerState {
+    pub(crate) explorer: ExplorerState,
     access: Access,
     /// What waits for a turn: what only looks, what searches, and cases of threads.
     looks: Arc<Semaphore>,
@@ -52,7 +52,7 @@ impl Server {
     pub fn bind(address: SocketAddr) -> io::Result<Self> {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
-            .max_blocking_threads(MOST_LOOKS + MOST_SEARCHES + MOST_CASES + MOST_CHECKS)
+            .max_blocking_threads(MAX_LOOKS + MAX_SEARCHES + MAX_CASES + MAX_CHECKS)
             // A predicate within a predicate is evaluated within its evaluation.
             .thread_stack_size(STACK)
             .enable_all()
@@ -71,17 +71,22 @@ impl Server {
     ///
     /// # Errors
     /// When the network fails.
-    pub fn run(self, desk: Desk, access: Access, stop: impl Future<Output = ()> + Send + 'static) -> io::Result<()> {
-        let turns = [MOST_LOOKS, MOST_SEARCHES, MOST_CASES];
+    pub fn run(
+        self,
+        explorer: ExplorerState,
+        access: Access,
+        stop: impl Future<Output = ()> + Send + 'static,
+    ) -> io::Result<()> {
+        let turns = [MAX_LOOKS, MAX_SEARCHES, MAX_CASES];
         let [looks, searches, cases] = turns.map(|most| Arc::new(Semaphore::new(most)));
-        let site = Arc::new(Site { desk, access, looks, searches, cases });
+        let site = Arc::new(ServerState { explorer, access, looks, searches, cases });
         let Self { runtime, listener, .. } = self;
         let ended = runtime.block_on(async move {
             tokio::select! {
                 ended = serve(listener, router(Arc::clone(&site))) => ended,
                 () = stop => {
                     // A check that waits would wait for ever.
-                    site.desk.stop_checks();
+                    site.explorer.stop_checks();
                     Ok(())
                 }
             }
@@ -93,7 +98,7 @@ impl Server {
 
 /// Answers on so many connections at a time, and closes those that say nothing.
 async fn serve(listener: TcpListener, router: Router) -> io::Result<()> {
-    let connections = Arc::new(Semaphore::new(MOST_CONNECTIONS));
+    let connections = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     loop {
         let Ok(turn) = Arc::clone(&connections).acquire_owned().await else { return Ok(()) };
         let Ok((stream, _)) = listener.accept().await else {
@@ -104,7 +109,7 @@ async fn serve(listener: TcpListener, router: Router) -> io::Result<()> {
         let service = TowerToHyperService::new(router.clone());
         tokio::spawn(async move {
             let mut http = http1::Builder::new();
-            http.timer(TokioTimer::new()).header_read_timeout(LONGEST_HEADERS);
+            http.timer(TokioTimer::new()).header_read_timeout(HEADER_TIMEOUT);
             // Whoever breaks a connection off knows it.
             let _ = http.serve_connection(TokioIo::new(stream), service).await;
             drop(turn);
@@ -113,7 +118,7 @@ async fn serve(listener: TcpListener, router: Router) -> io::Result<()> {
 }
 
 /// All that is answered.
-fn router(site: Arc<Site>) -> Router {
+fn router(site: Arc<ServerState>) -> Router {
     let guarded = axum::middleware::from_fn_with_state(Arc::clone(&site), access::guard);
     Router::new().nest("/api/v1", routes::api()).fallback(assets::file).layer(guarded).with_state(site)
 }
@@ -148,16 +153,16 @@ const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; st
     frame-ancestors 'none'";
 
 /// What is answered at a time, of what only looks and of what searches; others wait.
-const MOST_LOOKS: usize = 16;
-const MOST_SEARCHES: usize = 4;
+const MAX_LOOKS: usize = 16;
+const MAX_SEARCHES: usize = 4;
 /// Cases of threads at a time, each a process.
-const MOST_CASES: usize = 2;
+const MAX_CASES: usize = 2;
 /// Checks that run at a time: one of each open case.
-const MOST_CHECKS: usize = 8;
+const MAX_CHECKS: usize = 8;
 /// Connections at a time; a page has half a dozen.
-const MOST_CONNECTIONS: usize = 256;
+const MAX_CONNECTIONS: usize = 256;
 /// How long a connection may say nothing.
-const LONGEST_HEADERS: Duration = Duration::from_secs(10);
+const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 /// Bytes of a thread's stack.
 const STACK: usize = 32 << 20;
 

@@ -1,7 +1,7 @@
 //! Answers of a desk, as the JSON that the server sends.
 
 use super::view::{AskedCase, AskedExport, AskedFind, AskedPath, AskedStep, Goal, StartView};
-use super::{Budget, Desk};
+use super::{Budget, ExplorerState};
 use proofmark_registry::Registry;
 use proofmark_registry::store::Store;
 use proofmark_vocabulary::{
@@ -86,19 +86,20 @@ impl Catalogued for Clock {
 }
 
 /// A desk that begins with that case and stores its counterexamples in `directory`.
-fn desk(asked: &AskedCase, directory: &Path) -> Desk {
+fn explorer(asked: &AskedCase, directory: &Path) -> ExplorerState {
     let AskedCase { model, bound, set, mutant } = asked.clone();
     let start = StartView { model, bound, set, mutant, counterexample: None };
     let registry = Arc::new(Registry::new().model::<Clock>());
-    Desk::new(registry, Store::within(directory), "proofmark".into(), start)
+    ExplorerState::new(registry, Store::within(directory), "proofmark".into(), start)
 }
 
 /// A script opens as a path, and one with a step that is not enabled is refused with those that are.
 #[test]
 fn scripts_are_stepped() {
     let directory = tempfile::tempdir().unwrap();
-    let desk = desk(&AskedCase { model: "clock".into(), ..AskedCase::default() }, directory.path());
-    let step = |lines: &str| desk.read_counterexample("the file", &format!("model: clock\nset: start=5\n\n{lines}"));
+    let explorer = explorer(&AskedCase { model: "clock".into(), ..AskedCase::default() }, directory.path());
+    let step =
+        |lines: &str| explorer.read_counterexample("the file", &format!("model: clock\nset: start=5\n\n{lines}"));
 
     let allowed = step("the clock shows 6\nthe clock ...\n").unwrap();
     assert_eq!((allowed.verdict, allowed.property.as_str(), allowed.path.steps.len()), ("allowed", "", 2));
@@ -122,8 +123,8 @@ fn large_integers_are_exact() {
         ..AskedCase::default()
     };
     let directory = tempfile::tempdir().unwrap();
-    let desk = desk(&asked, directory.path());
-    let open = desk.open(&asked).unwrap();
+    let explorer = explorer(&asked, directory.path());
+    let open = explorer.open(&asked).unwrap();
     let first = open.view.initial[0].clone();
     assert!(serde_json::to_string(&open.view).unwrap().contains(&format!("\"constants\":{{\"start\":{START}}}")));
     let state = serde_json::to_string(&open.state(&first).unwrap()).unwrap();
@@ -142,9 +143,9 @@ fn large_integers_are_exact() {
     let steps = (1..=3).map(|tick| AskedStep { action: format!("the clock shows {}", START + tick), to: None });
     let path = AskedPath { start: None, steps: steps.collect() };
     let export = AskedExport { path, back_to: None, property: Some("early".into()) };
-    let file = desk.export(&open, &export, "json").unwrap();
-    let read = desk.read_counterexample("the file", &file).unwrap();
+    let file = explorer.export(&open, &export, "json").unwrap();
+    let read = explorer.read_counterexample("the file", &file).unwrap();
     assert_eq!((read.case.case, read.path.steps.len(), read.path.changed.is_none()), (open.view.case.clone(), 3, true));
-    let page = desk.page(&asked, None).unwrap();
+    let page = explorer.page(&asked, None).unwrap();
     assert!(page.contains(&format!("\"value\":{{\"now\":{START}}}")));
 }

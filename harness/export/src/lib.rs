@@ -13,7 +13,7 @@ pub use scene::{MessageView, SceneView, fault_name};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use proofmark_conform::beside::Beside;
+use proofmark_conform::alignment::AlignedRun;
 use proofmark_conform::outcome::Conformance;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -24,16 +24,16 @@ use std::{fs, io};
 ///
 /// # Errors
 /// If the events cannot be written as JSON.
-pub fn trace_page(found: &Conformance, file: &str, beside: Beside) -> serde_json::Result<String> {
+pub fn trace_page(found: &Conformance, file: &str, aligned: AlignedRun) -> serde_json::Result<String> {
     #[derive(Serialize)]
     struct Recorded {
         run: RunView,
     }
-    let shown = beside.events.len();
+    let shown = aligned.events.len();
     let is_whole = shown as u64 >= found.steps;
     let at = found.divergence.as_ref().map_or(file, |divergence| &divergence.at);
     let title = if is_whole { at.to_owned() } else { format!("{at}, last {shown} events") };
-    let run = RunView::new(&found.system, &found.system, title, None, beside);
+    let run = RunView::new(&found.system, &found.system, title, None, aligned);
     page(&format!("{}: {file}", found.system), &Recorded { run })
 }
 
@@ -42,10 +42,10 @@ pub fn trace_page(found: &Conformance, file: &str, beside: Beside) -> serde_json
 ///
 /// # Errors
 /// If the page cannot be written.
-pub fn write_trace_page(found: &Conformance, first: &Path, files: &str, beside: Beside) -> io::Result<PathBuf> {
+pub fn write_trace_page(found: &Conformance, first: &Path, files: &str, aligned: AlignedRun) -> io::Result<PathBuf> {
     let mut page = first.as_os_str().to_owned();
     page.push(".html");
-    fs::write(&page, trace_page(found, files, beside)?)?;
+    fs::write(&page, trace_page(found, files, aligned)?)?;
     Ok(page.into())
 }
 

@@ -1,8 +1,8 @@
 //! Runs of the code beside its model.
 
 use crate::SceneView;
-use proofmark_conform::beside::{Beside, BesideEvent, BesideInstance, BesideVerdict};
-use proofmark_conform::trace::{Allowed, Difference};
+use proofmark_conform::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdict};
+use proofmark_conform::trace::{AllowedState, Difference};
 use proofmark_vocabulary::Value;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -120,24 +120,24 @@ pub struct DifferenceView {
 
 impl RunView {
     /// A run of a system.
-    pub fn new(system: &str, model: &str, title: String, command: Option<String>, beside: Beside) -> Self {
-        let Beside { nodes, instances, events, verdict } = beside;
+    pub fn new(system: &str, model: &str, title: String, command: Option<String>, aligned: AlignedRun) -> Self {
+        let AlignedRun { nodes, instances, events, verdict } = aligned;
         let (verdict, diverges_at, why) = match verdict {
-            BesideVerdict::Explained => ("explained", None, None),
-            BesideVerdict::Diverges(at, why) => ("diverges", Some(at), Some(why)),
-            BesideVerdict::Undecided(at, why) => ("undecided", at, Some(why)),
-            BesideVerdict::Ordered => ("ordered", None, None),
-            BesideVerdict::Wrong(why) => ("wrong", None, Some(why)),
+            AlignmentVerdict::Explained => ("explained", None, None),
+            AlignmentVerdict::Diverges(at, why) => ("diverges", Some(at), Some(why)),
+            AlignmentVerdict::Undecided(at, why) => ("undecided", at, Some(why)),
+            AlignmentVerdict::Ordered => ("ordered", None, None),
+            AlignmentVerdict::Wrong(why) => ("wrong", None, Some(why)),
         };
         let instances = instances.into_iter().map(|(name, begins)| RunInstanceView { name, begins });
-        let explained = |of: BesideInstance| RunExplainedView {
+        let explained = |of: AlignedInstance| RunExplainedView {
             instance: of.instance,
             code: of.code,
             explained_by: of.actions,
             model: of.model,
             allowed: of.allowed.into_iter().map(AllowedView::from).collect(),
         };
-        let event = |event: BesideEvent| RunEventView {
+        let event = |event: AlignedEvent| RunEventView {
             event: event.event,
             scene: event.scene.into(),
             instances: event.instances.into_iter().map(explained).collect(),
@@ -158,9 +158,9 @@ impl RunView {
     }
 }
 
-impl From<Allowed> for AllowedView {
-    fn from(allowed: Allowed) -> Self {
-        let Allowed { actions, value, differences } = allowed;
+impl From<AllowedState> for AllowedView {
+    fn from(allowed: AllowedState) -> Self {
+        let AllowedState { actions, value, differences } = allowed;
         let differs = differences.into_iter().map(|difference| {
             let words = difference.to_string();
             let Difference { field, code, model, .. } = difference;

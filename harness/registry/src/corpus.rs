@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 /// Result of checking a pinned counterexample.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Pinned {
+pub enum PinnedResult {
     /// The counterexample fails with its planted bug, if it has one, and passes without.
     Holds,
     /// The counterexample fails without a planted bug.
@@ -43,24 +43,28 @@ pub fn files(directory: &Path) -> Vec<PathBuf> {
 ///
 /// # Errors
 /// When the file is damaged, or names what the registry does not have.
-pub fn judge(registry: &Registry, path: &Path) -> Result<Pinned, FileError> {
+pub fn judge(registry: &Registry, path: &Path) -> Result<PinnedResult, FileError> {
     let (saved, case) = load(registry, path)?;
     let refused = |error: InputError| FileError::new(format!("{}: {error}", path.display()));
     if saved.mutant.is_some() {
         match case.subject.replay(&saved) {
             Replay::Reproduced(_) => {}
-            Replay::Harmless(why) | Replay::Undecided(why) => return Ok(Pinned::Blind(why)),
+            Replay::Harmless(why) | Replay::Undecided(why) => return Ok(PinnedResult::Blind(why)),
             Replay::Changed { step, departure } => {
                 let first = departed(&saved, step, &departure).into_iter().next().unwrap_or_default();
-                return Ok(Pinned::Blind(format!("at step {step}, {}", first.trim_end_matches(':'))));
+                return Ok(PinnedResult::Blind(format!("at step {step}, {}", first.trim_end_matches(':'))));
             }
         }
     }
     let set: Vec<_> = saved.constants.iter().map(|(name, value)| (name.clone(), value.to_string())).collect();
     let clean =
-        registry.find(&saved.model).and_then(|row| row.case(Some(&saved.bound), &set, None)).map_err(refused)?;
+        registry.find(&saved.model).and_then(|entry| entry.case(Some(&saved.bound), &set, None)).map_err(refused)?;
     Ok(match clean.subject.rerun(&saved) {
-        Replay::Reproduced(why) => Pinned::Fails { property: saved.property, kind: saved.kind, why },
-        _ => Pinned::Holds,
+        Replay::Reproduced(why) => PinnedResult::Fails { property: saved.property, kind: saved.kind, why },
+        _ => PinnedResult::Holds,
     })
 }
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::PinnedResult as Pinned;

@@ -6,14 +6,44 @@
 pub mod corpus;
 pub mod itf;
 pub mod mutants;
+mod registry;
 pub mod replay;
-mod rows;
 pub mod service;
 pub mod store;
 pub mod trace;
 mod write;
 
 pub use proofmark_input::names::InputError;
-pub use proofmark_row::{Case, Claim, MutantRow, Row, Subject};
-pub use rows::{Registry, SystemRow};
+pub use proofmark_row::{Case, Claim, ModelEntry, MutantEntry, Subject};
+pub use registry::{Registry, SystemEntry};
 pub use write::{WriteError, write_atomically};
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{ModelEntry as Row, MutantEntry as MutantRow, SystemEntry as SystemRow};
+
+#[doc(hidden)]
+impl Registry {
+    #[must_use]
+    pub fn row(self, entry: ModelEntry) -> Self {
+        self.model_entry(entry)
+    }
+
+    #[must_use]
+    pub fn system_row(self, entry: SystemEntry) -> Self {
+        self.system_entry(entry)
+    }
+
+    #[must_use]
+    pub fn service_row(self, entry: service::ServiceEntry) -> Self {
+        self.service_entry(entry)
+    }
+
+    pub fn rows(&self) -> &[ModelEntry] {
+        self.models()
+    }
+
+    pub fn rows_and_clusters(&self) -> impl Iterator<Item = &ModelEntry> + Clone {
+        self.models_and_clusters()
+    }
+}

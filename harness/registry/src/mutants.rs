@@ -1,10 +1,10 @@
 //! Mutants: plants bugs on purpose and judges whether they are detected.
 
-use crate::{Case, InputError, MutantRow, Row, SystemRow};
+use crate::{Case, InputError, ModelEntry, MutantEntry, SystemEntry};
 use proofmark_check::judgement::{PropertyVerdict, Verdict};
 use proofmark_check::{Cut, Finding, Options, Outcome, Watch, panics};
 use proofmark_conform::interleave::{self, Explorer, Runner};
-use proofmark_conform::links::{Link, Plan, Wrong};
+use proofmark_conform::links::{GuardMutation, Link, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_vocabulary::Profile;
 use serde::Serialize;
@@ -42,14 +42,14 @@ pub struct MutantResult {
     pub interleavings: Option<u64>,
     /// Result of running the test cases on real threads (L6), if there are such cases.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub stress: Option<Stress>,
+    pub stress: Option<StressResult>,
     /// Duration in seconds.
     pub seconds: f64,
 }
 
 /// Result of stress tests alone. It is only measured: they need not detect the mutant.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Stress {
+pub struct StressResult {
     /// The evidence, if they have.
     pub by: Option<String>,
     /// The case that noticed it.
@@ -76,19 +76,19 @@ pub enum MutantVerdict {
 ///
 /// # Errors
 /// When the bound or the property does not exist, or the property fails there even without the mutant.
-pub fn case(row: &Row, mutant: &MutantRow) -> Result<Case, InputError> {
-    let case = row.case(Some(mutant.bound), &[], Some(mutant.name))?;
-    let MutantRow { name, bound, .. } = mutant;
-    for property in mutant.evidence(row.target.1) {
+pub fn case(entry: &ModelEntry, mutant: &MutantEntry) -> Result<Case, InputError> {
+    let case = entry.case(Some(mutant.bound), &[], Some(mutant.name))?;
+    let MutantEntry { name, bound, .. } = mutant;
+    for property in mutant.evidence(entry.target.1) {
         if case.bound.expected.contains(&property) {
             return Err(InputError::new(format!(
                 "{}: the mutant `{name}` must be killed by `{property}`, which fails at `{bound}` without the mutant too",
-                row.name
+                entry.name
             )));
         }
         let claims = case.claims();
         if claims.iter().all(|claim| claim.name != property) {
-            let what = format!("property of {} at `{bound}`", row.name);
+            let what = format!("property of {} at `{bound}`", entry.name);
             let unknown = InputError::unknown(&what, property, claims.iter().map(|claim| claim.name));
             return Err(InputError::new(format!("mutant `{name}`: {unknown}")));
         }
@@ -101,15 +101,15 @@ pub fn case(row: &Row, mutant: &MutantRow) -> Result<Case, InputError> {
 /// # Errors
 /// When the options do not fit the model.
 pub fn judge(
-    row: &Row,
-    mutant: &MutantRow,
+    entry: &ModelEntry,
+    mutant: &MutantEntry,
     case: &Case,
     options: &Options,
     watch: &dyn Watch,
 ) -> Result<Option<MutantResult>, String> {
     let started = Instant::now();
-    let evidence = mutant.evidence(row.target.1);
-    let options = &Options { symmetry: row.target.1 == Link::L1 && case.takes_symmetry(), ..options.clone() };
+    let evidence = mutant.evidence(entry.target.1);
+    let options = &Options { symmetry: entry.target.1 == Link::L1 && case.takes_symmetry(), ..options.clone() };
     // Only the property that must fail is judged at first: its failure ends the search.
     let alone = Options { fail_fast: true, ..options.clone() };
     let outcome = (!evidence.is_empty()).then(|| search(case, &evidence, &alone, watch)).transpose()?;
@@ -123,20 +123,20 @@ pub fn judge(
         Some((by, events)) => (MutantVerdict::Killed, Some(by), events),
         None if cut == Some(Cut::Interrupted) => return Ok(None),
         None if cut.is_some() => (MutantVerdict::Incomplete, None, None),
-        None => match anything_else(case, options, watch)? {
+        None => match search_all_properties(case, options, watch)? {
             Some((verdict, by)) => (verdict, by, None),
             None => return Ok(None),
         },
     };
     Ok(Some(MutantResult {
-        target: row.target.0.to_owned(),
+        target: entry.target.0.to_owned(),
         mutant: mutant.name.to_owned(),
-        link: row.target.1,
+        link: entry.target.1,
         property: evidence.join(" or "),
         lesson: mutant.lesson.to_owned(),
         bound: case.bound.name.to_owned(),
         verdict,
-        foreseen: is_foreseen(verdict, &evidence),
+        foreseen: is_expected(verdict, &evidence),
         by,
         events,
         seeds: Vec::new(),
@@ -167,7 +167,7 @@ fn search(case: &Case, evidence: &[&str], options: &Options, watch: &dyn Watch) 
 }
 
 /// A link must kill what it names evidence for, and miss all else.
-fn is_foreseen(verdict: MutantVerdict, evidence: &[&str]) -> bool {
+fn is_expected(verdict: MutantVerdict, evidence: &[&str]) -> bool {
     verdict == if evidence.is_empty() { MutantVerdict::Survived } else { MutantVerdict::Killed }
 }
 
@@ -179,8 +179,8 @@ fn is_foreseen(verdict: MutantVerdict, evidence: &[&str]) -> bool {
 /// # Errors
 /// When the mutant is not one.
 pub fn judge_by_links(
-    system: &SystemRow,
-    mutant: &MutantRow,
+    system: &SystemEntry,
+    mutant: &MutantEntry,
     repetitions: u64,
     watch: &dyn Watch,
 ) -> Result<Option<Vec<MutantResult>>, InputError> {
@@ -193,8 +193,8 @@ pub fn judge_by_links(
 /// # Errors
 /// When the mutant is not one.
 pub fn judge_by_links_with(
-    system: &SystemRow,
-    mutant: &MutantRow,
+    system: &SystemEntry,
+    mutant: &MutantEntry,
     repetitions: u64,
     shrink: bool,
     watch: &dyn Watch,
@@ -209,15 +209,15 @@ pub fn judge_by_links_with(
 #[doc(hidden)]
 pub fn judge_by_some_links(
     links: &[Link],
-    system: &SystemRow,
-    mutant: &MutantRow,
+    system: &SystemEntry,
+    mutant: &MutantEntry,
     repetitions: u64,
     shrink: bool,
     watch: &dyn Watch,
 ) -> Result<Option<Vec<MutantResult>>, InputError> {
     let plan = |repetition: u64| Plan {
         mutant: Some(mutant.name),
-        seeds: repetition * FAR..repetition * FAR + SEEDS,
+        seeds: repetition * SEED_STRIDE..repetition * SEED_STRIDE + SEEDS,
         shrink: shrink && repetition == 0,
         ..Plan::default()
     };
@@ -236,8 +236,8 @@ pub fn judge_by_some_links(
 /// Judges a mutant by the links that judge simulated runs.
 fn judge_by_runs<'a>(
     links: &[Link],
-    system: &SystemRow,
-    mutant: &MutantRow,
+    system: &SystemEntry,
+    mutant: &MutantEntry,
     repetitions: u64,
     plan: &impl Fn(u64) -> Plan<'a>,
     watch: &dyn Watch,
@@ -255,7 +255,7 @@ fn judge_by_runs<'a>(
             let kill = found.divergence.as_ref().and_then(|divergence| divergence.seed);
             let result = results.iter_mut().find(|result| result.link == found.link);
             if let Some((result, seed)) = result.zip(kill) {
-                result.seeds.push(seed - repetition * FAR + 1);
+                result.seeds.push(seed - repetition * SEED_STRIDE + 1);
             }
         }
         // A link that misses the bug is not asked again.
@@ -270,8 +270,8 @@ fn judge_by_runs<'a>(
 /// # Errors
 /// When no child process can be started.
 pub fn judge_by_cases(
-    system: &SystemRow,
-    mutant: &MutantRow,
+    system: &SystemEntry,
+    mutant: &MutantEntry,
     stress: bool,
     runner: &Runner,
     watch: &dyn Watch,
@@ -292,7 +292,7 @@ pub fn judge_by_cases(
     let stressed = runner.run(system.name, &stressed, Some(mutant.name), watch)?;
     // One that never ends is noticed by whoever waits for it.
     let noticed = stressed.iter().find(|case| case.evidence.is_some());
-    let stress = (!stressed.is_empty()).then(|| Stress {
+    let stress = (!stressed.is_empty()).then(|| StressResult {
         by: noticed.and_then(|case| case.evidence.clone()),
         case: noticed.map(|case| case.case),
         seconds: started.elapsed().as_secs_f64(),
@@ -308,9 +308,9 @@ pub fn judge_by_cases(
 /// # Errors
 /// When the system cannot be built.
 pub fn judge_guard(
-    system: &SystemRow,
+    system: &SystemEntry,
     guard: (usize, &'static str),
-    wrong: Wrong,
+    wrong: GuardMutation,
     noticed: bool,
     watch: &dyn Watch,
 ) -> Result<Option<Vec<MutantResult>>, InputError> {
@@ -318,10 +318,10 @@ pub fn judge_guard(
 }
 
 /// Returns the link that detects such guards.
-pub fn noticing(wrong: Wrong) -> Link {
+pub fn detecting_link(wrong: GuardMutation) -> Link {
     match wrong {
-        Wrong::Loosened => Link::L3,
-        Wrong::Tightened => Link::L2,
+        GuardMutation::Loosened => Link::L3,
+        GuardMutation::Tightened => Link::L2,
     }
 }
 
@@ -331,9 +331,9 @@ pub fn noticing(wrong: Wrong) -> Link {
 /// When the system cannot be built.
 pub fn judge_guard_by(
     links: &[Link],
-    system: &SystemRow,
+    system: &SystemEntry,
     guard: (usize, &'static str),
-    wrong: Wrong,
+    wrong: GuardMutation,
     noticed: bool,
     watch: &dyn Watch,
 ) -> Result<Option<Vec<MutantResult>>, InputError> {
@@ -348,10 +348,10 @@ pub fn judge_guard_by(
         return Ok(None);
     }
     let (word, lesson) = match wrong {
-        Wrong::Loosened => ("loosened", "the checks detect a model that allows too much"),
-        Wrong::Tightened => ("tightened", "the checks detect a model that allows too little"),
+        GuardMutation::Loosened => ("loosened", "the checks detect a model that allows too much"),
+        GuardMutation::Tightened => ("tightened", "the checks detect a model that allows too little"),
     };
-    let owed = (wrong == Wrong::Tightened || !noticed).then_some(noticing(wrong));
+    let required = (wrong == GuardMutation::Tightened || !noticed).then_some(detecting_link(wrong));
     let result = |found: Conformance| {
         let by = found.divergence.as_ref().map(|divergence| divergence.evidence.clone());
         let verdict = match by {
@@ -359,16 +359,16 @@ pub fn judge_guard_by(
             None if found.verdict == ConformVerdict::Incomplete => MutantVerdict::Incomplete,
             None => MutantVerdict::Survived,
         };
-        let is_owed = owed == Some(found.link);
+        let is_required = required == Some(found.link);
         MutantResult {
             target: found.system.clone(),
             mutant: format!("{word}-{}", guard.1),
             link: found.link,
-            property: if is_owed { "any divergence".to_owned() } else { String::new() },
+            property: if is_required { "any divergence".to_owned() } else { String::new() },
             lesson: lesson.to_owned(),
             bound: "all of `ci`".to_owned(),
             verdict,
-            foreseen: verdict == MutantVerdict::Killed || !is_owed && verdict == MutantVerdict::Survived,
+            foreseen: verdict == MutantVerdict::Killed || !is_required && verdict == MutantVerdict::Survived,
             by,
             events: found.divergence.as_ref().map(|divergence| divergence.events),
             seeds: Vec::new(),
@@ -380,7 +380,7 @@ pub fn judge_guard_by(
     Ok(Some(found.into_iter().map(result).collect()))
 }
 
-pub(crate) fn of_link(mutant: &MutantRow, found: &Conformance, place: String) -> MutantResult {
+pub(crate) fn of_link(mutant: &MutantEntry, found: &Conformance, place: String) -> MutantResult {
     let evidence = mutant.evidence(found.link);
     let by = found.divergence.as_ref().map(|divergence| divergence.evidence.clone());
     let verdict = match &by {
@@ -397,7 +397,7 @@ pub(crate) fn of_link(mutant: &MutantRow, found: &Conformance, place: String) ->
         lesson: mutant.lesson.to_owned(),
         bound: place,
         verdict,
-        foreseen: is_foreseen(verdict, &evidence),
+        foreseen: is_expected(verdict, &evidence),
         by,
         events: found.divergence.as_ref().map(|divergence| divergence.events),
         seeds: Vec::new(),
@@ -410,10 +410,10 @@ pub(crate) fn of_link(mutant: &MutantRow, found: &Conformance, place: String) ->
 /// How many seeds a repetition runs at most.
 const SEEDS: u64 = 200;
 /// How far the seeds of one repetition are from those of the next.
-const FAR: u64 = 1_000_000;
+const SEED_STRIDE: u64 = 1_000_000;
 
 /// Whether anything else notices a mutant whose own property does not.
-fn anything_else(
+fn search_all_properties(
     case: &Case,
     options: &Options,
     watch: &dyn Watch,
@@ -428,3 +428,7 @@ fn anything_else(
         Verdict::Ok => Some((MutantVerdict::Survived, None)),
     })
 }
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{StressResult as Stress, detecting_link as noticing};

@@ -2,10 +2,11 @@
 
 mod load;
 
-pub(crate) use load::Places;
+pub(crate) use load::Spans;
 pub use load::{load, parse_named};
 pub use proofmark_row::replay::{
-    Departure, Ending, Found, Missed, Played, Replay, Script, Scripted, departed, is_script,
+    Departure, Replay, ReplayedScript, Script, ScriptMismatch, ScriptOutcome, ScriptVerdict, Violation, departed,
+    is_script,
 };
 
 use crate::Registry;
@@ -17,7 +18,7 @@ use std::path::Path;
 /// # Errors
 /// When the file cannot be read, is no script, names what the registry does not have, or when some step is not as it
 /// says.
-pub fn run(registry: &Registry, path: &Path) -> Result<Scripted, FileError> {
+pub fn run(registry: &Registry, path: &Path) -> Result<ReplayedScript, FileError> {
     run_text(registry, &path.display().to_string(), &proofmark_input::read(path)?)
 }
 
@@ -25,9 +26,16 @@ pub fn run(registry: &Registry, path: &Path) -> Result<Scripted, FileError> {
 ///
 /// # Errors
 /// As [`run`] has them, but for what reading the file may give.
-pub fn run_text(registry: &Registry, shown: &str, text: &str) -> Result<Scripted, FileError> {
+pub fn run_text(registry: &Registry, shown: &str, text: &str) -> Result<ReplayedScript, FileError> {
     proofmark_row::replay::run_script(&|name| registry.find(name), shown, text)
 }
 
 #[cfg(test)]
 mod tests;
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{
+    ReplayedScript as Scripted, ScriptMismatch as Missed, ScriptOutcome as Played, ScriptVerdict as Ending,
+    Violation as Found,
+};

@@ -5,7 +5,7 @@
 
 pub use proofmark_check::{Progress, Watch};
 
-use crate::MutantRow;
+use crate::MutantEntry;
 use crate::mutants::{MutantResult, of_link};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::Conformance;
@@ -14,7 +14,7 @@ use std::time::Duration;
 
 /// A service and its test suites.
 #[non_exhaustive]
-pub struct ServiceRow {
+pub struct ServiceEntry {
     /// The name on the command line, which selects all suites.
     pub name: &'static str,
     /// Description of the service.
@@ -35,7 +35,7 @@ pub trait Suite: Send + Sync {
     fn links(&self) -> &'static [Link];
 
     /// Returns the bugs that it must find.
-    fn mutants(&self) -> Vec<MutantRow>;
+    fn mutants(&self) -> Vec<MutantEntry>;
 
     /// Returns whether it runs in real time. It then starts at the first seed of a plan, and goes on for its duration.
     fn is_timed(&self) -> bool {
@@ -65,7 +65,7 @@ pub struct Plan<'a> {
     pub keeps_recordings: bool,
 }
 
-impl ServiceRow {
+impl ServiceEntry {
     /// Returns the row of a service.
     pub fn new(name: &'static str, about: &'static str, suites: Vec<Box<dyn Suite>>) -> Self {
         Self { name, about, suites }
@@ -88,7 +88,7 @@ impl Plan<'_> {
 ///
 /// # Errors
 /// If the suite cannot run.
-pub fn judge_mutant(suite: &dyn Suite, mutant: &MutantRow, watch: &dyn Watch) -> Result<Vec<MutantResult>, String> {
+pub fn judge_mutant(suite: &dyn Suite, mutant: &MutantEntry, watch: &dyn Watch) -> Result<Vec<MutantResult>, String> {
     let links = suite.links().iter().copied().filter(|&link| !mutant.evidence(link).is_empty());
     let plan = Plan { mutant: Some(mutant.name), ..Plan::new(links.collect(), 0..MUTANT_SEEDS) };
     let result = |found: &Conformance| {
@@ -101,3 +101,7 @@ pub fn judge_mutant(suite: &dyn Suite, mutant: &MutantRow, watch: &dyn Watch) ->
 
 /// The number of seeds after which a mutant has survived.
 const MUTANT_SEEDS: u64 = 200;
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::ServiceEntry as ServiceRow;

@@ -65,7 +65,7 @@ pub fn write_atomically(path: &Path, content: impl AsRef<[u8]>) -> Result<(), Wr
 /// Where a link leads, and whatever it leads to: a file that need not be there yet.
 fn target(path: &Path) -> io::Result<PathBuf> {
     let mut path = path.to_owned();
-    for _ in 0..MOST_LINKS {
+    for _ in 0..MAX_LINKS {
         match std::fs::read_link(&path) {
             // What a link says begins where the link is, unless it begins at the root.
             Ok(next) => path = path.parent().unwrap_or(Path::new("")).join(next),
@@ -76,7 +76,7 @@ fn target(path: &Path) -> io::Result<PathBuf> {
 }
 
 /// As many as Linux follows.
-const MOST_LINKS: usize = 40;
+const MAX_LINKS: usize = 40;
 
 #[cfg(test)]
 mod tests {

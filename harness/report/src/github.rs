@@ -6,7 +6,7 @@
 mod text;
 
 use super::view::{BehaviourView, LinkView, Mark, PageView, SystemView, expectation, outcome};
-use super::{Report, WriteError, words};
+use super::{Report, WriteError, format};
 use proofmark_check::judgement::{JudgedProperty, PropertyVerdict, violation_code};
 use proofmark_check::place::Place;
 use proofmark_conform::outcome::ConformVerdict;
@@ -75,7 +75,7 @@ impl Severity {
     }
 
     fn of_link(link: &LinkView) -> Self {
-        let is = |verdict| link.verdict == words::conformance(verdict);
+        let is = |verdict| link.verdict == format::conformance(verdict);
         if is(ConformVerdict::Violated) {
             Self::Safety
         } else if is(ConformVerdict::Diverged) {
@@ -113,13 +113,13 @@ fn findings(report: &Report) -> Vec<Finding<'_>> {
             add(Severity::Incomplete, None, format!("incomplete: {title}"), message);
         }
         for vacuity in &check.judgement.vacuities {
-            let message = format!("{}.", words::capitalised(&words::prose(vacuity)));
+            let message = format!("{}.", format::capitalised(&format::prose(vacuity)));
             add(Severity::Vacuous, None, format!("vacuous: {title}"), message);
         }
     }
     for link in SystemView::all(report).iter().flat_map(|system| &system.links).filter(|link| !is_good(&link.mark)) {
         let told = link.divergence.as_ref().map_or_else(String::new, ToString::to_string);
-        let message = format!("{}.\n{told}", words::capitalised(&link.findings.join("; ")));
+        let message = format!("{}.\n{told}", format::capitalised(&link.findings.join("; ")));
         add(Severity::of_link(link), None, format!("{}: {}", link.verdict, link.in_full), message);
     }
     if let Some(undone) = &report.run.undone {
@@ -127,9 +127,9 @@ fn findings(report: &Report) -> Vec<Finding<'_>> {
         add(Severity::Incomplete, None, "incomplete: run".to_owned(), message);
     }
     for mutant in report.mutants.iter().filter(|mutant| !mutant.foreseen) {
-        let details = words::capitalised(&expectation(mutant));
+        let details = format::capitalised(&expectation(mutant));
         let message = format!("{details}. {}\nReproduce: {}", mutant.lesson, report.mutant_command(mutant));
-        let title = format!("{}: mutant {} of {}", words::mutant(mutant.verdict), mutant.mutant, mutant.target);
+        let title = format!("{}: mutant {} of {}", format::mutant(mutant.verdict), mutant.mutant, mutant.target);
         add(Severity::of_mutant(mutant), None, title, message);
     }
     findings
@@ -176,7 +176,7 @@ impl Summary {
 
     /// Appends how many items did not fit.
     fn leave_out(&mut self, number: usize, what: &str) {
-        let note = format!("{} more {what} omitted: GitHub’s limit is 1 MiB.\n\n", words::count(number as u64));
+        let note = format!("{} more {what} omitted: GitHub’s limit is 1 MiB.\n\n", format::count(number as u64));
         if self.text.len() + note.len() <= self.most {
             self.text += &note;
         }

@@ -11,7 +11,7 @@
 //! The reason of a failure is in the attribute `message` and in the content, because GitLab shows the content alone.
 
 use super::view::{BehaviourView, LinkView, SystemView, expectation};
-use super::{Checked, Report, WriteError, words, write_atomically};
+use super::{Checked, Report, WriteError, format, write_atomically};
 use proofmark_check::judgement::{JudgedProperty, PropertyVerdict};
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus, TestSuite};
@@ -132,7 +132,7 @@ fn printable(text: &str) -> String {
 }
 
 fn property_case(report: &Report, check: &Checked, property: &JudgedProperty) -> TestCase {
-    let verdict = words::property(property.verdict);
+    let verdict = format::property(property.verdict);
     let told = BehaviourView::new(report, check, property, "").map(|behaviour| behaviour.to_string());
     let failed = |kind| {
         let mut failure = Failure::new(kind, format!("{} ({}): {verdict}", property.name, property.kind));
@@ -158,7 +158,7 @@ fn property_case(report: &Report, check: &Checked, property: &JudgedProperty) ->
 }
 
 fn mutant_case(report: &Report, mutant: &MutantResult) -> TestCase {
-    let verdict = words::mutant(mutant.verdict);
+    let verdict = format::mutant(mutant.verdict);
     let failure = (!mutant.foreseen).then(|| {
         let mut failure = Failure::new(verdict, format!("{verdict}: {}", expectation(mutant)));
         failure.description = format!("{}\nReproduce: {}\n", mutant.lesson, report.mutant_command(mutant));

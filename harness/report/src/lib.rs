@@ -3,13 +3,13 @@
 //! Each format is a pure function of a [`Report`], so the same run gives the same bytes. The command line reads the
 //! clock, the environment and the machine.
 
+pub mod format;
 pub mod github;
 pub mod html;
 pub mod junit;
 #[cfg(test)]
 mod tests;
 mod view;
-pub mod words;
 
 pub use proofmark_check::text::count;
 pub use proofmark_registry::{WriteError, write_atomically};
@@ -160,7 +160,7 @@ impl Report {
         let Judgement { model, bound, constants, engine, threads, mutant, symmetry, .. } = &check.judgement;
         let changed = constants.iter().filter(|(name, value)| check.constants.get(*name) != Some(value));
         let mut words = vec![format!("{} check {model} --bound {bound}", self.run.program)];
-        words.extend(words::changes(changed, mutant.as_deref()));
+        words.extend(format::changes(changed, mutant.as_deref()));
         words.extend((*engine != "native").then(|| format!("--engine {engine}")));
         words.extend(symmetry.then(|| "--symmetry".to_owned()));
         words.push(format!("--threads {threads}"));
@@ -187,7 +187,7 @@ impl Report {
         // The result of a service may name a variant after its suite, as in `kv.simulator on paxos`.
         let system = system.split(' ').next()?;
         let mut words = vec![format!("{} conform {system} --link {link}", self.run.program)];
-        words.extend(words::changes::<&str, &str>([], mutant.as_deref()));
+        words.extend(format::changes::<&str, &str>([], mutant.as_deref()));
         if matches!(link, Link::L2 | Link::L5) {
             words.push(match divergence {
                 Some(divergence) => format!("--seed {}", divergence.seed?),
@@ -247,3 +247,7 @@ impl Checked {
         }
     }
 }
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::format as words;

@@ -10,7 +10,7 @@ pub(super) use code::{LinkView, SystemView};
 pub(super) use divergence::drawings;
 pub(super) use matrix::{expectation, outcome};
 
-use super::{Checked, Conclusion, Report, words};
+use super::{Checked, Conclusion, Report, format};
 use matrix::{MatrixView, reported};
 use proofmark_check::judgement::{JudgedAction, JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::outcome::ConformVerdict;
@@ -167,8 +167,8 @@ impl CheckView {
             constants: judgement.constants.iter().map(|(name, value)| Entry::new(name, value.to_string())).collect(),
             notes: notes(check),
             figures: figures(check),
-            distinct: words::count(judgement.distinct),
-            seconds: words::duration(judgement.seconds),
+            distinct: format::count(judgement.distinct),
+            seconds: format::duration(judgement.seconds),
             properties_in_words: properties_in_words(judgement),
             properties,
             behaviours,
@@ -204,7 +204,7 @@ impl PropertyView {
         Self {
             name: property.name.clone(),
             kind: property.kind,
-            mark: Mark::new(tone, words::property(property.verdict)),
+            mark: Mark::new(tone, format::property(property.verdict)),
             anchor: if property.counterexample.is_some() { anchor.to_owned() } else { String::new() },
         }
     }
@@ -215,8 +215,8 @@ impl ActionView {
         let steps = judgement.actions.iter().map(|action| action.generated).sum::<u64>();
         Self {
             name: action.name,
-            generated: words::count(action.generated),
-            distinct: action.distinct.map_or_else(|| "not counted".to_owned(), words::count),
+            generated: format::count(action.generated),
+            distinct: action.distinct.map_or_else(|| "not counted".to_owned(), format::count),
             share: format!("{:.1}", if steps == 0 { 0.0 } else { action.generated as f64 / steps as f64 * 100.0 }),
         }
     }
@@ -234,7 +234,7 @@ impl MutantView {
             property: mutant.property.clone(),
             bound: mutant.bound.clone(),
             mark,
-            seconds: words::duration(mutant.seconds),
+            seconds: format::duration(mutant.seconds),
             lesson: mutant.lesson.clone(),
             command: report.mutant_command(mutant),
         }
@@ -257,7 +257,7 @@ fn headline(report: &Report) -> String {
         Conclusion::Violated => match report.count(PropertyVerdict::Violated) {
             0 => "A property of the code is violated".into(),
             1 => "A property is violated".into(),
-            many => format!("{} properties are violated", words::count(many as u64)),
+            many => format!("{} properties are violated", format::count(many as u64)),
         },
         Conclusion::Survived => "A mutant gave an unexpected result".into(),
         Conclusion::Incomplete => "Incomplete: not all checks were completed".into(),
@@ -294,11 +294,11 @@ fn lead_of_models(report: &Report) -> String {
     let states = report.checks.iter().map(|check| check.judgement.distinct).sum();
     format!(
         "{} at {}: {}, {} distinct states, in {}.",
-        words::plural(models.len(), "model", "models"),
-        words::plural(report.checks.len(), "bound", "bounds"),
-        words::plural(report.properties().count(), "property", "properties"),
-        words::count(states),
-        words::duration(report.checks.iter().map(|check| check.judgement.seconds).sum()),
+        format::plural(models.len(), "model", "models"),
+        format::plural(report.checks.len(), "bound", "bounds"),
+        format::plural(report.properties().count(), "property", "properties"),
+        format::count(states),
+        format::duration(report.checks.iter().map(|check| check.judgement.seconds).sum()),
     )
 }
 
@@ -315,7 +315,7 @@ fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> 
         if let Some(doubt) = check.doubt() {
             remarks.push(Mark::new("open", format!("Incomplete: {title}: {doubt}.")));
         }
-        let vacuities = check.judgement.vacuities.iter().map(|vacuity| words::prose(vacuity));
+        let vacuities = check.judgement.vacuities.iter().map(|vacuity| format::prose(vacuity));
         remarks.extend(vacuities.map(|vacuity| Mark::new("void", format!("Vacuous: {title}: {vacuity}."))));
         if check.other_recorded_counts().is_some() {
             remarks.push(Mark::new("bad", format!("State counts differ from the recorded ones: {title}.")));
@@ -332,7 +332,7 @@ fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> 
     match report.count(PropertyVerdict::Expected) {
         0 => {}
         some => {
-            let failed = words::plural(some, "property", "properties");
+            let failed = format::plural(some, "property", "properties");
             remarks.push(Mark::new("expected", format!("{failed} failed, as expected.")));
         }
     }
@@ -362,7 +362,7 @@ fn mutants_lead(report: &Report) -> String {
 }
 
 fn check_mark(judgement: &Judgement) -> Mark {
-    let words = words::verdict(judgement.verdict);
+    let words = format::verdict(judgement.verdict);
     match judgement.verdict {
         Verdict::Ok => Mark::new("good", words),
         Verdict::Vacuous => Mark::new("void", words),
@@ -381,7 +381,7 @@ fn notes(check: &Checked) -> Vec<Mark> {
     if let Some(doubt) = check.doubt() {
         notes.push(Mark::new("open", format!("Incomplete: {doubt}.")));
     }
-    let vacuities = judgement.vacuities.iter().map(|vacuity| words::prose(vacuity));
+    let vacuities = judgement.vacuities.iter().map(|vacuity| format::prose(vacuity));
     notes.extend(vacuities.map(|vacuity| Mark::new("void", format!("Vacuous: {vacuity}."))));
     for property in &judgement.properties {
         if property.verdict == PropertyVerdict::Expected {
@@ -394,7 +394,7 @@ fn notes(check: &Checked) -> Vec<Mark> {
             "plain",
             format!(
                 "{} the model's boundary; nothing beyond it was checked.",
-                words::plural(
+                format::plural(
                     usize::try_from(judgement.left_boundary).unwrap_or(usize::MAX),
                     "step leaves",
                     "steps leave"
@@ -419,13 +419,13 @@ fn figures(check: &Checked) -> Vec<Figure> {
         let note = match recorded {
             None => String::new(),
             Some(recorded) if recorded == found => "as recorded".to_owned(),
-            Some(recorded) => format!("recorded: {}", words::count(recorded)),
+            Some(recorded) => format!("recorded: {}", format::count(recorded)),
         };
         let differs = recorded.is_some_and(|recorded| recorded != found);
-        Figure { name, value: words::count(found), note, differs }
+        Figure { name, value: format::count(found), note, differs }
     };
     let measured = |name, value, note: &str| Figure { name, value, note: note.to_owned(), differs: false };
-    let threads = words::plural(judgement.threads, "thread", "threads");
+    let threads = format::plural(judgement.threads, "thread", "threads");
     let compared = match judgement.collision_probability {
         0.0 if judgement.complete => "all states were compared",
         0.0 => "",
@@ -435,10 +435,10 @@ fn figures(check: &Checked) -> Vec<Figure> {
         counted("Distinct states", judgement.distinct, |counts| counts.distinct),
         counted("Generated states", judgement.generated, |counts| counts.generated),
         counted("Depth", judgement.depth, |counts| counts.depth),
-        measured("Time", words::duration(judgement.seconds), &format!("{threads}, {} engine", judgement.engine)),
-        measured("Generated per second", words::rate(judgement.generated, judgement.seconds), ""),
-        measured("Peak memory", words::bytes(judgement.peak_memory_bytes), ""),
-        measured("Probability of a missed state", words::probability(judgement.collision_probability), compared),
+        measured("Time", format::duration(judgement.seconds), &format!("{threads}, {} engine", judgement.engine)),
+        measured("Generated per second", format::rate(judgement.generated, judgement.seconds), ""),
+        measured("Peak memory", format::bytes(judgement.peak_memory_bytes), ""),
+        measured("Probability of a missed state", format::probability(judgement.collision_probability), compared),
     ]
 }
 
@@ -502,7 +502,10 @@ fn run_facts(report: &Report) -> Vec<Entry> {
     vec![
         Entry::new("Program", format!("{} {}", run.program, run.version)),
         Entry::new("Started", run.started.clone()),
-        Entry::new("Duration", words::duration(run.seconds)),
-        Entry::new("Machine", format!("{}, {}", words::plural(run.machine.cores, "core", "cores"), run.machine.system)),
+        Entry::new("Duration", format::duration(run.seconds)),
+        Entry::new(
+            "Machine",
+            format!("{}, {}", format::plural(run.machine.cores, "core", "cores"), run.machine.system),
+        ),
     ]
 }

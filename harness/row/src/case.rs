@@ -1,7 +1,7 @@
 //! A model that is built and ready to be checked.
 
 use crate::{Claim, Subject};
-use proofmark_check::judgement::{Asked, Judgement};
+use proofmark_check::judgement::{CheckRequest, Judgement};
 use proofmark_check::place::Place;
 use proofmark_check::{Comparison, Counterexample, Options, Outcome, Settings, Watch, twin, two_of_one_name};
 use proofmark_check::{memory, saved};
@@ -64,7 +64,7 @@ impl Case {
 
     /// Judges the outcome of a search with these options at this bound.
     pub fn judge(&self, options: &Options, outcome: Outcome) -> Judgement {
-        let asked = Asked {
+        let check_request = CheckRequest {
             model: self.model.to_owned(),
             bound: self.bound.name.to_owned(),
             constants: self.constants.clone(),
@@ -74,9 +74,9 @@ impl Case {
             threads: options.threads,
             symmetry: options.symmetry,
         };
-        let id = |property: &str, found: &Counterexample| saved::id(&asked, property, found);
+        let id = |property: &str, found: &Counterexample| saved::id(&check_request, property, found);
         let stated = |property: &str, kind: &str| self.stated(property, kind);
-        Judgement::new(&asked, outcome, memory::high_water(), id, stated)
+        Judgement::new(&check_request, outcome, memory::high_water(), id, stated)
     }
 
     /// Returns where the property of that name and kind is stated: in the file that the model names or, if it names
@@ -89,7 +89,7 @@ impl Case {
     }
 
     /// Everything that is told of a property is told by its name.
-    pub(crate) fn has_no_twins(&self) -> Result<(), InputError> {
+    pub(crate) fn validate_unique_names(&self) -> Result<(), InputError> {
         let claims = self.subject.claims();
         match twin(claims.iter().map(|claim| claim.name)) {
             Some(name) => Err(InputError::new(format!("{}: {}", self.model, two_of_one_name(name)))),
@@ -98,7 +98,7 @@ impl Case {
     }
 
     /// An expected failure of a property that is not checked would never be missed.
-    pub(crate) fn expects_what_it_checks(&self) -> Result<(), InputError> {
+    pub(crate) fn validate_expected_failures(&self) -> Result<(), InputError> {
         let claims = self.claims();
         let stray = self.bound.expected.iter().find(|&&name| claims.iter().all(|claim| claim.name != name));
         match stray {

@@ -7,9 +7,9 @@ mod play;
 mod script;
 
 pub(crate) use play::play;
-pub use play::{Ending, Found, Missed, Played};
+pub use play::{ScriptMismatch, ScriptOutcome, ScriptVerdict, Violation};
 pub use proofmark_check::behaviour::{Departure, Replay};
-pub use script::{Script, Scripted, is_script, run_script};
+pub use script::{ReplayedScript, Script, is_script, run_script};
 
 use proofmark_check::Step;
 use proofmark_check::behaviour::{Path, judge, judge_among};
@@ -20,16 +20,16 @@ use proofmark_vocabulary::{Change, Describe};
 use std::collections::BTreeSet;
 
 /// How many states a replay sees at the most.
-const SEARCHED: usize = 1_000_000;
+const MAX_SEARCHED: usize = 1_000_000;
 
 /// How many behaviours that look alike a replay follows at the most.
-const BRANCHES: usize = 256;
+const MAX_BRANCHES: usize = 256;
 
 /// How many steps a behaviour may have to be judged anew after each of them, by a property that needs all of them.
-const WHOLE: usize = 1_000;
+const MAX_REJUDGED_STEPS: usize = 1_000;
 
 /// The kinds of property that the last step of a behaviour is enough to judge.
-const OF_STEPS: [&str; 4] = ["always", "step", "refinement", "deadlock"];
+const SAFETY_KINDS: [&str; 4] = ["always", "step", "refinement", "deadlock"];
 
 /// One of the states that a step may stand for: what is kept is what was shown, and that need not tell all.
 struct Branch<D: Describe> {
@@ -50,7 +50,7 @@ pub(crate) fn replay<D: Describe>(model: &D, saved: &Saved) -> Replay {
     let paths = (0..levels[last].len()).map(|branch| path(&levels, branch, saved.back_to));
     let mut best = Replay::Changed { step: last, departure: Departure::NotClosed };
     for path in paths.filter(Path::is_closed) {
-        let judged = judge(model, (&saved.property, &saved.kind), &path, SEARCHED);
+        let judged = judge(model, (&saved.property, &saved.kind), &path, MAX_SEARCHED);
         match (&best, &judged) {
             (_, Replay::Reproduced(_)) => return judged,
             (Replay::Changed { .. }, _) | (_, Replay::Undecided(_)) => best = judged,
@@ -79,15 +79,15 @@ pub(crate) fn rerun<D: Describe>(model: &D, saved: &Saved) -> Replay {
         path.actions.push(action);
         // The claim may fail before the end.
         let found = match path.actions.len() {
-            _ if OF_STEPS.contains(&claim.1) => judge_among(&claims, model, claim, &path.end(), SEARCHED),
-            0..=WHOLE => judge_among(&claims, model, claim, &path, SEARCHED),
+            _ if SAFETY_KINDS.contains(&claim.1) => judge_among(&claims, model, claim, &path.end(), MAX_SEARCHED),
+            0..=MAX_REJUDGED_STEPS => judge_among(&claims, model, claim, &path, MAX_SEARCHED),
             _ => continue,
         };
         if matches!(found, Replay::Reproduced(_)) {
             return found;
         }
     }
-    judge_among(&claims, model, claim, &path, SEARCHED)
+    judge_among(&claims, model, claim, &path, MAX_SEARCHED)
 }
 
 /// For each step the states that it may stand for.
@@ -102,11 +102,11 @@ fn retrace<D: Describe>(model: &D, saved: &Saved) -> Result<Vec<Vec<Branch<D>>>,
     for (at, step) in rest.iter().enumerate() {
         let merges = is_of_end && at + 1 < rest.len();
         let is_named = |words: &str| step.action.as_deref() == Some(words);
-        let look =
+        let compare =
             |next: D::State| matching(model, saved, &next, step).ok_or_else(|| step.state.changes(&model.value(&next)));
-        let reached = onwards(model, &levels[at], merges, is_named, look).map_err(|lost| match lost {
-            Lost::Departed(departure) => changed(at + 1)(departure),
-            Lost::TooMany => Replay::Undecided(too_many()),
+        let reached = successors(model, &levels[at], merges, is_named, compare).map_err(|dead_end| match dead_end {
+            DeadEnd::Departed(departure) => changed(at + 1)(departure),
+            DeadEnd::TooMany => Replay::Undecided(too_many()),
         })?;
         levels.push(reached);
     }
@@ -142,7 +142,7 @@ fn end_of<D: Describe>(levels: &[Vec<Branch<D>>], branch: usize) -> Path<D> {
 fn initial<D: Describe>(model: &D, saved: &Saved, step: &Step) -> Result<Vec<Branch<D>>, Departure> {
     let states: Vec<_> = model.init_states().into_iter().filter(|state| model.within_boundary(state)).collect();
     let mut found: Vec<Branch<D>> = Vec::new();
-    for state in states.iter().filter_map(|state| matching(model, saved, state, step)).take(BRANCHES) {
+    for state in states.iter().filter_map(|state| matching(model, saved, state, step)).take(MAX_BRANCHES) {
         let branch = Branch { before: 0, action: None, state };
         if !found.iter().any(|known| known.is_like(&branch, true)) {
             found.push(branch);
@@ -158,7 +158,7 @@ fn initial<D: Describe>(model: &D, saved: &Saved, step: &Step) -> Result<Vec<Bra
 }
 
 /// Why no state is left that a step may stand for.
-enum Lost {
+enum DeadEnd {
     /// The step is none of the model's.
     Departed(Departure),
     /// More states look alike than are followed.
@@ -167,16 +167,16 @@ enum Lost {
 
 /// The branches that an action in words that are meant leads to, in a state that looks as it should, and otherwise
 /// differs in something.
-fn onwards<D: Describe>(
+fn successors<D: Describe>(
     model: &D,
     level: &[Branch<D>],
     merges: bool,
     is_named: impl Fn(&str) -> bool,
-    look: impl Fn(D::State) -> Result<D::State, Vec<Change>>,
-) -> Result<Vec<Branch<D>>, Lost> {
+    compare: impl Fn(D::State) -> Result<D::State, Vec<Change>>,
+) -> Result<Vec<Branch<D>>, DeadEnd> {
     let (mut reached, mut departed): (Vec<Branch<D>>, _) = (Vec::new(), None);
     for (before, branch) in level.iter().enumerate() {
-        match follow(model, (before, &branch.state), &is_named, &look) {
+        match follow(model, (before, &branch.state), &is_named, &compare) {
             Ok(found) => {
                 for branch in found {
                     if !reached.iter().any(|known| known.is_like(&branch, merges)) {
@@ -186,18 +186,18 @@ fn onwards<D: Describe>(
             }
             Err(departure) => departed = departed.or(Some(departure)),
         }
-        if reached.len() > BRANCHES {
-            return Err(Lost::TooMany);
+        if reached.len() > MAX_BRANCHES {
+            return Err(DeadEnd::TooMany);
         }
     }
     match departed.filter(|_| reached.is_empty()) {
-        Some(departure) => Err(Lost::Departed(departure)),
+        Some(departure) => Err(DeadEnd::Departed(departure)),
         None => Ok(reached),
     }
 }
 
 fn too_many() -> String {
-    format!("more than {BRANCHES} behaviours match this one")
+    format!("more than {MAX_BRANCHES} behaviours match this one")
 }
 
 /// The steps from the branch of the place `before`, in the state `at`, that are meant and look as they should.
@@ -205,13 +205,13 @@ fn follow<D: Describe>(
     model: &D,
     (before, at): (usize, &D::State),
     is_named: impl Fn(&str) -> bool,
-    look: impl Fn(D::State) -> Result<D::State, Vec<Change>>,
+    compare: impl Fn(D::State) -> Result<D::State, Vec<Change>>,
 ) -> Result<Vec<Branch<D>>, Departure> {
     let (mut found, mut elsewhere, mut guard) = (Vec::<Branch<D>>::new(), None, None);
     let mut actions = Vec::new();
     model.actions(at, &mut actions);
     for action in actions.into_iter().filter(|action| is_named(&model.action_in_words(action))) {
-        match model.next_state(at, action.clone()).filter(|next| model.within_boundary(next)).map(&look) {
+        match model.next_state(at, action.clone()).filter(|next| model.within_boundary(next)).map(&compare) {
             Some(Ok(state)) => found.push(Branch { before, action: Some(action), state }),
             Some(Err(changes)) => elsewhere = elsewhere.or(Some(changes)),
             None => guard = guard.or(model.refusal(at, &action)),
@@ -284,4 +284,22 @@ fn differs(change: &Change, [first, second]: [&str; 2]) -> String {
     let Change { path, before, after } = change;
     let place = if path.is_empty() { "the state" } else { path };
     format!("  {place}: {} {first}, {} {second}", shown(before), shown(after))
+}
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{
+    ReplayedScript as Scripted, ScriptMismatch as Missed, ScriptOutcome as Played, ScriptVerdict as Ending,
+    Violation as Found,
+};
+
+#[doc(hidden)]
+impl ReplayedScript {
+    pub fn told(&self) -> (&crate::Case, &ScriptOutcome) {
+        self.main_run()
+    }
+
+    pub fn is_as_said(&self) -> bool {
+        self.is_as_expected()
+    }
 }

@@ -1,6 +1,6 @@
 //! A built model behind an object-safe trait.
 
-use crate::replay::{self, Missed, Played, Replay, Script};
+use crate::replay::{self, Replay, Script, ScriptMismatch, ScriptOutcome};
 use proofmark_check::large::{self, Network, Part, Plan};
 use proofmark_check::saved::Saved;
 use proofmark_check::walk::{Space, Walk};
@@ -96,7 +96,12 @@ pub trait Subject: Send + Sync {
     ///
     /// # Errors
     /// The first line that is not as it says.
-    fn play(&self, script: &Script, planted: bool, selected: &dyn Fn(&str) -> bool) -> Result<Played, Missed> {
+    fn play(
+        &self,
+        script: &Script,
+        planted: bool,
+        selected: &dyn Fn(&str) -> bool,
+    ) -> Result<ScriptOutcome, ScriptMismatch> {
         Erased(self.model()).play(script, planted, selected)
     }
 
@@ -161,7 +166,12 @@ impl Erased {
         replay::rerun(&self.0, saved)
     }
 
-    fn play(&self, script: &Script, planted: bool, selected: &dyn Fn(&str) -> bool) -> Result<Played, Missed> {
+    fn play(
+        &self,
+        script: &Script,
+        planted: bool,
+        selected: &dyn Fn(&str) -> bool,
+    ) -> Result<ScriptOutcome, ScriptMismatch> {
         replay::play(&self.0, script, planted, selected)
     }
 

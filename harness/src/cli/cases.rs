@@ -5,10 +5,12 @@ use super::depth::Depth;
 use super::output::{DOUBT, FAINT, Output, STRONG, plain};
 use super::session::Session;
 use super::{Ended, Failure, exit, interrupt, panics};
-use proofmark_conform::interleave::{self, Case, CaseResult, CaseResults, Interleavings, RUN_CASE, Runner, Wanted};
+use proofmark_conform::interleave::{
+    self, Case, CaseResult, CaseResults, HistorySelector, Interleavings, RUN_CASE, Runner,
+};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
-use proofmark_registry::{InputError, Registry, SystemRow};
-use proofmark_report::words::{self, count, duration, interleavings, plural};
+use proofmark_registry::{InputError, Registry, SystemEntry};
+use proofmark_report::format::{self, count, duration, interleavings, plural};
 use proofmark_vocabulary::Profile;
 use std::ffi::OsString;
 use std::time::Instant;
@@ -25,7 +27,7 @@ pub(super) fn is_child(arguments: &[OsString]) -> bool {
 /// When no such case is there.
 pub(super) fn run_here(registry: &Registry, arguments: &[OsString]) -> Ended {
     let mut words: Vec<_> = arguments.iter().skip(2).map(|argument| argument.to_str().unwrap_or_default()).collect();
-    let wanted = words.last().and_then(|last| Wanted::of_argument(last));
+    let wanted = words.last().and_then(|last| HistorySelector::of_argument(last));
     words.truncate(words.len() - usize::from(wanted.is_some()));
     let (system, case, mutant) = match words[..] {
         [system, case] => (system, case, None),
@@ -50,7 +52,7 @@ pub(super) fn run_here(registry: &Registry, arguments: &[OsString]) -> Ended {
 }
 
 /// A system has no concurrent code.
-pub(super) fn none(system: &SystemRow) -> InputError {
+pub(super) fn none(system: &SystemEntry) -> InputError {
     InputError::new(format!("{} has no concurrent code, which interleavings (L6) need", system.name))
 }
 
@@ -62,7 +64,7 @@ pub(super) fn runner() -> Result<Runner, Failure> {
 
 /// The cases of a profile, the likeliest to notice a mutant first.
 pub(super) fn of_profile(
-    system: &SystemRow,
+    system: &SystemEntry,
     interleavings: &dyn Interleavings,
     profile: Profile,
     mutant: Option<&str>,
@@ -95,7 +97,7 @@ pub(super) fn show(out: &mut Output, found: &Conformance, all: bool) {
         found.cases.iter().filter(|case| all || case.verdict != ConformVerdict::Ok || case.differs_from_record())
     {
         let style = style_of(case.verdict);
-        let word = words::case(case.verdict);
+        let word = format::case(case.verdict);
         let CaseResult { case: name, histories, seconds, .. } = case;
         out.line(format_args!(
             "{:12}{style}{word:10}{style:#}  {name:width$}  {}, {} checked, {}",

@@ -8,13 +8,13 @@ use super::{Ended, Failure, exit, interrupt, simulate};
 use proofmark_check::judgement::{Judgement, PropertyVerdict};
 use proofmark_check::{Cut, Settings, Watch};
 use proofmark_conform::links::Link;
-use proofmark_registry::{Case, InputError, MutantRow, Registry, Row};
+use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry};
 use proofmark_vocabulary::Bound;
 
 pub(super) fn run(session: &mut Session<'_>, asked: &Check) -> Ended {
     let registry = session.registry;
     if asked.models.is_empty() && !asked.all {
-        let names: Vec<_> = registry.rows().iter().map(|row| row.name).collect();
+        let names: Vec<_> = registry.models().iter().map(|row| row.name).collect();
         return Err(Failure::Usage(format!("name a model, or use --all\n  available: {}", names.join(", "))));
     }
     let rows = rows(registry, &asked.models)?;
@@ -93,12 +93,12 @@ fn in_memory(case: &Case, settings: &Settings, watch: &dyn Watch) -> Result<(Jud
 }
 
 /// What is told of a mutant that nothing noticed, so that *ok* is not taken for its kill: where what must kill it.
-pub(super) fn survival(mutant: &MutantRow, link: Link, case: &Case, judgement: &Judgement) -> Option<String> {
+pub(super) fn survival(mutant: &MutantEntry, link: Link, case: &Case, judgement: &Judgement) -> Option<String> {
     let unnoticed = |verdict| matches!(verdict, PropertyVerdict::Holds | PropertyVerdict::Expected);
     if !judgement.complete || !judgement.properties.iter().all(|property| unnoticed(property.verdict)) {
         return None;
     }
-    let MutantRow { name, bound, .. } = mutant;
+    let MutantEntry { name, bound, .. } = mutant;
     let is_changed = case.bound.constants.iter().any(|(name, value)| judgement.constants.get(*name) != Some(value));
     let place = match (*bound == case.bound.name, is_changed) {
         (true, false) => "at this bound".to_owned(),
@@ -114,18 +114,18 @@ pub(super) fn survival(mutant: &MutantRow, link: Link, case: &Case, judgement: &
 }
 
 /// The links that must notice a mutant of code, where the exploration of its clusters must miss it.
-fn others(mutant: &MutantRow) -> String {
+fn others(mutant: &MutantEntry) -> String {
     let mut links: Vec<_> = mutant.expected.iter().map(|(link, _)| link.name()).collect();
     links.dedup();
     if links.is_empty() { "no link".to_owned() } else { links.join(" or ") }
 }
 
 /// The rows of those names, each once; all of them where none is named.
-pub(super) fn rows<'a>(registry: &'a Registry, names: &[String]) -> Result<Vec<&'a Row>, InputError> {
+pub(super) fn rows<'a>(registry: &'a Registry, names: &[String]) -> Result<Vec<&'a ModelEntry>, InputError> {
     if names.is_empty() {
-        return Ok(registry.rows().iter().collect());
+        return Ok(registry.models().iter().collect());
     }
-    let mut rows: Vec<&Row> = Vec::new();
+    let mut rows: Vec<&ModelEntry> = Vec::new();
     for name in names {
         let row = registry.find(name)?;
         if rows.iter().all(|known| known.name != row.name) {
@@ -136,7 +136,7 @@ pub(super) fn rows<'a>(registry: &'a Registry, names: &[String]) -> Result<Vec<&
 }
 
 /// Refuses `--symmetry` where it cannot be had, with the bounds that take it.
-pub(super) fn refuse_symmetry(row: &Row, case: &Case) -> Result<(), Failure> {
+pub(super) fn refuse_symmetry(row: &ModelEntry, case: &Case) -> Result<(), Failure> {
     let behaviours = of_behaviours(case);
     let why = if !case.subject.has_symmetry() {
         format!("--symmetry: {} has no symmetry with these constants", case.model)
@@ -154,7 +154,7 @@ pub(super) fn refuse_symmetry(row: &Row, case: &Case) -> Result<(), Failure> {
 }
 
 /// Refuses an option for large state spaces at a bound with liveness properties.
-fn refuse_liveness(option: &str, row: &Row, case: &Case) -> Result<(), Failure> {
+fn refuse_liveness(option: &str, row: &ModelEntry, case: &Case) -> Result<(), Failure> {
     let behaviours = of_behaviours(case);
     if behaviours.is_empty() {
         return Ok(());
@@ -169,7 +169,7 @@ fn refuse_liveness(option: &str, row: &Row, case: &Case) -> Result<(), Failure> 
 }
 
 /// Returns the error for an option that a bound does not support, with the bounds that do.
-fn refusal(row: &Row, why: &str, supports: fn(&Case) -> bool) -> Failure {
+fn refusal(row: &ModelEntry, why: &str, supports: fn(&Case) -> bool) -> Failure {
     // A bound that cannot be made says so when it is chosen.
     let takes_it = |bound: &&Bound| row.case(Some(bound.name), &[], None).is_ok_and(|case| supports(&case));
     let bounds: Vec<_> = row.bounds.iter().filter(takes_it).map(|bound| bound.name).collect();

@@ -13,8 +13,8 @@ use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_conform::trace;
 use proofmark_input as input;
 use proofmark_input::excerpt::Wrong;
-use proofmark_registry::{Case, InputError, Registry, SystemRow};
-use proofmark_report::words::{self, count, duration, plural};
+use proofmark_registry::{Case, InputError, Registry, SystemEntry};
+use proofmark_report::format::{self, count, duration, plural};
 use proofmark_report::write_atomically;
 use std::path::Path;
 
@@ -24,7 +24,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Conform) -> Ended {
     }
     session.exact = asked.exact;
     let registry = session.registry;
-    let mut systems: Vec<&SystemRow> = Vec::new();
+    let mut systems: Vec<&SystemEntry> = Vec::new();
     for name in asked.systems.iter().filter(|name| services::names(registry).all(|known| known != *name)) {
         let system = named(registry, name)?;
         if systems.iter().all(|known| known.name != system.name) {
@@ -69,7 +69,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Conform) -> Ended {
 }
 
 /// Returns the system of that name. For the name of a model, the error says which system is linked to it, if any.
-fn named<'a>(registry: &'a Registry, name: &str) -> Result<&'a SystemRow, InputError> {
+fn named<'a>(registry: &'a Registry, name: &str) -> Result<&'a SystemEntry, InputError> {
     registry.find_system(name).map_err(|unknown| match registry.find(name) {
         Ok(row) if row.target.1 == Link::Model => {
             if let Some(system) = registry.systems().iter().find(|system| system.links.model() == name) {
@@ -87,7 +87,7 @@ fn named<'a>(registry: &'a Registry, name: &str) -> Result<&'a SystemRow, InputE
 }
 
 /// A system that is named for L6 must have cases; of all systems some.
-fn refuse_without_cases(systems: &[&SystemRow], all: bool) -> Result<(), InputError> {
+fn refuse_without_cases(systems: &[&SystemEntry], all: bool) -> Result<(), InputError> {
     let mut without = systems.iter().filter(|system| system.interleavings.is_none());
     match without.next() {
         Some(system) if !all => Err(cases::none(system)),
@@ -109,7 +109,7 @@ pub(super) enum Shown {
 
 /// A system, and what it is to be held to.
 pub(super) struct Planned<'a> {
-    pub(super) system: &'a SystemRow,
+    pub(super) system: &'a SystemEntry,
     links: Vec<Link>,
     pub(super) plan: Plan<'a>,
     pub(super) depth: Depth,
@@ -119,7 +119,12 @@ pub(super) struct Planned<'a> {
 
 impl<'a> Planned<'a> {
     /// By those of these links that the system has; L1 explores the bounds of a profile or, with a bug planted, the mutant's alone.
-    pub(super) fn new(system: &'a SystemRow, depth: Depth, links: &[Link], plan: Plan<'a>) -> Result<Self, InputError> {
+    pub(super) fn new(
+        system: &'a SystemEntry,
+        depth: Depth,
+        links: &[Link],
+        plan: Plan<'a>,
+    ) -> Result<Self, InputError> {
         let cluster = &system.cluster;
         let cases = if plan.mutant.is_some() {
             vec![cluster.case(None, plan.set, plan.mutant)?]
@@ -183,7 +188,7 @@ fn excuse_coverage(depth: Depth, found: &mut Conformance) {
 }
 
 /// A panic in a user's code is told, with whose it was.
-fn caught<T>(system: &SystemRow, judge: impl FnOnce() -> Result<T, InputError>) -> Result<T, Failure> {
+fn caught<T>(system: &SystemEntry, judge: impl FnOnce() -> Result<T, InputError>) -> Result<T, Failure> {
     match panics::catch(judge) {
         Ok(judged) => Ok(judged?),
         Err(panicked) => Err(Failure::Internal(format!("while running {}: {panicked}", system.name))),
@@ -225,7 +230,7 @@ fn explore(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Re
 /// Keeps the counterexample of a link, if it has one, and shows what the link says.
 fn tell(
     session: &mut Session<'_>,
-    (found, kept): proofmark_conform::links::Linkage,
+    (found, kept): proofmark_conform::links::LinkResult,
     shown: Shown,
 ) -> Result<u8, Failure> {
     let code = code_of(found.verdict);
@@ -280,7 +285,7 @@ pub(super) fn refuse(wrong: &Wrong, path: &Path, text: &str) -> Failure {
 /// Judges a trace and shows what L2 says of it.
 pub(super) fn judge_trace(
     session: &mut Session<'_>,
-    system: &SystemRow,
+    system: &SystemEntry,
     path: &Path,
     text: &str,
 ) -> Result<u8, Failure> {
@@ -325,11 +330,11 @@ fn refuse_to_replace(file: &Path) -> Result<(), Failure> {
 fn show(out: &mut Output, program: &str, found: &Conformance, shown: Shown) {
     let style = style_of(found.verdict);
     let Conformance { system, link, runs, steps, seconds, .. } = found;
-    let (word, runs) = (words::conformance(found.verdict), words::runs(*link, *runs));
-    let steps = words::judged(*link, *steps);
+    let (word, runs) = (format::conformance(found.verdict), format::runs(*link, *runs));
+    let steps = format::judged(*link, *steps);
     out.line(format_args!(
         "{style}{word:10}{style:#}  {system}, {}: {steps}, {runs}, {}",
-        words::link(*link),
+        format::link(*link),
         duration(*seconds)
     ));
     if *link == Link::L6 {

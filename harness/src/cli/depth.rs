@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 use proofmark_conform::interleave::{Case, Explorer};
-use proofmark_registry::Row;
+use proofmark_registry::ModelEntry;
 use proofmark_vocabulary::{Bound, Profile};
 
 /// How much `verify` checks.
@@ -24,7 +24,7 @@ impl Depth {
     }
 
     /// Returns the bounds of a model that are checked.
-    pub(super) fn bounds(self, row: &Row) -> impl Iterator<Item = &Bound> {
+    pub(super) fn bounds(self, row: &ModelEntry) -> impl Iterator<Item = &Bound> {
         let is_small = |bound: &Bound| bound.counts.is_some_and(|counts| counts.generated <= QUICK_STEPS);
         let bounds = row.bounds.iter().filter(move |bound| bound.profile <= self.profile()).enumerate();
         bounds.filter(move |(at, bound)| self != Self::Quick || *at == 0 || is_small(bound)).map(|(_, bound)| bound)

@@ -7,7 +7,7 @@ use super::args::{Explore, Variant};
 use super::session::Session;
 use super::{Ended, Failure, cases, exit, panics, replay};
 use proofmark_explore::view::{AskedCase, StartView};
-use proofmark_explore::{Desk, Refused};
+use proofmark_explore::{ExplorerState, RequestError};
 use proofmark_registry::replay::load;
 use proofmark_registry::store::Saved;
 use proofmark_report::write_atomically;
@@ -20,17 +20,18 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Explore) -> Ended {
     let (start, saved) = start(session, asked)?;
     let opened = start.asked();
     let counterexample = start.counterexample.clone();
-    let desk = Desk::new(Arc::clone(session.registry), session.store.clone(), session.program.clone(), start);
-    let desk = desk.with_runner(cases::runner()?);
+    let explorer =
+        ExplorerState::new(Arc::clone(session.registry), session.store.clone(), session.program.clone(), start);
+    let explorer = explorer.with_runner(cases::runner()?);
     if let (Some(name), Some(saved)) = (&counterexample, saved) {
-        desk.offer(name.clone(), saved);
+        explorer.add_counterexample(name.clone(), saved);
     }
     // What cannot be opened is refused here and not in the page.
-    desk.open(&opened).map_err(refuse)?;
+    explorer.open(&opened).map_err(refuse)?;
     match &asked.export {
-        Some(directory) => export(session, &desk, &opened, counterexample.as_deref(), directory),
+        Some(directory) => export(session, &explorer, &opened, counterexample.as_deref(), directory),
         #[cfg(feature = "explorer")]
-        None => server::run(session, asked, desk, &opened),
+        None => server::run(session, asked, explorer, &opened),
         #[cfg(not(feature = "explorer"))]
         None => Err(Failure::Usage(
             "this program was built without the explorer's server; enable the feature `explorer` of \
@@ -45,7 +46,7 @@ fn start(session: &Session<'_>, asked: &Explore) -> Result<(StartView, Option<Sa
     let Some(named) = &asked.at else {
         let model = match &asked.model {
             Some(name) => session.registry.find(name)?.name,
-            None => session.registry.rows_and_clusters().next().map_or("", |row| row.name),
+            None => session.registry.models_and_clusters().next().map_or("", |row| row.name),
         };
         let Variant { bound, set, mutant } = asked.variant.clone();
         let set = set.into_iter().collect();
@@ -66,12 +67,12 @@ fn start(session: &Session<'_>, asked: &Explore) -> Result<(StartView, Option<Sa
 /// Writes the page that needs no server.
 fn export(
     session: &mut Session<'_>,
-    desk: &Desk,
+    explorer: &ExplorerState,
     opened: &AskedCase,
     counterexample: Option<&str>,
     directory: &Path,
 ) -> Ended {
-    let page = panics::catch(|| desk.page(opened, counterexample)).map_err(Failure::Internal)?.map_err(refuse)?;
+    let page = panics::catch(|| explorer.page(opened, counterexample)).map_err(Failure::Internal)?.map_err(refuse)?;
     let file = directory.join(format!("{}.html", counterexample.unwrap_or(&opened.model)));
     write_atomically(&file, page).map_err(|error| Failure::Usage(error.to_string()))?;
     if session.json() {
@@ -82,9 +83,9 @@ fn export(
     Ok(exit::OK)
 }
 
-fn refuse(refused: Refused) -> Failure {
+fn refuse(refused: RequestError) -> Failure {
     match refused {
-        Refused::Broken(said) => Failure::Internal(said),
+        RequestError::Broken(said) => Failure::Internal(said),
         refused => Failure::Usage(refused.to_string()),
     }
 }

@@ -6,7 +6,7 @@ use anstyle::Style;
 use proofmark_check::judgement::{JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
 use proofmark_check::{Comparison, LEFT, PENDING};
 use proofmark_registry::Case;
-use proofmark_report::words::{bytes, changes, count, duration, plural, probability, rate};
+use proofmark_report::format::{bytes, changes, count, duration, plural, probability, rate};
 use proofmark_vocabulary::Value;
 use std::fmt::Write as _;
 

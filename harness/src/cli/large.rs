@@ -15,7 +15,7 @@ use proofmark_check::judgement::Judgement;
 use proofmark_check::large::{self, Alone, Disk, Network, Part, Plan, Searched};
 use proofmark_check::{Cut, Options, Watch};
 use proofmark_registry::Case;
-use proofmark_report::words::{bytes, plural};
+use proofmark_report::format::{bytes, plural};
 use std::any::Any;
 
 /// The plan and the processes of large searches.

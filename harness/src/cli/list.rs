@@ -6,8 +6,8 @@ use super::{Ended, exit, panics, services};
 use proofmark_conform::interleave::{Case, Explorer};
 use proofmark_conform::links::Link;
 use proofmark_conform::outside::value;
-use proofmark_registry::{InputError, MutantRow, Registry, Row, SystemRow};
-use proofmark_report::words::{self, count, plural};
+use proofmark_registry::{InputError, ModelEntry, MutantEntry, Registry, SystemEntry};
+use proofmark_report::format::{self, count, plural};
 use proofmark_vocabulary::{Bound, Describe, Domain, Model, Profile, Value};
 use serde_json::{Value as Json, json};
 use std::collections::BTreeMap;
@@ -25,7 +25,7 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> End
     let is_asked = |name: &str| names.is_empty() || names.iter().any(|asked| asked == name);
     let in_full = all || !names.is_empty();
     let width = known(registry).map(str::len).max().unwrap_or(0);
-    let (rows, systems) = (registry.rows(), registry.systems());
+    let (rows, systems) = (registry.models(), registry.systems());
     for row in rows.iter().filter(|row| is_asked(row.name)) {
         if session.json() {
             session.json_line(&object(row))?;
@@ -51,7 +51,7 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> End
         } else if session.everywhere.quiet {
             session.out.line(system.name);
         } else if in_full {
-            let links: Vec<_> = system.own_links().into_iter().map(words::link).collect();
+            let links: Vec<_> = system.own_links().into_iter().map(format::link).collect();
             session.out.line(format_args!("{STRONG}{}{STRONG:#}, code linked to a model", system.name));
             session.out.line(format_args!("  links: {}", links.join(", ")));
             details_of(session, &system.cluster);
@@ -86,7 +86,7 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> End
 /// Names of the models, the systems, their clusters and the services.
 fn known(registry: &Registry) -> impl Iterator<Item = &str> + Clone {
     registry
-        .rows_and_clusters()
+        .models_and_clusters()
         .map(|row| row.name)
         .chain(registry.systems().iter().map(|system| system.name))
         .chain(services::names(registry))
@@ -99,7 +99,7 @@ fn brief(session: &mut Session<'_>, name: &str, about: &str, width: usize) {
     session.out.line(format_args!("{STRONG}{name:width$}{STRONG:#}  {}", about.trim_end_matches('.')));
 }
 
-fn details_of(session: &mut Session<'_>, row: &Row) {
+fn details_of(session: &mut Session<'_>, row: &ModelEntry) {
     let out = &mut session.out;
     for line in row.about.lines() {
         out.line(format_args!("  {}", line.trim()));
@@ -132,7 +132,7 @@ fn details_of(session: &mut Session<'_>, row: &Row) {
     mutants_of(out, &row.mutants);
 }
 
-pub(super) fn mutants_of(out: &mut Output, mutants: &[MutantRow]) {
+pub(super) fn mutants_of(out: &mut Output, mutants: &[MutantEntry]) {
     if !mutants.is_empty() {
         out.line("  mutants");
         let width = mutants.iter().map(|mutant| mutant.name.len()).max().unwrap_or(0);
@@ -159,7 +159,7 @@ struct Names {
 }
 
 /// Returns the names that a trace of a model can use; none if the model cannot be made.
-fn names_of(row: &Row) -> Names {
+fn names_of(row: &ModelEntry) -> Names {
     let names = panics::catch(|| {
         let model = row.case(None, &[], None).ok()?.subject.model();
         let initial = model.init_states().first().map(|state| value(&model, state));
@@ -175,7 +175,7 @@ fn shortened(text: &str) -> String {
 }
 
 /// The cases of concurrent code.
-fn cases_of(session: &mut Session<'_>, system: &SystemRow) {
+fn cases_of(session: &mut Session<'_>, system: &SystemEntry) {
     let cases = system.cases();
     let width = cases.iter().map(|case| case.name.len()).max().unwrap_or(0);
     for (at, case) in cases.iter().enumerate() {
@@ -234,7 +234,7 @@ fn details(bound: &Bound) -> Vec<String> {
     details
 }
 
-fn object(row: &Row) -> Json {
+fn object(row: &ModelEntry) -> Json {
     let constants = row.constants.iter().map(|constant| {
         let domain = match constant.domain {
             Domain::Integer(least, most) => json!({ "integer": [least, most] }),
@@ -270,7 +270,7 @@ fn object(row: &Row) -> Json {
     })
 }
 
-pub(super) fn mutant_object(mutant: &MutantRow, link: Link) -> Json {
+pub(super) fn mutant_object(mutant: &MutantEntry, link: Link) -> Json {
     let property = mutant.evidence(link).join(" or ");
     let expected = mutant.expected.iter().map(|(link, evidence)| json!({ "link": link, "evidence": evidence }));
     json!({

@@ -7,12 +7,12 @@ use super::session::Session;
 use super::{Ended, Failure, cases, exit, interrupt, panics, services};
 use proofmark_check::Options;
 use proofmark_conform::interleave::{self, Explorer};
-use proofmark_conform::links::{Link, Wrong};
+use proofmark_conform::links::{GuardMutation, Link};
 use proofmark_conform::steps::REFINES;
-use proofmark_registry::mutants::{self, MutantResult, MutantVerdict, Stress};
+use proofmark_registry::mutants::{self, MutantResult, MutantVerdict, StressResult};
 use proofmark_registry::service::Suite;
-use proofmark_registry::{Case, InputError, MutantRow, Registry, Row, SystemRow};
-use proofmark_report::words::{self, count, duration, mutant as word, plural};
+use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry, SystemEntry};
+use proofmark_report::format::{self, count, duration, mutant as word, plural};
 use proofmark_vocabulary::Profile;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -87,8 +87,8 @@ pub(super) enum Shown {
 /// What is planted where.
 pub(super) struct Plan<'a> {
     /// Models, and clusters for L1.
-    cases: Vec<(&'a Row, &'a MutantRow, Case)>,
-    systems: Vec<&'a SystemRow>,
+    cases: Vec<(&'a ModelEntry, &'a MutantEntry, Case)>,
+    systems: Vec<&'a SystemEntry>,
     suites: Vec<&'a dyn Suite>,
     registry: &'a Registry,
     effort: Effort,
@@ -118,7 +118,7 @@ impl Effort {
     }
 
     /// Returns the links that judge a mutant of code. One that names no link of its system is judged by all.
-    fn links(self, system: &SystemRow, mutant: &MutantRow) -> Vec<Link> {
+    fn links(self, system: &SystemEntry, mutant: &MutantEntry) -> Vec<Link> {
         let all = system.own_links();
         let named: Vec<_> = all.iter().copied().filter(|&link| !mutant.evidence(link).is_empty()).collect();
         if self == Effort::Kill && !named.is_empty() { named } else { all }
@@ -128,7 +128,7 @@ impl Effort {
 impl<'a> Plan<'a> {
     /// Every mutant of the models and systems of those names; of all where none is named.
     pub(super) fn new(registry: &'a Registry, targets: &[String], effort: Effort) -> Result<Self, InputError> {
-        let all = || registry.rows_and_clusters();
+        let all = || registry.models_and_clusters();
         for name in targets {
             let names = all().map(|row| row.target.0).chain(services::names(registry));
             if names.clone().all(|known| known != name) {
@@ -197,14 +197,14 @@ pub(super) fn plant(
 fn plant_in_system(
     session: &mut Session<'_>,
     plan: &Plan<'_>,
-    system: &SystemRow,
+    system: &SystemEntry,
     options: &Options,
     shown: Shown,
 ) -> Result<u8, Failure> {
     let mut code = exit::OK;
-    let of_system = |(row, ..): &&(&Row, &MutantRow, Case)| row.target == (system.name, Link::L1);
+    let of_system = |(row, ..): &&(&ModelEntry, &MutantEntry, Case)| row.target == (system.name, Link::L1);
     let width = plan.cases.iter().filter(of_system).map(|(_, mutant, _)| mutant.name.len()).max().unwrap_or(0);
-    let columns: Vec<_> = system.own_links().into_iter().map(words::link).collect();
+    let columns: Vec<_> = system.own_links().into_iter().map(format::link).collect();
     let columns = if plan.effort == Effort::Measure && has_stress(system) {
         [columns, vec!["stress tests alone".to_owned()]].concat()
     } else {
@@ -226,8 +226,8 @@ fn plant_in_system(
 /// Judges one mutant of a system's code by its links; `None` when the user has stopped that.
 fn plant_in_code(
     session: &Session<'_>,
-    system: &SystemRow,
-    (row, mutant, case): (&Row, &MutantRow, &Case),
+    system: &SystemEntry,
+    (row, mutant, case): (&ModelEntry, &MutantEntry, &Case),
     effort: Effort,
     options: &Options,
 ) -> Result<Option<Vec<MutantResult>>, Failure> {
@@ -253,8 +253,8 @@ fn plant_in_code(
 /// What the cases of a system's concurrent code say of a mutant.
 fn by_cases(
     session: &Session<'_>,
-    system: &SystemRow,
-    mutant: &MutantRow,
+    system: &SystemEntry,
+    mutant: &MutantEntry,
     (label, effort): (&str, Effort),
 ) -> Result<Option<MutantResult>, Failure> {
     let runner = cases::runner()?;
@@ -268,7 +268,7 @@ fn by_cases(
 }
 
 /// Whether some case runs real threads as they please.
-fn has_stress(system: &SystemRow) -> bool {
+fn has_stress(system: &SystemEntry) -> bool {
     let is_stress = |case: &interleave::Case| matches!(case.explorer, Explorer::Stress { .. });
     system.cases().iter().any(|case| is_stress(case) && case.profile == Profile::Ci)
 }
@@ -305,8 +305,8 @@ fn plant_in_models(session: &mut Session<'_>, plan: &Plan<'_>, options: &Options
 /// Plants one mutant and checks what it is planted in; `None` when the user has stopped that.
 fn planted(
     session: &Session<'_>,
-    row: &Row,
-    mutant: &MutantRow,
+    row: &ModelEntry,
+    mutant: &MutantEntry,
     case: &Case,
     options: &Options,
 ) -> Result<Option<MutantResult>, Failure> {
@@ -323,7 +323,7 @@ fn planted(
 fn plant_in_guards(
     session: &mut Session<'_>,
     plan: &Plan<'_>,
-    system: &SystemRow,
+    system: &SystemEntry,
     shown: Shown,
 ) -> Result<u8, Failure> {
     let all = [Link::L1, Link::L2, Link::L3];
@@ -332,12 +332,12 @@ fn plant_in_guards(
         return Ok(exit::OK);
     }
     let width = guards.iter().map(|guard| guard.len() + "tightened-".len()).max().unwrap_or(0);
-    heading(session, shown, &format!("wrong guards in {}'s model", system.name), width, &all.map(words::link));
+    heading(session, shown, &format!("wrong guards in {}'s model", system.name), width, &all.map(format::link));
     let own = plan.registry.find(system.links.model()).map(|row| row.mutants.as_slice()).unwrap_or_default();
     let mut code = exit::OK;
-    for wrong in [Wrong::Loosened, Wrong::Tightened] {
+    for wrong in [GuardMutation::Loosened, GuardMutation::Tightened] {
         let links = match plan.effort {
-            Effort::Kill | Effort::Check => &[mutants::noticing(wrong)][..],
+            Effort::Kill | Effort::Check => &[mutants::detecting_link(wrong)][..],
             Effort::Measure => &all,
         };
         for (place, &guard) in guards.iter().enumerate() {
@@ -425,7 +425,7 @@ fn cell(result: &MutantResult) -> (anstyle::Style, String) {
 }
 
 /// What stress tests noticed of a mutant; either is as good.
-fn stress_cell(stress: &Stress) -> (anstyle::Style, String) {
+fn stress_cell(stress: &StressResult) -> (anstyle::Style, String) {
     let time = duration(stress.seconds);
     match stress.case {
         Some(case) => (GOOD, format!("the case {case}, {time}")),

@@ -8,7 +8,9 @@ use proofmark_check::judgement::violation_code;
 use proofmark_check::place::Place;
 use proofmark_conform::links::Link;
 use proofmark_input::{self as input, Kind};
-use proofmark_registry::replay::{self, Departure, Ending, Found, Played, Replay, Scripted, departed, parse_named};
+use proofmark_registry::replay::{
+    self, Departure, Replay, ReplayedScript, ScriptOutcome, ScriptVerdict, Violation, departed, parse_named,
+};
 use proofmark_registry::store::Saved;
 use proofmark_registry::trace::{case_of, system_of};
 use proofmark_registry::{Case, InputError};
@@ -80,25 +82,27 @@ fn scripted(session: &mut Session<'_>, path: &Path, text: &str) -> Ended {
     let stepped = panics::catch(|| replay::run_text(session.registry, &shown, text))
         .map_err(|said| Failure::Internal(format!("while stepping {shown}: {said}")))?;
     let stepped = stepped.map_err(|error| Failure::Usage(error.to_string()))?;
-    let (case, played) = stepped.told();
+    let (case, played) = stepped.main_run();
     if session.json() {
         session.json_line(&script_object(case, &stepped))?;
     } else {
         show_script(session, case, &stepped);
     }
-    let code = |played: &Played| match &played.ending {
-        Ending::Allowed => exit::OK,
-        Ending::Violated(found) => found.iter().map(|found| violation_code(found.kind)).fold(exit::OK, exit::worse),
-        Ending::Unexpected(found) => violation_code(found.kind),
-        Ending::Harmless(..) => exit::VACUOUS,
-        Ending::Undecided(_) => exit::INCOMPLETE,
+    let code = |played: &ScriptOutcome| match &played.ending {
+        ScriptVerdict::Allowed => exit::OK,
+        ScriptVerdict::Violated(found) => {
+            found.iter().map(|found| violation_code(found.kind)).fold(exit::OK, exit::worse)
+        }
+        ScriptVerdict::Unexpected(found) => violation_code(found.kind),
+        ScriptVerdict::Harmless(..) => exit::VACUOUS,
+        ScriptVerdict::Undecided(_) => exit::INCOMPLETE,
     };
     Ok(exit::worse(code(&stepped.played), code(played)))
 }
 
-fn show_script(session: &mut Session<'_>, case: &Case, stepped: &Scripted) {
+fn show_script(session: &mut Session<'_>, case: &Case, stepped: &ReplayedScript) {
     let Case { model, bound, mutant, .. } = case;
-    let (_, played) = stepped.told();
+    let (_, played) = stepped.main_run();
     let out = &mut session.out;
     if !session.everywhere.quiet {
         let planted = mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
@@ -115,8 +119,8 @@ fn show_script(session: &mut Session<'_>, case: &Case, stepped: &Scripted) {
         out.line(format_args!("{which}{style}{says}{style:#}{}", refusals(played)));
     }
     let violated = match &played.ending {
-        Ending::Violated(found) => found.last(),
-        Ending::Unexpected(found) => Some(found),
+        ScriptVerdict::Violated(found) => found.last(),
+        ScriptVerdict::Unexpected(found) => Some(found),
         _ => None,
     };
     let place = violated.and_then(|found| case.stated(&found.property, found.kind));
@@ -125,7 +129,7 @@ fn show_script(session: &mut Session<'_>, case: &Case, stepped: &Scripted) {
     }
 }
 
-fn refusals(played: &Played) -> String {
+fn refusals(played: &ScriptOutcome) -> String {
     match played.refused {
         0 => String::new(),
         1 => "; one action is refused, as the file says".to_owned(),
@@ -134,41 +138,41 @@ fn refusals(played: &Played) -> String {
 }
 
 /// What is to be said of a behaviour, and how it looks.
-fn ending(played: &Played) -> (Style, String) {
+fn ending(played: &ScriptOutcome) -> (Style, String) {
     let at = played.steps.len().saturating_sub(1);
-    let violated = |found: &Found| {
+    let violated = |found: &Violation| {
         let why = found.why.as_ref().map_or_else(String::new, |why| format!(": {}", plain_lines(why)));
         format!("{} ({}) is violated at step {}{why}", plain(&found.property), found.kind, found.step)
     };
     match &played.ending {
-        Ending::Allowed => (GOOD, "allowed, and nothing is violated".to_owned()),
-        Ending::Violated(found) => {
+        ScriptVerdict::Allowed => (GOOD, "allowed, and nothing is violated".to_owned()),
+        ScriptVerdict::Violated(found) => {
             let all: Vec<_> = found.iter().map(violated).collect();
             (BAD, format!("{}, as the file says", all.join("; ")))
         }
-        Ending::Unexpected(found) => (BAD, format!("{}, which the file does not mention", violated(found))),
-        Ending::Harmless(property, why) => {
+        ScriptVerdict::Unexpected(found) => (BAD, format!("{}, which the file does not mention", violated(found))),
+        ScriptVerdict::Harmless(property, why) => {
             (BAD, format!("{} is not violated at step {at}: {}", plain(property), plain_lines(why)))
         }
-        Ending::Undecided(why) => (DOUBT, format!("incomplete: {}; run `check`", plain_lines(why))),
+        ScriptVerdict::Undecided(why) => (DOUBT, format!("incomplete: {}; run `check`", plain_lines(why))),
     }
 }
 
-fn script_object(case: &Case, stepped: &Scripted) -> serde_json::Value {
-    let (_, played) = stepped.told();
+fn script_object(case: &Case, stepped: &ReplayedScript) -> serde_json::Value {
+    let (_, played) = stepped.main_run();
     let (verdict, found) = match &played.ending {
-        Ending::Allowed => ("allowed", None),
-        Ending::Violated(found) => ("reproduced", found.last()),
-        Ending::Unexpected(found) => ("unexpected", Some(found)),
-        Ending::Harmless(..) => ("harmless", None),
-        Ending::Undecided(_) => ("undecided", None),
+        ScriptVerdict::Allowed => ("allowed", None),
+        ScriptVerdict::Violated(found) => ("reproduced", found.last()),
+        ScriptVerdict::Unexpected(found) => ("unexpected", Some(found)),
+        ScriptVerdict::Harmless(..) => ("harmless", None),
+        ScriptVerdict::Undecided(_) => ("undecided", None),
     };
     let (_, why) = ending(played);
     json!({
         "model": case.model, "bound": case.bound.name, "mutant": case.mutant,
         "property": found.map(|found| &found.property), "kind": found.map(|found| found.kind),
         "verdict": verdict, "step": played.steps.len().saturating_sub(1), "why": why,
-        "as_said": stepped.is_as_said(),
+        "as_said": stepped.is_as_expected(),
     })
 }
 

@@ -6,9 +6,9 @@ use super::output::{STRONG, note};
 use super::session::Session;
 use super::{Ended, Failure, exit, interrupt, list, mutants, panics};
 use proofmark_conform::links::Link;
-use proofmark_registry::service::{Plan, ServiceRow, Suite, Watch, judge_mutant};
+use proofmark_registry::service::{Plan, ServiceEntry, Suite, Watch, judge_mutant};
 use proofmark_registry::{InputError, Registry};
-use proofmark_report::words;
+use proofmark_report::format;
 use serde_json::json;
 use std::hash::{BuildHasher, RandomState};
 
@@ -17,13 +17,13 @@ pub(super) type Planned<'a> = (&'a dyn Suite, Plan<'a>);
 
 /// Returns the names of all services and their suites.
 pub(super) fn names(registry: &Registry) -> impl Iterator<Item = &str> + Clone {
-    registry.services().iter().flat_map(ServiceRow::names).map(|name| -> &str { name })
+    registry.services().iter().flat_map(ServiceEntry::names).map(|name| -> &str { name })
 }
 
 /// Returns the suites that some names select.
 pub(super) fn select<'a>(registry: &'a Registry, names: &[String]) -> Vec<&'a dyn Suite> {
     let is_named = |name: &str| names.iter().any(|named| named == name);
-    let of_service = |service: &'a ServiceRow| {
+    let of_service = |service: &'a ServiceEntry| {
         service.suites.iter().map(Box::as_ref).filter(move |suite| is_named(service.name) || is_named(suite.name()))
     };
     registry.services().iter().flat_map(of_service).collect()
@@ -45,7 +45,7 @@ pub(super) fn plan<'a>(registry: &'a Registry, asked: &'a Conform) -> Result<Vec
         }
         let mut links = asked.link.iter().copied().map(Link::from);
         if let Some(link) = links.find(|link| suites.iter().all(|suite| !suite.links().contains(link))) {
-            return Err(InputError::new(format!("{named} has no {}; `list` shows its links", words::link(link))));
+            return Err(InputError::new(format!("{named} has no {}; `list` shows its links", format::link(link))));
         }
     }
     if asked.duration.is_some() && !suites.iter().any(|suite| suite.is_timed()) {
@@ -120,10 +120,10 @@ fn attempt<T>(
 }
 
 /// Prints the suites of a service with their links and mutants.
-pub(super) fn describe(session: &mut Session<'_>, service: &ServiceRow) {
+pub(super) fn describe(session: &mut Session<'_>, service: &ServiceEntry) {
     session.out.line(format_args!("{STRONG}{}{STRONG:#}, a service\n  {}\n", service.name, service.about));
     for suite in &service.suites {
-        let links: Vec<_> = suite.links().iter().copied().map(words::link).collect();
+        let links: Vec<_> = suite.links().iter().copied().map(format::link).collect();
         session.out.line(format_args!("{STRONG}{}{STRONG:#}\n  {}", suite.name(), suite.about()));
         session.out.line(format_args!("  links: {}", links.join(", ")));
         list::mutants_of(&mut session.out, &suite.mutants());
@@ -132,7 +132,7 @@ pub(super) fn describe(session: &mut Session<'_>, service: &ServiceRow) {
 }
 
 /// Returns a service as `list --format json` prints it.
-pub(super) fn object(service: &ServiceRow) -> serde_json::Value {
+pub(super) fn object(service: &ServiceEntry) -> serde_json::Value {
     let suites = service.suites.iter().map(|suite| {
         let mutants = suite
             .mutants()

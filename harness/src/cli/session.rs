@@ -9,13 +9,13 @@ use proofmark_check::judgement::Judgement;
 use proofmark_check::{Compared, Comparison, Options, Settings};
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::outcome::Conformance;
-use proofmark_explore::Desk;
+use proofmark_explore::ExplorerState;
 use proofmark_explore::view::StartView;
 use proofmark_registry::mutants::MutantResult;
 use proofmark_registry::replay::load;
 use proofmark_registry::store::{self, Store};
-use proofmark_registry::{Case, InputError, Registry, Row};
-use proofmark_report::{self as report, Checked, Machine, Report, Run, WriteError, words};
+use proofmark_registry::{Case, InputError, ModelEntry, Registry};
+use proofmark_report::{self as report, Checked, Machine, Report, Run, WriteError, format};
 use proofmark_vocabulary::Counts;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -103,7 +103,7 @@ impl<'a> Session<'a> {
     /// A model at a bound. `None` where the model panics while it is made, which is told.
     pub(super) fn case(
         &mut self,
-        row: &Row,
+        row: &ModelEntry,
         bound: Option<&str>,
         set: &[(String, String)],
         mutant: Option<&str>,
@@ -121,7 +121,12 @@ impl<'a> Session<'a> {
 
     /// Checks a case, keeps its counterexamples and remembers it for the report. The caller prints the verdict, and this
     /// warns if the model's `Hash` omits anything.
-    pub(super) fn check(&mut self, row: &Row, case: &Case, options: &Options) -> Result<(Judgement, Extra), Failure> {
+    pub(super) fn check(
+        &mut self,
+        row: &ModelEntry,
+        case: &Case,
+        options: &Options,
+    ) -> Result<(Judgement, Extra), Failure> {
         let settings = self.settings(options);
         let (judgement, extra) = self.check_with(row, case, |watcher| {
             let (judgement, comparison) = case.check_with(&settings, watcher)?;
@@ -137,7 +142,7 @@ impl<'a> Session<'a> {
     /// Checks a case like [`Self::check`], by another method.
     pub(super) fn check_with(
         &mut self,
-        row: &Row,
+        row: &ModelEntry,
         case: &Case,
         check: impl FnOnce(&Watcher) -> Result<(Judgement, Extra), String>,
     ) -> Result<(Judgement, Extra), Failure> {
@@ -167,9 +172,9 @@ impl<'a> Session<'a> {
             self.other_counts += 1;
             note(format_args!(
                 "warning: {label}: the state counts differ from the recorded ones: {} distinct, {} generated, depth {}",
-                words::count(distinct),
-                words::count(generated),
-                words::count(depth)
+                format::count(distinct),
+                format::count(generated),
+                format::count(depth)
             ));
         }
         self.checks.push(checked);
@@ -177,7 +182,7 @@ impl<'a> Session<'a> {
     }
 
     /// Explores a cluster and keeps its counterexamples. It is a link's, and not among the checks of models.
-    pub(super) fn explore(&mut self, row: &Row, case: &Case, options: &Options) -> Result<Judgement, Failure> {
+    pub(super) fn explore(&mut self, row: &ModelEntry, case: &Case, options: &Options) -> Result<Judgement, Failure> {
         let (judgement, _) = self.check(row, case, options)?;
         self.checks.pop();
         Ok(judgement)
@@ -432,7 +437,7 @@ impl<'a> Session<'a> {
             // One at a time: a desk keeps the states of what is open.
             let start = StartView::of(&saved);
             let asked = start.asked();
-            let desk = Desk::new(Arc::clone(self.registry), self.store.clone(), self.program.clone(), start);
+            let desk = ExplorerState::new(Arc::clone(self.registry), self.store.clone(), self.program.clone(), start);
             desk.offer(id.clone(), saved);
             let unwritten = match panics::catch(|| desk.page(&asked, Some(&id))) {
                 Ok(Ok(page)) => {

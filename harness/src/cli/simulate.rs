@@ -5,7 +5,7 @@ use proofmark_check::judgement::Judgement;
 use proofmark_check::simulate::{Simulated, Walks, simulate};
 use proofmark_check::{Options, Watch};
 use proofmark_registry::Case;
-use proofmark_report::words::{count, plural};
+use proofmark_report::format::{count, plural};
 
 /// Runs the walks, and judges what they have found.
 pub(super) fn check(

@@ -79,7 +79,7 @@ fn chain(initial: Vec<u8>, claims: fn() -> Vec<Property<Chain>>) -> Registry {
 
 /// The one judgement of a model, by each engine.
 fn judged(registry: &Registry) -> Vec<Judgement> {
-    let case = registry.rows()[0].case(None, &[], None).unwrap();
+    let case = registry.models()[0].case(None, &[], None).unwrap();
     let engines = [Engine::Native, Engine::Stateright];
     engines.map(|engine| case.check(&Options { engine, ..Options::default() }, &()).unwrap()).into()
 }

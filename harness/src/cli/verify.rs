@@ -11,9 +11,9 @@ use super::session::Session;
 use super::{Ended, Failure, conform, exit, human, interrupt, mutants, panics};
 use proofmark_check::judgement::{Verdict, violation_code};
 use proofmark_conform::links::{Link, Plan};
-use proofmark_registry::corpus::{self, CORPUS, Pinned};
+use proofmark_registry::corpus::{self, CORPUS, PinnedResult};
 use proofmark_registry::replay::load;
-use proofmark_registry::{Case, InputError, Registry, Row};
+use proofmark_registry::{Case, InputError, ModelEntry, Registry};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
@@ -67,7 +67,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Verify) -> Ended {
 /// Everything that a run checks.
 struct Work<'a> {
     /// The bounds of each model follow each other.
-    cases: Vec<(&'a Row, Case)>,
+    cases: Vec<(&'a ModelEntry, Case)>,
     systems: Vec<Planned<'a>>,
     mutants: mutants::Plan<'a>,
     /// Number of mutants of these models and systems that are not planted.
@@ -82,7 +82,7 @@ impl<'a> Work<'a> {
     fn plan(session: &mut Session<'_>, registry: &'a Registry, asked: &Verify) -> Result<Self, InputError> {
         refuse_unknown(registry, &asked.names)?;
         let mut cases = Vec::new();
-        for row in registry.rows().iter().filter(|row| asked.includes(row.name)) {
+        for row in registry.models().iter().filter(|row| asked.includes(row.name)) {
             for bound in asked.profile.bounds(row) {
                 cases.extend(session.case(row, Some(bound.name), &[], None)?.map(|case| (row, case)));
             }
@@ -118,7 +118,7 @@ impl Verify {
 }
 
 fn refuse_unknown(registry: &Registry, names: &[String]) -> Result<(), InputError> {
-    let mut known: Vec<_> = registry.rows().iter().map(|row| row.name).collect();
+    let mut known: Vec<_> = registry.models().iter().map(|row| row.name).collect();
     for system in registry.systems() {
         if !known.contains(&system.name) {
             known.push(system.name);
@@ -151,7 +151,7 @@ fn pinned(registry: &Registry, asked: &Verify) -> Result<(Vec<PathBuf>, Vec<Path
 }
 
 /// Checks the models. Returns their exit code, and the number of bounds that were tried.
-fn check(session: &mut Session<'_>, cases: &[(&Row, Case)], depth: Depth) -> Result<(u8, usize), Failure> {
+fn check(session: &mut Session<'_>, cases: &[(&ModelEntry, Case)], depth: Depth) -> Result<(u8, usize), Failure> {
     let width =
         cases.iter().map(|(_, case)| case.model.len() + " at ".len() + case.bound.name.len()).max().unwrap_or(0);
     let (mut code, mut tried) = (exit::OK, 0);
@@ -188,12 +188,12 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> Ended {
             .and_then(|judged| judged.map_err(|error| Failure::Usage(error.to_string())));
         let Some(judged) = session.attempt(judged) else { continue };
         let (found, told) = match judged {
-            Pinned::Holds => continue,
-            Pinned::Fails { property, kind, why } => {
+            PinnedResult::Holds => continue,
+            PinnedResult::Fails { property, kind, why } => {
                 let why = why.map_or_else(String::new, |why| format!(": {why}"));
                 (violation_code(&kind), format!("{property} fails again{why}"))
             }
-            Pinned::Blind(why) => (exit::SURVIVED, format!("its planted bug is no longer caught: {why}")),
+            PinnedResult::Blind(why) => (exit::SURVIVED, format!("its planted bug is no longer caught: {why}")),
         };
         code = exit::worse(code, found);
         session.leave_undone(format!("the pinned counterexample {} did not pass: {told}", file.display()));

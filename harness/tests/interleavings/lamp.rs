@@ -4,7 +4,7 @@ use crate::cases::{Bug, CASES};
 use proofmark_core::{Core, Effects, Input, NodeId, Time, Wait};
 use proofmark_harness::cluster::{Cluster, Envelope, Event, Member, System};
 use proofmark_harness::history::Sequential;
-use proofmark_harness::interleave::{ASSERTIONS, AWAKE, HISTORIES, Interleavings, LEAKS, LIVES, RACES};
+use proofmark_harness::interleave::{ASSERTIONS, HISTORIES, Interleavings, LEAKS, NO_ABORT, NO_DEADLOCK, RACES};
 use proofmark_harness::links::{CodeMutant, Link, Linked};
 use proofmark_harness::mapping::{Field, Mapping};
 use proofmark_vocabulary::{
@@ -61,17 +61,17 @@ impl System for Lamps {
     const ABOUT: &'static str = "A lamp with a button.";
     const MUTANTS: &'static [CodeMutant<Bug>] = &[
         mutant("loses-a-press", Bug::LosesAPress, &[(Link::L6, HISTORIES)]),
-        mutant("locks-crosswise", Bug::LocksCrosswise, &[(Link::L6, AWAKE)]),
-        mutant("forgets-to-wake", Bug::ForgetsToWake, &[(Link::L6, AWAKE)]),
-        mutant("locks-crosswise-in-a-crowd", Bug::LocksCrosswiseInACrowd, &[(Link::L6, AWAKE)]),
+        mutant("locks-crosswise", Bug::LocksCrosswise, &[(Link::L6, NO_DEADLOCK)]),
+        mutant("forgets-to-wake", Bug::ForgetsToWake, &[(Link::L6, NO_DEADLOCK)]),
+        mutant("locks-crosswise-in-a-crowd", Bug::LocksCrosswiseInACrowd, &[(Link::L6, NO_DEADLOCK)]),
         mutant("races", Bug::Races, &[(Link::L6, RACES)]),
         mutant("leaks", Bug::Leaks, &[(Link::L6, LEAKS)]),
         mutant("asserts", Bug::Asserts, &[(Link::L6, ASSERTIONS)]),
-        mutant("aborts", Bug::Aborts, &[(Link::L6, LIVES)]),
+        mutant("aborts", Bug::Aborts, &[(Link::L6, NO_ABORT)]),
         mutant("harmless", Bug::Harmless, &[]),
         mutant("spins", Bug::Spins, &[]),
         mutant("never-ends", Bug::NeverEnds, &[]),
-        mutant("wrongly-foreseen", Bug::Asserts, &[(Link::L6, AWAKE)]),
+        mutant("wrongly-foreseen", Bug::Asserts, &[(Link::L6, NO_DEADLOCK)]),
     ];
 
     fn constants() -> Vec<Constant> {

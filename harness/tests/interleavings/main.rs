@@ -9,7 +9,8 @@ use lamp::Lamps;
 use libtest_mimic::{Arguments, Failed, Trial};
 use proofmark_harness::cluster::System;
 use proofmark_harness::interleave::{
-    ASSERTIONS, AWAKE, HISTORIES, Interleavings, LEAKS, LIVES, NoHistory, RACES, Runner, ShownHistory, Wanted,
+    ASSERTIONS, HISTORIES, HistoryError, HistorySelector, Interleavings, LEAKS, NO_ABORT, NO_DEADLOCK, RACES,
+    RecordedHistory, Runner,
 };
 use proofmark_harness::links::CodeMutant;
 use proofmark_harness::registry::Registry;
@@ -147,13 +148,13 @@ fn each_bug_is_told_by_its_evidence(directory: &Path) {
         let (code, found) = json(directory, &["conform", "lamp", "--link", "L6", "--mutant", name]);
         let expected = match bug {
             Bug::LosesAPress => (30, HISTORIES, "pair", "the model does not explain this history: both were told "),
-            Bug::LocksCrosswise => (30, AWAKE, "pair", "deadlock; threads = "),
-            Bug::ForgetsToWake => (30, AWAKE, "waiter", "deadlock; threads = "),
-            Bug::LocksCrosswiseInACrowd => (30, AWAKE, "crowd", "deadlock! blocked tasks: "),
+            Bug::LocksCrosswise => (30, NO_DEADLOCK, "pair", "deadlock; threads = "),
+            Bug::ForgetsToWake => (30, NO_DEADLOCK, "waiter", "deadlock; threads = "),
+            Bug::LocksCrosswiseInACrowd => (30, NO_DEADLOCK, "crowd", "deadlock! blocked tasks: "),
             Bug::Races => (30, RACES, "pair", "Causality violation: "),
             Bug::Leaks => (30, LEAKS, "pair", "Arc leaked."),
             Bug::Asserts => (30, ASSERTIONS, "pair", "the lamp is dark (harness/tests/interleavings/cases.rs:"),
-            Bug::Aborts => (30, LIVES, "pair", "the process ended without a result: "),
+            Bug::Aborts => (30, NO_ABORT, "pair", "the process ended without a result: "),
             Bug::Harmless => (0, "", "", ""),
             Bug::Spins => (20, "", "pair", "Model exceeded maximum number of branches."),
             Bug::NeverEnds => (20, "", "pair", "the time limit of 5s was reached"),
@@ -192,8 +193,8 @@ fn the_matrix_has_a_column(directory: &Path) {
         assert_eq!(line["stress"]["case"].as_str(), by_stress, "{line}");
     }
     let first = json!({
-        "target": "lamp", "mutant": "forgets-to-wake", "link": "L6", "property": AWAKE, "lesson": "threads meet",
-        "bound": "the case waiter", "verdict": "killed", "foreseen": true, "by": AWAKE, "events": null,
+        "target": "lamp", "mutant": "forgets-to-wake", "link": "L6", "property": NO_DEADLOCK, "lesson": "threads meet",
+        "bound": "the case waiter", "verdict": "killed", "foreseen": true, "by": NO_DEADLOCK, "events": null,
         "interleavings": 1, "stress": { "by": null, "case": null },
     });
     assert_eq!(by_cases[2], first);
@@ -231,32 +232,33 @@ fn a_history_is_told(_: &Path) {
         let case = CASES.cases().into_iter().find(|known| known.name == case).unwrap();
         runner.history("lamp", &case, bug, wanted, &|| false)
     };
-    let shown =
-        |told: Result<ShownHistory, NoHistory>| told.map(|told| (told.history, told.number, told.met, told.wrong));
+    let shown = |told: Result<RecordedHistory, HistoryError>| {
+        told.map(|told| (told.history, told.number, told.met, told.wrong))
+    };
     let whole = |first: u64, met| Ok((json!([[first, 0], [1 - first, 1]]), Some(first + 1), met, None));
-    assert_eq!(shown(told("pair", None, Wanted::Wrong)), whole(0, 2));
-    assert_eq!(shown(told("pair", None, Wanted::Number(2))), whole(1, 2));
-    let none = |why: &str| Err(NoHistory::None(why.to_owned()));
-    assert_eq!(told("pair", None, Wanted::Number(3)), none("pair has 2 distinct histories"));
+    assert_eq!(shown(told("pair", None, HistorySelector::Wrong)), whole(0, 2));
+    assert_eq!(shown(told("pair", None, HistorySelector::Number(2))), whole(1, 2));
+    let none = |why: &str| Err(HistoryError::None(why.to_owned()));
+    assert_eq!(told("pair", None, HistorySelector::Number(3)), none("pair has 2 distinct histories"));
     // Both are told the same: the judge refuses it.
-    let lost = told("pair", Some("loses-a-press"), Wanted::Wrong).unwrap();
+    let lost = told("pair", Some("loses-a-press"), HistorySelector::Wrong).unwrap();
     assert_eq!((lost.history, lost.wrong), (json!([[0, 0], [1, 0]]), None));
     // Neither is told anything, since they wait for each other.
-    let asleep = told("pair", Some("locks-crosswise"), Wanted::Wrong).unwrap();
+    let asleep = told("pair", Some("locks-crosswise"), HistorySelector::Wrong).unwrap();
     assert_eq!((&asleep.history, asleep.number), (&json!([]), None));
-    assert!(asleep.wrong.as_ref().is_some_and(|wrong| wrong.contains(AWAKE)), "{asleep:?}");
-    let beyond = told("pair", Some("locks-crosswise"), Wanted::Number(3)).unwrap_err();
-    assert!(matches!(&beyond, NoHistory::None(why) if why.contains("fails after")), "{beyond:?}");
+    assert!(asleep.wrong.as_ref().is_some_and(|wrong| wrong.contains(NO_DEADLOCK)), "{asleep:?}");
+    let beyond = told("pair", Some("locks-crosswise"), HistorySelector::Number(3)).unwrap_err();
+    assert!(matches!(&beyond, HistoryError::None(why) if why.contains("fails after")), "{beyond:?}");
     // One that is not wrong before it is met is shown all the same.
-    assert_eq!(shown(told("pair", Some("leaks"), Wanted::Number(1))), whole(0, 1));
-    assert_eq!(told("crowd", None, Wanted::Wrong), none("crowd does not record histories"));
-    assert_eq!(told("crowd", None, Wanted::Number(1)), none("crowd does not record histories"));
-    let aborts = told("pair", Some("aborts"), Wanted::Wrong).unwrap_err();
+    assert_eq!(shown(told("pair", Some("leaks"), HistorySelector::Number(1))), whole(0, 1));
+    assert_eq!(told("crowd", None, HistorySelector::Wrong), none("crowd does not record histories"));
+    assert_eq!(told("crowd", None, HistorySelector::Number(1)), none("crowd does not record histories"));
+    let aborts = told("pair", Some("aborts"), HistorySelector::Wrong).unwrap_err();
     let died = "pair: the process ended without a result";
-    assert!(matches!(&aborts, NoHistory::Lost(why) if why.starts_with(died)), "{aborts:?}");
+    assert!(matches!(&aborts, HistoryError::Lost(why) if why.starts_with(died)), "{aborts:?}");
     // One that is cut has a history, and whether another is wrong is not known.
-    let cut = told("pair", Some("spins"), Wanted::Wrong);
-    assert!(matches!(&cut, Err(NoHistory::Lost(why)) if why.contains("branches")), "{cut:?}");
+    let cut = told("pair", Some("spins"), HistorySelector::Wrong);
+    assert!(matches!(&cut, Err(HistoryError::Lost(why)) if why.contains("branches")), "{cut:?}");
 }
 
 /// Ctrl-C ends the child too, and so does the death of the parent, who then can do nothing.

@@ -38,7 +38,7 @@ pub use mutants::Bug;
 
 use proofmark_model_parts::{Few, Map, guards, small};
 use proofmark_model_problems::replicated_log::Prefix;
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Model, Property};
 
 /// The constants, and the bug planted in the model, if any.
@@ -535,6 +535,6 @@ impl Transactions {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<Transactions>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<Transactions>()
 }

@@ -32,7 +32,7 @@ pub use catalogue::Bug;
 
 use proofmark_model_parts::{Few, Map, guards, small};
 use proofmark_model_problems::transaction_commit::Phase;
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Model, Property};
 
 /// The constants, and the bug planted in the model, if any.
@@ -524,6 +524,6 @@ impl Model for Failover {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<Failover>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<Failover>()
 }

@@ -28,7 +28,7 @@ pub use mutants::Bug;
 pub use view::{Entry, Probe, Rumour, Status};
 
 use proofmark_model_parts::{Few, Map, guards};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{Model, Property};
 use view::MOST_INCARNATION;
 use zerocopy::{ByteHash, Immutable, IntoBytes};
@@ -560,6 +560,6 @@ impl Model for FailureDetector {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<FailureDetector>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<FailureDetector>()
 }

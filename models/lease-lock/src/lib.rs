@@ -36,7 +36,7 @@ mod world;
 pub use mutants::Bug;
 
 use proofmark_model_parts::{Few, guards};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{Model, Property};
 use zerocopy::{ByteHash, Immutable, IntoBytes};
 
@@ -516,6 +516,6 @@ impl Model for LeaseLock {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<LeaseLock>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<LeaseLock>()
 }

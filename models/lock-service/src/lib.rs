@@ -67,7 +67,7 @@ pub use client::{Call, Phase, Watch, Wire};
 use proofmark_model_parts::{Few, Map, guards};
 use proofmark_model_problems::mutual_exclusion::Mode;
 use proofmark_model_problems::replicated_log::Prefix;
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{Model, Property};
 
 /// The constants, and the bug planted in the model, if any.
@@ -479,6 +479,6 @@ impl Model for LockService {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<LockService>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<LockService>()
 }

@@ -31,7 +31,7 @@ pub use mode::Mode;
 pub use waiters::{Grant, Waiters};
 
 use proofmark_model_parts::{Map, guards};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Model, Property};
 use waits::is_on_cycle;
 
@@ -549,6 +549,6 @@ impl Model for LockTable {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<FairTable>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<FairTable>()
 }

@@ -28,7 +28,7 @@ pub use server::{Ballot, Configuration, Record, Role, Server, Slot, Value, Vote}
 
 use proofmark_model_parts::{Few, guards};
 use proofmark_model_problems::replicated_log::{MOST_SERVERS, Prefix};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{Model, Property};
 use std::sync::Arc;
 
@@ -251,6 +251,6 @@ impl Model for MultiPaxos {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<MultiPaxos>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<MultiPaxos>()
 }

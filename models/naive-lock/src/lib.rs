@@ -18,7 +18,7 @@ mod refinement;
 
 use self::refinement::ExcludesMutually;
 use proofmark_model_parts::{Map, each, each_two, guarded, guards, small};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Fairness, Fault, Model,
     Mutant, Profile, Property, PropertySet, Scene, Temporal, Value,
@@ -538,6 +538,6 @@ impl Catalogued for NaiveLock {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<NaiveLock>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<NaiveLock>()
 }

@@ -31,7 +31,7 @@ pub use message::{Message, Messages};
 
 use proofmark_model_parts::{Few, Map, Optional, guards};
 use proofmark_model_problems::transaction_commit::Phase;
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Model, Property};
 
 /// The constants, and the bug planted in the model, if any.
@@ -505,6 +505,6 @@ impl Model for PaxosCommit {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<PaxosCommit>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<PaxosCommit>()
 }

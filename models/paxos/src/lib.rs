@@ -31,7 +31,7 @@ pub use mutants::Bug;
 pub use record::{Log, Phase, Promises, Proposer, Read, Record, Replica, StateMachine, Vote};
 
 use proofmark_model_parts::{Few, guards};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Model, Property};
 
 /// The constants, and the bug planted in the model, if any.
@@ -414,6 +414,6 @@ impl Model for Paxos {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<Paxos>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<Paxos>()
 }

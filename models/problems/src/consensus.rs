@@ -4,7 +4,7 @@
 //! algorithms, since no algorithm that chooses one of them could be told apart by it.
 
 use proofmark_model_parts::{each_two, guarded, guards};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Fairness, Model,
     Mutant, Profile, Property, PropertySet, Temporal, Value,
@@ -178,6 +178,6 @@ impl Catalogued for Consensus {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<Consensus>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<Consensus>()
 }

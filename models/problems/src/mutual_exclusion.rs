@@ -7,7 +7,7 @@
 //! sequencers they are not counted, and the lock is taken without end.
 
 use proofmark_model_parts::{Map, each_two, guarded, guards};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
     Profile, Property, PropertySet, Scene, Temporal, Value,
@@ -394,6 +394,6 @@ impl Catalogued for MutualExclusion {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<MutualExclusion>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<MutualExclusion>()
 }

@@ -7,7 +7,7 @@
 //! of key `w` modulo the number of keys, and each is asked for once: two writes of one key are two things to keep.
 
 use proofmark_model_parts::{Few, each, guarded, guards};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
     Profile, Property, PropertySet, Scene, Temporal, Value,
@@ -330,6 +330,6 @@ impl Catalogued for Ownership {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<Ownership>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<Ownership>()
 }

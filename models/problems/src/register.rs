@@ -8,7 +8,7 @@
 
 use super::replicated_log::{MOST_SERVERS as MOST_CLIENTS, MOST_VALUES as MOST_WRITES, Prefix};
 use proofmark_model_parts::{each, guarded, guards};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant, Profile,
     Property, PropertySet, Scene, Temporal, Value,
@@ -344,6 +344,6 @@ impl Catalogued for Register {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<Register>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<Register>()
 }

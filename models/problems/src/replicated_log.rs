@@ -7,7 +7,7 @@
 //! budget: a log that has reached it grows no more.
 
 use proofmark_model_parts::{each_two, guarded, guards};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant, Profile,
     Property, PropertySet, Scene, Temporal, Value,
@@ -318,8 +318,8 @@ impl Catalogued for ReplicatedLog {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<ReplicatedLog>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<ReplicatedLog>()
 }
 
 #[cfg(test)]

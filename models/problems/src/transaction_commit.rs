@@ -4,7 +4,7 @@
 //! be undecided for ever, and may abort for no reason: the problem forbids neither.
 
 use proofmark_model_parts::{Map, each, guarded, guards, small};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant, Profile,
     Property, PropertySet, Scene, Temporal, Value,
@@ -328,6 +328,6 @@ impl Catalogued for TransactionCommit {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<TransactionCommit>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<TransactionCommit>()
 }

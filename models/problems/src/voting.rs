@@ -6,7 +6,7 @@
 
 use super::consensus::{self, Consensus};
 use proofmark_model_parts::{Map, QUORUM, guarded, guards, quorum_of};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
     Profile, Property, PropertySet, Refinement, Scene, Temporal, Value,
@@ -409,6 +409,6 @@ impl Refinement for VotesChoose {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<Voting>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<Voting>()
 }

@@ -26,7 +26,7 @@ pub use log::Log;
 pub use scene::{variables, words};
 
 use proofmark_model_parts::guards;
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Model, Property};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -335,6 +335,6 @@ impl RaftRules {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<RaftRules>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<RaftRules>()
 }

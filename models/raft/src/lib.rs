@@ -45,7 +45,7 @@ pub use message::{Kind, Message, Network};
 pub use servers::{PerServer, Progress, ProgressState, Role, Servers};
 
 use proofmark_model_parts::{Map, guards};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{Model, Property};
 use servers::MOST_SERVERS;
 use std::cmp::Ordering;
@@ -589,6 +589,6 @@ impl Model for Raft {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<Raft>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<Raft>()
 }

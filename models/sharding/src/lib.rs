@@ -37,7 +37,7 @@ pub use reads::Read;
 pub use role::{Phase, Role};
 
 use proofmark_model_parts::{Few, guards};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{Model, Property};
 
 /// The constants, and the bug planted in the model, if any.
@@ -549,6 +549,6 @@ impl Model for Sharding {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<Sharding>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<Sharding>()
 }

@@ -20,7 +20,7 @@ pub use message::{Message, Messages};
 
 use proofmark_model_parts::{Map, drawn, guarded, guards};
 use proofmark_model_problems::voting::{self, Voting};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Property, Refinement, Temporal, Value};
 
 /// The constants, and the bug planted in the model, if any.
@@ -489,6 +489,6 @@ impl Refinement for AcceptorsVote {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<SingleDecreePaxos>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<SingleDecreePaxos>()
 }

@@ -24,7 +24,7 @@ pub use catalogue::Bug;
 
 use proofmark_model_parts::{Map, drawn, guarded, guards, worded};
 use proofmark_model_problems::transaction_commit::{self, Phase, TransactionCommit};
-use proofmark_row::Row;
+use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Property, Refinement, Temporal};
 
 /// The constants, and the bug planted in the model, if any.
@@ -596,6 +596,6 @@ impl Refinement for CommitsTransactions {
 }
 
 /// Returns the model as a row of a registry.
-pub fn row() -> Row {
-    Row::of::<TwoPhase>()
+pub fn row() -> ModelEntry {
+    ModelEntry::of::<TwoPhase>()
 }

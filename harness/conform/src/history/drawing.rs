@@ -80,7 +80,7 @@ struct Row {
 }
 
 /// What is known of an operation before it has a place.
-struct Told {
+struct Label {
     mark: Mark,
     client: Option<usize>,
     from: usize,
@@ -101,24 +101,25 @@ impl Drawing {
             }
             Linearizability::Unknown => ("Unknown: the search reached its limit", "the order"),
         };
-        let told = told(history, judged);
-        let (lanes, rows) = lanes(&told);
-        let left = lanes.iter().map(|lane| wide(&lane.name)).max().filter(|&width| width > 0).map_or(0, |w| w + 16);
-        let most = (LABELS / told.len().max(1)).clamp(20, 44);
-        let marks = marks(&told, history.events, left + MARGIN + 12, most);
-        let width = (marks.last().copied().unwrap_or_default() + MARGIN).max(NARROWEST);
-        let bars: Vec<_> = told.iter().zip(&rows).map(|(told, &y)| Bar::new(told, y, &marks, width)).collect();
+        let labels = labels(history, judged);
+        let (lanes, rows) = lanes(&labels);
+        let left =
+            lanes.iter().map(|lane| text_width(&lane.name)).max().filter(|&width| width > 0).map_or(0, |w| w + 16);
+        let most = (LABELS / labels.len().max(1)).clamp(20, 44);
+        let marks = marks(&labels, history.events, left + MARGIN + 12, most);
+        let width = (marks.last().copied().unwrap_or_default() + MARGIN).max(MIN_WIDTH);
+        let bars: Vec<_> = labels.iter().zip(&rows).map(|(label, &y)| Bar::new(label, y, &marks, width)).collect();
         let floor = lanes.last().map_or(TOP, |lane| lane.top + lane.height);
         let overdue = match judged {
             Linearizability::NotLinearizable { stuck } => {
-                told[stuck.overdue.0].to.map(|at| (marks[at], marks[at] > wide(NOT_EXPLAINED) + 100))
+                labels[stuck.overdue.0].to.map(|at| (marks[at], marks[at] > text_width(NOT_EXPLAINED) + 100))
             }
             _ => None,
         };
-        let (legend, under) = legend(&told, order, floor + 56, width);
-        let in_full = in_full(told.iter().zip(&bars).filter(|(_, bar)| bar.is_cut), under, width);
+        let (legend, under) = legend(&labels, order, floor + 56, width);
+        let in_full = in_full(labels.iter().zip(&bars).filter(|(_, bar)| bar.is_cut), under, width);
         let height = in_full.last().map_or(under, |row| row.y) + MARGIN;
-        Self { width, height, verdict, in_words: in_words(&told), lanes, bars, overdue, legend, in_full, floor }
+        Self { width, height, verdict, in_words: in_words(&labels), lanes, bars, overdue, legend, in_full, floor }
     }
 
     /// The picture as a file of its own.
@@ -153,21 +154,21 @@ struct Picture<'a> {
 }
 
 impl Bar {
-    fn new(told: &Told, y: usize, marks: &[usize], right: usize) -> Self {
-        let x = marks[told.from];
-        let end = told.to.map_or(right, |to| marks[to]);
-        let answered = if told.to.is_some() { format!("→ {}", told.answered) } else { told.answered.clone() };
+    fn new(label: &Label, y: usize, marks: &[usize], right: usize) -> Self {
+        let x = marks[label.from];
+        let end = label.to.map_or(right, |to| marks[to]);
+        let answered = if label.to.is_some() { format!("→ {}", label.answered) } else { label.answered.clone() };
         let room = (end - x).saturating_sub(BADGE + 8) * 10 / CHARACTER;
         Self {
             x,
             y,
             width: end - x,
-            is_open: told.to.is_none(),
-            mark: told.mark,
-            is_cut: told.asked.chars().count().max(answered.chars().count()) > room,
-            asked: short(&told.asked, room),
+            is_open: label.to.is_none(),
+            mark: label.mark,
+            is_cut: label.asked.chars().count().max(answered.chars().count()) > room,
+            asked: short(&label.asked, room),
             answered: short(&answered, room),
-            in_words: format!("{}; {}", told.in_words(), told.mark.in_words()),
+            in_words: format!("{}; {}", label.in_words(), label.mark.in_words()),
         }
     }
 
@@ -263,18 +264,18 @@ impl Mark {
     }
 }
 
-impl Told {
-    fn who(&self) -> String {
+impl Label {
+    fn client_prefix(&self) -> String {
         self.client.map_or_else(String::new, |client| format!("client {client}: "))
     }
 
     fn in_words(&self) -> String {
         let response = if self.to.is_some() { "response " } else { "" };
-        format!("{}{}, {response}{}", self.who(), self.asked, self.answered)
+        format!("{}{}, {response}{}", self.client_prefix(), self.asked, self.answered)
     }
 }
 
-fn told<O: Debug, R: Debug>(history: &History<O, R>, judged: &Linearizability) -> Vec<Told> {
+fn labels<O: Debug, R: Debug>(history: &History<O, R>, judged: &Linearizability) -> Vec<Label> {
     let (order, next): (&[OperationId], &[(OperationId, Obstacle)]) = match judged {
         Linearizability::Linearizable(order) => (order, &[]),
         Linearizability::NotLinearizable { stuck } => (&stuck.prefix, &stuck.next),
@@ -287,29 +288,29 @@ fn told<O: Debug, R: Debug>(history: &History<O, R>, judged: &Linearizability) -
     for (id, obstacle) in next {
         marks[id.0] = if *obstacle == Obstacle::Refused { Mark::Refused } else { Mark::Fruitless };
     }
-    let told = history.operations.iter().zip(marks).map(|(told, mark)| Told {
+    let labels = history.operations.iter().zip(marks).map(|(label, mark)| Label {
         mark,
-        client: told.client,
-        from: told.invoked,
-        to: told.answer.as_ref().map(|answer| answer.at),
-        asked: format!("{:?}", told.asked),
-        answered: told.response().map_or_else(|| "no response".to_owned(), |response| format!("{response:?}")),
+        client: label.client,
+        from: label.invoked,
+        to: label.answer.as_ref().map(|answer| answer.at),
+        asked: format!("{:?}", label.input),
+        answered: label.response().map_or_else(|| "no response".to_owned(), |response| format!("{response:?}")),
     });
-    told.collect()
+    labels.collect()
 }
 
 /// The lanes from top to bottom, and where the bar of each operation is. A client that asks again before it is answered
 /// has several bars one above another; operations of clients that nobody told apart fill as few rows as they can.
-fn lanes(told: &[Told]) -> (Vec<Lane>, Vec<usize>) {
+fn lanes(labels: &[Label]) -> (Vec<Lane>, Vec<usize>) {
     let mut rows_of: BTreeMap<Option<usize>, Vec<Option<usize>>> = BTreeMap::new();
     let mut row = Vec::new();
-    for told in told {
-        let rows = rows_of.entry(told.client).or_default();
-        let free = rows.iter().position(|ends| ends.is_some_and(|end| end < told.from)).unwrap_or(rows.len());
+    for label in labels {
+        let rows = rows_of.entry(label.client).or_default();
+        let free = rows.iter().position(|ends| ends.is_some_and(|end| end < label.from)).unwrap_or(rows.len());
         if free == rows.len() {
             rows.push(None);
         }
-        rows[free] = told.to;
+        rows[free] = label.to;
         row.push(free);
     }
     let (mut lanes, mut tops, mut top) = (Vec::new(), BTreeMap::new(), TOP);
@@ -320,20 +321,20 @@ fn lanes(told: &[Told]) -> (Vec<Lane>, Vec<usize>) {
         tops.insert(client, top);
         top += height;
     }
-    let y = told.iter().zip(row).map(|(told, row)| tops[&told.client] + GAP + row * ROW);
+    let y = labels.iter().zip(row).map(|(label, row)| tops[&label.client] + GAP + row * ROW);
     (lanes, y.collect())
 }
 
 /// Where each invocation and each response is, from left to right, and the end: so far apart that what is said of an
 /// operation fits into its bar.
-fn marks(told: &[Told], events: usize, left: usize, most: usize) -> Vec<usize> {
-    let mut gaps = vec![NEAREST; events];
+fn marks(labels: &[Label], events: usize, left: usize, most: usize) -> Vec<usize> {
+    let mut gaps = vec![MIN_GAP; events];
     let last = events.saturating_sub(1);
-    let mut by_length: Vec<_> = told.iter().map(|told| (told.from, told.to.unwrap_or(last + 1), told)).collect();
+    let mut by_length: Vec<_> = labels.iter().map(|label| (label.from, label.to.unwrap_or(last + 1), label)).collect();
     by_length.sort_by_key(|&(from, to, _)| to - from);
-    for (from, to, told) in by_length {
-        let longest = told.asked.chars().count().max(told.answered.chars().count() + 2).min(most);
-        let needed = BADGE + wide_by(longest) + 10;
+    for (from, to, label) in by_length {
+        let longest = label.asked.chars().count().max(label.answered.chars().count() + 2).min(most);
+        let needed = BADGE + width_of_chars(longest) + 10;
         let covered = &mut gaps[from..to];
         let missing = needed.saturating_sub(covered.iter().sum());
         let each = missing.div_ceil(covered.len().max(1));
@@ -349,7 +350,7 @@ fn marks(told: &[Told], events: usize, left: usize, most: usize) -> Vec<usize> {
 }
 
 /// The marks that are used, with what they mean, and where the next line of text may be.
-fn legend(told: &[Told], order: &'static str, top: usize, width: usize) -> (Vec<Entry>, usize) {
+fn legend(labels: &[Label], order: &'static str, top: usize, width: usize) -> (Vec<Entry>, usize) {
     let known = [
         (Mark::Ordered(1), order),
         (Mark::Refused, "cannot come next"),
@@ -359,8 +360,8 @@ fn legend(told: &[Told], order: &'static str, top: usize, width: usize) -> (Vec<
     let alike = |one: Mark, other: Mark| std::mem::discriminant(&one) == std::mem::discriminant(&other);
     let (mut x, mut y) = (MARGIN, top);
     let mut entries = Vec::new();
-    for (mark, text) in known.into_iter().filter(|&(mark, _)| told.iter().any(|told| alike(told.mark, mark))) {
-        let needed = 28 + wide(text) + 24;
+    for (mark, text) in known.into_iter().filter(|&(mark, _)| labels.iter().any(|label| alike(label.mark, mark))) {
+        let needed = 28 + text_width(text) + 24;
         if x > MARGIN && x + needed > width {
             (x, y) = (MARGIN, y + 24);
         }
@@ -371,14 +372,14 @@ fn legend(told: &[Told], order: &'static str, top: usize, width: usize) -> (Vec<
 }
 
 /// What did not fit into its bar, in lines that fit into the picture.
-fn in_full<'a>(cut: impl Iterator<Item = (&'a Told, &'a Bar)>, top: usize, width: usize) -> Vec<Row> {
+fn in_full<'a>(cut: impl Iterator<Item = (&'a Label, &'a Bar)>, top: usize, width: usize) -> Vec<Row> {
     let columns = (width - 2 * MARGIN - 28) * 10 / CHARACTER;
     let mut rows = Vec::new();
     let mut y = top + 14;
-    for (told, _) in cut {
-        for (at, line) in wrapped(&told.in_words(), columns).into_iter().enumerate() {
+    for (label, _) in cut {
+        for (at, line) in wrapped(&label.in_words(), columns).into_iter().enumerate() {
             y += if at == 0 { 24 } else { 16 };
-            rows.push(Row { y, mark: (at == 0).then_some(told.mark), text: line });
+            rows.push(Row { y, mark: (at == 0).then_some(label.mark), text: line });
         }
     }
     rows
@@ -401,12 +402,12 @@ fn wrapped(text: &str, columns: usize) -> Vec<String> {
     lines
 }
 
-fn in_words(told: &[Told]) -> String {
+fn in_words(labels: &[Label]) -> String {
     let mut text = String::new();
-    let mut ordered: Vec<_> = told.iter().collect();
-    ordered.sort_by_key(|told| if let Mark::Ordered(place) = told.mark { place } else { usize::MAX });
-    for told in ordered {
-        let _ = write!(text, "{}; {}. ", told.in_words(), told.mark.in_words());
+    let mut ordered: Vec<_> = labels.iter().collect();
+    ordered.sort_by_key(|label| if let Mark::Ordered(place) = label.mark { place } else { usize::MAX });
+    for label in ordered {
+        let _ = write!(text, "{}; {}. ", label.in_words(), label.mark.in_words());
     }
     text.trim_end().to_owned()
 }
@@ -418,11 +419,11 @@ fn short(text: &str, most: usize) -> String {
     text.chars().take(most - 1).chain(['…']).collect()
 }
 
-fn wide(text: &str) -> usize {
-    wide_by(text.chars().count())
+fn text_width(text: &str) -> usize {
+    width_of_chars(text.chars().count())
 }
 
-fn wide_by(characters: usize) -> usize {
+fn width_of_chars(characters: usize) -> usize {
     (characters * CHARACTER).div_ceil(10)
 }
 
@@ -431,7 +432,7 @@ const CHARACTER: usize = 73;
 const NOT_EXPLAINED: &str = "no order of the operations explains this response";
 const TOP: usize = 56;
 const MARGIN: usize = 20;
-const NARROWEST: usize = 560;
+const MIN_WIDTH: usize = 560;
 /// How high a bar is, its row with the space below, and the space above the first.
 const BAR: usize = 42;
 const ROW: usize = 52;
@@ -440,6 +441,6 @@ const GAP: usize = 10;
 const BADGE: usize = 30;
 const HATCH: usize = 9;
 /// How near two events may be.
-const NEAREST: usize = 22;
+const MIN_GAP: usize = 22;
 /// How many characters of labels a picture has room for, about.
 const LABELS: usize = 260;

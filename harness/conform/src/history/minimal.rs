@@ -1,7 +1,8 @@
 //! Fewer operations that cannot be ordered either.
 
-use super::search::{Piece, Search};
+use super::search::{Search, SearchOp};
 use super::{Event, History, Linearizability, OperationId, Sequential, Stuck, linearize, parts};
+use proofmark_check::shrink::{Schedule, shrink};
 use std::collections::BTreeSet;
 
 /// A history that is not linearizable, made of operations of a longer one.
@@ -39,9 +40,9 @@ where
 {
     let Linearizability::NotLinearizable { stuck } = linearize(spec, history, budget) else { return None };
     let part = parts(spec, history).into_iter().find(|part| part.contains(&stuck.overdue.index()))?;
-    let pieces: Vec<_> = part.iter().map(|&operation| Piece::of(history, operation)).collect();
-    let search = &|pieces, budget: &mut u64| Search::new(spec, history, pieces).run(budget);
-    let operations = fewest(Judge { search, budget }, &pieces);
+    let ops: Vec<_> = part.iter().map(|&operation| SearchOp::of(history, operation)).collect();
+    let search = &|ops, budget: &mut u64| Search::new(spec, history, ops).run(budget);
+    let operations = minimal_operations(Checker { search, budget }, &ops);
     let history = history.only(&operations);
     // What was shown of it was shown without the answers that came after the culprit's: with these, less is possible.
     match linearize(spec, &history, budget) {
@@ -51,63 +52,65 @@ where
 }
 
 /// Returns the operations that show why the pieces have no order.
-fn fewest(mut judge: Judge<'_>, pieces: &[Piece]) -> Vec<OperationId> {
-    match until_it_fails(&mut judge, pieces) {
-        Some((pieces, culprit)) => Case { judge, pieces, culprit }.fewest().into_iter().map(OperationId).collect(),
-        None => pieces.iter().map(|piece| OperationId(piece.operation)).collect(),
+fn minimal_operations(mut checker: Checker<'_>, ops: &[SearchOp]) -> Vec<OperationId> {
+    match shortest_failing_prefix(&mut checker, ops) {
+        Some((ops, culprit)) => {
+            FailingHistory { checker, ops, culprit }.minimal_operations().into_iter().map(OperationId).collect()
+        }
+        None => ops.iter().map(|op| OperationId(op.operation)).collect(),
     }
 }
 
 /// Judges pieces of a history, within a budget for all of them.
-struct Judge<'a> {
-    search: &'a dyn Fn(Vec<Piece>, &mut u64) -> Option<bool>,
+struct Checker<'a> {
+    search: &'a dyn Fn(Vec<SearchOp>, &mut u64) -> Option<bool>,
     budget: u64,
 }
 
-impl Judge<'_> {
+impl Checker<'_> {
     /// Whether they have an order, if that becomes known.
-    fn orders(&mut self, pieces: Vec<Piece>) -> Option<bool> {
-        (self.search)(pieces, &mut self.budget)
+    fn is_linearizable(&mut self, ops: Vec<SearchOp>) -> Option<bool> {
+        (self.search)(ops, &mut self.budget)
     }
 }
 
 /// The history up to the first response with which it is not linearizable, and the operation that was answered so.
-fn until_it_fails(judge: &mut Judge<'_>, pieces: &[Piece]) -> Option<(Vec<Piece>, usize)> {
-    let until = |end: usize| -> Vec<Piece> {
-        let begun = pieces.iter().filter(|piece| piece.invoked <= end);
-        begun.map(|piece| Piece { answered: piece.answered.filter(|&at| at <= end), ..*piece }).collect()
+fn shortest_failing_prefix(checker: &mut Checker<'_>, ops: &[SearchOp]) -> Option<(Vec<SearchOp>, usize)> {
+    let until = |end: usize| -> Vec<SearchOp> {
+        let begun = ops.iter().filter(|op| op.invoked <= end);
+        begun.map(|op| SearchOp { answered: op.answered.filter(|&at| at <= end), ..*op }).collect()
     };
-    let mut responses: Vec<usize> = pieces.iter().filter_map(|piece| piece.answered).collect();
+    let mut responses: Vec<usize> = ops.iter().filter_map(|op| op.answered).collect();
     responses.sort_unstable();
     // What cannot be ordered does not become so by what happens later.
     let (mut least, mut most) = (0, responses.len() - 1);
     while least < most {
         let middle = usize::midpoint(least, most);
-        if judge.orders(until(responses[middle]))? { least = middle + 1 } else { most = middle }
+        if checker.is_linearizable(until(responses[middle]))? { least = middle + 1 } else { most = middle }
     }
     let end = *responses.get(least)?;
-    let culprit = pieces.iter().find(|piece| piece.answered == Some(end))?.operation;
+    let culprit = ops.iter().find(|op| op.answered == Some(end))?.operation;
     Some((until(end), culprit))
 }
 
 /// A history that just became one that cannot be ordered.
-struct Case<'a> {
-    judge: Judge<'a>,
-    pieces: Vec<Piece>,
+struct FailingHistory<'a> {
+    checker: Checker<'a>,
+    ops: Vec<SearchOp>,
     culprit: usize,
 }
 
-impl Case<'_> {
+impl FailingHistory<'_> {
     /// The culprit and what shows why there is no order.
-    fn fewest(&mut self) -> BTreeSet<usize> {
-        let all = self.pieces.iter().map(|piece| piece.operation);
+    fn minimal_operations(&mut self) -> BTreeSet<usize> {
+        let all = self.ops.iter().map(|op| op.operation);
         let others: Vec<_> = all.filter(|&operation| operation != self.culprit).collect();
-        let kept = self.core(others.clone()).into_iter().chain([self.culprit]).collect();
-        if self.is_seen(&kept) == Some(false) {
+        let kept = self.needed(others.clone()).into_iter().chain([self.culprit]).collect();
+        if self.explains_response(&kept) == Some(false) {
             // Whoever did it last is nearest to what came in between.
             for other in others.into_iter().rev() {
                 let with_it = kept.iter().copied().chain([other]).collect();
-                if self.is_seen(&with_it) == Some(true) && self.is_explained(&with_it) == Some(true) {
+                if self.explains_response(&with_it) == Some(true) && self.is_explained(&with_it) == Some(true) {
                     return with_it;
                 }
             }
@@ -115,58 +118,44 @@ impl Case<'_> {
         kept
     }
 
-    /// Of the others those without which there would be an order, or something else unexplained (Zeller and
-    /// Hildebrandt, *Simplifying and Isolating Failure-Inducing Input*, 2002, with complements alone).
-    fn core(&mut self, mut kept: Vec<usize>) -> Vec<usize> {
-        let mut chunk = kept.len();
-        while chunk > 0 {
-            let (mut at, mut left_out) = (0, false);
-            while at < kept.len() {
-                let without = [&kept[..at], &kept[(at + chunk).min(kept.len())..]].concat();
-                let with_the_culprit = without.iter().copied().chain([self.culprit]).collect();
-                if self.is_explained(&with_the_culprit) == Some(true)
-                    && self.is_orderable_with_the_rest(&with_the_culprit) == Some(false)
-                {
-                    (kept, left_out) = (without, true);
-                } else {
-                    at += chunk;
-                }
-            }
-            chunk = if left_out && chunk == 1 { 1 } else { chunk / 2 };
-        }
-        kept
+    /// Returns those of the operations without which there would be an order, or another unexplained response.
+    fn needed(&mut self, mut operations: Vec<usize>) -> Vec<usize> {
+        shrink(&mut operations, Schedule::FromWhole, |rest| {
+            let with_culprit = rest.iter().copied().chain([self.culprit]).collect();
+            let still_fails = self.is_explained(&with_culprit) == Some(true)
+                && self.is_orderable_with_the_rest(&with_culprit) == Some(false);
+            still_fails.then_some(rest).into()
+        });
+        operations
     }
 
     /// Whether they are linearizable without the culprit's answer; `None` when it is not known.
     fn is_explained(&mut self, kept: &BTreeSet<usize>) -> Option<bool> {
         let culprit = self.culprit;
-        self.judge_kept(kept, |piece| Piece {
-            answered: piece.answered.filter(|_| piece.operation != culprit),
-            ..piece
-        })
+        self.check_subset(kept, |op| SearchOp { answered: op.answered.filter(|_| op.operation != culprit), ..op })
     }
 
     /// Whether some of them would explain the culprit's answer, whenever they were asked and whatever they were
     /// answered.
-    fn is_seen(&mut self, kept: &BTreeSet<usize>) -> Option<bool> {
+    fn explains_response(&mut self, kept: &BTreeSet<usize>) -> Option<bool> {
         let culprit = self.culprit;
-        self.judge_kept(kept, |piece| Piece {
+        self.check_subset(kept, |op| SearchOp {
             invoked: 0,
-            answered: piece.answered.filter(|_| piece.operation == culprit),
-            ..piece
+            answered: op.answered.filter(|_| op.operation == culprit),
+            ..op
         })
     }
 
-    fn judge_kept(&mut self, kept: &BTreeSet<usize>, changed: impl Fn(Piece) -> Piece) -> Option<bool> {
-        let pieces = self.pieces.iter().copied().filter(|piece| kept.contains(&piece.operation));
-        self.judge.orders(pieces.map(changed).collect())
+    fn check_subset(&mut self, kept: &BTreeSet<usize>, changed: impl Fn(SearchOp) -> SearchOp) -> Option<bool> {
+        let ops = self.ops.iter().copied().filter(|op| kept.contains(&op.operation));
+        self.checker.is_linearizable(ops.map(changed).collect())
     }
 
     /// Whether they are linearizable if each other operation may or may not have happened.
     fn is_orderable_with_the_rest(&mut self, kept: &BTreeSet<usize>) -> Option<bool> {
-        let is_spare = |piece: &Piece| piece.answered.is_some() && !kept.contains(&piece.operation);
-        let with_the_rest = |piece: &Piece| Piece { optional: is_spare(piece), ..*piece };
-        self.judge.orders(self.pieces.iter().map(with_the_rest).collect())
+        let is_spare = |op: &SearchOp| op.answered.is_some() && !kept.contains(&op.operation);
+        let with_the_rest = |op: &SearchOp| SearchOp { optional: is_spare(op), ..*op };
+        self.checker.is_linearizable(self.ops.iter().map(with_the_rest).collect())
     }
 }
 
@@ -181,8 +170,8 @@ impl<O: Clone, R: Clone> History<O, R> {
         for event in self.events() {
             match event {
                 Event::Invoked(id) if is_kept[id.0] => {
-                    let told = &self.operations[id.0];
-                    new_ids[id.0] = Some(only.ask(told.client, told.asked.clone()));
+                    let entry = &self.operations[id.0];
+                    new_ids[id.0] = Some(only.push_invocation(entry.client, entry.input.clone()));
                 }
                 Event::Invoked(_) => {}
                 Event::Answered(id) => {

@@ -93,14 +93,14 @@ struct Buffer<O, R> {
 
 #[derive(Debug)]
 struct Call<O, R> {
-    asked: O,
+    operation: O,
     invoked: usize,
     answer: Option<(usize, R)>,
 }
 
 /// An end of a call, to be put in the order of time.
 enum Event<O, R> {
-    Invoked { client: usize, asked: O },
+    Invoked { client: usize, operation: O },
     Answered { client: usize, call: usize, response: R },
 }
 
@@ -128,8 +128,9 @@ impl<O, R> Recording<O, R> {
         for (client, buffer) in buffers.iter().enumerate() {
             let mut buffer = lock(buffer);
             buffer.is_closed = true;
-            for (call, Call { asked, invoked, answer }) in std::mem::take(&mut buffer.calls).into_iter().enumerate() {
-                events.push((invoked, Event::Invoked { client, asked }));
+            for (call, Call { operation, invoked, answer }) in std::mem::take(&mut buffer.calls).into_iter().enumerate()
+            {
+                events.push((invoked, Event::Invoked { client, operation }));
                 events.extend(answer.map(|(at, response)| (at, Event::Answered { client, call, response })));
             }
         }
@@ -146,7 +147,7 @@ fn in_order<O, R>(clients: usize, events: Vec<(usize, Event<O, R>)>) -> History<
     for (_, event) in events {
         match event {
             // A client's calls are in its order, so this is the next one.
-            Event::Invoked { client, asked } => calls[client].push(history.invoke_by(client, asked)),
+            Event::Invoked { client, operation } => calls[client].push(history.invoke_by(client, operation)),
             Event::Answered { client, call, response } => {
                 history.respond(calls[client][call], response);
             }
@@ -179,7 +180,7 @@ impl<O, R> Client<O, R> {
         let mut buffer = lock(&self.buffer);
         if !buffer.is_closed {
             let invoked = self.clock.fetch_add(1, Ordering::AcqRel);
-            buffer.calls.push(Call { asked: operation, invoked, answer: None });
+            buffer.calls.push(Call { operation, invoked, answer: None });
         }
     }
 

@@ -381,7 +381,7 @@ fn allows<S: Sequential>(spec: &S, history: &History<S::Operation, S::Response>,
     let in_time = operations.iter().enumerate().all(|(index, operation)| {
         operations[index..].iter().chain(&missing).all(|later| answered_at(later) > operation.invoked)
     });
-    let step = |state: S::State, of: &&Operation<_, _>| spec.after(&state, &of.asked, of.response());
+    let step = |state: S::State, of: &&Operation<_, _>| spec.after(&state, &of.input, of.response());
     in_time && operations.iter().try_fold(spec.initial(), step).is_some()
 }
 

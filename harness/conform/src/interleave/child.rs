@@ -1,6 +1,6 @@
 //! The child's side: one case, and one line on standard output that tells what came of it.
 
-use super::{ASSERTIONS, Counter, Found, Interleavings, Met, Wanted, evidence_of};
+use super::{ASSERTIONS, Counter, HistorySelector, Interleavings, NewHistory, PanicKind, evidence_of};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -14,7 +14,7 @@ use std::thread;
 /// What a child tells.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Told {
+pub(crate) struct ChildReport {
     /// The case. It is the first field, by which the line is found among whatever else is printed.
     pub case: String,
     pub interleavings: u64,
@@ -41,10 +41,10 @@ pub(super) enum End {
 }
 
 /// What the thread that tells hears of.
-enum News {
+enum Notification {
     End(End),
     /// A history that may be the one that was asked for.
-    Met(Met),
+    NewHistory(NewHistory),
 }
 
 /// Runs a case in this process, tells what came of it, and ends the process with the code that `code` gives: `Some`
@@ -56,26 +56,26 @@ pub fn run(
     interleavings: &dyn Interleavings,
     case: &str,
     mutant: Option<&str>,
-    wanted: Option<Wanted>,
+    wanted: Option<HistorySelector>,
     code: fn(Option<bool>) -> u8,
 ) -> ! {
-    let (ends, ended) = mpsc::channel::<News>();
+    let (ends, ended) = mpsc::channel::<Notification>();
     let of_histories = ends.clone();
-    let met = move |history| drop(of_histories.send(News::Met(history)));
-    let count = wanted.map_or_else(Counter::new, |wanted| Counter::for_a_history(wanted, met));
+    let met = move |history| drop(of_histories.send(Notification::NewHistory(history)));
+    let count = wanted.map_or_else(Counter::new, |wanted| Counter::selecting(wanted, met));
     let (counted, name) = (count.clone(), case.to_owned());
     // An explorer gives its threads small stacks, and may abort as soon as a panic unwinds. So the panic's thread goes
     // no further than its hook, and another thread, with a stack of its own, tells and ends the process.
     thread::spawn(move || {
-        let (end, histories, history) = how_it_ends(&ended, &counted, wanted);
+        let (end, histories, history) = await_result(&ended, &counted, wanted);
         let is_wrong = match end {
             End::Explored => Some(false),
             End::Limit(_) => None,
             End::Wrong { .. } => Some(true),
         };
         let (interleavings, called) = (counted.interleavings(), counted.functions());
-        let told = Told { case: name, interleavings, histories, end, called, history };
-        let line = serde_json::to_string(&told).unwrap_or_default() + "\n";
+        let report = ChildReport { case: name, interleavings, histories, end, called, history };
+        let line = serde_json::to_string(&report).unwrap_or_default() + "\n";
         let mut out = io::stdout().lock();
         let _ = out.write_all(line.as_bytes()).and_then(|()| out.flush());
         process::exit(code(is_wrong).into());
@@ -84,55 +84,57 @@ pub fn run(
     thread::spawn(move || {
         let mut read = [0; 64];
         while io::stdin().read(&mut read).is_ok_and(|bytes| bytes > 0) {}
-        let _ = of_parent.send(News::End(End::Limit("stopped".to_owned())));
+        let _ = of_parent.send(Notification::End(End::Limit("stopped".to_owned())));
     });
     let of_panics = ends.clone();
     panic::set_hook(Box::new(move |panic| {
-        let _ = of_panics.send(News::End(end_of(panic)));
-        rest();
+        let _ = of_panics.send(Notification::End(end_of(panic)));
+        park_forever();
     }));
     let end = interleavings.explore(case, mutant, &count).map_or_else(End::Limit, |()| End::Explored);
-    let _ = ends.send(News::End(end));
-    rest()
+    let _ = ends.send(Notification::End(end));
+    park_forever()
 }
 
 /// How the case ends, how many histories were met by then, and the one that was asked for.
-fn how_it_ends(
-    news: &Receiver<News>,
+fn await_result(
+    notifications: &Receiver<Notification>,
     count: &Counter,
-    wanted: Option<Wanted>,
+    wanted: Option<HistorySelector>,
 ) -> (End, u64, Option<serde_json::Value>) {
     let mut first = None;
-    for news in news {
-        match news {
-            News::Met(Met { history, .. }) if wanted == Some(Wanted::Wrong) => first = Some(history),
+    for notification in notifications {
+        match notification {
+            Notification::NewHistory(NewHistory { history, .. }) if wanted == Some(HistorySelector::Wrong) => {
+                first = Some(history);
+            }
             // The case runs on until the process ends, and may meet more.
-            News::Met(Met { history, number }) => {
+            Notification::NewHistory(NewHistory { history, number }) => {
                 return (End::Limit("the requested history was recorded".to_owned()), number, Some(history));
             }
             // What has happened by then, also where it is no whole history.
-            News::End(end @ End::Wrong { .. }) => return (end, count.histories(), count.now()),
-            News::End(end) => return (end, count.histories(), first),
+            Notification::End(end @ End::Wrong { .. }) => return (end, count.histories(), count.now()),
+            Notification::End(end) => return (end, count.histories(), first),
         }
     }
     (End::Limit("the case ended without a result".to_owned()), count.histories(), first)
 }
 
 /// Waits for the end of the process.
-fn rest() -> ! {
+fn park_forever() -> ! {
     loop {
         thread::park();
     }
 }
 
 fn end_of(panic: &PanicHookInfo<'_>) -> End {
-    let said = panic.payload_as_str().unwrap_or("panic without a message").trim();
+    let message = panic.payload_as_str().unwrap_or("panic without a message").trim();
     // Shuttle says behind it how to replay the schedule with shuttle itself.
-    let said = said.split("\nfailing schedule:").next().unwrap_or(said);
-    let mut why: String = said.chars().take(LONGEST).collect();
-    match evidence_of(said) {
-        Found::Limit => End::Limit(why),
-        Found::Wrong(evidence) => {
+    let message = message.split("\nfailing schedule:").next().unwrap_or(message);
+    let mut why: String = message.chars().take(MAX_PANIC_CHARS).collect();
+    match evidence_of(message) {
+        PanicKind::Limit => End::Limit(why),
+        PanicKind::Wrong(evidence) => {
             // A place within the sources that are built here; others are no business of a reader's.
             let place =
                 panic.location().filter(|place| evidence == ASSERTIONS && Path::new(place.file()).is_relative());
@@ -145,4 +147,4 @@ fn end_of(panic: &PanicHookInfo<'_>) -> End {
 }
 
 /// Characters of a panic that are told: less than whoever reads the line keeps of it.
-const LONGEST: usize = 4_000;
+const MAX_PANIC_CHARS: usize = 4_000;

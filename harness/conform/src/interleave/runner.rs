@@ -1,7 +1,7 @@
 //! The parent's side: cases as child processes, and what came of each.
 
-use super::child::{End, Told};
-use super::{ASSERTIONS, AWAKE, Case, Explorer, HISTORIES, LIVES, Wanted};
+use super::child::{ChildReport, End};
+use super::{ASSERTIONS, Case, Explorer, HISTORIES, HistorySelector, NO_ABORT, NO_DEADLOCK};
 use crate::outcome::ConformVerdict;
 use proofmark_check::memory;
 use proofmark_check::text::plural;
@@ -70,7 +70,7 @@ pub struct CaseResults {
 
 /// A history of a case, as it told it.
 #[derive(Clone, Debug, PartialEq)]
-pub struct ShownHistory {
+pub struct RecordedHistory {
     /// What [`Counter::watch`](super::Counter::watch) was told to read.
     pub history: serde_json::Value,
     /// Its number among the distinct histories, from 1; `None` where something goes wrong before it is judged.
@@ -85,7 +85,7 @@ pub struct ShownHistory {
 
 /// Why there is no history to be shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NoHistory {
+pub enum HistoryError {
     /// The case has none such.
     None(String),
     /// The case came to no history, or its process was lost.
@@ -94,16 +94,16 @@ pub enum NoHistory {
 
 /// How a child ended, and what it said.
 struct Run {
-    told: Option<Told>,
-    ended: Ended,
+    report: Option<ChildReport>,
+    ended: Termination,
     /// The last of what it wrote to standard error.
     err: String,
 }
 
 /// How a child ended.
-enum Ended {
+enum Termination {
     /// By itself.
-    Itself(ExitStatus),
+    Exited(ExitStatus),
     /// It was stopped at its limit.
     Limit,
     /// It was stopped because the user wants that.
@@ -201,12 +201,12 @@ impl Runner {
         progress: &dyn Fn(),
     ) -> Result<Option<(CaseResult, BTreeSet<String>)>, String> {
         let started = Instant::now();
-        let Run { told, ended, err } = self.child(system, case, mutant, None, interrupted, progress)?;
-        let (verdict, evidence, why) = match (&told, ended) {
-            (_, Ended::Interrupted) => return Ok(None),
-            (None | Some(Told { end: End::Limit(_), .. }), Ended::Limit) => of_limit(case),
-            (Some(told), _) => of_told(case, told),
-            (None, Ended::Itself(status)) => of_death(status, &err),
+        let Run { report, ended, err } = self.child(system, case, mutant, None, interrupted, progress)?;
+        let (verdict, evidence, why) = match (&report, ended) {
+            (_, Termination::Interrupted) => return Ok(None),
+            (None | Some(ChildReport { end: End::Limit(_), .. }), Termination::Limit) => verdict_of_timeout(case),
+            (Some(report), _) => verdict_of_report(case, report),
+            (None, Termination::Exited(status)) => verdict_of_exit(status, &err),
         };
         let preemptions = if let Explorer::Loom { preemptions } = case.explorer { preemptions } else { None };
         let result = CaseResult {
@@ -214,15 +214,15 @@ impl Runner {
             explorer: case.explorer.name(),
             threads: case.threads,
             preemptions,
-            interleavings: told.as_ref().map_or(0, |told| told.interleavings),
+            interleavings: report.as_ref().map_or(0, |report| report.interleavings),
             recorded: case.recorded.filter(|_| mutant.is_none()),
-            histories: told.as_ref().map_or(0, |told| told.histories),
+            histories: report.as_ref().map_or(0, |report| report.histories),
             verdict,
             evidence,
             why,
             seconds: started.elapsed().as_secs_f64(),
         };
-        Ok(Some((result, told.map(|told| told.called).unwrap_or_default())))
+        Ok(Some((result, report.map(|report| report.called).unwrap_or_default())))
     }
 
     /// Runs a case up to a history, and tells that.
@@ -234,19 +234,21 @@ impl Runner {
         system: &str,
         case: &Case,
         mutant: Option<&str>,
-        wanted: Wanted,
+        wanted: HistorySelector,
         interrupted: &dyn Fn() -> bool,
-    ) -> Result<ShownHistory, NoHistory> {
+    ) -> Result<RecordedHistory, HistoryError> {
         let name = case.name;
-        let run = self.child(system, case, mutant, Some(wanted), interrupted, &|| ()).map_err(NoHistory::Lost)?;
-        let Some(told) = run.told else {
-            return Err(NoHistory::Lost(match run.ended {
-                Ended::Interrupted => format!("{name} was stopped"),
-                Ended::Limit => format!("{name} had no result after {}", humantime::format_duration(case.limit)),
-                Ended::Itself(status) => format!("{name}: {}", of_death(status, &run.err).2.unwrap_or_default()),
+        let run = self.child(system, case, mutant, Some(wanted), interrupted, &|| ()).map_err(HistoryError::Lost)?;
+        let Some(report) = run.report else {
+            return Err(HistoryError::Lost(match run.ended {
+                Termination::Interrupted => format!("{name} was stopped"),
+                Termination::Limit => format!("{name} had no result after {}", humantime::format_duration(case.limit)),
+                Termination::Exited(status) => {
+                    format!("{name}: {}", verdict_of_exit(status, &run.err).2.unwrap_or_default())
+                }
             }));
         };
-        shown(name, told, wanted)
+        recorded_history(name, report, wanted)
     }
 
     /// Runs a case in a child process to its end.
@@ -255,25 +257,25 @@ impl Runner {
         system: &str,
         case: &Case,
         mutant: Option<&str>,
-        wanted: Option<Wanted>,
+        wanted: Option<HistorySelector>,
         interrupted: &dyn Fn() -> bool,
         progress: &dyn Fn(),
     ) -> Result<Run, String> {
         let mut child = self.command(system, case, mutant, wanted).spawn().map_err(|cause| {
             format!("cannot start {} as the child process of a test case: {cause}", self.program.display())
         })?;
-        let (out, err) = (last_of(child.stdout.take()), last_of(child.stderr.take()));
+        let (out, err) = (read_tail(child.stdout.take()), read_tail(child.stderr.take()));
         let ended = wait(&mut child, case.limit, interrupted, progress)
             .map_err(|cause| format!("cannot wait for the process of the case {} of {system}: {cause}", case.name))?;
-        let last = |stream: Receiver<String>| stream.recv_timeout(LAST_WORDS).unwrap_or_default();
+        let last = |stream: Receiver<String>| stream.recv_timeout(OUTPUT_TIMEOUT).unwrap_or_default();
         let (out, err) = (last(out), last(err));
-        Ok(Run { told: told(&out, case.name), ended, err })
+        Ok(Run { report: find_report(&out, case.name), ended, err })
     }
 
-    fn command(&self, system: &str, case: &Case, mutant: Option<&str>, wanted: Option<Wanted>) -> Command {
+    fn command(&self, system: &str, case: &Case, mutant: Option<&str>, wanted: Option<HistorySelector>) -> Command {
         let mut command = Command::new(&self.program);
         command.args([RUN_CASE, system, case.name]).args(mutant);
-        command.args(wanted.map(Wanted::argument));
+        command.args(wanted.map(HistorySelector::argument));
         // What is set for somebody's own tests would silently cut what is explored here.
         let theirs = std::env::vars_os().map(|(name, _)| name);
         for name in
@@ -288,45 +290,47 @@ impl Runner {
 }
 
 /// The history that a case has told, and what is known of it.
-fn shown(name: &str, told: Told, wanted: Wanted) -> Result<ShownHistory, NoHistory> {
-    let Told { history, histories: met, end, .. } = told;
-    let shown = |history, number| ShownHistory { history, number, met, wrong: None, cut: None };
+fn recorded_history(name: &str, report: ChildReport, wanted: HistorySelector) -> Result<RecordedHistory, HistoryError> {
+    let ChildReport { history, histories: met, end, .. } = report;
+    let recorded_history = |history, number| RecordedHistory { history, number, met, wrong: None, cut: None };
     let histories = plural(met as usize, "distinct history", "distinct histories");
     match (end, wanted, history) {
-        (End::Wrong { .. }, Wanted::Number(number), _) if number > met => {
-            Err(NoHistory::None(format!("{name} fails after {histories}; leave out the number to see the failure")))
+        (End::Wrong { .. }, HistorySelector::Number(number), _) if number > met => {
+            Err(HistoryError::None(format!("{name} fails after {histories}; leave out the number to see the failure")))
         }
         // The last that was judged is the one.
-        (End::Wrong { evidence, .. }, _, Some(history)) if evidence == HISTORIES => Ok(shown(history, Some(met))),
+        (End::Wrong { evidence, .. }, _, Some(history)) if evidence == HISTORIES => {
+            Ok(recorded_history(history, Some(met)))
+        }
         (End::Wrong { evidence, why }, _, Some(history)) => {
             let wrong = if evidence == ASSERTIONS { why } else { format!("{evidence} is false: {why}") };
-            Ok(ShownHistory { wrong: Some(wrong), ..shown(history, None) })
+            Ok(RecordedHistory { wrong: Some(wrong), ..recorded_history(history, None) })
         }
-        (End::Limit(why), Wanted::Wrong, Some(history)) => {
+        (End::Limit(why), HistorySelector::Wrong, Some(history)) => {
             let cut = format!("no failure in {histories}: {why}");
-            Ok(ShownHistory { cut: Some(cut), ..shown(history, Some(1)) })
+            Ok(RecordedHistory { cut: Some(cut), ..recorded_history(history, Some(1)) })
         }
-        (_, wanted, Some(history)) => Ok(shown(history, Some(wanted.number()))),
-        (End::Limit(why), _, None) => Err(NoHistory::Lost(format!("{name}, after {histories}: {why}"))),
-        (_, wanted, None) if wanted.number() > met => Err(NoHistory::None(format!("{name} has {histories}"))),
-        (_, _, None) => Err(NoHistory::None(format!("{name} does not record histories"))),
+        (_, wanted, Some(history)) => Ok(recorded_history(history, Some(wanted.number()))),
+        (End::Limit(why), _, None) => Err(HistoryError::Lost(format!("{name}, after {histories}: {why}"))),
+        (_, wanted, None) if wanted.number() > met => Err(HistoryError::None(format!("{name} has {histories}"))),
+        (_, _, None) => Err(HistoryError::None(format!("{name} does not record histories"))),
     }
 }
 
 /// The verdict, the evidence of what is wrong, and why.
 type Verdict = (ConformVerdict, Option<String>, Option<String>);
 
-fn of_told(case: &Case, told: &Told) -> Verdict {
-    match &told.end {
+fn verdict_of_report(case: &Case, report: &ChildReport) -> Verdict {
+    match &report.end {
         End::Limit(why) => (ConformVerdict::Incomplete, None, Some(why.clone())),
         End::Wrong { evidence, why } => {
             let verdict =
-                if is_slow_or_asleep(case, evidence) { ConformVerdict::Incomplete } else { ConformVerdict::Diverged };
+                if is_stress_timeout(case, evidence) { ConformVerdict::Incomplete } else { ConformVerdict::Diverged };
             (verdict, Some(evidence.clone()), Some(why.clone()))
         }
-        End::Explored if told.interleavings == 0 => vacuous("no interleaving was run"),
+        End::Explored if report.interleavings == 0 => vacuous("no interleaving was run"),
         End::Explored
-            if told.interleavings == 1 && case.threads > 1 && matches!(case.explorer, Explorer::Loom { .. }) =>
+            if report.interleavings == 1 && case.threads > 1 && matches!(case.explorer, Explorer::Loom { .. }) =>
         {
             vacuous("only one interleaving: the threads share nothing")
         }
@@ -340,18 +344,18 @@ fn vacuous(why: &str) -> Verdict {
 
 /// A stress case that does not end is all that such a test can show of a thread that sleeps for ever; a machine that
 /// is too slow shows the same. So it is evidence, and no verdict.
-fn is_slow_or_asleep(case: &Case, evidence: &str) -> bool {
-    evidence == AWAKE && matches!(case.explorer, Explorer::Stress { .. })
+fn is_stress_timeout(case: &Case, evidence: &str) -> bool {
+    evidence == NO_DEADLOCK && matches!(case.explorer, Explorer::Stress { .. })
 }
 
-fn of_limit(case: &Case) -> Verdict {
-    let evidence = is_slow_or_asleep(case, AWAKE).then(|| AWAKE.to_owned());
+fn verdict_of_timeout(case: &Case) -> Verdict {
+    let evidence = is_stress_timeout(case, NO_DEADLOCK).then(|| NO_DEADLOCK.to_owned());
     let why = format!("the time limit of {} was reached", humantime::format_duration(case.limit));
     (ConformVerdict::Incomplete, evidence, Some(why))
 }
 
 /// A child that dies without a word, by its own doing or by another's.
-fn of_death(status: ExitStatus, err: &str) -> Verdict {
+fn verdict_of_exit(status: ExitStatus, err: &str) -> Verdict {
     let last = err.lines().rev().map(str::trim).find(|line| !line.is_empty());
     let last = last.map_or_else(String::new, |line| format!("; last output: {line}"));
     // `ExitStatus` names a signal, or else the code.
@@ -359,7 +363,7 @@ fn of_death(status: ExitStatus, err: &str) -> Verdict {
     if is_killed(status) {
         return (ConformVerdict::Incomplete, None, Some(why));
     }
-    (ConformVerdict::Diverged, Some(LIVES.to_owned()), Some(why))
+    (ConformVerdict::Diverged, Some(NO_ABORT.to_owned()), Some(why))
 }
 
 /// Whether somebody else ended a process: the user, or a system that is short of memory.
@@ -367,8 +371,8 @@ fn of_death(status: ExitStatus, err: &str) -> Verdict {
 fn is_killed(status: ExitStatus) -> bool {
     use rustix::process::Signal;
     use std::os::unix::process::ExitStatusExt;
-    let from_without = [Signal::KILL, Signal::TERM, Signal::INT, Signal::HUP].map(Signal::as_raw);
-    status.signal().is_some_and(|signal| from_without.contains(&signal))
+    let external = [Signal::KILL, Signal::TERM, Signal::INT, Signal::HUP].map(Signal::as_raw);
+    status.signal().is_some_and(|signal| external.contains(&signal))
 }
 
 #[cfg(not(unix))]
@@ -377,30 +381,35 @@ fn is_killed(_: ExitStatus) -> bool {
 }
 
 /// Waits for a child, and stops it at its limit or when the user wants that.
-fn wait(child: &mut Child, limit: Duration, interrupted: &dyn Fn() -> bool, progress: &dyn Fn()) -> io::Result<Ended> {
+fn wait(
+    child: &mut Child,
+    limit: Duration,
+    interrupted: &dyn Fn() -> bool,
+    progress: &dyn Fn(),
+) -> io::Result<Termination> {
     let started = Instant::now();
-    let mut told = started;
+    let mut last_progress = started;
     let stopped = loop {
         if let Some(status) = child.try_wait()? {
-            return Ok(Ended::Itself(status));
+            return Ok(Termination::Exited(status));
         }
         if interrupted() {
-            break Ended::Interrupted;
+            break Termination::Interrupted;
         }
         if started.elapsed() >= limit {
-            break Ended::Limit;
+            break Termination::Limit;
         }
-        if told.elapsed() >= BETWEEN_NEWS {
-            told = Instant::now();
+        if last_progress.elapsed() >= PROGRESS_INTERVAL {
+            last_progress = Instant::now();
             progress();
         }
-        thread::sleep(TICK);
+        thread::sleep(POLL_INTERVAL);
     };
     // A child whose standard input ends tells how far it is, and ends too.
     drop(child.stdin.take());
     let asked = Instant::now();
-    while child.try_wait()?.is_none() && asked.elapsed() < PATIENCE {
-        thread::sleep(TICK);
+    while child.try_wait()?.is_none() && asked.elapsed() < STOP_TIMEOUT {
+        thread::sleep(POLL_INTERVAL);
     }
     // One that has ended cannot be killed, and need not be.
     let _ = child.kill();
@@ -409,14 +418,14 @@ fn wait(child: &mut Child, limit: Duration, interrupted: &dyn Fn() -> bool, prog
 }
 
 /// Reads a stream to its end, on a thread of its own, and keeps the last of it.
-fn last_of(stream: Option<impl Read + Send + 'static>) -> Receiver<String> {
+fn read_tail(stream: Option<impl Read + Send + 'static>) -> Receiver<String> {
     let (sender, receiver) = mpsc::channel();
     thread::spawn(move || {
         let (mut kept, mut piece) = (Vec::new(), [0; 4_096]);
         if let Some(mut stream) = stream {
             while let Ok(read @ 1..) = stream.read(&mut piece) {
                 kept.extend_from_slice(&piece[..read]);
-                kept.drain(..kept.len().saturating_sub(KEPT));
+                kept.drain(..kept.len().saturating_sub(MAX_TAIL_BYTES));
             }
         }
         let _ = sender.send(String::from_utf8_lossy(&kept).into_owned());
@@ -425,36 +434,46 @@ fn last_of(stream: Option<impl Read + Send + 'static>) -> Receiver<String> {
 }
 
 /// The line that a child tells, among whatever its case has printed.
-fn told(out: &str, case: &str) -> Option<Told> {
-    let told = out.lines().rev().find_map(|line| serde_json::from_str::<Told>(&line[line.rfind(BEGINS)?..]).ok());
-    told.filter(|told| told.case == case)
+fn find_report(out: &str, case: &str) -> Option<ChildReport> {
+    let report = out
+        .lines()
+        .rev()
+        .find_map(|line| serde_json::from_str::<ChildReport>(&line[line.rfind(REPORT_PREFIX)?..]).ok());
+    report.filter(|report| report.case == case)
 }
 
 /// The command by which a child is told its case. It is in no help text, being no command for people.
 pub const RUN_CASE: &str = "run-case";
 /// How the line begins that a child tells.
-const BEGINS: &str = "{\"case\":";
+const REPORT_PREFIX: &str = "{\"case\":";
 /// Bytes of a child's output that are kept, from the end: much more than the line that it tells.
-const KEPT: usize = 1 << 20;
+const MAX_TAIL_BYTES: usize = 1 << 20;
 /// How often it is seen whether a child has ended.
-const TICK: Duration = Duration::from_millis(2);
-const BETWEEN_NEWS: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
 /// How long a child that is stopped may take to speak: its case may keep it from that.
-const PATIENCE: Duration = Duration::from_secs(1);
+const STOP_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long its words may take to be read when it has ended: a process that it has left behind may hold its streams. A
 /// busy machine needs more than a moment, and a verdict that is not read is taken for a death without a word.
-const LAST_WORDS: Duration = Duration::from_secs(20);
+const OUTPUT_TIMEOUT: Duration = Duration::from_secs(20);
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
     /// What is said of a case that has met two histories, and ends so.
-    fn said(end: End, history: Option<u8>, wanted: Wanted) -> Result<ShownHistory, NoHistory> {
+    fn said(end: End, history: Option<u8>, wanted: HistorySelector) -> Result<RecordedHistory, HistoryError> {
         let history = history.map(serde_json::Value::from);
-        shown(
+        recorded_history(
             "pair",
-            Told { case: "pair".to_owned(), interleavings: 9, histories: 2, end, called: BTreeSet::new(), history },
+            ChildReport {
+                case: "pair".to_owned(),
+                interleavings: 9,
+                histories: 2,
+                end,
+                called: BTreeSet::new(),
+                history,
+            },
             wanted,
         )
     }
@@ -462,21 +481,22 @@ mod tests {
     #[test]
     fn a_case_that_is_cut_is_not_known_to_have_no_other_history_that_is_wrong() {
         let limit = || End::Limit("stopped".to_owned());
-        let cut = said(limit(), Some(1), Wanted::Wrong).unwrap();
+        let cut = said(limit(), Some(1), HistorySelector::Wrong).unwrap();
         assert_eq!(cut.cut.as_deref(), Some("no failure in 2 distinct histories: stopped"));
-        let (whole, told) = (said(End::Explored, Some(1), Wanted::Wrong), said(limit(), Some(2), Wanted::Number(2)));
-        assert_eq!(whole.unwrap().cut.or(told.unwrap().cut), None);
-        let lost = said(limit(), None, Wanted::Number(3));
-        assert_eq!(lost, Err(NoHistory::Lost("pair, after 2 distinct histories: stopped".to_owned())));
+        let (whole, report) =
+            (said(End::Explored, Some(1), HistorySelector::Wrong), said(limit(), Some(2), HistorySelector::Number(2)));
+        assert_eq!(whole.unwrap().cut.or(report.unwrap().cut), None);
+        let lost = said(limit(), None, HistorySelector::Number(3));
+        assert_eq!(lost, Err(HistoryError::Lost("pair, after 2 distinct histories: stopped".to_owned())));
     }
 
     #[test]
     fn only_a_history_that_was_judged_has_a_number() {
         let wrong = |evidence: &str| End::Wrong { evidence: evidence.to_owned(), why: "why".to_owned() };
-        let judged = said(wrong(HISTORIES), Some(7), Wanted::Wrong).unwrap();
+        let judged = said(wrong(HISTORIES), Some(7), HistorySelector::Wrong).unwrap();
         assert_eq!((judged.number, judged.wrong), (Some(2), None));
-        let asleep = said(wrong(AWAKE), Some(7), Wanted::Wrong).unwrap();
-        assert_eq!((asleep.number, asleep.wrong), (None, Some(format!("{AWAKE} is false: why"))));
-        assert!(matches!(said(wrong(AWAKE), Some(7), Wanted::Number(3)), Err(NoHistory::None(_))));
+        let asleep = said(wrong(NO_DEADLOCK), Some(7), HistorySelector::Wrong).unwrap();
+        assert_eq!((asleep.number, asleep.wrong), (None, Some(format!("{NO_DEADLOCK} is false: why"))));
+        assert!(matches!(said(wrong(NO_DEADLOCK), Some(7), HistorySelector::Number(3)), Err(HistoryError::None(_))));
     }
 }

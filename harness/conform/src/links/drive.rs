@@ -5,7 +5,7 @@
 //! the code that was reached can do is refused: it is one of the steps that the mapping leaves out or open, with its
 //! reason, or a divergence. A step that is left out, and that the code takes all the same, is one too.
 
-use super::runs::{Linkage, Plan, build};
+use super::runs::{LinkResult, Plan, build};
 use super::{Link, Linked, SpecOf};
 use crate::cluster::{Cluster, Event, State, System};
 use crate::counts::Counts;
@@ -22,7 +22,7 @@ use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::time::Instant;
 
 /// Drives the paths of a system's model.
-pub(super) fn drive<S: Linked>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<Linkage, InputError> {
+pub(super) fn drive<S: Linked>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<LinkResult, InputError> {
     let started = Instant::now();
     let built = build::<S>(&S::driven(), plan)?;
     let graph = Graph::<S>::of(&built.mapping);
@@ -38,18 +38,18 @@ pub(super) fn drive<S: Linked>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<Lin
     driver.reached[0].push(start.clone());
     let successors: Vec<Vec<u32>> =
         driver.graph.steps.iter().map(|steps| steps.iter().map(|s| s.to).collect()).collect();
-    let paths = cover(&successors, &[0], LONGEST);
+    let paths = cover(&successors, &[0], MAX_PATH_LENGTH);
     let runs = paths.len();
     for path in paths {
         if watch.interrupted() {
             break;
         }
-        driver.along(&start, &path.edges);
+        driver.drive_path(&start, &path.edges);
     }
-    while !watch.interrupted() && driver.once_more() {}
-    driver.try_from_elsewhere(&start, watch);
+    while !watch.interrupted() && driver.retry_undriven() {}
+    driver.retry_from_other_starts(&start, watch);
 
-    let mut found = Conformance::begun(S::NAME, Link::L3, runs, driver.events);
+    let mut found = Conformance::new(S::NAME, Link::L3, runs, driver.events);
     found.mutant = plan.mutant.map(ToOwned::to_owned);
     found.witnessed = driver.witnessed();
     found.left_out = driver.left_out();
@@ -115,7 +115,7 @@ impl<S: Linked> Graph<S> {
                 steps.push(Step { action, to: states.insert(next), open });
             }
             graph.steps.push(steps);
-            graph.cut = states.all().len() > MOST_STATES;
+            graph.cut = states.all().len() > MAX_STATES;
         }
         graph.states = states.into_vec();
         graph.steps.resize_with(graph.states.len(), Vec::new);
@@ -142,7 +142,7 @@ struct Driver<'a, S: Linked> {
 
 impl<S: Linked> Driver<'_, S> {
     /// Drives the code along a path as far as it goes.
-    fn along(&mut self, start: &State<S::Core>, path: &[u32]) {
+    fn drive_path(&mut self, start: &State<S::Core>, path: &[u32]) {
         let (mut at, mut state, mut path) = (0, start.clone(), path);
         while let [edge, rest @ ..] = path {
             let Some((actions, after)) = self.advance(&state, at, *edge as usize) else { return };
@@ -173,7 +173,7 @@ impl<S: Linked> Driver<'_, S> {
 
     /// Tries every step that was not driven yet from every state of the code that is known; tells whether one more
     /// was.
-    fn once_more(&mut self) -> bool {
+    fn retry_undriven(&mut self) -> bool {
         let mut more = false;
         for at in 0..self.graph.states.len() {
             for edge in 0..self.graph.steps[at].len() {
@@ -196,16 +196,16 @@ impl<S: Linked> Driver<'_, S> {
 
     /// Tries what is left from other states of the code that stand for the model's first one: there something else may
     /// be going on.
-    fn try_from_elsewhere(&mut self, start: &State<S::Core>, watch: &dyn Watch) {
+    fn retry_from_other_starts(&mut self, start: &State<S::Core>, watch: &dyn Watch) {
         let mut starts = Vec::new();
         self.search(start, &mut |state| starts.push(state.clone()), &|_| false);
         while let Some((at, edge)) = self.first_refused() {
-            let way = self.way(at, edge as u32);
+            let shortest_path = self.shortest_path(at, edge as u32);
             for start in &starts {
                 if watch.interrupted() || self.driven[at][edge] > 0 {
                     break;
                 }
-                self.along(start, &way);
+                self.drive_path(start, &shortest_path);
             }
             if self.driven[at][edge] == 0 {
                 // One step that the code refuses is enough.
@@ -216,15 +216,16 @@ impl<S: Linked> Driver<'_, S> {
 
     /// The first step of the model that was not driven, and rather one from where the code was brought.
     fn first_refused(&self) -> Option<(usize, usize)> {
-        let is_owed =
+        let is_required =
             |at: usize, edge: &usize| self.driven[at][*edge] == 0 && self.graph.steps[at][*edge].open.is_none();
-        let not_driven = |at: usize| (0..self.driven[at].len()).find(|edge| is_owed(at, edge)).map(|edge| (at, edge));
+        let not_driven =
+            |at: usize| (0..self.driven[at].len()).find(|edge| is_required(at, edge)).map(|edge| (at, edge));
         let refused = (0..self.graph.states.len()).filter_map(not_driven);
         refused.min_by_key(|&(at, _)| (self.reached[at].is_empty(), at))
     }
 
     /// A shortest way through the model that ends with this step.
-    fn way(&self, at: usize, edge: u32) -> Vec<u32> {
+    fn shortest_path(&self, at: usize, edge: u32) -> Vec<u32> {
         let mut back: Vec<Option<(usize, u32)>> = vec![None; self.graph.states.len()];
         let mut queue = VecDeque::from([0]);
         while let Some(from) = queue.pop_front().filter(|&from| from != at) {
@@ -236,14 +237,14 @@ impl<S: Linked> Driver<'_, S> {
                 }
             }
         }
-        let mut way = vec![edge];
+        let mut shortest_path = vec![edge];
         let mut here = at;
         while let Some((from, edge)) = back[here] {
-            way.push(edge);
+            shortest_path.push(edge);
             here = from;
         }
-        way.reverse();
-        way
+        shortest_path.reverse();
+        shortest_path
     }
 
     /// The actions of an event that begins with this step of the model, and the state of the code after it.
@@ -271,7 +272,7 @@ impl<S: Linked> Driver<'_, S> {
                 self.events += 1;
                 match self.explained(&before, &event, &after) {
                     Some(actions) if actions.is_empty() => {
-                        let is_near = depth < DEEPEST && seen.len() < MOST_SEEN;
+                        let is_near = depth < MAX_STUTTERS && seen.len() < MAX_SEEN;
                         if is_near && seen.insert(after.clone()) {
                             passed(&after);
                             queue.push_back((after, depth + 1));
@@ -308,7 +309,7 @@ impl<S: Linked> Driver<'_, S> {
     /// Remembers a state of the code, if few are known that stand for the same.
     fn keep(&mut self, at: usize, state: &State<S::Core>) {
         let known = &mut self.reached[at];
-        if known.len() < KEPT && !known.contains(state) {
+        if known.len() < MAX_CODE_STATES && !known.contains(state) {
             known.push(state.clone());
         }
     }
@@ -386,12 +387,12 @@ impl<S: Linked> Driver<'_, S> {
 }
 
 /// How many states of the model are looked at.
-const MOST_STATES: usize = 50_000;
+const MAX_STATES: usize = 50_000;
 /// How long a path is.
-const LONGEST: usize = 60;
+const MAX_PATH_LENGTH: usize = 60;
 /// How many events that leave the model where it is are tried one behind the other.
-const DEEPEST: usize = 4;
+const MAX_STUTTERS: usize = 4;
 /// How many states of the code one search sees.
-const MOST_SEEN: usize = 400;
+const MAX_SEEN: usize = 400;
 /// How many states of the code are remembered that stand for the same state of the model.
-const KEPT: usize = 4;
+const MAX_CODE_STATES: usize = 4;

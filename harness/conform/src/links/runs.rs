@@ -1,18 +1,18 @@
 //! Runs of the simulator, judged as traces (L2) and as histories (L5).
 
-use super::beside::beside;
-use super::shrink::Sought;
-use super::tally::{Judged, Seeds};
+use super::alignment::align;
+use super::shrink::TargetFailure;
+use super::tally::{Seeds, Tally};
 use super::{
-    AT_REST, CodeMutant, EXPLAINED, Fault, Link, Linked, Observer, Seen, Wrong, drive, judge_history, judge_trace,
-    observe, planted, shrink,
+    CodeMutant, EXPLAINED, Failure, GuardMutation, Link, Linked, Observation, Observer, QUIESCENCE, drive,
+    judge_history, judge_trace, observe, planted, shrink,
 };
-use crate::beside::Beside;
+use crate::alignment::AlignedRun;
 use crate::cluster::{Cluster, Event};
 use crate::mapping::Mapping;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use crate::sim::{self, Faults, Fired, Happening, RecoveryCheck, SAME_RECOVERY};
-use crate::trace::{self, Header, LineOf, TraceOf, Validated};
+use crate::sim::{self, FaultCounts, Faults, RecoveryCheck, SAME_RECOVERY, SimEvent};
+use crate::trace::{self, Header, LineOf, TraceCoverage, TraceOf};
 use proofmark_check::saved::Saved;
 use proofmark_check::{self as check, Options, PropertyOutcome, Watch};
 use proofmark_core::Wait;
@@ -31,7 +31,7 @@ pub struct Plan<'a> {
     /// The bug in the code, by its mutant's name.
     pub mutant: Option<&'a str>,
     /// The guard of the model that is wrong, by its place, and how.
-    pub guard: Option<(usize, Wrong)>,
+    pub guard: Option<(usize, GuardMutation)>,
     /// Changes to the constants, as `--set` takes them.
     pub set: &'a [(String, String)],
     /// The seeds of the runs.
@@ -56,7 +56,7 @@ impl Plan<'_> {
 }
 
 /// What a link found, and the counterexample that shows it, with its ID.
-pub type Linkage = (Conformance, Option<(String, Saved)>);
+pub type LinkResult = (Conformance, Option<(String, Saved)>);
 
 /// The links of a system, its type forgotten.
 pub trait Links: Send + Sync {
@@ -69,7 +69,7 @@ pub trait Links: Send + Sync {
     ///
     /// # Errors
     /// When a mutant is not one.
-    fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<Linkage>, InputError>;
+    fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<LinkResult>, InputError>;
 
     /// The name of the model.
     fn model(&self) -> &'static str;
@@ -87,7 +87,7 @@ pub trait Links: Send + Sync {
     ///
     /// # Errors
     /// When a mutant is not one.
-    fn drive(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Linkage, InputError>;
+    fn drive(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<LinkResult, InputError>;
 
     /// The version of the format of its traces.
     fn trace_version(&self) -> u32 {
@@ -116,19 +116,19 @@ pub trait Links: Send + Sync {
     ///
     /// # Errors
     /// When a mutant is not one.
-    fn beside_run(&self, plan: &Plan<'_>, seed: u64) -> Result<Beside, InputError>;
+    fn beside_run(&self, plan: &Plan<'_>, seed: u64) -> Result<AlignedRun, InputError>;
 
     /// A run of the code beside the model: a recorded trace, `shown` being the name of its file.
     ///
     /// # Errors
     /// When it is damaged, or not of this system.
-    fn beside_trace(&self, shown: &str, text: &str) -> Result<Beside, FileError>;
+    fn beside_trace(&self, shown: &str, text: &str) -> Result<AlignedRun, FileError>;
 
     /// A run of the code beside the model: the events of a kept divergence, as far as they still can happen.
     ///
     /// # Errors
     /// When it does not fit the system.
-    fn beside_kept(&self, saved: &Saved) -> Result<Beside, InputError>;
+    fn beside_kept(&self, saved: &Saved) -> Result<AlignedRun, InputError>;
 }
 
 /// The links of `S`.
@@ -150,8 +150,8 @@ pub(super) struct Built<S: Linked> {
 pub(super) struct Run<S: Linked> {
     pub(super) built: Built<S>,
     pub(super) events: Vec<Event<S::Core>>,
-    seen: Seen<S>,
-    fired: Fired,
+    observation: Observation<S>,
+    fired: FaultCounts,
     /// Whether a limit cut it.
     cut: bool,
 }
@@ -165,7 +165,7 @@ pub(super) fn build<S: Linked>(changes: &[(&'static str, Value)], plan: &Plan<'_
     if let Some((guard, wrong)) = plan.guard
         && let Some((_, [dropped, never])) = S::guards().into_iter().nth(guard)
     {
-        system = system.with_model_bug(if wrong == Wrong::Loosened { dropped } else { never });
+        system = system.with_model_bug(if wrong == GuardMutation::Loosened { dropped } else { never });
     }
     Ok(Built { mapping: system.mapping(), cluster: Cluster::of(system), constants })
 }
@@ -175,20 +175,20 @@ pub(super) fn run<S: Linked>(built: Built<S>, seed: u64) -> Run<S> {
     watch_run(built, seed, &mut |_| ())
 }
 
-/// Returns the run of a seed, and shows each of its events to `see`.
-fn watch_run<S: Linked>(built: Built<S>, seed: u64, see: &mut dyn FnMut(&Happening<'_, S::Core>)) -> Run<S> {
+/// Returns the run of a seed, and shows each of its events to `on_event`.
+fn watch_run<S: Linked>(built: Built<S>, seed: u64, on_event: &mut dyn FnMut(&SimEvent<'_, S::Core>)) -> Run<S> {
     let start = built.cluster.init_states().swap_remove(0);
     let mut observer = Observer::<S>::new(&built.mapping, &start);
     let mut events = Vec::new();
-    let requests = if built.cluster.at_any_time.is_some() { ASKED } else { built.cluster.requests.len() };
-    let summary = sim::simulate(&built.cluster, &options(seed, requests), &mut |happening| {
-        observer.see(happening.event, happening.node, happening.after, happening.sent, happening.replies);
-        events.push(happening.event.clone());
-        see(happening);
+    let requests = if built.cluster.at_any_time.is_some() { REQUESTS_PER_RUN } else { built.cluster.requests.len() };
+    let summary = sim::simulate(&built.cluster, &options(seed, requests), &mut |sim_event| {
+        observer.on_event(sim_event.event, sim_event.node, sim_event.after, sim_event.sent, sim_event.replies);
+        events.push(sim_event.event.clone());
+        on_event(sim_event);
         ControlFlow::Continue(())
     });
-    let watched = observer.seen;
-    Run { built, events, seen: watched, fired: summary.fired, cut: summary.end == sim::End::Limit }
+    let watched = observer.observation;
+    Run { built, events, observation: watched, fired: summary.fired, cut: summary.end == sim::End::Limit }
 }
 
 /// Every fault there is, seconds of work, and time to recover.
@@ -208,19 +208,19 @@ pub(crate) fn options(seed: u64, requests: usize) -> sim::Options {
 
 impl<S: Linked> Run<S> {
     /// What each of the links says of it, and what was witnessed.
-    pub(super) fn judge(&self, links: &[Link]) -> (Vec<Fault>, Validated) {
+    pub(super) fn judge(&self, links: &[Link]) -> (Vec<Failure>, TraceCoverage) {
         let mut faults = Vec::new();
-        let mut found = Validated::default();
+        let mut found = TraceCoverage::default();
         if links.contains(&Link::L2) {
-            match judge_trace::<S>(&self.built.mapping, &self.seen) {
+            match judge_trace::<S>(&self.built.mapping, &self.observation) {
                 Ok(validated) => found = validated,
                 Err(fault) => faults.push(fault),
             }
         }
         if links.contains(&Link::L5) && self.cut && S::comes_to_rest() {
-            faults.push(Fault {
+            faults.push(Failure {
                 link: Link::L5,
-                evidence: AT_REST.to_owned(),
+                evidence: QUIESCENCE.to_owned(),
                 at: None,
                 event: None,
                 why: format!(
@@ -230,20 +230,20 @@ impl<S: Linked> Run<S> {
                 certain: true,
             });
         } else if links.contains(&Link::L5) {
-            faults.extend(judge_history::<S>(&self.built.cluster.system().service(), &self.seen).err());
+            faults.extend(judge_history::<S>(&self.built.cluster.system().service(), &self.observation).err());
         }
         (faults, found)
     }
 }
 
 impl<S: Linked> Links for LinksOf<S> {
-    fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<Linkage>, InputError> {
+    fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<LinkResult>, InputError> {
         let seeds = Seeds {
             system: S::NAME,
             kinds: kinds::<S>(plan)?,
             faults: sim::Fault::of::<S::Core>().collect(),
             judge: &|seed, links| judged::<S>(plan, seed, links),
-            shrink: &|seed, link, found| Ok(shrink::shrink::<S>(plan, seed, Sought { link, found })),
+            shrink: &|seed, link, found| Ok(shrink::shrink::<S>(plan, seed, TargetFailure { link, found })),
         };
         seeds.judge(plan, links, watch)
     }
@@ -258,7 +258,7 @@ impl<S: Linked> Links for LinksOf<S> {
 
     fn explore(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Conformance, InputError> {
         let started = Instant::now();
-        let mut found = Conformance::begun(S::NAME, Link::L1, 0, 0);
+        let mut found = Conformance::new(S::NAME, Link::L1, 0, 0);
         for bound in S::bounds().iter().filter(|bound| bound.profile == Profile::Ci) {
             let built = build::<S>(&bound.constants, plan)?;
             let options = Options { fail_fast: true, ..Options::default() };
@@ -266,8 +266,8 @@ impl<S: Linked> Links for LinksOf<S> {
             let explored = check::check(&Arc::new(built.cluster), &|_: &str| true, &options, watch).map_err(refusal)?;
             found.runs += 1;
             found.steps += explored.generated;
-            let strays = |p: &&PropertyOutcome| p.kind == "refinement" && p.counterexample().is_some();
-            if let Some(property) = explored.properties.iter().find(strays) {
+            let is_divergence = |p: &&PropertyOutcome| p.kind == "refinement" && p.counterexample().is_some();
+            if let Some(property) = explored.properties.iter().find(is_divergence) {
                 let shown = property.counterexample();
                 found.verdict = ConformVerdict::Diverged;
                 found.divergence = Some(FoundDivergence {
@@ -289,13 +289,13 @@ impl<S: Linked> Links for LinksOf<S> {
         Ok(found)
     }
 
-    fn drive(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Linkage, InputError> {
+    fn drive(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<LinkResult, InputError> {
         drive::drive::<S>(plan, watch)
     }
 
     fn record(&self, plan: &Plan<'_>, seed: u64) -> Result<String, InputError> {
         let run = run(build::<S>(&S::simulated(seed), plan)?, seed);
-        Ok(trace::write(&Header::new(trace::SCHEMA, S::NAME, &run.built.constants), &run.seen.lines))
+        Ok(trace::write(&Header::new(trace::SCHEMA, S::NAME, &run.built.constants), &run.observation.lines))
     }
 
     fn tell(&self, shown: &str, text: &str) -> Result<Vec<(String, Vec<String>)>, FileError> {
@@ -310,18 +310,18 @@ impl<S: Linked> Links for LinksOf<S> {
         Ok(trace.lines.iter().map(|line| (line.event.in_words(), fields(line))).collect())
     }
 
-    fn beside_run(&self, plan: &Plan<'_>, seed: u64) -> Result<Beside, InputError> {
+    fn beside_run(&self, plan: &Plan<'_>, seed: u64) -> Result<AlignedRun, InputError> {
         let run = run(build::<S>(&S::simulated(seed), plan)?, seed);
-        Ok(beside::<S>(&run.built.cluster, &run.built.mapping, &run.seen.lines, &BTreeMap::new()))
+        Ok(align::<S>(&run.built.cluster, &run.built.mapping, &run.observation.lines, &BTreeMap::new()))
     }
 
-    fn beside_trace(&self, shown: &str, text: &str) -> Result<Beside, FileError> {
+    fn beside_trace(&self, shown: &str, text: &str) -> Result<AlignedRun, FileError> {
         let (system, trace) = read::<S>(shown, text)?;
         let mapping = system.mapping();
-        Ok(beside::<S>(&Cluster::of(system), &mapping, &trace.lines, &trace.nodes))
+        Ok(align::<S>(&Cluster::of(system), &mapping, &trace.lines, &trace.nodes))
     }
 
-    fn beside_kept(&self, saved: &Saved) -> Result<Beside, InputError> {
+    fn beside_kept(&self, saved: &Saved) -> Result<AlignedRun, InputError> {
         let set = saved.settings();
         let plan = Plan { mutant: saved.mutant.as_deref(), set: &set, ..Plan::default() };
         let built = build::<S>(&[], &plan)?;
@@ -339,8 +339,8 @@ impl<S: Linked> Links for LinksOf<S> {
             states.push(next);
             events.push(event);
         }
-        let seen = observe::<S>(&built.cluster, &built.mapping, &states, &events);
-        Ok(beside::<S>(&built.cluster, &built.mapping, &seen.lines, &BTreeMap::new()))
+        let observation = observe::<S>(&built.cluster, &built.mapping, &states, &events);
+        Ok(align::<S>(&built.cluster, &built.mapping, &observation.lines, &BTreeMap::new()))
     }
 
     fn validate(&self, shown: &str, text: &str) -> Result<Conformance, FileError> {
@@ -348,22 +348,22 @@ impl<S: Linked> Links for LinksOf<S> {
         let (system, trace) = read::<S>(shown, text)?;
         let mapping = system.mapping();
         let steps = trace.lines.len() as u64;
-        let mut found = Conformance::begun(S::NAME, Link::L2, 1, steps);
+        let mut found = Conformance::new(S::NAME, Link::L2, 1, steps);
         match trace::validate(&mapping, &trace.lines, &trace.nodes) {
             Ok(validated) => {
                 found.witnessed = validated.witnessed;
                 found.compared = validated.compared;
             }
-            Err(strayed) => {
-                found.verdict = if strayed.certain { ConformVerdict::Diverged } else { ConformVerdict::Incomplete };
+            Err(mismatch) => {
+                found.verdict = if mismatch.certain { ConformVerdict::Diverged } else { ConformVerdict::Incomplete };
                 found.divergence = Some(FoundDivergence {
                     property: EXPLAINED.to_owned(),
-                    evidence: strayed.evidence.clone(),
-                    event: Some(strayed.event.clone()),
+                    evidence: mismatch.evidence.clone(),
+                    event: Some(mismatch.event.clone()),
                     // The header is line 1.
-                    at: format!("line {}", strayed.at + 2),
-                    explanation: Some(strayed.why()),
-                    events: strayed.at + 1,
+                    at: format!("line {}", mismatch.at + 2),
+                    explanation: Some(mismatch.why()),
+                    events: mismatch.at + 1,
                     ..FoundDivergence::default()
                 });
             }
@@ -386,29 +386,29 @@ fn read<S: Linked>(shown: &str, text: &str) -> Result<(S, TraceOf<S::Mapping>), 
     Ok((system, trace))
 }
 
-fn judged<S: Linked>(plan: &Plan<'_>, seed: u64, links: &[Link]) -> Result<Judged, InputError> {
+fn judged<S: Linked>(plan: &Plan<'_>, seed: u64, links: &[Link]) -> Result<Tally, InputError> {
     let built = build::<S>(&S::simulated(seed), plan)?;
     let configs = built.cluster.configs.clone();
     let mut recovery = plan.checks_recovery(links, S::MUTANTS).then(|| RecoveryCheck::<S::Core>::new(&configs, seed));
-    let run = watch_run(built, seed, &mut |Happening { event, node, after, .. }| {
+    let run = watch_run(built, seed, &mut |SimEvent { event, node, after, .. }| {
         if let Some(recovery) = &mut recovery {
             recovery.see(*node, &after.disk[recovery.records(*node)..], || None, || event.in_words());
         }
     });
     let (faults, validated) = run.judge(links);
     let steps = run.events.len() as u64;
-    let mut judged = Judged { runs: 1, steps, validated, fired: run.fired, ..Judged::default() };
+    let mut judged = Tally { runs: 1, steps, validated, fired: run.fired, ..Tally::default() };
     if run.cut && !S::comes_to_rest() {
         judged.incomplete.extend(links);
     }
-    add_faults(&mut judged, faults);
+    add_failures(&mut judged, faults);
     judged.add_recovery(recovery);
     Ok(judged)
 }
 
 /// Adds what the links found in a run. A fault that is not certain makes its link incomplete.
-fn add_faults(judged: &mut Judged, faults: Vec<Fault>) {
-    for Fault { link, evidence, event, why, certain, .. } in faults {
+fn add_failures(judged: &mut Tally, faults: Vec<Failure>) {
+    for Failure { link, evidence, event, why, certain, .. } in faults {
         if certain {
             let property = if link == Link::L2 { EXPLAINED.to_owned() } else { evidence.clone() };
             let found =
@@ -429,7 +429,7 @@ pub(super) fn kinds<S: Linked>(plan: &Plan<'_>) -> Result<Vec<&'static str>, Inp
 }
 
 /// How many requests clients make in a run, where they ask at any time.
-const ASKED: usize = 100;
+const REQUESTS_PER_RUN: usize = 100;
 
 #[cfg(test)]
 mod tests {
@@ -437,7 +437,7 @@ mod tests {
 
     #[test]
     fn an_uncertain_fault_makes_its_link_incomplete_and_is_no_divergence() {
-        let fault = |link, certain| Fault {
+        let fault = |link, certain| Failure {
             link,
             evidence: "order".into(),
             at: None,
@@ -445,8 +445,8 @@ mod tests {
             why: String::new(),
             certain,
         };
-        let mut judged = Judged::default();
-        add_faults(&mut judged, vec![fault(Link::L2, false), fault(Link::L5, true)]);
+        let mut judged = Tally::default();
+        add_failures(&mut judged, vec![fault(Link::L2, false), fault(Link::L5, true)]);
         assert_eq!(Vec::from_iter(judged.incomplete), [Link::L2]);
         assert_eq!(judged.divergences.into_keys().collect::<Vec<_>>(), [Link::L5]);
     }

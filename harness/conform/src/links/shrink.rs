@@ -3,12 +3,13 @@
 
 use super::runs::{Built, Plan, build, run};
 use super::{
-    AT_REST, EXPLAINED, LINEARIZABLE, Link, Linked, Shrunk, draw_history, judge_history, judge_trace, observe,
+    EXPLAINED, LINEARIZABLE, Link, Linked, QUIESCENCE, Shrunk, draw_history, judge_history, judge_trace, observe,
 };
 use crate::cluster::{Event, State, System};
 use crate::outcome::FoundDivergence;
-use proofmark_check::judgement::Asked;
+use proofmark_check::judgement::CheckRequest;
 use proofmark_check::saved;
+use proofmark_check::shrink::{self, Schedule};
 use proofmark_check::{Counterexample, Engine, Step};
 use proofmark_core::Core;
 use proofmark_vocabulary::{Constant, Describe, Domain, Model, Value};
@@ -17,36 +18,36 @@ type Events<S> = Vec<Event<<S as System>::Core>>;
 
 /// The divergence that a smaller run must still show.
 #[derive(Clone, Copy)]
-pub(super) struct Sought<'a> {
+pub(super) struct TargetFailure<'a> {
     pub(super) link: Link,
     pub(super) found: &'a FoundDivergence,
 }
 
 /// Returns the smallest counterexample that is found.
-pub(super) fn shrink<S: Linked>(plan: &Plan<'_>, seed: u64, sought: Sought<'_>) -> Option<Shrunk> {
+pub(super) fn shrink<S: Linked>(plan: &Plan<'_>, seed: u64, target: TargetFailure<'_>) -> Option<Shrunk> {
     // An endless run has no last event.
-    if sought.found.evidence == AT_REST {
+    if target.found.evidence == QUIESCENCE {
         return None;
     }
     let first = build::<S>(&S::simulated(seed), plan).ok()?;
-    let (built, events) = smaller::<S>(plan, sought).unwrap_or_else(|| {
+    let (built, events) = smaller_system::<S>(plan, target).unwrap_or_else(|| {
         let run = run(first, seed);
         (run.built, run.events)
     });
-    let events = fewer(events, |events| strays(&built, events, sought));
-    Some(keep(&built, plan, &events, sought))
+    let events = shrink_events(events, |events| still_diverges(&built, events, target));
+    Some(to_counterexample(&built, plan, &events, target))
 }
 
 /// A smaller system that strays alike, with the events of its run: the constants that tell its size are tried from
 /// their least values up.
-fn smaller<S: Linked>(plan: &Plan<'_>, sought: Sought<'_>) -> Option<(Built<S>, Events<S>)> {
+fn smaller_system<S: Linked>(plan: &Plan<'_>, target: TargetFailure<'_>) -> Option<(Built<S>, Events<S>)> {
     sizes(&S::constants(), S::sizes()).into_iter().find_map(|sizes| {
-        (0..TRIED).find_map(|seed| {
+        (0..SEEDS_PER_SIZE).find_map(|seed| {
             let changes: Vec<_> = S::simulated(seed).into_iter().chain(sizes.iter().cloned()).collect();
             let run = run(build::<S>(&changes, plan).ok()?, seed);
-            let (faults, _) = run.judge(&[sought.link]);
-            let alike = faults.iter().any(|found| found.evidence == sought.found.evidence && found.certain);
-            alike.then_some((run.built, run.events))
+            let (faults, _) = run.judge(&[target.link]);
+            let is_same = faults.iter().any(|found| found.evidence == target.found.evidence && found.certain);
+            is_same.then_some((run.built, run.events))
         })
     })
 }
@@ -56,7 +57,7 @@ fn sizes(constants: &[Constant], names: &[&str]) -> Vec<Vec<(&'static str, Value
     let mut all: Vec<Vec<(&'static str, i64)>> = vec![Vec::new()];
     for constant in constants.iter().filter(|constant| names.contains(&constant.name)) {
         let Domain::Integer(least, most) = constant.domain else { continue };
-        let values = least.max(1)..=most.min(least.max(1) + SMALL);
+        let values = least.max(1)..=most.min(least.max(1) + MAX_GROWTH);
         let grown = all.iter().flat_map(|sizes| values.clone().map(|n| [&sizes[..], &[(constant.name, n)]].concat()));
         all = grown.collect();
     }
@@ -64,38 +65,30 @@ fn sizes(constants: &[Constant], names: &[&str]) -> Vec<Vec<(&'static str, Value
     all.into_iter().map(|sizes| sizes.into_iter().map(|(name, n)| (name, Value::from(n))).collect()).collect()
 }
 
-/// Leaves out events as long as the rest strays alike (Zeller and Hildebrandt, *Simplifying and Isolating
-/// Failure-Inducing Input*, 2002, with complements alone). `strays` returns those events that can happen, up to the one
-/// that strays.
-pub(crate) fn fewer<E: Clone>(events: Vec<E>, strays: impl Fn(&[E]) -> Option<Vec<E>>) -> Vec<E> {
-    let mut kept = strays(&events).unwrap_or(events);
-    let mut chunk = kept.len().div_ceil(2);
-    while chunk > 0 {
-        let (mut at, mut left_out) = (0, false);
-        while at < kept.len() {
-            let without: Vec<_> = kept[..at].iter().chain(&kept[(at + chunk).min(kept.len())..]).cloned().collect();
-            match strays(&without) {
-                Some(shorter) => (kept, left_out) = (shorter, true),
-                None => at += chunk,
-            }
-        }
-        chunk = if left_out && chunk == 1 { 1 } else { chunk / 2 };
-    }
-    kept
+/// Deletes events as long as the rest diverges in the same way. `still_diverges` returns those events that can happen, up
+/// to the one that diverges.
+pub(crate) fn shrink_events<E: Clone>(events: Vec<E>, still_diverges: impl Fn(&[E]) -> Option<Vec<E>>) -> Vec<E> {
+    let mut events = still_diverges(&events).unwrap_or(events);
+    shrink::shrink(&mut events, Schedule::FromHalves, |rest| still_diverges(&rest).into());
+    events
 }
 
 /// Those of the events that can happen, up to the one that strays; `None` when none does, or not alike.
-fn strays<S: Linked>(built: &Built<S>, events: &[Event<S::Core>], sought: Sought<'_>) -> Option<Vec<Event<S::Core>>> {
+fn still_diverges<S: Linked>(
+    built: &Built<S>,
+    events: &[Event<S::Core>],
+    target: TargetFailure<'_>,
+) -> Option<Vec<Event<S::Core>>> {
     let (states, mut events) = follow(built, events);
-    let seen = observe::<S>(&built.cluster, &built.mapping, &states, &events);
-    if sought.link == Link::L5 {
-        let found = judge_history::<S>(&built.cluster.system().service(), &seen).err()?;
+    let observation = observe::<S>(&built.cluster, &built.mapping, &states, &events);
+    if target.link == Link::L5 {
+        let found = judge_history::<S>(&built.cluster.system().service(), &observation).err()?;
         return found.certain.then_some(events);
     }
-    let found = judge_trace::<S>(&built.mapping, &seen).err()?;
+    let found = judge_trace::<S>(&built.mapping, &observation).err()?;
     // Its event is the last one; the nodes' starts are lines too.
     events.truncate((found.at? + 1).saturating_sub(states[0].nodes.len()));
-    (found.certain && found.evidence == sought.found.evidence).then_some(events)
+    (found.certain && found.evidence == target.found.evidence).then_some(events)
 }
 
 /// The behaviour that the events make, without those that cannot happen.
@@ -114,21 +107,26 @@ fn follow<S: Linked>(built: &Built<S>, events: &[Event<S::Core>]) -> (Vec<State<
 
 /// Where an event leads, if the model has it: what never was on the network cannot arrive.
 fn possible<S: Linked>(built: &Built<S>, state: &State<S::Core>, event: &Event<S::Core>) -> Option<State<S::Core>> {
-    is_there::<S::Core>(state, event).then(|| built.cluster.next_state(state, event.clone())).flatten()
+    is_enabled::<S::Core>(state, event).then(|| built.cluster.next_state(state, event.clone())).flatten()
 }
 
-fn is_there<C: Core>(state: &State<C>, event: &Event<C>) -> bool {
+fn is_enabled<C: Core>(state: &State<C>, event: &Event<C>) -> bool {
     match event {
         Event::Receive(envelope) => state.network.contains(envelope),
         Event::Fire(node, timer) => state.node(*node).timers.contains(timer),
-        Event::Torn { cause, .. } => is_there(state, cause),
+        Event::Torn { cause, .. } => is_enabled(state, cause),
         Event::Crash(node) => state.node(*node).core.is_some(),
         Event::Request(..) | Event::Restart(_) => true,
     }
 }
 
 /// The counterexample of the system's cluster.
-fn keep<S: Linked>(built: &Built<S>, plan: &Plan<'_>, events: &[Event<S::Core>], sought: Sought<'_>) -> Shrunk {
+fn to_counterexample<S: Linked>(
+    built: &Built<S>,
+    plan: &Plan<'_>,
+    events: &[Event<S::Core>],
+    target: TargetFailure<'_>,
+) -> Shrunk {
     let (states, events) = follow(built, events);
     let step = |event: Option<&Event<S::Core>>, state: &State<S::Core>| Step {
         action: event.map(Event::in_words),
@@ -137,13 +135,15 @@ fn keep<S: Linked>(built: &Built<S>, plan: &Plan<'_>, events: &[Event<S::Core>],
     };
     let actions = std::iter::once(None).chain(events.iter().map(Some));
     let steps: Vec<_> = actions.zip(&states).map(|(event, state)| step(event, state)).collect();
-    let seen = observe::<S>(&built.cluster, &built.mapping, &states, &events);
-    let (property, kind, found) = match sought.link {
-        Link::L5 => (LINEARIZABLE, "history", judge_history::<S>(&built.cluster.system().service(), &seen).err()),
-        _ => (EXPLAINED, "trace", judge_trace::<S>(&built.mapping, &seen).err()),
+    let observation = observe::<S>(&built.cluster, &built.mapping, &states, &events);
+    let (property, kind, found) = match target.link {
+        Link::L5 => {
+            (LINEARIZABLE, "history", judge_history::<S>(&built.cluster.system().service(), &observation).err())
+        }
+        _ => (EXPLAINED, "trace", judge_trace::<S>(&built.mapping, &observation).err()),
     };
-    let explanation = found.map(|found| found.why).or_else(|| sought.found.explanation.clone());
-    let asked = Asked {
+    let explanation = found.map(|found| found.why).or_else(|| target.found.explanation.clone());
+    let check_request = CheckRequest {
         model: format!("{}.cluster", S::NAME),
         bound: S::bounds()[0].name.to_owned(),
         constants: built.constants.clone(),
@@ -154,12 +154,12 @@ fn keep<S: Linked>(built: &Built<S>, plan: &Plan<'_>, events: &[Event<S::Core>],
         symmetry: false,
     };
     let found = Counterexample { steps, back_to: None, explanation };
-    let kept = saved::keep(&asked, property, kind, found);
-    let drawing = (sought.link == Link::L5).then(|| draw_history::<S>(&built.cluster.system().service(), &seen));
+    let kept = saved::keep(&check_request, property, kind, found);
+    let drawing = (target.link == Link::L5).then(|| draw_history::<S>(&built.cluster.system().service(), &observation));
     Shrunk { kept, drawing: drawing.flatten() }
 }
 
 /// How many seeds of each smaller system are tried.
-const TRIED: u64 = 40;
+const SEEDS_PER_SIZE: u64 = 40;
 /// By how much each constant grows, at most, in search of a smaller system.
-const SMALL: i64 = 3;
+const MAX_GROWTH: i64 = 3;

@@ -1,10 +1,10 @@
 //! Combines the verdicts on simulated runs (L2 and L5).
 
-use super::{Link, Linkage, Plan, judge_seeds};
+use super::{Link, LinkResult, Plan, judge_seeds};
 use crate::history::Drawing;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use crate::sim::{Fault, Fired, RecoveryCheck, SAME_RECOVERY};
-use crate::trace::Validated;
+use crate::sim::{Fault, FaultCounts, RecoveryCheck, SAME_RECOVERY};
+use crate::trace::TraceCoverage;
 use proofmark_check::Watch;
 use proofmark_check::saved::Saved;
 use proofmark_core::Core;
@@ -25,7 +25,7 @@ pub(crate) struct Seeds<'a> {
 }
 
 /// Judges the run of a seed by some links.
-type JudgeRun<'a> = dyn Fn(u64, &[Link]) -> Result<Judged, InputError> + Sync + 'a;
+type JudgeRun<'a> = dyn Fn(u64, &[Link]) -> Result<Tally, InputError> + Sync + 'a;
 
 /// Shortens the run of a seed in which a link found a divergence, if it can be shown as a counterexample.
 type ShrinkRun<'a> = dyn Fn(u64, Link, &FoundDivergence) -> Result<Option<Shrunk>, InputError> + 'a;
@@ -40,13 +40,13 @@ pub(crate) struct Shrunk {
 
 /// The verdicts of the links on a run, or on several.
 #[derive(Default)]
-pub(crate) struct Judged {
+pub(crate) struct Tally {
     pub(crate) runs: usize,
     pub(crate) steps: u64,
     /// Number of steps for which the model has no room.
     pub(crate) undecided: u64,
-    pub(crate) validated: Validated,
-    pub(crate) fired: Fired,
+    pub(crate) validated: TraceCoverage,
+    pub(crate) fired: FaultCounts,
     /// The first divergence that each link has found.
     pub(crate) divergences: BTreeMap<Link, FoundDivergence>,
     /// The links that reached a limit.
@@ -55,14 +55,19 @@ pub(crate) struct Judged {
 
 impl Seeds<'_> {
     /// Judges the runs of a plan by some links. A link ends with the least seed in which it finds a divergence.
-    pub(crate) fn judge(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<Linkage>, InputError> {
+    pub(crate) fn judge(
+        &self,
+        plan: &Plan<'_>,
+        links: &[Link],
+        watch: &dyn Watch,
+    ) -> Result<Vec<LinkResult>, InputError> {
         let started = Instant::now();
-        let mut tallies: BTreeMap<_, _> = links.iter().map(|&link| (link, Judged::default())).collect();
+        let mut tallies: BTreeMap<_, _> = links.iter().map(|&link| (link, Tally::default())).collect();
         let last_seeds: Vec<_> = links.iter().map(|&link| (link, AtomicU64::new(u64::MAX))).collect();
         let judge = |seed| {
             let open = last_seeds.iter().filter(|(_, last)| seed <= last.load(Relaxed));
             let open: Vec<_> = open.map(|(link, _)| *link).collect();
-            let run = if open.is_empty() { Judged::default() } else { (self.judge)(seed, &open)? };
+            let run = if open.is_empty() { Tally::default() } else { (self.judge)(seed, &open)? };
             for (_, last) in last_seeds.iter().filter(|(link, _)| run.has_diverged(*link)) {
                 last.fetch_min(seed, Relaxed);
             }
@@ -87,11 +92,11 @@ impl Seeds<'_> {
         &self,
         plan: &Plan<'_>,
         link: Link,
-        mut tally: Judged,
+        mut tally: Tally,
         stopped: bool,
         seconds: f64,
-    ) -> Result<Linkage, InputError> {
-        let mut found = Conformance::begun(self.system, link, tally.runs, tally.steps);
+    ) -> Result<LinkResult, InputError> {
+        let mut found = Conformance::new(self.system, link, tally.runs, tally.steps);
         found.mutant = plan.mutant.map(ToOwned::to_owned);
         found.seconds = seconds;
         found.divergence = tally.divergences.remove(&link);
@@ -134,7 +139,7 @@ impl Seeds<'_> {
     }
 }
 
-impl Judged {
+impl Tally {
     /// Returns the number of steps that are not decided, with the reason.
     pub(crate) fn left_out(&self) -> BTreeMap<&'static str, u64> {
         let mut left_out = BTreeMap::new();
@@ -176,7 +181,7 @@ mod tests {
     use std::sync::Mutex;
 
     /// Judges 100 seeds on one thread. Returns the verdicts, and the links that were asked about each seed.
-    fn judge(run: impl Fn(u64) -> Result<Judged, InputError> + Sync) -> (Vec<Conformance>, Vec<Vec<Link>>) {
+    fn judge(run: impl Fn(u64) -> Result<Tally, InputError> + Sync) -> (Vec<Conformance>, Vec<Vec<Link>>) {
         let asked = Mutex::new(Vec::new());
         let judge = |seed, links: &[Link]| {
             asked.lock().unwrap().push(links.to_vec());
@@ -190,9 +195,9 @@ mod tests {
         (found.unwrap().into_iter().map(|(found, _)| found).collect(), asked.into_inner().unwrap())
     }
 
-    fn diverging(links: &[(Link, bool)]) -> Judged {
+    fn diverging(links: &[(Link, bool)]) -> Tally {
         let divergences = links.iter().filter(|(_, does)| *does).map(|(link, _)| (*link, FoundDivergence::default()));
-        Judged { runs: 1, divergences: divergences.collect(), ..Judged::default() }
+        Tally { runs: 1, divergences: divergences.collect(), ..Tally::default() }
     }
 
     #[test]
@@ -208,7 +213,7 @@ mod tests {
     #[test]
     fn a_limit_in_one_run_makes_only_its_link_incomplete() {
         let cut = |seed| (seed == 40).then_some(Link::L5).into_iter().collect();
-        let (found, _) = judge(|seed| Ok(Judged { incomplete: cut(seed), ..diverging(&[]) }));
+        let (found, _) = judge(|seed| Ok(Tally { incomplete: cut(seed), ..diverging(&[]) }));
         let ends: Vec<_> = found.iter().map(|found| (found.verdict, found.runs)).collect();
         assert_eq!(ends, [(ConformVerdict::Ok, 100), (ConformVerdict::Incomplete, 100)]);
     }

@@ -1,6 +1,6 @@
 //! A node's clock: it runs faster or slower than the others, jumps forward now and then, and never goes back.
 
-use super::Dice;
+use super::SimRng;
 use proofmark_core::Time;
 
 /// A clock, as it has been since its node started.
@@ -15,9 +15,9 @@ pub(super) struct Clock {
 
 impl Clock {
     /// A clock that drifts by so many millionths at most, one way or the other, and never by half or more.
-    pub(super) fn drawn(most: u32, dice: &mut Dice) -> Self {
+    pub(super) fn drawn(most: u32, rng: &mut SimRng) -> Self {
         let most = most.min(499_999);
-        let drift = dice.below(u64::from(most) * 2 + 1).cast_signed() - i64::from(most);
+        let drift = rng.below(u64::from(most) * 2 + 1).cast_signed() - i64::from(most);
         Self { drift, since: 0, shown: 0 }
     }
 
@@ -27,8 +27,8 @@ impl Clock {
     }
 
     /// Its node starts: what it shows has nothing in common with what it, or any other, has shown.
-    pub(super) fn start(&mut self, now: u64, dice: &mut Dice) {
-        (self.since, self.shown) = (now, dice.below(1 << 50));
+    pub(super) fn start(&mut self, now: u64, rng: &mut SimRng) {
+        (self.since, self.shown) = (now, rng.below(1 << 50));
     }
 
     /// What it shows.
@@ -66,19 +66,19 @@ mod tests {
 
     #[test]
     fn a_clock_never_goes_back_and_a_moment_is_met_when_it_is_shown() {
-        let mut dice = Dice::of(3, "test");
+        let mut rng = SimRng::of(3, "test");
         for _ in 0..200 {
-            let mut clock = Clock::drawn(400_000, &mut dice);
-            clock.start(1_000, &mut dice);
+            let mut clock = Clock::drawn(400_000, &mut rng);
+            clock.start(1_000, &mut rng);
             let (mut now, mut last) = (1_000, clock.show(1_000));
             for _ in 0..50 {
-                now += dice.below(5_000_000);
-                if dice.per_mille(200) {
-                    clock.jump(now, dice.below(1_000_000));
+                now += rng.below(5_000_000);
+                if rng.per_mille(200) {
+                    clock.jump(now, rng.below(1_000_000));
                 }
                 assert!(clock.show(now) >= last);
                 last = clock.show(now);
-                let deadline = last + std::time::Duration::from_nanos(1 + dice.below(9_000));
+                let deadline = last + std::time::Duration::from_nanos(1 + rng.below(9_000));
                 let met = clock.when(deadline);
                 assert!(clock.show(met) >= deadline && clock.show(met - 1) < deadline);
             }
@@ -87,9 +87,9 @@ mod tests {
 
     #[test]
     fn a_clock_without_drift_counts_what_passes() {
-        let mut dice = Dice::of(4, "test");
-        let mut clock = Clock::drawn(0, &mut dice);
-        clock.start(10, &mut dice);
+        let mut rng = SimRng::of(4, "test");
+        let mut clock = Clock::drawn(0, &mut rng);
+        clock.start(10, &mut rng);
         assert!(!clock.drifts());
         assert_eq!((clock.show(25) - clock.show(10)).as_nanos(), 15);
         assert!(clock.show(u64::MAX) > clock.show(25), "the end of time is no panic");

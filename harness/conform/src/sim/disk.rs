@@ -1,6 +1,6 @@
 //! A node's disk: it may be full for a while, or fail, or stop while records are written to it.
 
-use super::{Dice, Fault, Fired};
+use super::{Fault, FaultCounts, SimRng};
 use proofmark_core::Log;
 use std::io;
 
@@ -20,20 +20,26 @@ pub(super) struct Write<'a, R> {
     failing: bool,
     /// How often of a thousand times the node stops before its records are synced.
     torn: u16,
-    dice: &'a mut Dice,
-    fired: &'a mut Fired,
+    rng: &'a mut SimRng,
+    fired: &'a mut FaultCounts,
 }
 
 impl Disk {
     /// Nothing is wrong with it any more.
-    pub(super) fn mend(&mut self) {
+    pub(super) fn repair(&mut self) {
         *self = Self::default();
     }
 
     /// A write now.
-    pub(super) fn write<'a, R>(&self, now: u64, torn: u16, dice: &'a mut Dice, fired: &'a mut Fired) -> Write<'a, R> {
+    pub(super) fn write<'a, R>(
+        &self,
+        now: u64,
+        torn: u16,
+        rng: &'a mut SimRng,
+        fired: &'a mut FaultCounts,
+    ) -> Write<'a, R> {
         let (full, failing) = (now < self.full_until, now < self.failing_until);
-        Write { durable: Vec::new(), full, failing, torn, dice, fired }
+        Write { durable: Vec::new(), full, failing, torn, rng, fired }
     }
 }
 
@@ -41,7 +47,7 @@ impl<R> Write<'_, R> {
     /// Of what was not synced, some is on the disk: nobody knows how much. It is a beginning, since whoever reads a
     /// log stops at the first record that is damaged.
     fn stop(&mut self, fault: Fault) -> io::Error {
-        let kept = self.dice.below(self.durable.len() as u64 + 1);
+        let kept = self.rng.below(self.durable.len() as u64 + 1);
         self.durable.truncate(kept as usize);
         self.fired.count(fault);
         io::Error::other("the disk has stopped")
@@ -62,7 +68,7 @@ impl<R: Clone> Log<R> for Write<'_, R> {
         if self.failing {
             return Err(self.stop(Fault::FailingDisk));
         }
-        if self.dice.per_mille(self.torn) {
+        if self.rng.per_mille(self.torn) {
             return Err(self.stop(Fault::TornWrite));
         }
         Ok(())

@@ -1,6 +1,6 @@
 //! What can go wrong, how often, and how often it did.
 
-use super::Dice;
+use super::SimRng;
 use crate::cluster::is_never;
 use proofmark_core::Core;
 use serde::Serialize;
@@ -36,7 +36,7 @@ pub enum Fault {
     FailingDisk,
 }
 
-/// How often things go wrong, and how much. What comes over all nodes at drawn moments is a [`Spell`].
+/// How often things go wrong, and how much. What comes over all nodes at drawn moments is a [`RecurringFault`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Faults {
     /// How many messages of a thousand are lost.
@@ -48,28 +48,28 @@ pub struct Faults {
     /// How much longer at most.
     pub longest_delay: Duration,
     /// Partitions both ways.
-    pub partition: Spell,
+    pub partition: RecurringFault,
     /// Partitions one way.
-    pub one_way_partition: Spell,
+    pub one_way_partition: RecurringFault,
     /// By how many millionths a clock runs faster or slower than time passes, at most; never by half.
     pub drift: u32,
     /// Jumps of a clock, and how far.
-    pub jump: Spell,
+    pub jump: RecurringFault,
     /// Crashes between two events.
-    pub crash: Spell,
+    pub crash: RecurringFault,
     /// How many writes of a thousand are torn.
     pub torn_write: u16,
     /// Disks without space.
-    pub full_disk: Spell,
+    pub full_disk: RecurringFault,
     /// Disks that report errors.
-    pub failing_disk: Spell,
+    pub failing_disk: RecurringFault,
     /// How long a node is down that has stopped for whatever reason, on average.
     pub down: Duration,
 }
 
 /// Something that comes over a node, or the network, at drawn moments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Spell {
+pub struct RecurringFault {
     /// How much time is between two, on average; none for never.
     pub every: Duration,
     /// How long one is, on average. It is of no account to a crash.
@@ -79,7 +79,7 @@ pub struct Spell {
 /// How often faults have fired. A fault fires when it makes a difference: a partition that no message meets has not.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
-pub struct Fired(BTreeMap<Fault, u64>);
+pub struct FaultCounts(BTreeMap<Fault, u64>);
 
 impl Fault {
     /// All of them.
@@ -129,7 +129,7 @@ impl fmt::Display for Fault {
     }
 }
 
-impl Spell {
+impl RecurringFault {
     /// Never.
     pub const NEVER: Self = Self { every: Duration::ZERO, length: Duration::ZERO };
 
@@ -147,14 +147,14 @@ impl Faults {
             duplication: 0,
             delay: 0,
             longest_delay: Duration::ZERO,
-            partition: Spell::NEVER,
-            one_way_partition: Spell::NEVER,
+            partition: RecurringFault::NEVER,
+            one_way_partition: RecurringFault::NEVER,
             drift: 0,
-            jump: Spell::NEVER,
-            crash: Spell::NEVER,
+            jump: RecurringFault::NEVER,
+            crash: RecurringFault::NEVER,
             torn_write: 0,
-            full_disk: Spell::NEVER,
-            failing_disk: Spell::NEVER,
+            full_disk: RecurringFault::NEVER,
+            failing_disk: RecurringFault::NEVER,
             down: Duration::ZERO,
         }
     }
@@ -167,14 +167,14 @@ impl Faults {
             duplication: 50,
             delay: 50,
             longest_delay: Duration::from_secs(3),
-            partition: Spell::millis(3_000, 1_000),
-            one_way_partition: Spell::millis(3_000, 1_000),
+            partition: RecurringFault::millis(3_000, 1_000),
+            one_way_partition: RecurringFault::millis(3_000, 1_000),
             drift: 10_000,
-            jump: Spell::millis(4_000, 1_500),
-            crash: Spell::millis(3_000, 0),
+            jump: RecurringFault::millis(4_000, 1_500),
+            crash: RecurringFault::millis(3_000, 0),
             torn_write: 30,
-            full_disk: Spell::millis(4_000, 1_500),
-            failing_disk: Spell::millis(4_000, 1_000),
+            full_disk: RecurringFault::millis(4_000, 1_500),
+            failing_disk: RecurringFault::millis(4_000, 1_000),
             down: Duration::from_millis(500),
         }
     }
@@ -186,14 +186,14 @@ impl Faults {
             Fault::Loss => self.loss = 0,
             Fault::Duplication => self.duplication = 0,
             Fault::Delay => self.delay = 0,
-            Fault::Partition => self.partition = Spell::NEVER,
-            Fault::OneWayPartition => self.one_way_partition = Spell::NEVER,
+            Fault::Partition => self.partition = RecurringFault::NEVER,
+            Fault::OneWayPartition => self.one_way_partition = RecurringFault::NEVER,
             Fault::Drift => self.drift = 0,
-            Fault::Jump => self.jump = Spell::NEVER,
-            Fault::Crash => self.crash = Spell::NEVER,
+            Fault::Jump => self.jump = RecurringFault::NEVER,
+            Fault::Crash => self.crash = RecurringFault::NEVER,
             Fault::TornWrite => self.torn_write = 0,
-            Fault::FullDisk => self.full_disk = Spell::NEVER,
-            Fault::FailingDisk => self.failing_disk = Spell::NEVER,
+            Fault::FullDisk => self.full_disk = RecurringFault::NEVER,
+            Fault::FailingDisk => self.failing_disk = RecurringFault::NEVER,
         }
         self
     }
@@ -201,14 +201,14 @@ impl Faults {
     /// Those of one run: each kind that the core can have is in it or not, and one run of eight is calm. A fault that is
     /// always there hides what only happens without it: where every other message is lost, nothing long ever comes to
     /// its end.
-    pub(super) fn drawn<C: Core>(self, dice: &mut Dice) -> Self {
-        let calm = dice.below(8) == 0;
-        let left_out = |fault: &Fault| dice.per_mille(500) || calm || Fault::of::<C>().all(|other| other != *fault);
+    pub(super) fn drawn<C: Core>(self, rng: &mut SimRng) -> Self {
+        let calm = rng.below(8) == 0;
+        let left_out = |fault: &Fault| rng.per_mille(500) || calm || Fault::of::<C>().all(|other| other != *fault);
         Fault::ALL.into_iter().filter(left_out).fold(self, Self::without)
     }
 
     /// What comes at drawn moments.
-    pub(super) fn spells(&self) -> [(Fault, Spell); 6] {
+    pub(super) fn recurring_faults(&self) -> [(Fault, RecurringFault); 6] {
         [
             (Fault::Partition, self.partition),
             (Fault::OneWayPartition, self.one_way_partition),
@@ -220,7 +220,7 @@ impl Faults {
     }
 }
 
-impl Fired {
+impl FaultCounts {
     /// Adds what has fired in another run.
     pub fn add(&mut self, other: &Self) {
         for (&fault, times) in &other.0 {

@@ -1,7 +1,7 @@
 //! The network: it loses, repeats and delays messages, and is cut in two for a while.
 
-use super::dice::nanos;
-use super::{Dice, Fault, Faults, Fired};
+use super::rng::nanos;
+use super::{Fault, FaultCounts, Faults, SimRng};
 use proofmark_core::{NodeId, Wait};
 use std::collections::BTreeMap;
 
@@ -23,20 +23,20 @@ struct Cut {
 
 impl Network {
     /// How long each copy of a message is on its way: no copy of one that is lost, two of one that is repeated.
-    pub fn copies(latency: Wait, faults: &Faults, dice: &mut Dice, fired: &mut Fired) -> Vec<u64> {
-        if dice.per_mille(faults.loss) {
+    pub fn copies(latency: Wait, faults: &Faults, rng: &mut SimRng, fired: &mut FaultCounts) -> Vec<u64> {
+        if rng.per_mille(faults.loss) {
             fired.count(Fault::Loss);
             return Vec::new();
         }
-        let mut copies = vec![dice.wait(latency)];
-        if dice.per_mille(faults.duplication) {
+        let mut copies = vec![rng.wait(latency)];
+        if rng.per_mille(faults.duplication) {
             fired.count(Fault::Duplication);
-            copies.push(dice.wait(latency));
+            copies.push(rng.wait(latency));
         }
         for copy in &mut copies {
-            if dice.per_mille(faults.delay) {
+            if rng.per_mille(faults.delay) {
                 fired.count(Fault::Delay);
-                *copy = copy.saturating_add(dice.below(nanos(faults.longest_delay).saturating_add(1)));
+                *copy = copy.saturating_add(rng.below(nanos(faults.longest_delay).saturating_add(1)));
             }
         }
         copies
@@ -44,9 +44,9 @@ impl Network {
 
     /// Cuts the network between two sets of nodes, none of them empty, and names the cut; with fewer than two nodes
     /// there is none.
-    pub fn cut(&mut self, nodes: usize, one_way: bool, dice: &mut Dice) -> Option<u64> {
-        let alone = dice.place(nodes).filter(|_| nodes > 1)?;
-        let mut sides: Vec<_> = (0..nodes).map(|_| dice.per_mille(500)).collect();
+    pub fn cut(&mut self, nodes: usize, one_way: bool, rng: &mut SimRng) -> Option<u64> {
+        let alone = rng.index(nodes).filter(|_| nodes > 1)?;
+        let mut sides: Vec<_> = (0..nodes).map(|_| rng.per_mille(500)).collect();
         if sides.iter().all(|side| *side == sides[0]) {
             sides[alone] = !sides[alone];
         }
@@ -66,7 +66,7 @@ impl Network {
     }
 
     /// Whether a message that would arrive now does: what meets a cut is lost.
-    pub fn lets_through(&self, from: NodeId, to: NodeId, fired: &mut Fired) -> bool {
+    pub fn lets_through(&self, from: NodeId, to: NodeId, fired: &mut FaultCounts) -> bool {
         let side = |cut: &Cut, node: NodeId| cut.sides.get(node.index()).copied().unwrap_or_default();
         let parts = |cut: &&Cut| side(cut, from) != side(cut, to) && !(cut.one_way && side(cut, to));
         let Some(cut) = self.cuts.values().find(parts) else { return true };
@@ -81,10 +81,10 @@ mod tests {
 
     #[test]
     fn a_cut_parts_its_sides_until_it_is_healed() {
-        let (mut dice, mut fired) = (Dice::of(5, "test"), Fired::default());
+        let (mut rng, mut fired) = (SimRng::of(5, "test"), FaultCounts::default());
         for one_way in [false, true] {
             let mut network = Network::default();
-            let cut = network.cut(3, one_way, &mut dice).unwrap();
+            let cut = network.cut(3, one_way, &mut rng).unwrap();
             let ways = (0..3).flat_map(|from| (0..3).map(move |to| (NodeId(from), NodeId(to))));
             let lost = ways.clone().filter(|&(from, to)| !network.lets_through(from, to, &mut fired)).count();
             assert_eq!(lost, if one_way { 2 } else { 4 }, "one node against two");
@@ -92,6 +92,6 @@ mod tests {
             assert!(ways.clone().all(|(from, to)| network.lets_through(from, to, &mut fired)));
         }
         assert_eq!((fired.of(Fault::Partition), fired.of(Fault::OneWayPartition)), (4, 2));
-        assert_eq!(Network::default().cut(1, false, &mut dice), None, "a node is not parted from itself");
+        assert_eq!(Network::default().cut(1, false, &mut rng), None, "a node is not parted from itself");
     }
 }

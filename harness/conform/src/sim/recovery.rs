@@ -3,7 +3,7 @@
 //! The check keeps two logs for each node beside the run: all of its records, and a copy that checkpoints and
 //! [`Core::compact`] shorten. No node ever reads them, and the check has its own random stream, so it changes no run.
 
-use super::Dice;
+use super::SimRng;
 use crate::outcome::FoundDivergence;
 use proofmark_check::state_text::changes;
 use proofmark_core::{Core, NodeId};
@@ -46,8 +46,8 @@ pub fn compare_recoveries<T: Debug + PartialEq>(from_log: &T, from_checkpoint: &
     }
     let describe = |Change { path, before, after }: Change| {
         let [before, after] = [before, after].map(|value| value.as_ref().map_or("absent".to_owned(), Value::to_string));
-        let place = if path.is_empty() { "the state".to_owned() } else { format!("`{path}`") };
-        format!("{place} is {} instead of {}", abridge(&after), abridge(&before))
+        let key = if path.is_empty() { "the state".to_owned() } else { format!("`{path}`") };
+        format!("{key} is {} instead of {}", abridge(&after), abridge(&before))
     };
     let changes = changes(&format!("{from_log:#?}"), &format!("{from_checkpoint:#?}")).unwrap_or_default();
     let differences: Vec<_> = changes.into_iter().take(SHOWN_FIELDS).map(describe).collect();
@@ -65,7 +65,7 @@ fn abridge(text: &str) -> String {
 /// The check of one run.
 pub(crate) struct RecoveryCheck<'a, C: Core> {
     logs: Vec<Logs<'a, C>>,
-    dice: Dice,
+    rng: SimRng,
     events: usize,
     divergence: Option<FoundDivergence>,
 }
@@ -93,7 +93,7 @@ impl<'a, C: Core> RecoveryCheck<'a, C> {
         };
         Self {
             logs: configs.iter().map(logs).collect(),
-            dice: Dice::of(seed, "checkpoints"),
+            rng: SimRng::of(seed, "checkpoints"),
             events: 0,
             divergence: None,
         }
@@ -120,12 +120,12 @@ impl<'a, C: Core> RecoveryCheck<'a, C> {
         logs.full.extend_from_slice(synced);
         logs.shortened.records.extend_from_slice(synced);
         // A long log is shortened less often, so that the work grows only linearly with the run.
-        if self.dice.below((logs.full.len() as u64).max(3 * RATE)) >= RATE {
+        if self.rng.below((logs.full.len() as u64).max(3 * RATE)) >= RATE {
             return;
         }
         // Later records can both cause and hide a difference, so each checkpoint is compared first without them.
         let compared = logs.compare().and_then(|()| {
-            logs.shorten(self.dice.per_mille(700).then(checkpoint).flatten());
+            logs.shorten(self.rng.per_mille(700).then(checkpoint).flatten());
             logs.compare()
         });
         self.divergence = compared.err().map(|why| self.diverged(node, event(), &why));

@@ -1,10 +1,10 @@
 //! What is due, and what comes of it.
 
-use super::agenda::{Agenda, Place};
 use super::clock::Clock;
 use super::disk::Disk;
 use super::network::Network;
-use super::{Dice, Fault, Faults, Fired, Happening, Options};
+use super::queue::{EventQueue, QueueKey};
+use super::{Fault, FaultCounts, Faults, Options, SimEvent, SimRng};
 use crate::cluster::{Cluster, Envelope, Event, Member, System};
 use proofmark_core::{Core, NodeId, Output, Time};
 use std::time::Duration;
@@ -15,12 +15,12 @@ pub(super) struct Schedule<'a, S: System> {
     options: &'a Options,
     /// Those that are on in this run, until they cease.
     faults: Faults,
-    dice: Dice,
-    fired: Fired,
+    rng: SimRng,
+    fired: FaultCounts,
     now: u64,
     machines: Vec<Machine<S::Core>>,
     network: Network,
-    agenda: Agenda<Due<S::Core>>,
+    queue: EventQueue<Pending<S::Core>>,
     crashes: u32,
 }
 
@@ -29,11 +29,11 @@ struct Machine<C: Core> {
     member: Member<C>,
     clock: Clock,
     disk: Disk,
-    /// The armed timers in order, each with what the clock must show and its place in the agenda.
-    alarms: Vec<(C::Timer, Time, Place)>,
+    /// The armed timers in order, each with what the clock must show and its place in the queue.
+    alarms: Vec<(C::Timer, Time, QueueKey)>,
 }
 
-pub(super) enum Due<C: Core> {
+pub(super) enum Pending<C: Core> {
     /// A message arrives.
     Arrival(Envelope<C::Message>),
     /// A timer fires.
@@ -43,15 +43,15 @@ pub(super) enum Due<C: Core> {
     /// A node that is down recovers.
     Recovery(NodeId),
     /// A fault that comes at drawn moments, once in so much time.
-    Spell(Fault, Duration, Duration),
+    RecurringFault(Fault, Duration, Duration),
     /// A cut of the network heals.
-    Healing(u64),
+    Heal(u64),
     /// Nothing goes wrong any more.
-    Calm,
+    EndOfFaults,
 }
 
 /// An event that has happened.
-pub(super) struct Done<C: Core> {
+pub(super) struct Completed<C: Core> {
     pub(super) event: Event<C>,
     clock: Time,
     sent: Vec<Envelope<C::Message>>,
@@ -61,11 +61,11 @@ pub(super) struct Done<C: Core> {
 impl<'a, S: System> Schedule<'a, S> {
     /// The nodes have started, faults and clients are about to.
     pub(super) fn new(cluster: &'a Cluster<S>, options: &'a Options) -> Self {
-        let mut dice = Dice::of(options.seed, "schedule");
-        let faults = options.faults.drawn::<S::Core>(&mut dice);
+        let mut rng = SimRng::of(options.seed, "schedule");
+        let faults = options.faults.drawn::<S::Core>(&mut rng);
         let machine = |_: &_| Machine {
             member: Member::empty(),
-            clock: Clock::drawn(faults.drift, &mut dice),
+            clock: Clock::drawn(faults.drift, &mut rng),
             disk: Disk::default(),
             alarms: Vec::new(),
         };
@@ -75,12 +75,12 @@ impl<'a, S: System> Schedule<'a, S> {
             options,
             // No fault comes before the run, whose first state is the model's.
             faults: Faults::none(),
-            dice,
-            fired: Fired::default(),
+            rng,
+            fired: FaultCounts::default(),
             now: 0,
             machines,
             network: Network::default(),
-            agenda: Agenda::new(),
+            queue: EventQueue::new(),
             crashes: 0,
         };
         for node in (0..).map(NodeId).take(cluster.configs.len()) {
@@ -88,10 +88,10 @@ impl<'a, S: System> Schedule<'a, S> {
             schedule.input(Event::Restart(node));
         }
         schedule.faults = faults;
-        for (fault, spell) in faults.spells() {
-            if !spell.every.is_zero() {
-                let first = schedule.dice.about(spell.every);
-                schedule.after(first, Due::Spell(fault, spell.every, spell.length));
+        for (fault, recurring) in faults.recurring_faults() {
+            if !recurring.every.is_zero() {
+                let first = schedule.rng.about(recurring.every);
+                schedule.after(first, Pending::RecurringFault(fault, recurring.every, recurring.length));
             }
         }
         schedule.client(0);
@@ -100,66 +100,66 @@ impl<'a, S: System> Schedule<'a, S> {
 
     /// When something is due next.
     pub(super) fn next_at(&self) -> Option<Duration> {
-        self.agenda.first().map(|(at, _)| Duration::from_nanos(at))
+        self.queue.first().map(|(at, _)| Duration::from_nanos(at))
     }
 
     /// What is due next; then it is that moment.
-    pub(super) fn next(&mut self) -> Option<Due<S::Core>> {
-        let (at, due) = self.agenda.pop()?;
+    pub(super) fn next(&mut self) -> Option<Pending<S::Core>> {
+        let (at, due) = self.queue.pop()?;
         self.now = at;
         Some(due)
     }
 
     /// Does what is due: an event of the cluster, or something around it.
-    pub(super) fn happen(&mut self, due: Due<S::Core>) -> Option<Done<S::Core>> {
+    pub(super) fn execute(&mut self, due: Pending<S::Core>) -> Option<Completed<S::Core>> {
         match due {
-            Due::Arrival(envelope) => {
+            Pending::Arrival(envelope) => {
                 let arrives = self.network.lets_through(envelope.from, envelope.to, &mut self.fired);
                 if arrives { self.input(Event::Receive(envelope)) } else { None }
             }
-            Due::Alarm(node, timer) => {
+            Pending::Alarm(node, timer) => {
                 self.machines[node.index()].alarms.retain(|(armed, ..)| *armed != timer);
                 self.input(Event::Fire(node, timer))
             }
-            Due::Request(index) => {
+            Pending::Request(index) => {
                 self.client(index + 1);
                 let (to, request) = self.request(index)?;
                 // A client that finds its node down gives up.
                 self.input(Event::Request(to, request))
             }
-            Due::Recovery(node) => self.input(Event::Restart(node)),
-            Due::Spell(fault, every, length) => {
-                let next = self.dice.about(every);
-                self.after(next, Due::Spell(fault, every, length));
-                self.strike(fault, length)
+            Pending::Recovery(node) => self.input(Event::Restart(node)),
+            Pending::RecurringFault(fault, every, length) => {
+                let next = self.rng.about(every);
+                self.after(next, Pending::RecurringFault(fault, every, length));
+                self.inject(fault, length)
             }
-            Due::Healing(cut) => {
+            Pending::Heal(cut) => {
                 self.network.heal(cut);
                 None
             }
-            Due::Calm => {
-                self.calm();
+            Pending::EndOfFaults => {
+                self.end_faults();
                 None
             }
         }
     }
 
     /// An event as others see it.
-    pub(super) fn happening<'b>(&'b self, done: &'b Done<S::Core>) -> Happening<'b, S::Core> {
-        let Done { event, clock, sent, replies } = done;
+    pub(super) fn sim_event<'b>(&'b self, done: &'b Completed<S::Core>) -> SimEvent<'b, S::Core> {
+        let Completed { event, clock, sent, replies } = done;
         let (at, node) = (Duration::from_nanos(self.now), event.node());
         let after = &self.machines[node.index()].member;
-        Happening { at, clock: *clock, event, node, after, sent, replies }
+        SimEvent { at, clock: *clock, event, node, after, sent, replies }
     }
 
     /// How often each fault has fired.
-    pub(super) fn fired(&self) -> &Fired {
+    pub(super) fn fired(&self) -> &FaultCounts {
         &self.fired
     }
 
     /// Enters what is due after so much time.
-    fn after(&mut self, wait: u64, due: Due<S::Core>) -> Place {
-        self.agenda.enter(self.now.saturating_add(wait), due)
+    fn after(&mut self, wait: u64, due: Pending<S::Core>) -> QueueKey {
+        self.queue.enter(self.now.saturating_add(wait), due)
     }
 
     /// What a client asks for next: what the system lists there or, if clients ask at any time, one of those that can be
@@ -168,27 +168,30 @@ impl<'a, S: System> Schedule<'a, S> {
         let Some(possible) = self.cluster.at_any_time else { return self.cluster.requests.get(index).cloned() };
         let core = |node: NodeId| self.machines.get(node.index())?.member.core.as_ref();
         let offered: Vec<_> = self.cluster.offered(possible, core).collect();
-        let place = self.dice.place(offered.len())?;
-        Some(offered[place].clone())
+        let index = self.rng.index(offered.len())?;
+        Some(offered[index].clone())
     }
 
     /// The request of that index is made after a while; when there is none, faults cease after another.
     fn client(&mut self, index: usize) {
         let all = if self.cluster.at_any_time.is_some() { self.options.requests } else { self.cluster.requests.len() };
-        let (wait, due) =
-            if index < all { (self.options.pause, Due::Request(index)) } else { (self.options.aftermath, Due::Calm) };
-        let wait = self.dice.wait(wait);
+        let (wait, due) = if index < all {
+            (self.options.pause, Pending::Request(index))
+        } else {
+            (self.options.aftermath, Pending::EndOfFaults)
+        };
+        let wait = self.rng.wait(wait);
         self.after(wait, due);
     }
 
     /// Hands an event to its node and carries out what that asks for, if the disk lets it. Nothing when the node is
     /// down, or there is none.
-    fn input(&mut self, event: Event<S::Core>) -> Option<Done<S::Core>> {
+    fn input(&mut self, event: Event<S::Core>) -> Option<Completed<S::Core>> {
         let node = event.node();
         let spare = self.crashes < self.cluster.crashes;
         let machine = self.machines.get_mut(node.index())?;
         if matches!(event, Event::Restart(_)) && machine.member.core.is_none() {
-            machine.clock.start(self.now, &mut self.dice);
+            machine.clock.start(self.now, &mut self.rng);
             if machine.clock.drifts() {
                 self.fired.count(Fault::Drift);
             }
@@ -197,15 +200,15 @@ impl<'a, S: System> Schedule<'a, S> {
         let effects = machine.member.take(&self.cluster.configs[node.index()], clock, event.clone())?;
         // Every crash that there may be has been: disks are sound from now on.
         let (disk, torn) = if spare { (machine.disk.clone(), self.faults.torn_write) } else { (Disk::default(), 0) };
-        let mut write = disk.write(self.now, torn, &mut self.dice, &mut self.fired);
+        let mut write = disk.write(self.now, torn, &mut self.rng, &mut self.fired);
         let outputs = effects.release(&mut write);
         let written = write.durable;
         let kept = written.len();
         machine.member.disk.extend(written);
-        let mut done = Done { event, clock, sent: Vec::new(), replies: Vec::new() };
+        let mut done = Completed { event, clock, sent: Vec::new(), replies: Vec::new() };
         if let Ok(outputs) = outputs {
             for output in outputs {
-                self.carry_out(&mut done, output);
+                self.apply_outputs(&mut done, output);
             }
         } else {
             self.stop(node);
@@ -214,42 +217,42 @@ impl<'a, S: System> Schedule<'a, S> {
         Some(done)
     }
 
-    fn carry_out(&mut self, done: &mut Done<S::Core>, output: Output<S::Core>) {
+    fn apply_outputs(&mut self, done: &mut Completed<S::Core>, output: Output<S::Core>) {
         let node = done.event.node();
         match output {
             Output::Send { to, message } => {
                 let envelope = Envelope { from: node, to, message };
-                for wait in Network::copies(self.options.latency, &self.faults, &mut self.dice, &mut self.fired) {
-                    self.after(wait, Due::Arrival(envelope.clone()));
+                for wait in Network::copies(self.options.latency, &self.faults, &mut self.rng, &mut self.fired) {
+                    self.after(wait, Pending::Arrival(envelope.clone()));
                 }
                 done.sent.push(envelope);
             }
             Output::Reply(reply) => done.replies.push(reply),
             Output::Arm { timer, wait } => {
-                let wait = Duration::from_nanos(self.dice.wait(wait));
+                let wait = Duration::from_nanos(self.rng.wait(wait));
                 let machine = &mut self.machines[node.index()];
                 machine.member.timers.insert(timer.clone());
-                self.agenda.arm(machine, node, timer, done.clock + wait, self.now);
+                self.queue.arm(machine, node, timer, done.clock + wait, self.now);
             }
             Output::Disarm(timer) => {
                 let machine = &mut self.machines[node.index()];
                 machine.member.timers.remove(&timer);
-                self.agenda.disarm(machine, &timer);
+                self.queue.disarm(machine, &timer);
             }
         }
     }
 
     /// A fault comes over the network, or over a node.
-    fn strike(&mut self, fault: Fault, length: Duration) -> Option<Done<S::Core>> {
-        let length = self.dice.about(length);
+    fn inject(&mut self, fault: Fault, length: Duration) -> Option<Completed<S::Core>> {
+        let length = self.rng.about(length);
         let until = self.now.saturating_add(length);
         if matches!(fault, Fault::Partition | Fault::OneWayPartition) {
             let one_way = fault == Fault::OneWayPartition;
-            let cut = self.network.cut(self.machines.len(), one_way, &mut self.dice)?;
-            self.after(length, Due::Healing(cut));
+            let cut = self.network.cut(self.machines.len(), one_way, &mut self.rng)?;
+            self.after(length, Pending::Heal(cut));
             return None;
         }
-        let node = self.dice.place(self.machines.len())?;
+        let node = self.rng.index(self.machines.len())?;
         let machine = &mut self.machines[node];
         match fault {
             Fault::FullDisk => machine.disk.full_until = until,
@@ -258,14 +261,14 @@ impl<'a, S: System> Schedule<'a, S> {
                 machine.clock.jump(self.now, length);
                 self.fired.count(Fault::Jump);
                 for (timer, at, _) in machine.alarms.clone() {
-                    self.agenda.arm(machine, NodeId(node as u16), timer, at, self.now);
+                    self.queue.arm(machine, NodeId(node as u16), timer, at, self.now);
                 }
             }
             Fault::Crash if machine.member.core.is_some() && self.crashes < self.cluster.crashes => {
                 let (node, clock) = (NodeId(node as u16), machine.clock.show(self.now));
                 self.fired.count(Fault::Crash);
                 self.stop(node);
-                return Some(Done { event: Event::Crash(node), clock, sent: Vec::new(), replies: Vec::new() });
+                return Some(Completed { event: Event::Crash(node), clock, sent: Vec::new(), replies: Vec::new() });
             }
             _ => {}
         }
@@ -276,29 +279,29 @@ impl<'a, S: System> Schedule<'a, S> {
     fn stop(&mut self, node: NodeId) {
         let machine = &mut self.machines[node.index()];
         machine.member.stop();
-        for (.., place) in machine.alarms.drain(..) {
-            self.agenda.remove(place);
+        for (.., key) in machine.alarms.drain(..) {
+            self.queue.remove(key);
         }
         self.crashes += 1;
-        let down = self.dice.about(self.faults.down);
-        self.after(down, Due::Recovery(node));
+        let down = self.rng.about(self.faults.down);
+        self.after(down, Pending::Recovery(node));
     }
 
     /// Nothing goes wrong any more. Clocks go on to drift, and nodes that are down recover when they are due.
-    fn calm(&mut self) {
+    fn end_faults(&mut self) {
         self.faults = Faults { down: self.faults.down, ..Faults::none() };
         self.network.heal_all();
-        self.machines.iter_mut().for_each(|machine| machine.disk.mend());
-        self.agenda.cancel(|due| matches!(due, Due::Spell(..) | Due::Healing(_)));
+        self.machines.iter_mut().for_each(|machine| machine.disk.repair());
+        self.queue.cancel(|due| matches!(due, Pending::RecurringFault(..) | Pending::Heal(_)));
     }
 }
 
-impl<C: Core> Agenda<Due<C>> {
+impl<C: Core> EventQueue<Pending<C>> {
     /// Sets a timer of a node to fire as soon as the node's clock shows `shown`, instead of its earlier time.
     fn arm(&mut self, machine: &mut Machine<C>, node: NodeId, timer: C::Timer, shown: Time, now: u64) {
         let index = self.disarm(machine, &timer);
-        let place = self.enter(machine.clock.when(shown).max(now), Due::Alarm(node, timer.clone()));
-        machine.alarms.insert(index, (timer, shown, place));
+        let key = self.enter(machine.clock.when(shown).max(now), Pending::Alarm(node, timer.clone()));
+        machine.alarms.insert(index, (timer, shown, key));
     }
 
     /// Cancels a timer. Returns the index at which it belongs among the alarms.

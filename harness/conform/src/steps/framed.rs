@@ -2,7 +2,7 @@
 
 use super::node::Writer;
 use super::{Event, Node, Protocol};
-use crate::cluster::{Cluster, Envelope, Possible, System};
+use crate::cluster::{Cluster, Envelope, RequestFilter, System};
 use crate::links::CodeMutant;
 use crate::sim::Fault;
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
@@ -132,7 +132,7 @@ impl<P: Protocol> System for Simulated<P> {
     }
 
     /// Clients also ask nodes that refuse.
-    fn at_any_time(&self) -> Option<Possible<Self::Core>> {
+    fn at_any_time(&self) -> Option<RequestFilter<Self::Core>> {
         Some(|framed, request| framed.node.core().is_none_or(|core| P::is_possible(core, request)))
     }
 

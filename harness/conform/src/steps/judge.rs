@@ -8,7 +8,7 @@ use super::node::{SharedNode, Step, sent};
 use super::{Event, MessageOf, ModelAction, ModelState, Node, Protocol, State};
 use crate::cluster::Envelope;
 use crate::counts::Counts;
-use crate::step::{Led, check};
+use crate::step::{Applied, check};
 use proofmark_core::{NodeId, Time};
 use proofmark_vocabulary::{AnyRefinement, Change, Describe, Divergence, Model, Value};
 use std::sync::Arc;
@@ -37,7 +37,7 @@ pub(super) struct Compared {
     /// The state of the model afterwards or, if nothing explains the step, before it.
     pub(super) model: Value,
     /// The reason if nothing explains the step.
-    pub(super) strays: Option<Divergence>,
+    pub(super) divergence: Option<Divergence>,
 }
 
 type Fitted<P> = (P, Vec<Envelope<MessageOf<P>>>);
@@ -92,17 +92,17 @@ impl<P: Protocol> Judge<P> {
         let fits = |allowed: &_| leaves(allowed) == *allowed;
         // The explanation that comes nearest tells what is wrong.
         match check(&explanations, |actions| self.take(&from, actions), fits) {
-            Ok(place) => Ok(explanations.swap_remove(place)),
+            Ok(index) => Ok(explanations.swap_remove(index)),
             Err(None) => Err(self.differs(&from, &leaves(&from))),
             Err(Some((_, Ok(allowed)))) => Err(self.differs(&allowed, &leaves(&allowed))),
-            Err(Some((place, Err((taken, state))))) => {
-                Err(Divergence::not_enabled(&self.model, &state, &explanations[place][taken]))
+            Err(Some((index, Err((taken, state))))) => {
+                Err(Divergence::not_enabled(&self.model, &state, &explanations[index][taken]))
             }
         }
     }
 
     /// Takes some actions in a row.
-    pub(super) fn take(&self, from: &ModelState<P>, actions: &[ModelAction<P>]) -> Led<ModelState<P>> {
+    pub(super) fn take(&self, from: &ModelState<P>, actions: &[ModelAction<P>]) -> Applied<ModelState<P>> {
         let (mut state, mut enabled) = (from.clone(), Vec::new());
         for (taken, action) in actions.iter().enumerate() {
             enabled.clear();
@@ -139,7 +139,7 @@ impl<P: Protocol> Judge<P> {
             code,
             actions: actions.iter().map(|action| self.model.action_in_words(action)).collect(),
             model: self.model.value(&model),
-            strays: explained.err(),
+            divergence: explained.err(),
         })
     }
 

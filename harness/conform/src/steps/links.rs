@@ -1,12 +1,12 @@
 //! The links of a protocol.
 
-use super::beside::Shown;
-use super::explored::{asked, drive, follow, refine};
+use super::alignment::Aligner;
+use super::exhaustive::{check_request, drive, follow, refine};
 use super::node::sent;
 use super::runs::{judge, run, shortest};
 use super::{Cluster, Event, Protocol, REFINES, Recorder, trace};
-use crate::beside::Beside;
-use crate::links::{Link, Linkage, Links, Plan, Seeds, Shrunk, Wrong, planted};
+use crate::alignment::AlignedRun;
+use crate::links::{GuardMutation, Link, LinkResult, Links, Plan, Seeds, Shrunk, planted};
 use crate::outcome::Conformance;
 use crate::sim;
 use proofmark_check::saved::{self, Saved};
@@ -40,7 +40,7 @@ pub(super) fn build<P: Protocol>(
     let protocol = P::new(&constants, bug).map_err(|refused| InputError::new(format!("{}: {refused}", P::NAME)))?;
     let wrong_model = plan.guard.and_then(|(guard, wrong)| {
         let (_, [loosened, tightened]) = protocol.wrong_guards().into_iter().nth(guard)?;
-        Some(if wrong == Wrong::Loosened { loosened } else { tightened })
+        Some(if wrong == GuardMutation::Loosened { loosened } else { tightened })
     });
     let model = wrong_model.unwrap_or_else(|| protocol.model());
     Ok((Cluster::judged_by(protocol, model), constants))
@@ -48,7 +48,7 @@ pub(super) fn build<P: Protocol>(
 
 /// Shortens the run of a seed, and keeps it as a counterexample of the cluster. `None` if it needs a clock, which
 /// clusters do not have.
-fn keep<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Option<Shrunk>, InputError> {
+fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Option<Shrunk>, InputError> {
     let (cluster, constants) = build::<P>(plan, P::simulated(seed))?;
     let mut state = cluster.init_states().swap_remove(0);
     let mut steps = vec![Step { action: None, kind: None, state: cluster.value(&state) }];
@@ -67,7 +67,8 @@ fn keep<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Option<Shrunk>, Input
         steps.push(Step { action, kind, state: cluster.value(&state) });
     }
     let found = why.map(|why| Counterexample { steps, back_to: None, explanation: Some(why) });
-    let kept = found.map(|found| saved::keep(&asked::<P>(plan, constants), REFINES, "refinement", found));
+    let kept = found
+        .map(|found| saved::keep(&check_request::<P>(plan, constants), REFINES, "refinement", found));
     Ok(kept.map(|kept| Shrunk { kept, drawing: None }))
 }
 
@@ -77,7 +78,7 @@ impl<P: Protocol> Links for StepLinks<P> {
         [Link::L1, Link::L2, Link::L3].into_iter().chain(of_runs).collect()
     }
 
-    fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<Linkage>, InputError> {
+    fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<LinkResult>, InputError> {
         let seeds = Seeds {
             system: P::NAME,
             kinds: cluster::<P>(plan, plan.seeds.start)?.judge().kinds().collect(),
@@ -85,7 +86,7 @@ impl<P: Protocol> Links for StepLinks<P> {
             judge: &|seed, links| {
                 Ok(judge(&cluster::<P>(plan, seed)?, seed, links, plan.checks_recovery(links, P::MUTANTS)))
             },
-            shrink: &|seed, link, _| if link == Link::L2 { keep::<P>(plan, seed) } else { Ok(None) },
+            shrink: &|seed, link, _| if link == Link::L2 { shrunk_counterexample::<P>(plan, seed) } else { Ok(None) },
         };
         seeds.judge(plan, links, watch)
     }
@@ -105,7 +106,7 @@ impl<P: Protocol> Links for StepLinks<P> {
         refine::<P>(plan, watch)
     }
 
-    fn drive(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Linkage, InputError> {
+    fn drive(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<LinkResult, InputError> {
         drive::<P>(plan, watch)
     }
 
@@ -126,43 +127,43 @@ impl<P: Protocol> Links for StepLinks<P> {
 
     fn tell(&self, shown: &str, text: &str) -> Result<Vec<(String, Vec<String>)>, FileError> {
         let trace = trace::read::<P>(shown, text)?;
-        let mut told = Vec::new();
+        let mut events = Vec::new();
         // Whether the code does the same again is for `validate` to say.
         let _ = trace.replay(&mut |line, before, step| {
             let compared = trace.cluster().judge().compare(before, &line.event, step);
             let changes = compared.map(|compared| compared.code).unwrap_or_default();
             let change = |change: Change| Some(format!("{} {}", change.path, change.after?));
-            told.push((line.event.in_words(), changes.into_iter().filter_map(change).collect()));
+            events.push((line.event.in_words(), changes.into_iter().filter_map(change).collect()));
             true
         });
-        Ok(told)
+        Ok(events)
     }
 
     fn validate(&self, shown: &str, text: &str) -> Result<Conformance, FileError> {
         Ok(trace::read::<P>(shown, text)?.judge())
     }
 
-    fn beside_run(&self, plan: &Plan<'_>, seed: u64) -> Result<Beside, InputError> {
+    fn beside_run(&self, plan: &Plan<'_>, seed: u64) -> Result<AlignedRun, InputError> {
         let cluster = cluster::<P>(plan, seed)?;
-        let mut shown = Shown::new(cluster.judge());
+        let mut shown = Aligner::new(cluster.judge());
         run(&cluster, seed, &mut |(_, before, event, step)| {
             if shown.add(before, &event, step) { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
         Ok(shown.finish())
     }
 
-    fn beside_trace(&self, shown: &str, text: &str) -> Result<Beside, FileError> {
+    fn beside_trace(&self, shown: &str, text: &str) -> Result<AlignedRun, FileError> {
         let trace = trace::read::<P>(shown, text)?;
-        let mut shown = Shown::new(trace.cluster().judge());
+        let mut shown = Aligner::new(trace.cluster().judge());
         let _ = trace.replay(&mut |line, before, step| shown.add(before, &line.event, step));
         Ok(shown.finish())
     }
 
-    fn beside_kept(&self, saved: &Saved) -> Result<Beside, InputError> {
+    fn beside_kept(&self, saved: &Saved) -> Result<AlignedRun, InputError> {
         let set = saved.settings();
         let plan = Plan { mutant: saved.mutant.as_deref(), set: &set, ..Plan::default() };
         let (cluster, _) = build::<P>(&plan, Vec::new())?;
-        let mut shown = Shown::new(cluster.judge());
+        let mut shown = Aligner::new(cluster.judge());
         follow(&cluster, saved, |state, event| {
             let step = cluster.step(state.shared(event.node()), event);
             step.is_none_or(|step| shown.add(state.node(event.node()), event, &step))

@@ -77,13 +77,13 @@ impl<P: Protocol> Judge<P> {
     /// Returns those of the actions that can come first: together they lead to the same state.
     fn first_of(&self, from: &ModelState<P>, actions: &[ModelAction<P>]) -> Vec<ModelAction<P>> {
         let Ok(end) = self.take(from, actions) else { return Vec::new() };
-        let leads_there = |place: &usize| {
+        let leads_there = |index: &usize| {
             let mut others = actions.to_vec();
-            let first = others.remove(*place);
+            let first = others.remove(*index);
             others.insert(0, first);
             self.take(from, &others).is_ok_and(|state| state == end)
         };
-        (0..actions.len()).filter(leads_there).map(|place| actions[place].clone()).collect()
+        (0..actions.len()).filter(leads_there).map(|index| actions[index].clone()).collect()
     }
 
     /// Whether an action is a step of this node that changes something.

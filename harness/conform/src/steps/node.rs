@@ -141,7 +141,7 @@ impl<C: Core> Node<C> {
         let (core, effects) = C::recover(config, &self.disk);
         self.core = Some(core);
         let outputs = self.write(effects, writer);
-        Some(self.carry_out(node, outputs, writer, now))
+        Some(self.apply_outputs(node, outputs, writer, now))
     }
 
     /// Takes any event but a restart.
@@ -154,7 +154,7 @@ impl<C: Core> Node<C> {
                 self.is_unsynced().then_some(())?;
                 let effects = std::mem::take(&mut self.unsynced);
                 let outputs = self.release(effects, writer);
-                return Some(self.carry_out(*node, outputs, writer, now));
+                return Some(self.apply_outputs(*node, outputs, writer, now));
             }
             Event::Crash(_) => {
                 self.core.take()?;
@@ -166,7 +166,7 @@ impl<C: Core> Node<C> {
         };
         let effects = self.core.as_mut()?.step(now, input);
         let outputs = self.write(effects, writer);
-        Some(self.carry_out(event.node(), outputs, writer, now))
+        Some(self.apply_outputs(event.node(), outputs, writer, now))
     }
 
     /// Writes the records of a step, and returns the outputs that need not wait for them any more.
@@ -198,7 +198,7 @@ impl<C: Core> Node<C> {
     }
 
     /// Sets the timers, and gives the node its messages to itself at once. Returns all other outputs.
-    fn carry_out(
+    fn apply_outputs(
         &mut self,
         node: NodeId,
         outputs: Vec<Output<C>>,
@@ -246,9 +246,9 @@ impl<C: Core> Step<C> {
         let mut scene = Scene { fault: event.fault(), ..Scene::at(node) };
         for output in &self.outputs {
             match output {
-                Output::Send { to, message } => scene.sent.push(told(node, to.index(), message)),
+                Output::Send { to, message } => scene.sent.push(scene_message(node, to.index(), message)),
                 Output::Reply(reply) => {
-                    let answer = told(node, clients, reply);
+                    let answer = scene_message(node, clients, reply);
                     scene.sent.push(answer.clone());
                     scene.received.push(answer);
                 }
@@ -258,9 +258,9 @@ impl<C: Core> Step<C> {
         match event {
             Event::Receive(received) => scene.received.push(arrow(received)),
             Event::Request(_, request) => {
-                let asked = told(clients, node, request);
-                scene.received.push(asked.clone());
-                scene.sent.push(asked);
+                let invocation = scene_message(clients, node, request);
+                scene.received.push(invocation.clone());
+                scene.sent.push(invocation);
             }
             _ => {}
         }
@@ -270,10 +270,10 @@ impl<C: Core> Step<C> {
 
 /// A message between nodes, to be drawn.
 pub(super) fn arrow<M: Debug>(sent: &Envelope<M>) -> Message {
-    told(sent.from.index(), sent.to.index(), &sent.message)
+    scene_message(sent.from.index(), sent.to.index(), &sent.message)
 }
 
-fn told(from: usize, to: usize, what: &impl Debug) -> Message {
+fn scene_message(from: usize, to: usize, what: &impl Debug) -> Message {
     Message { from, to: Some(to), text: format!("{what:?}") }
 }
 

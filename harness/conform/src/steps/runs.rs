@@ -5,8 +5,8 @@ use super::judge::Judge;
 use super::node::{Step, sent};
 use super::nodes::Nodes;
 use super::{Cluster, Event, ModelAction, Node, Protocol, REFINES};
-use crate::cluster::{Cluster as SimulatedCluster, Envelope, Event as Happened};
-use crate::links::{Judged, Link, options};
+use crate::cluster::{Cluster as SimulatedCluster, Envelope, Event as ClusterEvent};
+use crate::links::{Link, Tally, options};
 use crate::outcome::FoundDivergence;
 use crate::sim::{self, RecoveryCheck, Summary};
 use proofmark_core::{Core, Output, Time};
@@ -16,12 +16,12 @@ use std::time::Duration;
 
 /// A run of the simulator, as clients and applications see it.
 pub struct Run<C: Core> {
-    steps: Vec<Seen<C>>,
+    steps: Vec<ObservedEvent<C>>,
     nodes: Vec<Node<C>>,
 }
 
 /// An event of a run, with the answers to clients that it led to.
-pub struct Seen<C: Core> {
+pub struct ObservedEvent<C: Core> {
     /// The event.
     pub event: Event<C>,
     /// The answers, in order.
@@ -30,29 +30,29 @@ pub struct Seen<C: Core> {
 
 impl<C: Core> Run<C> {
     /// Returns the events.
-    pub fn steps(&self) -> &[Seen<C>] {
+    pub fn steps(&self) -> &[ObservedEvent<C>] {
         &self.steps
     }
 
-    /// Returns the nodes at the end. By then, faults have ceased for [`CALM`].
+    /// Returns the nodes at the end. By then, faults have ceased for [`FAULT_FREE_PERIOD`].
     pub fn nodes(&self) -> &[Node<C>] {
         &self.nodes
     }
 }
 
 /// The name of the property that messages do not multiply. Protocols with properties of runs have it too.
-pub const ENDLESS: &str = "messages do not multiply";
+pub const NO_MESSAGE_STORM: &str = "messages do not multiply";
 /// The greatest number of events in a run. A few thousand are usual.
-const MOST_EVENTS: u64 = 50_000;
+const MAX_EVENTS: u64 = 50_000;
 
 /// The usual number of requests in a run.
 pub(super) const REQUESTS: usize = 20;
 
 /// Simulated time without faults at the end of a run, at least.
-pub const CALM: Duration = Duration::from_secs(15);
+pub const FAULT_FREE_PERIOD: Duration = Duration::from_secs(15);
 
 /// Simulated time until faults cease, at most.
-const FAULTY: Duration = Duration::from_secs(20);
+const FAULT_PERIOD: Duration = Duration::from_secs(20);
 
 /// The actions that explain a step, or why there are none.
 type Verdict<P> = Result<Vec<ModelAction<P>>, Divergence>;
@@ -90,7 +90,7 @@ impl<P: Protocol> Idle<P> {
     }
 }
 
-impl Judged {
+impl Tally {
     /// Counts the verdict on a step of a run.
     pub(super) fn step<P: Protocol>(&mut self, judge: &Judge<P>, event: &Event<P::Core>, verdict: Option<&Verdict<P>>) {
         self.steps += 1;
@@ -132,17 +132,17 @@ pub(super) fn fault(evidence: &str, events: u64, event: String, why: String) -> 
 
 /// An event of the simulator as events of a cluster. A node that stops while it writes has written all of a step or
 /// none.
-fn events<C: Core>(event: &Happened<Framed<C>>) -> Vec<Event<C>> {
+fn events<C: Core>(event: &ClusterEvent<Framed<C>>) -> Vec<Event<C>> {
     match event {
-        Happened::Receive(Envelope { from, to, message }) => {
+        ClusterEvent::Receive(Envelope { from, to, message }) => {
             vec![Event::Receive(Envelope { from: *from, to: *to, message: message.clone() })]
         }
-        Happened::Request(node, request) => vec![Event::Request(*node, request.clone())],
-        Happened::Fire(node, Alarm::Timer(timer)) => vec![Event::Fire(*node, timer.clone())],
-        Happened::Fire(node, Alarm::Synced) => vec![Event::Sync(*node)],
-        Happened::Crash(node) => vec![Event::Crash(*node)],
-        Happened::Restart(node) => vec![Event::Restart(*node)],
-        Happened::Torn { cause, kept } => {
+        ClusterEvent::Request(node, request) => vec![Event::Request(*node, request.clone())],
+        ClusterEvent::Fire(node, Alarm::Timer(timer)) => vec![Event::Fire(*node, timer.clone())],
+        ClusterEvent::Fire(node, Alarm::Synced) => vec![Event::Sync(*node)],
+        ClusterEvent::Crash(node) => vec![Event::Crash(*node)],
+        ClusterEvent::Restart(node) => vec![Event::Restart(*node)],
+        ClusterEvent::Torn { cause, kept } => {
             let written = if *kept > 0 { events(cause) } else { Vec::new() };
             written.into_iter().chain([Event::Crash(cause.node())]).collect()
         }
@@ -150,13 +150,13 @@ fn events<C: Core>(event: &Happened<Framed<C>>) -> Vec<Event<C>> {
 }
 
 /// A step of a run: when it was by the clock of its node, the node before, the event, and what came of it.
-pub(super) type Happening<'a, C> = (Time, &'a Node<C>, Event<C>, &'a Step<C>);
+pub(super) type RunStep<'a, C> = (Time, &'a Node<C>, Event<C>, &'a Step<C>);
 
 /// Runs the simulator. `see` gets each step, and says whether the run goes on. Returns the nodes at the end.
 pub(super) fn run<P: Protocol>(
     cluster: &Cluster<P>,
     seed: u64,
-    see: &mut dyn FnMut(Happening<'_, P::Core>) -> ControlFlow<()>,
+    see: &mut dyn FnMut(RunStep<'_, P::Core>) -> ControlFlow<()>,
 ) -> (Vec<Node<P::Core>>, Summary) {
     let mut nodes = Nodes::down(cluster.scenario());
     let starts = nodes.starts();
@@ -167,23 +167,27 @@ pub(super) fn run<P: Protocol>(
     // The nodes have started before the first event of the simulator.
     let _ = starts.map(|start| take(Time::default(), start)).try_for_each(|flow| flow);
     let simulated = SimulatedCluster::of(Simulated(cluster.protocol().clone()));
-    let requests = cluster.scenario().asked;
-    let mut options = sim::Options { most_events: MOST_EVENTS, most_time: FAULTY + CALM, ..options(seed, requests) };
+    let requests = cluster.scenario().requests_per_run;
+    let mut options = sim::Options {
+        most_events: MAX_EVENTS,
+        most_time: FAULT_PERIOD + FAULT_FREE_PERIOD,
+        ..options(seed, requests)
+    };
     if cluster.scenario().relies_on_clocks {
         options.faults = options.faults.without(sim::Fault::Jump);
     }
     // More requests do not take longer.
     options.pause.most = options.pause.most * REQUESTS as u32 / requests.max(REQUESTS) as u32;
-    let summary = sim::simulate(&simulated, &options, &mut |happening| {
-        events(happening.event).into_iter().try_for_each(|event| take(happening.clock, event))
+    let summary = sim::simulate(&simulated, &options, &mut |sim_event| {
+        events(sim_event.event).into_iter().try_for_each(|event| take(sim_event.clock, event))
     });
     (nodes.into_all(), summary)
 }
 
 /// Judges the run of a seed by some links. If `checks_recovery`, that includes a [`RecoveryCheck`].
-pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link], checks_recovery: bool) -> Judged {
+pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link], checks_recovery: bool) -> Tally {
     let (compares, watches_clients) = (links.contains(&Link::L2), links.contains(&Link::L5));
-    let (mut found, mut steps) = (Judged { runs: 1, ..Judged::default() }, Vec::new());
+    let (mut found, mut steps) = (Tally { runs: 1, ..Tally::default() }, Vec::new());
     let mut idle: Vec<_> = cluster.scenario().configs.iter().map(|_| Idle(Vec::new())).collect();
     let mut recovery = checks_recovery.then(|| RecoveryCheck::<P::Core>::new(&cluster.scenario().configs, seed));
     let (nodes, summary) = run(cluster, seed, &mut |(_, before, event, step)| {
@@ -204,15 +208,15 @@ pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link]
         if watches_clients {
             let reply =
                 |output: &Output<P::Core>| if let Output::Reply(reply) = output { Some(reply.clone()) } else { None };
-            steps.push(Seen { event, replies: step.outputs.iter().filter_map(reply).collect() });
+            steps.push(ObservedEvent { event, replies: step.outputs.iter().filter_map(reply).collect() });
         }
         ControlFlow::Continue(())
     });
     found.add_recovery(recovery);
     let of_clients = if !watches_clients {
         Ok(())
-    } else if summary.total() >= MOST_EVENTS {
-        Err((ENDLESS, format!("the run has {MOST_EVENTS} events after {} s", summary.duration.as_secs())))
+    } else if summary.total() >= MAX_EVENTS {
+        Err((NO_MESSAGE_STORM, format!("the run has {MAX_EVENTS} events after {} s", summary.duration.as_secs())))
     } else {
         cluster.protocol().judge_run(&Run { steps, nodes })
     };
@@ -220,7 +224,7 @@ pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link]
         let events = found.steps;
         found.offer(Link::L5, &|| fault(evidence, events, "the whole run".to_owned(), why.clone()));
     }
-    Judged { fired: summary.fired, ..found }
+    Tally { fired: summary.fired, ..found }
 }
 
 /// The events of the run of a seed up to the first step that the model does not have, without those that are not needed
@@ -228,17 +232,20 @@ pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link]
 pub(super) fn shortest<P: Protocol>(cluster: &Cluster<P>, seed: u64) -> Vec<Event<P::Core>> {
     let mut events = Vec::new();
     run(cluster, seed, &mut |(clock, before, event, step)| {
-        let strays = matches!(cluster.judge().decide(before, &event, step), Some(Err(_)));
+        let diverges = matches!(cluster.judge().decide(before, &event, step), Some(Err(_)));
         events.push((clock, event));
-        if strays { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        if diverges { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
     events.drain(..cluster.scenario().configs.len());
-    let events = crate::links::fewer(events, |events| strays(cluster, events));
+    let events = crate::links::shrink_events(events, |events| still_diverges(cluster, events));
     events.into_iter().map(|(_, event)| event).collect()
 }
 
 /// Returns those of the events that can happen, up to the one that the model does not have, `None` if it has all.
-fn strays<P: Protocol>(cluster: &Cluster<P>, events: &[(Time, Event<P::Core>)]) -> Option<Vec<(Time, Event<P::Core>)>> {
+fn still_diverges<P: Protocol>(
+    cluster: &Cluster<P>,
+    events: &[(Time, Event<P::Core>)],
+) -> Option<Vec<(Time, Event<P::Core>)>> {
     let mut nodes = Nodes::down(cluster.scenario());
     let starts: Vec<_> = nodes.starts().map(|start| (Time::default(), start)).collect();
     let (mut in_flight, mut happened) = (Vec::new(), Vec::new());

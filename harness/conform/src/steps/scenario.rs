@@ -12,7 +12,7 @@ pub struct Scenario<C: Core> {
     pub(super) absent: usize,
     pub(super) requests: Vec<(NodeId, C::Request)>,
     pub(super) accepts: fn(&C, &C::Request) -> bool,
-    pub(super) asked: usize,
+    pub(super) requests_per_run: usize,
     pub(super) crashes: u32,
     pub(super) messages: Option<usize>,
     pub(super) within: Arc<dyn Fn(&C) -> bool + Send + Sync>,
@@ -36,7 +36,7 @@ impl<C: Core> Scenario<C> {
             absent: 0,
             requests: Vec::new(),
             accepts: |_, _| true,
-            asked: REQUESTS,
+            requests_per_run: REQUESTS,
             crashes: 0,
             messages: None,
             within: Arc::new(|_| true),
@@ -63,7 +63,7 @@ impl<C: Core> Scenario<C> {
     /// Clients make this number of requests in a simulated run; by default 20.
     #[must_use]
     pub fn requests_in_run(mut self, number: usize) -> Self {
-        self.asked = number;
+        self.requests_per_run = number;
         self
     }
 

@@ -9,7 +9,7 @@ use super::nodes::Nodes;
 use super::runs::fault;
 use super::{Cluster, Event, Node, Protocol, Scenario};
 use crate::cluster::Envelope;
-use crate::links::{Judged, Link, Plan};
+use crate::links::{Link, Plan, Tally};
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use crate::trace::{Header, in_header, read_lines, settings, write_lines};
 use proofmark_core::{Core, NodeId, Time};
@@ -158,7 +158,7 @@ impl<P: Protocol> Trace<P> {
     /// Judges the trace (L2).
     pub(super) fn judge(&self) -> Conformance {
         let started = Instant::now();
-        let (mut judged, mut last) = (Judged::default(), (NodeId(0), 0));
+        let (mut judged, mut last) = (Tally::default(), (NodeId(0), 0));
         let replayed = self.replay(&mut |line, before, step| {
             let verdict = self.cluster.judge().decide(before, &line.event, step);
             judged.step(self.cluster.judge(), &line.event, verdict.as_ref());
@@ -177,12 +177,12 @@ impl<P: Protocol> Trace<P> {
 /// code did something else than was recorded.
 fn conclude(
     system: &str,
-    mut judged: Judged,
+    mut judged: Tally,
     unrepeated: Option<FoundDivergence>,
     (node, seq): (NodeId, u64),
     started: Instant,
 ) -> Conformance {
-    let mut found = Conformance::begun(system, Link::L2, 1, judged.steps);
+    let mut found = Conformance::new(system, Link::L2, 1, judged.steps);
     let divergence = judged.divergences.remove(&Link::L2).or(unrepeated);
     found.divergence = divergence.map(|found| FoundDivergence { at: format!("event {seq} of node {node}"), ..found });
     found.verdict = if found.divergence.is_some() { ConformVerdict::Diverged } else { ConformVerdict::Ok };

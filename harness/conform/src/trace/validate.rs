@@ -17,7 +17,7 @@ use std::ops::RangeInclusive;
 
 /// What a trace shows, when the model explains it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Validated {
+pub struct TraceCoverage {
     /// How often an action of each of the model's kinds has explained an event.
     pub witnessed: BTreeMap<&'static str, u64>,
     /// The fields of the model's state that were compared, and how often each.
@@ -26,7 +26,7 @@ pub struct Validated {
     pub instances: usize,
 }
 
-impl Validated {
+impl TraceCoverage {
     /// Adds what another trace shows.
     pub(crate) fn add(&mut self, other: &Self) {
         for (counts, others) in [(&mut self.witnessed, &other.witnessed), (&mut self.compared, &other.compared)] {
@@ -40,7 +40,7 @@ impl Validated {
 
 /// The first event that no behaviour of the model explains.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Strayed {
+pub struct TraceMismatch {
     /// Whether that is certain: where lost lines leave too many states possible, not all were looked at.
     pub certain: bool,
     /// The event's place in the trace, from 0.
@@ -54,12 +54,12 @@ pub struct Strayed {
     /// What the nearest states that the model allows are, and how the code's differ.
     pub nearest: Vec<String>,
     /// The same, field by field.
-    pub allowed: Vec<Allowed>,
+    pub allowed: Vec<AllowedState>,
 }
 
 /// A state that the model allows after an event, and where the code differs from it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Allowed {
+pub struct AllowedState {
     /// The actions that lead there; none where nothing happened.
     pub actions: Vec<String>,
     /// The state.
@@ -103,7 +103,7 @@ impl fmt::Display for Difference {
 
 /// An event of one instance that the model explains.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Explained {
+pub struct ExplainedEvent {
     /// The event's place in the trace, from 0.
     pub at: usize,
     /// The instance.
@@ -114,7 +114,7 @@ pub struct Explained {
     pub value: Value,
 }
 
-impl Strayed {
+impl TraceMismatch {
     /// What the model says to the event.
     pub fn why(&self) -> String {
         let of = self.instance.as_ref().map_or_else(String::new, |instance| format!("in {instance}, "));
@@ -130,7 +130,7 @@ pub fn validate<M: Mapping>(
     mapping: &M,
     lines: &[LineOf<M>],
     nodes: &BTreeMap<NodeId, u64>,
-) -> Result<Validated, Box<Strayed>> {
+) -> Result<TraceCoverage, Box<TraceMismatch>> {
     follow(mapping, lines, nodes, None)
 }
 
@@ -142,8 +142,8 @@ pub fn explain<M: Mapping>(
     mapping: &M,
     lines: &[LineOf<M>],
     nodes: &BTreeMap<NodeId, u64>,
-    explained: &mut Vec<Explained>,
-) -> Result<Validated, Box<Strayed>> {
+    explained: &mut Vec<ExplainedEvent>,
+) -> Result<TraceCoverage, Box<TraceMismatch>> {
     follow(mapping, lines, nodes, Some(explained))
 }
 
@@ -151,41 +151,41 @@ fn follow<M: Mapping>(
     mapping: &M,
     lines: &[LineOf<M>],
     nodes: &BTreeMap<NodeId, u64>,
-    explained: Option<&mut Vec<Explained>>,
-) -> Result<Validated, Box<Strayed>> {
+    explained: Option<&mut Vec<ExplainedEvent>>,
+) -> Result<TraceCoverage, Box<TraceMismatch>> {
     let mut validator = Validator {
         mapping,
-        followed: BTreeMap::new(),
+        instances: BTreeMap::new(),
         down: BTreeSet::new(),
         sent: BTreeSet::new(),
         gaps: Gaps::of(&lines.iter().map(|line| (line.node, line.seq)).collect::<Vec<_>>(), nodes),
         seqs: BTreeMap::new(),
-        found: Validated::default(),
+        found: TraceCoverage::default(),
         cut: false,
         explained,
     };
     for (at, line) in lines.iter().enumerate() {
         validator.follow(at, line)?;
     }
-    validator.found.instances = validator.followed.len();
+    validator.found.instances = validator.instances.len();
     Ok(validator.found)
 }
 
 struct Validator<'a, M: Mapping> {
     mapping: &'a M,
-    followed: BTreeMap<M::Instance, Followed<M>>,
+    instances: BTreeMap<M::Instance, InstanceStates<M>>,
     down: BTreeSet<NodeId>,
     sent: BTreeSet<Envelope<MessageOf<M>>>,
     gaps: Gaps,
     seqs: BTreeMap<NodeId, u64>,
-    found: Validated,
+    found: TraceCoverage,
     /// Whether some states that lost lines may have led to were not looked at.
     cut: bool,
-    explained: Option<&'a mut Vec<Explained>>,
+    explained: Option<&'a mut Vec<ExplainedEvent>>,
 }
 
 /// One instance.
-struct Followed<M: Mapping> {
+struct InstanceStates<M: Mapping> {
     /// The states that it may be in.
     states: Vec<SpecState<M>>,
     /// The first event that these states do not know of.
@@ -227,14 +227,14 @@ impl Gaps {
     /// Whether a node may have lost lines between two events.
     fn is_between(&self, node: NodeId, since: usize, at: usize) -> bool {
         let gaps = self.0.get(&node).map_or(&[][..], Vec::as_slice);
-        let begun = gaps.partition_point(|among| *among.start() <= at);
+        let new_instance = gaps.partition_point(|among| *among.start() <= at);
         // Gaps of one node do not overlap, so the last to begin is the last to end.
-        begun.checked_sub(1).is_some_and(|last| *gaps[last].end() >= since)
+        new_instance.checked_sub(1).is_some_and(|last| *gaps[last].end() >= since)
     }
 }
 
 impl<M: Mapping> Validator<'_, M> {
-    fn follow(&mut self, at: usize, line: &LineOf<M>) -> Result<(), Box<Strayed>> {
+    fn follow(&mut self, at: usize, line: &LineOf<M>) -> Result<(), Box<TraceMismatch>> {
         self.in_order(at, line)?;
         if !matches!(line.event, Event::Restart(_)) {
             // Who does something is up, whether or not its restart was recorded.
@@ -246,7 +246,7 @@ impl<M: Mapping> Validator<'_, M> {
         concerned.extend(line.instances.iter().map(|of| of.instance.clone()));
         concerned.extend(named(self.mapping, &line.event, &line.sent));
         if of_all {
-            concerned.extend(self.followed.keys().cloned());
+            concerned.extend(self.instances.keys().cloned());
         }
         for instance in concerned {
             self.follow_instance(at, line, &instance)?;
@@ -261,9 +261,9 @@ impl<M: Mapping> Validator<'_, M> {
     }
 
     /// A node's lines are in order, and nothing is received before it was sent.
-    fn in_order(&mut self, at: usize, line: &LineOf<M>) -> Result<(), Box<Strayed>> {
-        let strayed = |evidence: &str, why: String| {
-            Box::new(Strayed {
+    fn in_order(&mut self, at: usize, line: &LineOf<M>) -> Result<(), Box<TraceMismatch>> {
+        let mismatch = |evidence: &str, why: String| {
+            Box::new(TraceMismatch {
                 certain: true,
                 at,
                 event: line.event.in_words(),
@@ -275,12 +275,12 @@ impl<M: Mapping> Validator<'_, M> {
         };
         if self.seqs.insert(line.node, line.seq).is_some_and(|before| before >= line.seq) {
             let why = format!("the lines of node {} are out of order: a later one comes before this one", line.node);
-            return Err(strayed("order", why));
+            return Err(mismatch("order", why));
         }
         self.sent.extend(line.sent.iter().cloned());
         match &line.event {
             Event::Receive(envelope) if !self.sent.contains(envelope) && !self.may_have_sent(at, envelope.from) => {
-                Err(strayed("received", format!("node {} has not sent this message yet", envelope.from)))
+                Err(mismatch("received", format!("node {} has not sent this message yet", envelope.from)))
             }
             _ => Ok(()),
         }
@@ -290,50 +290,56 @@ impl<M: Mapping> Validator<'_, M> {
         self.gaps.is_between(node, 0, at)
     }
 
-    fn follow_instance(&mut self, at: usize, line: &LineOf<M>, instance: &M::Instance) -> Result<(), Box<Strayed>> {
-        let Followed { states, since } = self.followed.remove(instance).unwrap_or_else(|| self.begun(at));
+    fn follow_instance(
+        &mut self,
+        at: usize,
+        line: &LineOf<M>,
+        instance: &M::Instance,
+    ) -> Result<(), Box<TraceMismatch>> {
+        let InstanceStates { states, since } = self.instances.remove(instance).unwrap_or_else(|| self.new_instance(at));
         let lossy = self.gaps.nodes_between(since, at);
         let states = if lossy.is_empty() { states } else { self.closure(states, &lossy) };
 
-        let ways = explanations(self.mapping, &line.event);
-        let mut ways: Vec<_> = std::iter::once(Vec::new()).chain(ways).collect();
+        let candidates = explanations(self.mapping, &line.event);
+        let mut candidates: Vec<_> = std::iter::once(Vec::new()).chain(candidates).collect();
         if matches!(line.event, Event::Restart(_)) {
             // Who restarts may have crashed without a line.
             let crash = crash_of(self.mapping, line.node);
-            let unseen: Vec<_> = ways[1..].iter().map(|restart| [crash.clone(), restart.clone()].concat()).collect();
-            ways.extend(unseen);
+            let unseen: Vec<_> =
+                candidates[1..].iter().map(|restart| [crash.clone(), restart.clone()].concat()).collect();
+            candidates.extend(unseen);
         }
         let decided = line.instances.iter().find(|of| of.instance == *instance).map(|of| &of.fields);
         let fields: Vec<_> = self.mapping.fields(line.node).into_iter().map(|field| (field.name(), field)).collect();
-        let (mut next, mut near): (Vec<SpecState<M>>, Vec<Allowed>) = (Vec::new(), Vec::new());
+        let (mut next, mut near): (Vec<SpecState<M>>, Vec<AllowedState>) = (Vec::new(), Vec::new());
         let mut explained: Option<&[SpecAction<M>]> = None;
         for state in &states {
-            for way in &ways {
-                let Ok(after) = take(self.mapping.spec(), state, way) else { continue };
+            for explanation in &candidates {
+                let Ok(after) = take(self.mapping.spec(), state, explanation) else { continue };
                 let differences = self.differences(&after, line, instance, decided, &fields);
                 if differences.is_empty() {
-                    explained = explained.or(Some(way));
+                    explained = explained.or(Some(explanation));
                     if !next.contains(&after) {
                         next.push(after);
                     }
                 } else {
-                    near.push(Allowed {
-                        actions: self.words(way),
+                    near.push(AllowedState {
+                        actions: self.words(explanation),
                         value: self.mapping.spec().value(&after),
                         differences,
                     });
                 }
             }
         }
-        let Some(way) = explained else {
-            return Err(strayed(at, line.event.in_words(), instance.to_string(), near, !self.cut));
+        let Some(explanation) = explained else {
+            return Err(mismatch(at, line.event.in_words(), instance.to_string(), near, !self.cut));
         };
-        let actions = self.explained.is_some().then(|| self.words(way));
+        let actions = self.explained.is_some().then(|| self.words(explanation));
         if let (Some(explained), Some(actions), Some(state)) = (&mut self.explained, actions, next.first()) {
             let value = self.mapping.spec().value(state);
-            explained.push(Explained { at, instance: instance.to_string(), actions, value });
+            explained.push(ExplainedEvent { at, instance: instance.to_string(), actions, value });
         }
-        for action in way {
+        for action in explanation {
             let spec = self.mapping.spec();
             if let Some(kind) = spec.action_kinds().get(spec.action_kind(action)) {
                 *self.found.witnessed.entry(kind).or_default() += 1;
@@ -344,13 +350,13 @@ impl<M: Mapping> Validator<'_, M> {
                 *self.found.compared.entry(field.variable()).or_default() += 1;
             }
         }
-        self.followed.insert(instance.clone(), Followed { states: next, since: at + 1 });
+        self.instances.insert(instance.clone(), InstanceStates { states: next, since: at + 1 });
         Ok(())
     }
 
     /// An instance of which nothing was heard; who is down at that moment has crashed. Who was, and has lost lines
     /// since, may be up again.
-    fn begun(&self, at: usize) -> Followed<M> {
+    fn new_instance(&self, at: usize) -> InstanceStates<M> {
         let mut states = vec![initial(self.mapping)];
         for &node in &self.down {
             let crash = crash_of(self.mapping, node);
@@ -361,14 +367,14 @@ impl<M: Mapping> Validator<'_, M> {
             }
         }
         // Whatever is lost may have been about it.
-        Followed { states, since: 0 }
+        InstanceStates { states, since: 0 }
     }
 
     /// The states that actions of these nodes lead to.
     fn closure(&mut self, states: Vec<SpecState<M>>, nodes: &[NodeId]) -> Vec<SpecState<M>> {
         let mut states = Distinct::of(states);
         let (spec, mut at, mut actions) = (self.mapping.spec(), 0, Vec::new());
-        while let Some(state) = states.all().get(at).cloned().filter(|_| states.all().len() < CLOSURE) {
+        while let Some(state) = states.all().get(at).cloned().filter(|_| states.all().len() < MAX_CLOSURE) {
             spec.actions(&state, &mut actions);
             for action in actions.drain(..).filter(|action| nodes.contains(&self.mapping.actor(action))) {
                 if let Some(next) = spec.next_state(&state, action) {
@@ -425,15 +431,21 @@ impl<M: Mapping> Validator<'_, M> {
         differences
     }
 
-    fn words(&self, way: &[SpecAction<M>]) -> Vec<String> {
-        way.iter().map(|action| self.mapping.spec().action_in_words(action)).collect()
+    fn words(&self, explanation: &[SpecAction<M>]) -> Vec<String> {
+        explanation.iter().map(|action| self.mapping.spec().action_in_words(action)).collect()
     }
 }
 
-fn strayed(at: usize, event: String, instance: String, mut near: Vec<Allowed>, certain: bool) -> Box<Strayed> {
+fn mismatch(
+    at: usize,
+    event: String,
+    instance: String,
+    mut near: Vec<AllowedState>,
+    certain: bool,
+) -> Box<TraceMismatch> {
     near.sort_by_key(|near| near.differences.len());
     let evidence = near.first().and_then(|near| near.differences.first()).map(|difference| difference.variable.clone());
-    let text = |near: &Allowed| {
+    let text = |near: &AllowedState| {
         let by = match near.actions.as_slice() {
             [] => "if nothing happened".to_owned(),
             actions => format!("if {}", actions.join(", and ")),
@@ -443,10 +455,10 @@ fn strayed(at: usize, event: String, instance: String, mut near: Vec<Allowed>, c
     };
     let mut nearest: Vec<_> = near.iter().map(text).collect();
     nearest.dedup();
-    nearest.truncate(SHOWN);
+    nearest.truncate(MAX_SHOWN);
     near.dedup();
-    near.truncate(ALLOWED);
-    Box::new(Strayed {
+    near.truncate(MAX_ALLOWED);
+    Box::new(TraceMismatch {
         certain,
         at,
         event,
@@ -458,10 +470,10 @@ fn strayed(at: usize, event: String, instance: String, mut near: Vec<Allowed>, c
 }
 
 /// How many of the nearest states are told.
-const SHOWN: usize = 3;
+const MAX_SHOWN: usize = 3;
 
 /// How many of them are kept.
-const ALLOWED: usize = 24;
+const MAX_ALLOWED: usize = 24;
 
 /// How many states that lost lines may have led to are looked at.
-const CLOSURE: usize = 20_000;
+const MAX_CLOSURE: usize = 20_000;

@@ -128,15 +128,15 @@ impl Expression {
     }
 
     fn is_bounded(&self) -> Result<(), String> {
-        if self.loops > MOST_LOOPS || self.deepest > DEEPEST_LOOP {
+        if self.loops > MAX_LOOPS || self.deepest > DEEPEST_LOOP {
             return Err(format!(
-                "a predicate can loop over at most {MOST_LOOPS} lists, nested at most {DEEPEST_LOOP} deep; this one has {} \
+                "a predicate can loop over at most {MAX_LOOPS} lists, nested at most {DEEPEST_LOOP} deep; this one has {} \
                  loops, nested {} deep",
                 self.loops, self.deepest
             ));
         }
         // `map`, `filter` and `exists_one` are themselves written with a sum and a list of one.
-        if self.grows > MOST_GROWTH + 2 * self.loops {
+        if self.grows > MAX_GROWTH + 2 * self.loops {
             return Err(
                 "a predicate may not build large values in a loop over a list: leave out `+` and lists".to_owned()
             );
@@ -227,6 +227,6 @@ const FUNCTIONS: [&str; 31] = [
     "time.getMilliseconds()",
 ];
 
-const MOST_LOOPS: usize = 6;
+const MAX_LOOPS: usize = 6;
 const DEEPEST_LOOP: usize = 2;
-const MOST_GROWTH: usize = 4;
+const MAX_GROWTH: usize = 4;

@@ -1,7 +1,7 @@
 //! Who may ask.
 
-use super::routes::LARGEST_BODY;
-use super::{Site, refuse, secure};
+use super::routes::MAX_BODY_BYTES;
+use super::{ServerState, refuse, secure};
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, Method, Request, StatusCode, Uri, header};
@@ -66,16 +66,16 @@ impl Access {
 
     fn is_allowed(&self, headers: &HeaderMap) -> bool {
         let Some(token) = &self.token else { return true };
-        let told = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-        let told = told.and_then(|value| value.strip_prefix("Bearer ")).unwrap_or_default();
+        let given = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+        let given = given.and_then(|value| value.strip_prefix("Bearer ")).unwrap_or_default();
         // As long for every token of that length.
-        told.len() == token.len()
-            && told.bytes().zip(token.bytes()).fold(0, |all, (one, other)| all | (one ^ other)) == 0
+        given.len() == token.len()
+            && given.bytes().zip(token.bytes()).fold(0, |all, (one, other)| all | (one ^ other)) == 0
     }
 }
 
 /// Lets through who may ask.
-pub(super) async fn guard(State(site): State<Arc<Site>>, request: Request<Body>, next: Next) -> Response {
+pub(super) async fn guard(State(site): State<Arc<ServerState>>, request: Request<Body>, next: Next) -> Response {
     let access = &site.access;
     let headers = request.headers();
     let text = |name: header::HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
@@ -105,8 +105,8 @@ pub(super) async fn guard(State(site): State<Arc<Site>>, request: Request<Body>,
         return refuse(StatusCode::UNAUTHORIZED, "missing or wrong token: open the address that the server printed");
     }
     let length = text(header::CONTENT_LENGTH).and_then(|length| length.parse::<u64>().ok());
-    if length.is_some_and(|length| length > LARGEST_BODY as u64) {
-        let most = LARGEST_BODY >> 20;
+    if length.is_some_and(|length| length > MAX_BODY_BYTES as u64) {
+        let most = MAX_BODY_BYTES >> 20;
         return refuse(StatusCode::PAYLOAD_TOO_LARGE, format!("the request is larger than the limit of {most} MiB"));
     }
     if !matches!(*request.method(), Method::GET | Method::HEAD | Method::POST) {

@@ -3,7 +3,7 @@
 use super::StateName;
 use proofmark_conform::interleave;
 use proofmark_registry::store::Saved;
-use proofmark_registry::{Row, SystemRow};
+use proofmark_registry::{ModelEntry, SystemEntry};
 use proofmark_vocabulary::{Profile, Value};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -131,45 +131,45 @@ pub struct RunCaseView {
 
 impl ModelView {
     /// A model of the registry, or the cluster of a system.
-    pub fn of(row: &Row) -> Self {
-        let bounds = row.bounds.iter().map(|bound| BoundView {
+    pub fn of(entry: &ModelEntry) -> Self {
+        let bounds = entry.bounds.iter().map(|bound| BoundView {
             name: bound.name,
             about: bound.about,
             profile: if bound.profile == Profile::Ci { "ci" } else { "deep" },
             constants: bound.constants.iter().cloned().collect(),
             distinct: bound.counts.map(|counts| counts.distinct),
         });
-        let constants = row.constants.iter().map(|constant| ConstantView {
+        let constants = entry.constants.iter().map(|constant| ConstantView {
             name: constant.name,
             about: constant.about,
             domain: constant.domain.to_string(),
         });
         Self {
-            name: row.name,
-            about: row.about,
-            cluster: row.target.0 != row.name,
+            name: entry.name,
+            about: entry.about,
+            cluster: entry.target.0 != entry.name,
             constants: constants.collect(),
             bounds: bounds.collect(),
-            mutants: mutants(row),
+            mutants: mutants(entry),
         }
     }
 }
 
 impl SystemView {
     /// A system of the registry.
-    pub fn of(row: &SystemRow) -> Self {
+    pub fn of(entry: &SystemEntry) -> Self {
         Self {
-            name: row.name,
-            about: row.about,
-            links: row.own_links().iter().map(|link| format!("{link:?}")).collect(),
-            mutants: mutants(&row.cluster),
-            cases: row.cases().iter().map(RunCaseView::of).collect(),
+            name: entry.name,
+            about: entry.about,
+            links: entry.own_links().iter().map(|link| format!("{link:?}")).collect(),
+            mutants: mutants(&entry.cluster),
+            cases: entry.cases().iter().map(RunCaseView::of).collect(),
         }
     }
 }
 
-fn mutants(row: &Row) -> Vec<MutantView> {
-    let mutants = row.mutants.iter();
+fn mutants(entry: &ModelEntry) -> Vec<MutantView> {
+    let mutants = entry.mutants.iter();
     mutants.map(|mutant| MutantView { name: mutant.name, bound: mutant.bound, lesson: mutant.lesson }).collect()
 }
 

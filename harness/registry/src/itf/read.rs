@@ -5,7 +5,7 @@
 //! 2^53 are JSON numbers, and the value of a variant stands for itself. All else is the same.
 
 use super::WHOLE;
-use crate::replay::Places;
+use crate::replay::Spans;
 use proofmark_check::Step;
 use proofmark_check::saved::{SCHEMA, Saved};
 use proofmark_input::excerpt::{Wrong, describe, first_of, offset, place_of};
@@ -34,7 +34,7 @@ type Meta<'a> = BTreeMap<String, &'a RawValue>;
 ///
 /// # Errors
 /// When it is no ITF, or was not written by this program and lacks what ITF has no field for.
-pub(crate) fn read(text: &str) -> Result<(Saved, Places), Wrong> {
+pub(crate) fn read(text: &str) -> Result<(Saved, Spans), Wrong> {
     let document: Document<'_> = parse(text, text)?;
     let meta: Meta<'_> = document.meta.map(|meta| parse(text, meta.get())).transpose()?.unwrap_or_default();
     let missing: Vec<_> =
@@ -63,7 +63,7 @@ pub(crate) fn read(text: &str) -> Result<(Saved, Places), Wrong> {
         back_to: document.back_to.map(|start| parse(text, start.get())).transpose()?.flatten(),
         explanation: said("explanation")?,
     };
-    let places = Places {
+    let spans = Spans {
         model: place("model"),
         bound: place("bound"),
         constants: place("constants"),
@@ -72,7 +72,7 @@ pub(crate) fn read(text: &str) -> Result<(Saved, Places), Wrong> {
         steps: 0..0,
         back_to: document.back_to.map_or(0..0, |start| offset(text, start.get())),
     };
-    Ok((saved, places))
+    Ok((saved, spans))
 }
 
 /// The constants, which are JSON within a text, or JSON in files of the first version.

@@ -28,7 +28,7 @@ pub fn parse_named(registry: &Registry, shown: &str, text: &str) -> Result<(Save
 }
 
 /// Where a file names what may not exist.
-pub(crate) struct Places {
+pub(crate) struct Spans {
     pub(crate) model: Range<usize>,
     pub(crate) bound: Range<usize>,
     pub(crate) constants: Range<usize>,
@@ -39,8 +39,8 @@ pub(crate) struct Places {
 }
 
 fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
-    let (saved, places) = match Kind::of(text) {
-        Kind::Counterexample => kept(text)?,
+    let (saved, spans) = match Kind::of(text) {
+        Kind::Counterexample => parse_saved(text)?,
         Kind::Itf => itf::read(text)?,
         other => {
             let what = if other == Kind::Script { "a script" } else { "a trace" };
@@ -51,33 +51,33 @@ fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
             ));
         }
     };
-    let row = registry.find(&saved.model).map_err(|error| Wrong::from_input_error(&error, places.model))?;
-    row.bound(Some(&saved.bound)).map_err(|error| Wrong::from_input_error(&error, places.bound))?;
+    let entry = registry.find(&saved.model).map_err(|error| Wrong::from_input_error(&error, spans.model))?;
+    entry.bound(Some(&saved.bound)).map_err(|error| Wrong::from_input_error(&error, spans.bound))?;
     if let Some(mutant) = &saved.mutant {
-        row.mutant(mutant).map_err(|error| Wrong::from_input_error(&error, places.mutant))?;
+        entry.mutant(mutant).map_err(|error| Wrong::from_input_error(&error, spans.mutant))?;
     }
     let set = saved.settings();
-    let case = row
+    let case = entry
         .case(Some(&saved.bound), &set, saved.mutant.as_deref())
-        .map_err(|error| Wrong::from_input_error(&error, places.constants))?;
+        .map_err(|error| Wrong::from_input_error(&error, spans.constants))?;
     let claims = case.subject.claims();
     if !claims.iter().any(|claim| claim.name == saved.property && claim.kind == saved.kind) {
         let what = format!("{} property of {}", saved.kind, saved.model);
         let names = claims.iter().map(|claim| claim.name);
-        return Err(Wrong::from_input_error(&InputError::unknown(&what, &saved.property, names), places.property));
+        return Err(Wrong::from_input_error(&InputError::unknown(&what, &saved.property, names), spans.property));
     }
     if saved.steps.is_empty() {
-        return Err(Wrong::new("this counterexample has no steps", "add at least the initial state", places.steps));
+        return Err(Wrong::new("this counterexample has no steps", "add at least the initial state", spans.steps));
     }
     if let Some(back_to) = saved.back_to.filter(|back_to| *back_to >= saved.steps.len()) {
         let what = format!("the behaviour cannot return to step {back_to}");
-        return Err(Wrong::new(what, format!("the last step is {}", saved.steps.len() - 1), places.back_to));
+        return Err(Wrong::new(what, format!("the last step is {}", saved.steps.len() - 1), spans.back_to));
     }
     Ok((saved, case))
 }
 
 /// Reads the text of a kept counterexample.
-fn kept(text: &str) -> Result<(Saved, Places), Wrong> {
+fn parse_saved(text: &str) -> Result<(Saved, Spans), Wrong> {
     #[derive(Deserialize)]
     struct Parts<'a> {
         #[serde(borrow)]
@@ -105,7 +105,7 @@ fn kept(text: &str) -> Result<(Saved, Places), Wrong> {
     let saved: Saved = serde_json::from_str(text).map_err(malformed)?;
     let parts: Parts<'_> = serde_json::from_str(text).map_err(malformed)?;
     let at = |part: &RawValue| offset(text, part.get());
-    let places = Places {
+    let spans = Spans {
         model: at(parts.model),
         bound: at(parts.bound),
         constants: at(parts.constants),
@@ -114,7 +114,7 @@ fn kept(text: &str) -> Result<(Saved, Places), Wrong> {
         steps: at(parts.steps),
         back_to: parts.back_to.map_or(0..0, at),
     };
-    Ok((saved, places))
+    Ok((saved, spans))
 }
 
 /// The version of the format, if the text has one at all.

@@ -129,7 +129,7 @@ fn refused(text: &str) -> String {
 }
 
 /// How a script of that text ends.
-fn ended(text: &str) -> Ending {
+fn ended(text: &str) -> ScriptVerdict {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("x.behaviour");
     std::fs::write(&path, text).unwrap();
@@ -141,11 +141,11 @@ fn ended(text: &str) -> Ending {
 fn what_is_violated_for_ever_is_told_and_once() {
     let for_ever = "model: clock\nset: stuck=2\n\n\"tick\"\n\"tick\"\nfor ever:\n\"turn back\"\n\"tick\"\n";
     let told = |text: &str| match ended(text) {
-        Ending::Violated(found) => found.into_iter().map(|found| found.property).collect::<Vec<_>>(),
+        ScriptVerdict::Violated(found) => found.into_iter().map(|found| found.property).collect::<Vec<_>>(),
         other => panic!("{text}: {other:?}"),
     };
     let untold = |text: &str| match ended(text) {
-        Ending::Unexpected(found) => found.property,
+        ScriptVerdict::Unexpected(found) => found.property,
         other => panic!("{text}: {other:?}"),
     };
     let both = ["violated: reaches three\n", "violated: reaches four\n"].concat();
@@ -322,7 +322,7 @@ fn the_work_grows_with_the_steps_and_no_faster() {
     let steps = 5_000;
     let text = format!("model: endless\n{}", "\"on\"\n".repeat(steps));
     let played = run_text(&registry, "x", &text).unwrap().played;
-    assert_eq!((played.steps.len(), played.ending), (steps + 1, Ending::Allowed));
+    assert_eq!((played.steps.len(), played.ending), (steps + 1, ScriptVerdict::Allowed));
     let cloned = CLONED.load(Ordering::Relaxed) as usize;
     assert!(cloned < 10 * steps, "{cloned} states were cloned for {steps} steps");
 }

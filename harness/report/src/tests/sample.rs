@@ -11,7 +11,7 @@ use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::sim::Fault;
-use proofmark_registry::mutants::{MutantResult, MutantVerdict, Stress};
+use proofmark_registry::mutants::{MutantResult, MutantVerdict, StressResult};
 use proofmark_vocabulary::{Counts, Value};
 use std::collections::BTreeMap;
 
@@ -386,7 +386,7 @@ fn undecided() -> MutantResult {
 
 fn linked(link: Link, verdict: ConformVerdict, runs: usize, steps: u64) -> Conformance {
     let seconds = 0.12 * runs as f64;
-    Conformance { verdict, seconds, ..Conformance::begun("two-phase-commit", link, runs, steps) }
+    Conformance { verdict, seconds, ..Conformance::new("two-phase-commit", link, runs, steps) }
 }
 
 fn faults(times: [u64; 4]) -> BTreeMap<Fault, u64> {
@@ -603,7 +603,7 @@ fn mutants_of_code() -> Vec<MutantResult> {
             bound: "the case two-waiters".into(),
             events: None,
             interleavings: Some(311),
-            stress: Some(Stress { by: None, case: None, seconds: 2.0 }),
+            stress: Some(StressResult { by: None, case: None, seconds: 2.0 }),
             ..kill("forgets-to-wake", Link::L6, "no thread sleeps for ever")
         },
         // A link may report a wrong guard without having to.

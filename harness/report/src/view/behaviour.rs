@@ -1,7 +1,7 @@
 //! Counterexamples, step by step: each action and what it changed.
 
 use super::Entry;
-use crate::{Checked, Report, words};
+use crate::{Checked, Report, format};
 use proofmark_check::judgement::{JudgedProperty, PropertyVerdict};
 use proofmark_check::{Counterexample, Step, state_text};
 use proofmark_vocabulary::{Change, Value};
@@ -55,7 +55,7 @@ impl BehaviourView {
         let kept = property.counterexample.as_ref()?;
         let Counterexample { steps, back_to, explanation } = &kept.behaviour;
         let expected = if property.verdict == PropertyVerdict::Expected { " (expected)" } else { "" };
-        let steps_in_words = words::plural(steps.len().saturating_sub(1), "step", "steps");
+        let steps_in_words = format::plural(steps.len().saturating_sub(1), "step", "steps");
         Some(Self {
             anchor: anchor.to_owned(),
             title: format!("Counterexample to “{}”{expected}: {steps_in_words}", property.name),

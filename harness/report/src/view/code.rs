@@ -2,7 +2,7 @@
 
 use super::Mark;
 use super::divergence::DivergenceView;
-use crate::{Report, words};
+use crate::{Report, format};
 use proofmark_conform::interleave::{CaseResult, limits};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
@@ -87,7 +87,7 @@ impl SystemView {
             Some(mutant) => format!("{system}, with the bug {mutant} planted"),
             None => system.to_owned(),
         };
-        let seen = Seen { anchor: &anchor, title: &title, links: numbered(&found, words::link) };
+        let seen = Seen { anchor: &anchor, title: &title, links: numbered(&found, format::link) };
         let ids = numbered(&found, |link| link.name().to_owned());
         let links: Vec<_> = (1..)
             .zip(ids.into_iter().zip(&seen.links))
@@ -101,7 +101,7 @@ impl SystemView {
         }
         for link in &links {
             notes.extend(link.findings.iter().map(|finding| {
-                Mark::new(link.mark.tone, format!("{} in {}: {finding}.", words::capitalised(link.verdict), link.name))
+                Mark::new(link.mark.tone, format!("{} in {}: {finding}.", format::capitalised(link.verdict), link.name))
             }));
         }
         let tables = [seen.actions(), seen.fields(), seen.faults(), seen.left_out(), seen.cases()];
@@ -131,18 +131,18 @@ impl LinkView {
         Self {
             in_full: format!("{system}, {name}"),
             id,
-            heading: words::capitalised(&name),
+            heading: format::capitalised(&name),
             name,
-            does: words::link_does(found.link),
-            mark: Mark::new(tone, words::conformance(found.verdict)),
-            verdict: words::conformance(found.verdict),
+            does: format::link_does(found.link),
+            mark: Mark::new(tone, format::conformance(found.verdict)),
+            verdict: format::conformance(found.verdict),
             took: found.seconds,
-            runs: words::runs(found.link, found.runs),
+            runs: format::runs(found.link, found.runs),
             steps: match found.link {
-                Link::L6 => words::judged(found.link, found.steps),
-                _ => words::count(found.steps),
+                Link::L6 => format::judged(found.link, found.steps),
+                _ => format::count(found.steps),
             },
-            seconds: words::duration(found.seconds),
+            seconds: format::duration(found.seconds),
             findings: findings(found),
             anchor: if divergence.is_some() { anchor } else { String::new() },
             divergence,
@@ -162,19 +162,19 @@ impl CoverageView {
 pub(super) fn lead(report: &Report) -> Option<String> {
     let systems: BTreeSet<_> = report.conformances.iter().map(|found| &found.system).collect();
     let links: BTreeSet<_> = report.conformances.iter().map(|found| found.link).collect();
-    let links: Vec<_> = links.into_iter().map(words::link).collect();
+    let links: Vec<_> = links.into_iter().map(format::link).collect();
     let (of_threads, of_steps): (Vec<_>, Vec<_>) = report.conformances.iter().partition(|found| found.link == Link::L6);
     let steps = of_steps.iter().map(|found| found.steps).sum();
     let interleavings = of_threads.iter().map(|found| found.steps).sum();
     let threads =
-        if of_threads.is_empty() { String::new() } else { format!(" and {}", words::judged(Link::L6, interleavings)) };
+        if of_threads.is_empty() { String::new() } else { format!(" and {}", format::judged(Link::L6, interleavings)) };
     (!systems.is_empty()).then(|| {
         format!(
             "{} checked by {}: {} steps{threads} of the code, in {}.",
-            words::plural(systems.len(), "system", "systems"),
-            words::all_of(&links),
-            words::count(steps),
-            words::duration(report.conformances.iter().map(|found| found.seconds).sum()),
+            format::plural(systems.len(), "system", "systems"),
+            format::all_of(&links),
+            format::count(steps),
+            format::duration(report.conformances.iter().map(|found| found.seconds).sum()),
         )
     })
 }
@@ -185,7 +185,10 @@ pub(super) fn remarks(systems: &[SystemView]) -> Vec<Mark> {
     links
         .flat_map(|link| {
             let told = |finding: &String| {
-                Mark::new(link.mark.tone, format!("{}: {}: {finding}.", words::capitalised(link.verdict), link.in_full))
+                Mark::new(
+                    link.mark.tone,
+                    format!("{}: {}: {finding}.", format::capitalised(link.verdict), link.in_full),
+                )
             };
             link.findings.iter().map(told).collect::<Vec<_>>()
         })
@@ -218,13 +221,13 @@ fn findings(found: &Conformance) -> Vec<String> {
     }
     let open = [ConformVerdict::Incomplete, ConformVerdict::Vacuous];
     for case in found.cases.iter().filter(|case| open.contains(&case.verdict)) {
-        let word = words::conformance(case.verdict);
+        let word = format::conformance(case.verdict);
         let why = case.why.as_deref().unwrap_or("reason unknown");
         findings.push(format!("the case {} is {word}: {}", case.case, why.lines().collect::<Vec<_>>().join(" ")));
     }
     // A link with another verdict need not have exercised everything.
     if found.verdict == ConformVerdict::Vacuous {
-        let names = words::all_of(&found.unwitnessed);
+        let names = format::all_of(&found.unwitnessed);
         if found.link == Link::L6 && !found.unwitnessed.is_empty() {
             findings.push(format!("no case calls {names}"));
         } else if !found.unwitnessed.is_empty() {
@@ -272,7 +275,7 @@ impl Seen<'_> {
         }
         match silent.as_slice() {
             [] => caption,
-            several => format!("{caption} Not counted by {}.", words::all_of(several)),
+            several => format!("{caption} Not counted by {}.", format::all_of(several)),
         }
     }
 
@@ -283,7 +286,7 @@ impl Seen<'_> {
         let table = self.table(anchor, "State field", caption, compared)?;
         let names: Vec<_> = table.rows.iter().map(|row| row.name.as_str()).collect();
         let fields = if names.len() == 1 { "field" } else { "fields" };
-        let mut summary = format!("Compared state {fields}: {}", words::all_of(&names));
+        let mut summary = format!("Compared state {fields}: {}", format::all_of(&names));
         if self.links.iter().any(|(_, found)| found.link == Link::L1) {
             summary += "; refinement (L1) compares whole states at every step";
         }
@@ -308,8 +311,8 @@ impl Seen<'_> {
         let steps = self.links.iter().flat_map(|(_, found)| found.left_out.values()).sum::<u64>();
         let summary = format!(
             "{} left out by design, for {}",
-            words::plural(usize::try_from(steps).unwrap_or(usize::MAX), "model step", "model steps"),
-            words::plural(table.rows.len(), "reason", "reasons")
+            format::plural(usize::try_from(steps).unwrap_or(usize::MAX), "model step", "model steps"),
+            format::plural(table.rows.len(), "reason", "reasons")
         );
         Some(CoverageView { summary, ..table })
     }
@@ -320,20 +323,20 @@ impl Seen<'_> {
         let row = |case: &&CaseResult| {
             let recorded = case.recorded.filter(|_| case.differs_from_record());
             let recorded =
-                recorded.map_or_else(String::new, |recorded| format!("; recorded: {}", words::count(recorded)));
+                recorded.map_or_else(String::new, |recorded| format!("; recorded: {}", format::count(recorded)));
             let counts = vec![
-                words::case(case.verdict).to_owned(),
-                words::interleavings(case) + &recorded,
-                words::count(case.histories),
-                words::duration(case.seconds),
+                format::case(case.verdict).to_owned(),
+                format::interleavings(case) + &recorded,
+                format::count(case.histories),
+                format::duration(case.seconds),
             ];
             CountsView { name: case.case.to_owned(), counts, seen: true }
         };
         let interleavings = cases.iter().map(|case| case.interleavings).sum();
         let summary = format!(
             "{} of concurrent code, {}",
-            words::plural(cases.len(), "case", "cases"),
-            words::judged(Link::L6, interleavings)
+            format::plural(cases.len(), "case", "cases"),
+            format::judged(Link::L6, interleavings)
         );
         let limits = limits(cases.iter().copied()).join("; ");
         let limits = if limits.is_empty() { limits } else { format!(". Limits: {limits}") };
@@ -372,7 +375,7 @@ impl Seen<'_> {
             seen: columns.iter().any(|(_, counted)| times(row, counted) > Some(0)),
         };
         let rows: Vec<_> = rows.into_iter().map(row).collect();
-        let columns = columns.iter().map(|(name, _)| words::capitalised(name)).collect();
+        let columns = columns.iter().map(|(name, _)| format::capitalised(name)).collect();
         (!rows.is_empty()).then_some(CoverageView {
             anchor,
             summary: String::new(),
@@ -396,6 +399,6 @@ fn in_words(times: Option<u64>) -> String {
     match times {
         None => "not counted".to_owned(),
         Some(0) => "never".to_owned(),
-        Some(times) => words::count(times),
+        Some(times) => format::count(times),
     }
 }

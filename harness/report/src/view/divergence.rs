@@ -1,7 +1,7 @@
 //! Divergences: what the model allows beside what the code does.
 
 use super::Entry;
-use crate::{Report, words};
+use crate::{Report, format};
 use proofmark_conform::history::Drawing;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
@@ -48,7 +48,7 @@ impl DivergenceView {
         let planted = found.mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
         Some(Self {
             anchor: anchor.to_owned(),
-            title: format!("{}{planted} {verb} in {}, {at} {}", found.system, words::link(found.link), divergence.at),
+            title: format!("{}{planted} {verb} in {}, {at} {}", found.system, format::link(found.link), divergence.at),
             facts: facts(found.link, divergence),
             sides: sides(found.link, divergence),
             drawing: drawings(found).next().map(|(file, drawing)| (drawing.inline(&format!("{anchor}-history")), file)),
@@ -76,7 +76,7 @@ fn facts(link: Link, divergence: &FoundDivergence) -> Vec<Entry> {
         facts.push(Entry::new(name, evidence.as_str()));
     }
     if *events > 0 {
-        facts.push(Entry::new("Steps", words::plural(*events, "event", "events")));
+        facts.push(Entry::new("Steps", format::plural(*events, "event", "events")));
     }
     facts
 }
@@ -96,7 +96,7 @@ fn sides(link: Link, divergence: &FoundDivergence) -> [SideView; 2] {
     let explanation = divergence.explanation.as_deref().unwrap_or("no such step");
     let event = divergence.event.as_deref().unwrap_or("initial state");
     if link == Link::L6 {
-        let part = |lead: &str, sentences| PartView { lead: words::capitalised(lead), fields: Vec::new(), sentences };
+        let part = |lead: &str, sentences| PartView { lead: format::capitalised(lead), fields: Vec::new(), sentences };
         let told = divergence.explanation.iter().flat_map(|why| why.lines()).map(ToOwned::to_owned).collect();
         return [
             SideView { title: "Property", parts: vec![part(&divergence.property, Vec::new())] },
@@ -122,13 +122,13 @@ fn sides(link: Link, divergence: &FoundDivergence) -> [SideView; 2] {
     }
     let allowed = |Difference { name, model, .. }: &Difference<'_>| Entry::new(name, *model);
     let parts = differences.iter().map(|alternative| PartView {
-        lead: words::capitalised(&alternative.lead),
+        lead: format::capitalised(&alternative.lead),
         fields: alternative.differences.iter().map(allowed).collect(),
         sentences: alternative.sentences.iter().map(|&sentence| sentence.to_owned()).collect(),
     });
-    let action = action.map(|action| PartView { lead: words::capitalised(action), ..PartView::default() });
+    let action = action.map(|action| PartView { lead: format::capitalised(action), ..PartView::default() });
     let model = SideView { title: model_title, parts: action.into_iter().chain(parts).collect() };
-    let code = PartView { lead: words::capitalised(event), fields, sentences: Vec::new() };
+    let code = PartView { lead: format::capitalised(event), fields, sentences: Vec::new() };
     [model, SideView { title: code_title, parts: vec![code] }]
 }
 

@@ -1,9 +1,9 @@
 //! Kill matrix: the result of each link for each mutant of a system.
 
 use super::Mark;
-use crate::{Report, is_in_guard, words};
+use crate::{Report, format, is_in_guard};
 use proofmark_conform::links::Link;
-use proofmark_registry::mutants::{MutantResult, MutantVerdict, Stress};
+use proofmark_registry::mutants::{MutantResult, MutantVerdict, StressResult};
 use std::collections::BTreeSet;
 
 /// Results for the mutants of one system's code, or for wrong guards of its model.
@@ -105,7 +105,7 @@ impl ColumnView {
         let (killed_of_owed, owed) = (owed().filter(killed).count(), owed().count());
         Self {
             id: link.name(),
-            name: words::capitalised(&words::link(link)),
+            name: format::capitalised(&format::link(link)),
             killed: match all - killed_of_owed {
                 more if owed == 0 => format!("{more}, none required"),
                 0 => format!("{killed_of_owed} of {owed}"),
@@ -145,13 +145,13 @@ impl CellView {
         };
         let mut details = vec![evidence(result)];
         details
-            .extend(result.events.filter(|&events| events > 0).map(|events| words::plural(events, "event", "events")));
+            .extend(result.events.filter(|&events| events > 0).map(|events| format::plural(events, "event", "events")));
         details.extend(result.interleavings.map(|number| {
-            let number = words::count(number);
+            let number = format::count(number);
             format!("in {}, interleaving {number}", result.bound)
         }));
         details.push(seeds(&result.seeds));
-        details.push(words::duration(result.seconds));
+        details.push(format::duration(result.seconds));
         details.extend(result.stress.as_ref().map(|stress| match stress.case {
             Some(case) => format!("stress tests alone: caught by the case {case}"),
             None => "stress tests alone: not caught".to_owned(),
@@ -182,7 +182,7 @@ pub(crate) fn expectation(mutant: &MutantResult) -> String {
 }
 
 fn expected(mutant: &MutantResult) -> String {
-    let link = words::link(mutant.link);
+    let link = format::link(mutant.link);
     match (mutant.link, mutant.property.as_str()) {
         (Link::Model, "") => "expected the mutant to survive".to_owned(),
         (Link::Model, property) => format!("expected “{property}” to fail"),
@@ -210,7 +210,7 @@ fn lead(number: usize, results: &[&MutantResult]) -> Mark {
     let killed: BTreeSet<_> = results.iter().filter(|result| killed(result)).map(|result| &result.mutant).collect();
     let unexpected = match results.iter().filter(|result| !result.foreseen).count() {
         0 => "all results as expected".to_owned(),
-        some => words::plural(some, "unexpected result", "unexpected results"),
+        some => format::plural(some, "unexpected result", "unexpected results"),
     };
     let tone = worst_tone(results.iter().copied());
     Mark::new(tone, format!("{} of {number} killed by at least one link; {unexpected}.", killed.len()))
@@ -226,7 +226,7 @@ fn evidence(result: &MutantResult) -> String {
     }
 }
 
-fn by_stress<'a>(stressed: impl Iterator<Item = &'a Stress>) -> String {
+fn by_stress<'a>(stressed: impl Iterator<Item = &'a StressResult>) -> String {
     let noticed: Vec<_> = stressed.map(|stress| stress.by.is_some()).collect();
     let by_stress = noticed.iter().filter(|noticed| **noticed).count();
     if noticed.is_empty() { String::new() } else { format!("stress tests alone: {by_stress} of {}", noticed.len()) }
@@ -234,10 +234,10 @@ fn by_stress<'a>(stressed: impl Iterator<Item = &'a Stress>) -> String {
 
 /// Returns the number of seeds up to the first kill.
 fn seeds(seeds: &[u64]) -> String {
-    match (seeds, words::median(seeds), seeds.iter().max()) {
-        ([only], ..) => format!("seeds until killed: {}", words::count(*only)),
+    match (seeds, format::median(seeds), seeds.iter().max()) {
+        ([only], ..) => format!("seeds until killed: {}", format::count(*only)),
         (seeds, Some(median), Some(&most)) => {
-            format!("seeds until killed: {median} (median of {}), at most {}", seeds.len(), words::count(most))
+            format!("seeds until killed: {median} (median of {}), at most {}", seeds.len(), format::count(most))
         }
         _ => String::new(),
     }

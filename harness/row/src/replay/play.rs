@@ -1,9 +1,9 @@
 //! Steps a scripted behaviour through a model.
 
-use super::script::{Line, Says, Script, Words};
+use super::script::{ActionPattern, Line, Script, Statement};
 use super::{
-    Branch, Departure, Lost, OF_STEPS, Path, Replay, SEARCHED, enabled_in, enabled_there, end_of, judge_among, onwards,
-    path, too_many,
+    Branch, DeadEnd, Departure, MAX_SEARCHED, Path, Replay, SAFETY_KINDS, enabled_in, enabled_there, end_of,
+    judge_among, path, successors, too_many,
 };
 use proofmark_check::Step;
 use proofmark_vocabulary::{Change, Describe, Temporal};
@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 /// A script that is a behaviour of the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Played {
+pub struct ScriptOutcome {
     /// The states, each with the action that led there.
     pub steps: Vec<Step>,
     /// The index of the step to which the last state returns, for a behaviour that goes on for ever.
@@ -19,18 +19,18 @@ pub struct Played {
     /// Number of actions that were refused, as the script says.
     pub refused: usize,
     /// Verdict on the behaviour.
-    pub ending: Ending,
+    pub ending: ScriptVerdict,
 }
 
 /// Verdict on a behaviour.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Ending {
+pub enum ScriptVerdict {
     /// The behaviour violates nothing.
     Allowed,
     /// The behaviour violates the properties that the script names, at the steps that it names. There is at least one.
-    Violated(Vec<Found>),
+    Violated(Vec<Violation>),
     /// The behaviour violates a property that the script does not name, or at another step.
-    Unexpected(Found),
+    Unexpected(Violation),
     /// The behaviour does not violate the property that the script names, for this reason.
     Harmless(String, String),
     /// Judging the behaviour would take too long, for this reason.
@@ -39,7 +39,7 @@ pub enum Ending {
 
 /// A violation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Found {
+pub struct Violation {
     /// The property.
     pub property: String,
     /// The property's kind.
@@ -52,7 +52,7 @@ pub struct Found {
 
 /// A line of a script that does not match the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Missed {
+pub struct ScriptMismatch {
     pub(crate) line: usize,
     pub(crate) what: String,
     pub(crate) label: String,
@@ -69,11 +69,11 @@ struct Play<'a, D: Describe> {
     back_to: Option<usize>,
     refused: usize,
     /// Whether what is said of a violation is said of this model.
-    is_told: bool,
+    expects_violations: bool,
     /// The properties that no step may violate, each with its kind.
-    held: Vec<(&'static str, &'static str)>,
+    invariants: Vec<(&'static str, &'static str)>,
     /// What is violated, as the script says.
-    found: Vec<Found>,
+    found: Vec<Violation>,
 }
 
 /// Steps `script` through `model`, which has the bug that it names if it is `planted`. Where it is not, no step may
@@ -83,79 +83,79 @@ pub(crate) fn play<D: Describe>(
     script: &Script,
     planted: bool,
     selected: &dyn Fn(&str) -> bool,
-) -> Result<Played, Missed> {
+) -> Result<ScriptOutcome, ScriptMismatch> {
     let initial = model.init_states().into_iter().filter(|state| model.within_boundary(state));
     let initial: Vec<_> = initial.map(|state| Branch { before: 0, action: None, state }).collect();
     let (levels, back_to, refused) = (vec![initial], None, 0);
-    let (claims, is_told) = (model.claims(), planted == script.mutant.is_some());
-    let (held, found) = (Vec::new(), Vec::new());
-    let mut play = Play { model, script, claims, levels, back_to, refused, is_told, held, found };
-    play.held = play.held_by(planted, selected);
+    let (claims, expects_violations) = (model.claims(), planted == script.mutant.is_some());
+    let (invariants, found) = (Vec::new(), Vec::new());
+    let mut play = Play { model, script, claims, levels, back_to, refused, expects_violations, invariants, found };
+    play.invariants = play.invariants_for(planted, selected);
     play.run(planted)
 }
 
 impl<D: Describe> Play<'_, D> {
-    fn run(mut self, planted: bool) -> Result<Played, Missed> {
+    fn run(mut self, planted: bool) -> Result<ScriptOutcome, ScriptMismatch> {
         if let Some(found) = self.broken(&self.script.lines) {
-            return Ok(self.ended(Ending::Unexpected(found)));
+            return Ok(self.ended(ScriptVerdict::Unexpected(found)));
         }
         for (at, line) in self.script.lines.iter().enumerate() {
-            match &line.says {
-                Says::Step(words) => self.step(at, words)?,
-                Says::Refused(guard, words) => {
+            match &line.statement {
+                Statement::Step(words) => self.step(at, words)?,
+                Statement::Refused(guard, words) => {
                     let refused = if planted && guard.is_none() { None } else { Some(guard.as_deref()) };
                     let refused = refused.map(|guard| self.refuses(at, guard, words));
                     match refused {
                         Some(Ok(())) => self.refused += 1,
-                        Some(Err(missed)) if !planted => return Err(missed),
+                        Some(Err(mismatch)) if !planted => return Err(mismatch),
                         _ => self.step(at, words)?,
                     }
                 }
-                Says::ForEver if self.is_told => self.back_to = Some(self.levels.len() - 1),
-                Says::Violated(property) if self.is_told => {
-                    if !self.is_of_steps(property) {
+                Statement::ForEver if self.expects_violations => self.back_to = Some(self.levels.len() - 1),
+                Statement::Violated(property) if self.expects_violations => {
+                    if !self.is_safety(property) {
                         self.is_closed(at)?;
                     }
-                    self.held.retain(|(name, _)| name != property);
+                    self.invariants.retain(|(name, _)| name != property);
                     match self.violates(property) {
                         Ok(found) => self.found.push(found),
                         Err(ending) => return Ok(self.ended(ending)),
                     }
-                    if planted && !self.script.lines[at + 1..].iter().any(Line::says_what_is_violated) {
-                        return Ok(self.ended(Ending::Allowed));
+                    if planted && !self.script.lines[at + 1..].iter().any(Line::is_violation) {
+                        return Ok(self.ended(ScriptVerdict::Allowed));
                     }
                     continue;
                 }
-                Says::ForEver | Says::Violated(_) => continue,
+                Statement::ForEver | Statement::Violated(_) => continue,
             }
             if let Some(found) = self.broken(&self.script.lines[at + 1..]) {
-                return Ok(self.ended(Ending::Unexpected(found)));
+                return Ok(self.ended(ScriptVerdict::Unexpected(found)));
             }
         }
         self.is_finished(planted)?;
         self.is_closed(self.script.lines.len())?;
-        let ending = self.back_to.map_or(Ending::Allowed, |_| self.judged_of_all());
+        let ending = self.back_to.map_or(ScriptVerdict::Allowed, |_| self.judged_of_all());
         Ok(self.ended(ending))
     }
 
     /// What the behaviour must not violate before it says so: with a bug the properties that it is about, without one
     /// all that can be judged of each step.
-    fn held_by(&self, planted: bool, selected: &dyn Fn(&str) -> bool) -> Vec<(&'static str, &'static str)> {
-        let violated = self.script.lines.iter().filter_map(|line| match &line.says {
-            Says::Violated(property) => Some(property.as_str()),
+    fn invariants_for(&self, planted: bool, selected: &dyn Fn(&str) -> bool) -> Vec<(&'static str, &'static str)> {
+        let violated = self.script.lines.iter().filter_map(|line| match &line.statement {
+            Statement::Violated(property) => Some(property.as_str()),
             _ => None,
         });
         let mut violated: BTreeSet<_> = violated.collect();
         if violated.is_empty() {
-            violated.extend(&self.script.shown_by);
+            violated.extend(&self.script.evidence);
         }
-        let told = |name: &str| violated.contains(name);
-        let claims = self.claims().into_iter().filter(|(_, kind)| OF_STEPS.contains(kind));
-        claims.filter(|(name, _)| if planted { told(name) } else { selected(name) }).collect()
+        let is_declared = |name: &str| violated.contains(name);
+        let claims = self.claims().into_iter().filter(|(_, kind)| SAFETY_KINDS.contains(kind));
+        claims.filter(|(name, _)| if planted { is_declared(name) } else { selected(name) }).collect()
     }
 
-    fn is_of_steps(&self, property: &str) -> bool {
-        self.claims().iter().any(|(name, kind)| *name == property && OF_STEPS.contains(kind))
+    fn is_safety(&self, property: &str) -> bool {
+        self.claims().iter().any(|(name, kind)| *name == property && SAFETY_KINDS.contains(kind))
     }
 
     fn claims(&self) -> Vec<(&'static str, &'static str)> {
@@ -163,18 +163,18 @@ impl<D: Describe> Play<'_, D> {
         stated.chain(self.model.forbids_deadlock().then_some(("deadlock", "deadlock"))).collect()
     }
 
-    fn step(&mut self, line: usize, words: &Words) -> Result<(), Missed> {
-        let missed = |what: String, label: &str, more| Missed { line, what, label: label.into(), more };
-        let is_named = |action: &str| words.mean(action);
-        let look = |next: D::State| Ok::<_, Vec<Change>>(next);
+    fn step(&mut self, line: usize, words: &ActionPattern) -> Result<(), ScriptMismatch> {
+        let mismatch = |what: String, label: &str, more| ScriptMismatch { line, what, label: label.into(), more };
+        let is_named = |action: &str| words.matches(action);
+        let compare = |next: D::State| Ok::<_, Vec<Change>>(next);
         let level = &self.levels[self.levels.len() - 1];
-        let reached = onwards(self.model, level, false, is_named, look).map_err(|lost| match lost {
-            Lost::TooMany => missed(too_many(), "from here on", Vec::new()),
-            Lost::Departed(Departure::NotEnabled { guard, enabled }) => {
+        let reached = successors(self.model, level, false, is_named, compare).map_err(|dead_end| match dead_end {
+            DeadEnd::TooMany => mismatch(too_many(), "from here on", Vec::new()),
+            DeadEnd::Departed(Departure::NotEnabled { guard, enabled }) => {
                 let label = guard.map_or("no such action is enabled here".into(), |guard| format!("{guard} is false"));
-                missed(format!("\"{}\" is not enabled", words.text), &label, enabled_there(&enabled))
+                mismatch(format!("\"{}\" is not enabled", words.text), &label, enabled_there(&enabled))
             }
-            Lost::Departed(_) => missed(format!("\"{}\" leads nowhere", words.text), "here", Vec::new()),
+            DeadEnd::Departed(_) => mismatch(format!("\"{}\" leads nowhere", words.text), "here", Vec::new()),
         })?;
         let mut meant: Vec<_> = reached.iter().filter_map(|branch| self.words(branch)).collect();
         meant.sort();
@@ -182,7 +182,7 @@ impl<D: Describe> Play<'_, D> {
         if meant.len() > 1 {
             let more = meant.iter().map(|action| format!("  {action}"));
             let more = std::iter::once("matching actions:".to_owned()).chain(more).collect();
-            return Err(missed(
+            return Err(mismatch(
                 format!("\"{}\" matches several actions", words.text),
                 "write more of the action",
                 more,
@@ -193,16 +193,16 @@ impl<D: Describe> Play<'_, D> {
     }
 
     /// That the script has a step, and with a bug a violation. Whoever is still writing it is told how it can go on.
-    fn is_finished(&self, planted: bool) -> Result<(), Missed> {
+    fn is_finished(&self, planted: bool) -> Result<(), ScriptMismatch> {
         let lines = &self.script.lines;
-        let violates = lines.iter().any(Line::says_what_is_violated);
-        if !self.is_told || (!lines.is_empty() && (!planted || violates)) {
+        let violates = lines.iter().any(Line::is_violation);
+        if !self.expects_violations || (!lines.is_empty() && (!planted || violates)) {
             return Ok(());
         }
         let (what, label) = if planted {
-            let shown_by = self.script.shown_by.iter().map(|name| format!("`violated: {name}`"));
-            let shown_by = shown_by.collect::<Vec<_>>().join(" or ");
-            ("the script ends before the mutant violates a property", format!("add steps, then {shown_by}"))
+            let evidence = self.script.evidence.iter().map(|name| format!("`violated: {name}`"));
+            let evidence = evidence.collect::<Vec<_>>().join(" or ");
+            ("the script ends before the mutant violates a property", format!("add steps, then {evidence}"))
         } else {
             ("the script has no steps", "add the first action".to_owned())
         };
@@ -210,23 +210,23 @@ impl<D: Describe> Play<'_, D> {
         for branch in &self.levels[self.levels.len() - 1] {
             enabled.extend(enabled_in(self.model, &branch.state));
         }
-        Err(Missed { line: lines.len(), what: what.into(), label, more: enabled_there(&enabled) })
+        Err(ScriptMismatch { line: lines.len(), what: what.into(), label, more: enabled_there(&enabled) })
     }
 
     /// That no state that may be meant has the action enabled, and that the guard is what refuses it.
-    fn refuses(&self, line: usize, guard: Option<&str>, words: &Words) -> Result<(), Missed> {
+    fn refuses(&self, line: usize, guard: Option<&str>, words: &ActionPattern) -> Result<(), ScriptMismatch> {
         let (mut refused_by, mut actions) = (Vec::new(), Vec::new());
-        let missed = |what: &str, label: String, more| Err(Missed { line, what: what.into(), label, more });
+        let mismatch = |what: &str, label: String, more| Err(ScriptMismatch { line, what: what.into(), label, more });
         for branch in &self.levels[self.levels.len() - 1] {
             self.model.actions(&branch.state, &mut actions);
             for action in actions.drain(..) {
-                let told = self.model.action_in_words(&action);
-                if !words.mean(&told) {
+                let text = self.model.action_in_words(&action);
+                if !words.matches(&text) {
                     continue;
                 }
                 let next = self.model.next_state(&branch.state, action.clone());
                 if next.is_some_and(|next| self.model.within_boundary(&next)) {
-                    return missed(&format!("\"{told}\" is enabled"), "expected to be refused".into(), Vec::new());
+                    return mismatch(&format!("\"{text}\" is enabled"), "expected to be refused".into(), Vec::new());
                 }
                 refused_by.push(self.model.refusal(&branch.state, &action));
             }
@@ -235,12 +235,12 @@ impl<D: Describe> Play<'_, D> {
         match refused_by.iter().find(|by| **by != Some(guard)) {
             None if refused_by.is_empty() => {
                 let what = format!("\"{}\" matches no action in this state", words.text);
-                missed(&what, "no such action".into(), self.refused_there(guard))
+                mismatch(&what, "no such action".into(), self.refused_there(guard))
             }
             None => Ok(()),
-            Some(Some(other)) => missed("another guard refuses this action", format!("{other} is false"), Vec::new()),
+            Some(Some(other)) => mismatch("another guard refuses this action", format!("{other} is false"), Vec::new()),
             Some(None) => {
-                missed("no guard refuses this action", "not enabled, but no named guard is false".into(), Vec::new())
+                mismatch("no guard refuses this action", "not enabled, but no named guard is false".into(), Vec::new())
             }
         }
     }
@@ -266,7 +266,7 @@ impl<D: Describe> Play<'_, D> {
     }
 
     /// That the behaviour returns to where it is said to.
-    fn is_closed(&self, line: usize) -> Result<(), Missed> {
+    fn is_closed(&self, line: usize) -> Result<(), ScriptMismatch> {
         let Some(start) = self.back_to else { return Ok(()) };
         if self.paths(self.back_to).any(|path| path.is_closed()) {
             return Ok(());
@@ -274,57 +274,59 @@ impl<D: Describe> Play<'_, D> {
         let [first, last] = [start, self.levels.len() - 1].map(|at| self.model.value(&self.levels[at][0].state));
         let places = [format!("at step {start}"), "at the end".to_owned()];
         let places = places.each_ref().map(String::as_str);
-        let told = first.changes(&last).into_iter().map(|change| super::differs(&change, places));
+        let changes = first.changes(&last).into_iter().map(|change| super::differs(&change, places));
         let what = format!("the steps after `for ever:` do not lead back to step {start}");
-        Err(Missed { line, what, label: "the last step".into(), more: told.collect() })
+        Err(ScriptMismatch { line, what, label: "the last step".into(), more: changes.collect() })
     }
 
     /// What the last step violates that it must not. What the lines say before the next action is judged there.
-    fn broken(&self, rest: &[Line]) -> Option<Found> {
-        let next = || rest.iter().take_while(|line| line.says_what_is_violated() || line.says == Says::ForEver);
-        let is_next = |name: &str| self.is_told && next().any(|line| line.says == Says::Violated(name.to_owned()));
-        self.held.iter().filter(|(name, _)| !is_next(name)).find_map(|claim| self.judged(*claim).ok())
+    fn broken(&self, rest: &[Line]) -> Option<Violation> {
+        let next = || rest.iter().take_while(|line| line.is_violation() || line.statement == Statement::ForEver);
+        let is_next = |name: &str| {
+            self.expects_violations && next().any(|line| line.statement == Statement::Violated(name.to_owned()))
+        };
+        self.invariants.iter().filter(|(name, _)| !is_next(name)).find_map(|claim| self.judged(*claim).ok())
     }
 
     /// Judges the claims of behaviours that go on for ever, but those that were told. One that is violated counts for
     /// more than one that would take too long.
-    fn judged_of_all(&self) -> Ending {
-        let is_told = |name: &str| self.found.iter().any(|found| found.property == name);
-        let for_ever = self.claims().into_iter().filter(|(_, kind)| !OF_STEPS.contains(kind) && *kind != "can");
-        let mut ending = Ending::Allowed;
-        for claim in for_ever.filter(|(name, _)| !is_told(name)) {
+    fn judged_of_all(&self) -> ScriptVerdict {
+        let is_declared = |name: &str| self.found.iter().any(|found| found.property == name);
+        let for_ever = self.claims().into_iter().filter(|(_, kind)| !SAFETY_KINDS.contains(kind) && *kind != "can");
+        let mut ending = ScriptVerdict::Allowed;
+        for claim in for_ever.filter(|(name, _)| !is_declared(name)) {
             match self.judged(claim) {
-                Ok(found) => return Ending::Unexpected(found),
-                Err(Replay::Undecided(why)) if self.found.is_empty() => ending = Ending::Undecided(why),
+                Ok(found) => return ScriptVerdict::Unexpected(found),
+                Err(Replay::Undecided(why)) if self.found.is_empty() => ending = ScriptVerdict::Undecided(why),
                 Err(_) => {}
             }
         }
         ending
     }
 
-    fn violates(&self, property: &str) -> Result<Found, Ending> {
+    fn violates(&self, property: &str) -> Result<Violation, ScriptVerdict> {
         let claim = self.claims().into_iter().find(|(name, _)| *name == property);
         let none = || Replay::Harmless("the model has no such property".into());
         claim.ok_or_else(none).and_then(|claim| self.judged(claim)).map_err(|judged| match judged {
-            Replay::Undecided(why) => Ending::Undecided(why),
-            Replay::Harmless(why) => Ending::Harmless(property.to_owned(), why),
-            _ => Ending::Harmless(property.to_owned(), "the model does not allow this behaviour".into()),
+            Replay::Undecided(why) => ScriptVerdict::Undecided(why),
+            Replay::Harmless(why) => ScriptVerdict::Harmless(property.to_owned(), why),
+            _ => ScriptVerdict::Harmless(property.to_owned(), "the model does not allow this behaviour".into()),
         })
     }
 
     /// Whether some behaviour that may be meant violates the property up to here.
-    fn judged(&self, (name, kind): (&'static str, &'static str)) -> Result<Found, Replay> {
+    fn judged(&self, (name, kind): (&'static str, &'static str)) -> Result<Violation, Replay> {
         let mut other = Replay::Harmless("the model does not allow this behaviour".into());
-        let of_end = OF_STEPS.contains(&kind);
+        let of_end = SAFETY_KINDS.contains(&kind);
         let last = self.levels.len() - 1;
         let paths = (0..self.levels[last].len()).map(|branch| {
             // To judge each step of a long behaviour takes as long as it is long only if no more than the step is looked at.
             if of_end { end_of(&self.levels, branch) } else { path(&self.levels, branch, self.back_to) }
         });
         for path in paths.filter(Path::is_closed) {
-            match judge_among(&self.claims, self.model, (name, kind), &path, SEARCHED) {
+            match judge_among(&self.claims, self.model, (name, kind), &path, MAX_SEARCHED) {
                 Replay::Reproduced(why) => {
-                    return Ok(Found { property: name.to_owned(), kind, step: last, why });
+                    return Ok(Violation { property: name.to_owned(), kind, step: last, why });
                 }
                 judged if !matches!(other, Replay::Undecided(_)) => other = judged,
                 _ => {}
@@ -342,19 +344,19 @@ impl<D: Describe> Play<'_, D> {
         branch.action.as_ref().map(|action| self.model.action_in_words(action))
     }
 
-    fn ended(self, ending: Ending) -> Played {
+    fn ended(self, ending: ScriptVerdict) -> ScriptOutcome {
         let ending = match ending {
-            Ending::Allowed if !self.found.is_empty() => Ending::Violated(self.found.clone()),
+            ScriptVerdict::Allowed if !self.found.is_empty() => ScriptVerdict::Violated(self.found.clone()),
             ending => ending,
         };
         // What ends half way round, at a violation, returns nowhere.
         let closed = self.paths(self.back_to).find(Path::is_closed);
         let back_to = self.back_to.filter(|_| closed.is_some());
-        let told = closed.or_else(|| self.paths(None).next());
-        let steps = told.map_or_else(Vec::new, |Path { states, actions, .. }| {
+        let shown = closed.or_else(|| self.paths(None).next());
+        let steps = shown.map_or_else(Vec::new, |Path { states, actions, .. }| {
             let actions = std::iter::once(None).chain(actions.iter().map(Some));
             actions.zip(&states).map(|(action, state)| Step::of(self.model, action, state)).collect()
         });
-        Played { steps, back_to, refused: self.refused, ending }
+        ScriptOutcome { steps, back_to, refused: self.refused, ending }
     }
 }

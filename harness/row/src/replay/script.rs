@@ -18,8 +18,8 @@
 //! A script that names a mutant is stepped twice. Without the bug what is said to be refused or not enabled is so, and
 //! no claim is violated; with the bug those steps are taken too, and the behaviour ends with the last violation.
 
-use super::play::{Ending, Missed, Played};
-use crate::{Case, Row};
+use super::play::{ScriptMismatch, ScriptOutcome, ScriptVerdict};
+use crate::{Case, ModelEntry};
 use proofmark_input::excerpt::{FileError, Wrong, offset};
 use proofmark_input::names::InputError;
 use std::ops::Range;
@@ -38,23 +38,23 @@ pub struct Script {
     /// The steps, and what is expected between them.
     pub(crate) lines: Vec<Line>,
     /// The properties that notice the planted bug.
-    pub(crate) shown_by: Vec<&'static str>,
+    pub(crate) evidence: Vec<&'static str>,
 }
 
 /// A line of the behaviour, and where it stands.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Line {
-    pub(crate) says: Says,
+    pub(crate) statement: Statement,
     pub(crate) place: Range<usize>,
 }
 
 /// What a line says.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Says {
+pub(crate) enum Statement {
     /// This is done.
-    Step(Words),
+    Step(ActionPattern),
     /// This is refused, by that guard if one is named.
-    Refused(Option<String>, Words),
+    Refused(Option<String>, ActionPattern),
     /// The behaviour up to here violates that property.
     Violated(String),
     /// From here on it goes round for ever.
@@ -63,32 +63,32 @@ pub(crate) enum Says {
 
 /// An action in words, or how they begin.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Words {
+pub(crate) struct ActionPattern {
     pub(crate) text: String,
-    is_beginning: bool,
+    is_prefix: bool,
 }
 
 /// A script and the results of replaying it.
-pub struct Scripted {
+pub struct ReplayedScript {
     /// The script.
     pub script: Script,
     /// The model that it names, without a bug.
     pub sound: Case,
     /// The result without the bug.
-    pub played: Played,
+    pub played: ScriptOutcome,
     /// The model with the bug, and what became of the behaviour there, if a mutant is named.
-    pub planted: Option<(Case, Played)>,
+    pub planted: Option<(Case, ScriptOutcome)>,
 }
 
 impl Line {
-    pub(crate) fn says_what_is_violated(&self) -> bool {
-        matches!(self.says, Says::Violated(_))
+    pub(crate) fn is_violation(&self) -> bool {
+        matches!(self.statement, Statement::Violated(_))
     }
 }
 
-impl Words {
-    pub(crate) fn mean(&self, action: &str) -> bool {
-        if self.is_beginning {
+impl ActionPattern {
+    pub(crate) fn matches(&self, action: &str) -> bool {
+        if self.is_prefix {
             return action.starts_with(&self.text);
         }
         // Text from a web page has other spaces.
@@ -98,20 +98,21 @@ impl Words {
     fn of(text: &str) -> Self {
         let beginning = ["...", "…"].iter().find_map(|dots| text.strip_suffix(dots));
         let words: Vec<_> = beginning.unwrap_or(text).split_whitespace().collect();
-        Self { text: words.join(" "), is_beginning: beginning.is_some() }
+        Self { text: words.join(" "), is_prefix: beginning.is_some() }
     }
 }
 
-impl Scripted {
+impl ReplayedScript {
     /// The behaviour that the script is about: the one with its bug, if it names one.
-    pub fn told(&self) -> (&Case, &Played) {
+    pub fn main_run(&self) -> (&Case, &ScriptOutcome) {
         self.planted.as_ref().map_or((&self.sound, &self.played), |(case, played)| (case, played))
     }
 
     /// Returns whether everything is as the script says, with and without the bug.
-    pub fn is_as_said(&self) -> bool {
-        let as_said = |played: &Played| matches!(played.ending, Ending::Allowed | Ending::Violated(_));
-        as_said(&self.played) && self.planted.as_ref().is_none_or(|(_, played)| as_said(played))
+    pub fn is_as_expected(&self) -> bool {
+        let as_expected =
+            |played: &ScriptOutcome| matches!(played.ending, ScriptVerdict::Allowed | ScriptVerdict::Violated(_));
+        as_expected(&self.played) && self.planted.as_ref().is_none_or(|(_, played)| as_expected(played))
     }
 }
 
@@ -124,19 +125,19 @@ pub fn is_script(text: &str) -> bool {
 ///
 /// # Errors
 /// When the text is no script, names what does not exist, or when some step is not as it says.
-pub fn run_script(find: &Find<'_>, shown: &str, text: &str) -> Result<Scripted, FileError> {
+pub fn run_script(find: &Find<'_>, shown: &str, text: &str) -> Result<ReplayedScript, FileError> {
     let (script, sound, planted) = parse(find, text).map_err(|wrong| wrong.show(shown, text))?;
-    let strayed = |missed: Missed| {
-        let place = script.place(missed.line, text);
-        Wrong::new(missed.what, missed.label, place).with(missed.more).show(shown, text)
+    let mismatch_error = |mismatch: ScriptMismatch| {
+        let place = script.place(mismatch.line, text);
+        Wrong::new(mismatch.what, mismatch.label, place).with(mismatch.more).show(shown, text)
     };
     let play = |case: &Case, planted| {
         let selected = |name: &str| case.bound.properties.includes(name);
-        case.subject.play(&script, planted, &selected).map_err(strayed)
+        case.subject.play(&script, planted, &selected).map_err(mismatch_error)
     };
     let played = play(&sound, false)?;
     let planted = planted.map(|case| Ok((play(&case, true)?, case))).transpose()?.map(|(played, case)| (case, played));
-    Ok(Scripted { script, sound, played, planted })
+    Ok(ReplayedScript { script, sound, played, planted })
 }
 
 impl Script {
@@ -148,7 +149,7 @@ impl Script {
 }
 
 /// Looks up a model by its name.
-type Find<'a> = dyn Fn(&str) -> Result<&'a Row, InputError> + 'a;
+type Find<'a> = dyn Fn(&str) -> Result<&'a ModelEntry, InputError> + 'a;
 
 /// What a script says of the model before its first step, each with its key; `set` may be said several times.
 type Header<'a> = Vec<(&'a str, &'a str)>;
@@ -174,9 +175,9 @@ fn split(text: &str) -> Result<(Header<'_>, Vec<Line>), Wrong> {
             }
             Some(said) => header.push(said),
             None => {
-                let says = says(line)
+                let statement = statement(line)
                     .map_err(|form| wrong(text, "malformed line".to_owned(), &format!("write `{form}`"), line))?;
-                lines.push(Line { says, place: offset(text, line) });
+                lines.push(Line { statement, place: offset(text, line) });
             }
         }
     }
@@ -202,20 +203,20 @@ fn parse(find: &Find<'_>, text: &str) -> Result<(Script, Case, Option<Case>), Wr
     let refused = |key: &'static str| {
         move |error: InputError| Wrong::from_input_error(&error, offset(text, said(key).unwrap_or(first)))
     };
-    let row = find(model).map_err(refused("model"))?;
+    let entry = find(model).map_err(refused("model"))?;
     let (bound, mutant) = (said("bound"), said("mutant"));
-    row.bound(bound).map_err(refused("bound"))?;
-    let planted = mutant.map(|mutant| row.mutant(mutant)).transpose().map_err(refused("mutant"))?;
-    let shown_by = planted.map(|planted| planted.evidence(row.target.1));
+    entry.bound(bound).map_err(refused("bound"))?;
+    let planted = mutant.map(|mutant| entry.mutant(mutant)).transpose().map_err(refused("mutant"))?;
+    let evidence = planted.map(|planted| planted.evidence(entry.target.1));
     let at = bound.or(planted.map(|planted| planted.bound));
     let constants = if set.is_empty() { "bound" } else { "set" };
-    let sound = row.case(at, &set, None).map_err(refused(constants))?;
-    let planted = mutant.map(|mutant| row.case(at, &set, Some(mutant))).transpose().map_err(refused(constants))?;
+    let sound = entry.case(at, &set, None).map_err(refused(constants))?;
+    let planted = mutant.map(|mutant| entry.case(at, &set, Some(mutant))).transpose().map_err(refused(constants))?;
 
     let at = |line: &Line| &text[line.place.clone()];
     let claims = planted.as_ref().unwrap_or(&sound).subject.claims();
     for line in &lines {
-        if let Says::Violated(property) = &line.says
+        if let Statement::Violated(property) = &line.statement
             && !claims.iter().any(|claim| claim.name == property)
         {
             let names = claims.iter().map(|claim| claim.name);
@@ -223,12 +224,12 @@ fn parse(find: &Find<'_>, text: &str) -> Result<(Script, Case, Option<Case>), Wr
             return Err(Wrong::from_input_error(&error, line.place.clone()));
         }
     }
-    let unnamed = |line: &&Line| matches!(line.says, Says::Refused(None, _));
+    let unnamed = |line: &&Line| matches!(line.statement, Statement::Refused(None, _));
     if let Some(line) = lines.iter().find(unnamed).filter(|_| planted.is_none()) {
         let what = "`not enabled` needs a mutant that can take the action".to_owned();
         return Err(wrong(what, "write `refused by GUARD: ACTION`", at(line)));
     }
-    if let Some(line) = lines.iter().filter(|line| line.says == Says::ForEver).nth(1) {
+    if let Some(line) = lines.iter().filter(|line| line.statement == Statement::ForEver).nth(1) {
         return Err(wrong("duplicate `for ever:`".into(), "a behaviour has only one repeated part", at(line)));
     }
     let script = Script {
@@ -237,29 +238,29 @@ fn parse(find: &Find<'_>, text: &str) -> Result<(Script, Case, Option<Case>), Wr
         set,
         mutant: mutant.map(ToOwned::to_owned),
         lines,
-        shown_by: shown_by.unwrap_or_default(),
+        evidence: evidence.unwrap_or_default(),
     };
     Ok((script, sound, planted))
 }
 
 /// What a line says; an error is the form that it should have.
-fn says(line: &str) -> Result<Says, &'static str> {
-    let said = FORMS.iter().find_map(|(key, form)| Some((*key, *form, behind(line, key)?)));
-    let Some((key, form, rest)) = said else { return Ok(Says::Step(Words::of(line))) };
+fn statement(line: &str) -> Result<Statement, &'static str> {
+    let said = FORMS.iter().find_map(|(key, form)| Some((*key, *form, after_keyword(line, key)?)));
+    let Some((key, form, rest)) = said else { return Ok(Statement::Step(ActionPattern::of(line))) };
     let (middle, last) = rest.split_once(':').ok_or(form)?;
     match (key, middle.trim(), last.trim()) {
         ("refused by", guard, action) if !guard.is_empty() && !action.is_empty() => {
-            Ok(Says::Refused(Some(guard.to_owned()), Words::of(action)))
+            Ok(Statement::Refused(Some(guard.to_owned()), ActionPattern::of(action)))
         }
-        ("not enabled", "", action) if !action.is_empty() => Ok(Says::Refused(None, Words::of(action))),
-        ("violated", "", property) if !property.is_empty() => Ok(Says::Violated(property.to_owned())),
-        ("for ever", "", "") => Ok(Says::ForEver),
+        ("not enabled", "", action) if !action.is_empty() => Ok(Statement::Refused(None, ActionPattern::of(action))),
+        ("violated", "", property) if !property.is_empty() => Ok(Statement::Violated(property.to_owned())),
+        ("for ever", "", "") => Ok(Statement::ForEver),
         _ => Err(form),
     }
 }
 
 /// What stands behind a key, if the line begins with it and not with a longer word.
-fn behind<'a>(line: &'a str, key: &str) -> Option<&'a str> {
+fn after_keyword<'a>(line: &'a str, key: &str) -> Option<&'a str> {
     line.strip_prefix(key).filter(|rest| rest.is_empty() || rest.starts_with([' ', ':']))
 }
 

@@ -4,7 +4,7 @@ use crate::cli::args::Explore;
 use crate::cli::output::note;
 use crate::cli::session::Session;
 use crate::cli::{Ended, Failure, exit, interrupt};
-use proofmark_explore::Desk;
+use proofmark_explore::ExplorerState;
 use proofmark_explore::server::{Access, Server};
 use proofmark_explore::view::AskedCase;
 use serde_json::json;
@@ -12,7 +12,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-pub(super) fn run(session: &mut Session<'_>, asked: &Explore, desk: Desk, opened: &AskedCase) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, asked: &Explore, explorer: ExplorerState, opened: &AskedCase) -> Ended {
     let shown =
         format!("{}{}", opened.model, opened.bound.as_ref().map_or_else(String::new, |bound| format!(" at {bound}")));
     let server = listen(asked.listen)?;
@@ -35,7 +35,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Explore, desk: Desk, opened
         }
     };
     server
-        .run(desk, access, stop)
+        .run(explorer, access, stop)
         .map_err(|cause| Failure::Internal(format!("the explorer's server failed: {cause}")))?;
     Ok(exit::OK)
 }

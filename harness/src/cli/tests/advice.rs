@@ -5,7 +5,7 @@ use crate::cli::check::{refuse_symmetry, survival};
 use crate::cli::{Failure, exit};
 use proofmark_check::{Options, check};
 use proofmark_conform::links::Link;
-use proofmark_registry::{MutantRow, Registry, Row};
+use proofmark_registry::{ModelEntry, MutantEntry, Registry};
 use proofmark_vocabulary::{
     Bound, Catalogued, Constant, ConstantError, Constants, Describe, Domain, Model, Mutant, Plain, Profile, Property,
     PropertySet, Value,
@@ -123,7 +123,8 @@ fn set(name: &str, value: &str) -> Vec<(String, String)> {
 #[test]
 fn a_refused_symmetry_names_the_bounds_that_take_it() {
     let registry = registry();
-    let refused = |row: &Row, bound: &str| match refuse_symmetry(row, &row.case(Some(bound), &[], None).unwrap()) {
+    let refused = |row: &ModelEntry, bound: &str| match refuse_symmetry(row, &row.case(Some(bound), &[], None).unwrap())
+    {
         Err(Failure::Usage(text)) => text,
         Err(Failure::Internal(text) | Failure::Lost(text)) => panic!("{text}"),
         Ok(()) => String::new(),
@@ -174,7 +175,7 @@ fn a_constant_is_refused_with_what_helps() {
 
 /// What is told of the mutant, at a bound with something set.
 fn survives(
-    mutant: &MutantRow,
+    mutant: &MutantEntry,
     link: Link,
     bound: &str,
     set: &[(String, String)],
@@ -199,7 +200,7 @@ fn a_mutant_that_nothing_notices_is_said_to_survive() {
     let cut = Options { max_states: Some(2), ..Options::default() };
     assert_eq!(survives(mutant, Link::Model, "ci", &[], &cut), None);
     // A mutant of code that this link must miss.
-    let of_runs = MutantRow { expected: vec![(Link::L2, "count")], ..mutant.clone() };
+    let of_runs = MutantEntry { expected: vec![(Link::L2, "count")], ..mutant.clone() };
     assert_eq!(
         survives(&of_runs, Link::L1, "ci", &[], &Options::default()).unwrap(),
         "goes-to-two survives here: no property fails; this check need not catch it; L2 must"

@@ -2,7 +2,7 @@
 
 use super::{Counter, ends, registry};
 use crate::cli::exit;
-use proofmark_registry::{Registry, Row};
+use proofmark_registry::{ModelEntry, Registry};
 use proofmark_vocabulary::{Bound, Plain};
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ fn verify(registry: Registry, options: &[&str]) -> (u8, String) {
 
 /// Returns the model `counts`, which has 4 states, with bounds that have these recorded counts.
 fn with_bounds(bounds: &[(&'static str, [u64; 3])]) -> Registry {
-    let mut row = Row::new("counts", "", |_, _| Ok(Box::new(Arc::new(Plain(Counter { breaks: false })))));
+    let mut row = ModelEntry::new("counts", "", |_, _| Ok(Box::new(Arc::new(Plain(Counter { breaks: false })))));
     row.bounds = Bound::table(&[], &bounds.iter().map(|&(name, counts)| (name, "", "", counts)).collect::<Vec<_>>());
     Registry::new().row(row)
 }

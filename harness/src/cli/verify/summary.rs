@@ -11,7 +11,7 @@ use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
-use proofmark_report::words::{self, count, duration, judged, plural};
+use proofmark_report::format::{self, count, duration, judged, plural};
 use proofmark_vocabulary::Profile;
 use std::fmt::Write as _;
 use textwrap::{WordSeparator, WordSplitter};
@@ -141,7 +141,7 @@ fn compared(searches: &[Compared]) -> String {
 
 fn conforms(Conformance { system, link, verdict, steps, .. }: &Conformance) -> Option<String> {
     (*verdict == ConformVerdict::Ok)
-        .then(|| format!("code: {system} conforms to its model: {}, {}", words::link(*link), judged(*link, *steps)))
+        .then(|| format!("code: {system} conforms to its model: {}, {}", format::link(*link), judged(*link, *steps)))
 }
 
 /// Lists what the options have excluded from the checks of the selected models and systems.

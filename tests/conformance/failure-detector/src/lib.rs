@@ -28,7 +28,7 @@ use proofmark_core::{NodeId, Time, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::failure_detector::{Bug, Config, Detector, Join, Message, Probe, ProbeId, Settings};
 use proofmark_model_failure_detector::{self as model, Action};
-use proofmark_registry::SystemRow;
+use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use std::time::Duration;
 
@@ -195,8 +195,8 @@ impl FailureDetector {
 }
 
 /// Returns the code as a row of a registry.
-pub fn row() -> SystemRow {
-    SystemRow::of_protocol::<FailureDetector>()
+pub fn row() -> SystemEntry {
+    SystemEntry::of_protocol::<FailureDetector>()
 }
 
 /// Three round trips of the simulator's network, and more.

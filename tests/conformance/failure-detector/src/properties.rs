@@ -1,7 +1,7 @@
 //! Properties of whole clusters (L1) and of simulated runs (L5).
 
 use super::FailureDetector;
-use proofmark_conform::steps::{CALM, Cluster, Event, Node, Run, State};
+use proofmark_conform::steps::{Cluster, Event, FAULT_FREE_PERIOD, Node, Run, State};
 use proofmark_core::NodeId;
 use proofmark_impl::failure_detector::{Detector, Member, Status};
 use proofmark_vocabulary::Temporal;
@@ -55,7 +55,10 @@ pub(super) fn judge(cluster: &FailureDetector, run: &Run<Detector>) -> Result<()
             let held = view.get(&NodeId(member));
             if held != Some(&expected) {
                 let held = held.map_or_else(|| "unknown".to_owned(), Status::to_string);
-                return Err((property, format!("after {CALM:?} without faults, node {node} holds {member} as {held}")));
+                return Err((
+                    property,
+                    format!("after {FAULT_FREE_PERIOD:?} without faults, node {node} holds {member} as {held}"),
+                ));
             }
         }
     }

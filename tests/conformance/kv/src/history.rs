@@ -37,7 +37,7 @@ type Interval<'a> = (Step<'a>, Duration, Option<Duration>);
 pub(crate) fn check(recording: &Recording) -> Conformance {
     let operations = &recording.operations;
     let answered = operations.iter().filter_map(Operation::answered).count();
-    let mut found = Conformance::begun("", Link::L5, 1, answered as u64);
+    let mut found = Conformance::new("", Link::L5, 1, answered as u64);
     let failure = recording.failure.clone().map(|failure| FoundDivergence { events: operations.len(), ..failure });
     let result = Search::new(operations, Level::LeaseTimes).run();
     (found.verdict, found.divergence) = match result {

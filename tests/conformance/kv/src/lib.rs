@@ -24,7 +24,7 @@ mod workload;
 #[cfg(unix)]
 pub use processes::run_if_child;
 
-use proofmark_registry::service::ServiceRow;
+use proofmark_registry::service::ServiceEntry;
 
 /// The clients that a cluster serves, besides one that changes its members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -34,8 +34,8 @@ enum Load {
 }
 
 /// Returns the row of the store. A program that registers it must begin with [`run_if_child`].
-pub fn row() -> ServiceRow {
-    ServiceRow::new(
+pub fn row() -> ServiceEntry {
+    ServiceEntry::new(
         "kv",
         "The replicated key-value store, with its driver and its write-ahead log.",
         vec![
@@ -48,8 +48,8 @@ pub fn row() -> ServiceRow {
 }
 
 /// Returns the row of the lock service on a cluster. A program that registers it must begin with [`run_if_child`].
-pub fn lock_row() -> ServiceRow {
-    ServiceRow::new(
+pub fn lock_row() -> ServiceEntry {
+    ServiceEntry::new(
         "lock-cluster",
         "The lock service and its clients, on the nodes of the store.",
         vec![

@@ -4,7 +4,7 @@ pub(crate) mod history;
 pub(crate) mod trace;
 
 use crate::workload::{below, pick};
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_impl::locks::client::{LockOptions, Mode};
 use std::time::Duration;
 
@@ -33,17 +33,17 @@ pub(crate) enum Mishap {
 
 impl Turn {
     /// Draws a turn. In real time, most are short, so that a run has enough of them.
-    pub(crate) fn draw(dice: &mut Dice, is_real_time: bool) -> Self {
+    pub(crate) fn draw(rng: &mut SimRng, is_real_time: bool) -> Self {
         let mut options = LockOptions::default();
-        options.mode = pick(dice, &[Mode::Exclusive, Mode::Exclusive, Mode::Shared]);
-        options.wait = pick(dice, &[None, None, None, Some(Duration::ZERO), Some(Duration::from_millis(60))]);
-        options.lock_delay = pick(dice, &[Duration::ZERO, Duration::ZERO, LOCK_DELAY]);
-        let mishap = dice
+        options.mode = pick(rng, &[Mode::Exclusive, Mode::Exclusive, Mode::Shared]);
+        options.wait = pick(rng, &[None, None, None, Some(Duration::ZERO), Some(Duration::from_millis(60))]);
+        options.lock_delay = pick(rng, &[Duration::ZERO, Duration::ZERO, LOCK_DELAY]);
+        let mishap = rng
             .per_mille(if is_real_time { 60 } else { 120 })
-            .then(|| pick(dice, &[Mishap::Pause, Mishap::Crash, Mishap::Isolation]));
-        let lock = pick(dice, &LOCKS);
-        let longest = if is_real_time { [20, pick(dice, &[20, 20, 20, 200])] } else { [60, 150] };
-        let [think, hold] = longest.map(|millis| below(dice, Duration::from_millis(millis)));
+            .then(|| pick(rng, &[Mishap::Pause, Mishap::Crash, Mishap::Isolation]));
+        let lock = pick(rng, &LOCKS);
+        let longest = if is_real_time { [20, pick(rng, &[20, 20, 20, 200])] } else { [60, 150] };
+        let [think, hold] = longest.map(|millis| below(rng, Duration::from_millis(millis)));
         Self { lock, options, think, hold, mishap }
     }
 

@@ -7,7 +7,7 @@ use crate::workload::{LEASES_END, PROGRESS};
 use proofmark_conform::links::Link;
 use proofmark_impl::locks::service;
 use proofmark_impl::{Planted, drive, kv, wal};
-use proofmark_registry::MutantRow;
+use proofmark_registry::MutantEntry;
 
 pub(crate) struct Mutant<B> {
     name: &'static str,
@@ -17,8 +17,8 @@ pub(crate) struct Mutant<B> {
 }
 
 /// Returns mutants for the registry. `bound` describes the runs in which they must be killed.
-pub(crate) fn rows<B>(mutants: &[Mutant<B>], bound: &'static str) -> Vec<MutantRow> {
-    let row = |&Mutant { name, expected, lesson, .. }: &Mutant<B>| MutantRow {
+pub(crate) fn rows<B>(mutants: &[Mutant<B>], bound: &'static str) -> Vec<MutantEntry> {
+    let row = |&Mutant { name, expected, lesson, .. }: &Mutant<B>| MutantEntry {
         name,
         bound,
         expected: vec![expected],

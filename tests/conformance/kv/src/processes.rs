@@ -16,7 +16,7 @@ use proofmark_conform::links::Link;
 use proofmark_conform::outcome::Conformance;
 use proofmark_conform::sim::Fault;
 use proofmark_impl::kv::Protocol;
-use proofmark_registry::MutantRow;
+use proofmark_registry::MutantEntry;
 use proofmark_registry::service::{Plan, Suite, Watch};
 use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -37,7 +37,7 @@ impl Suite for Processes {
         &[Link::L2, Link::L5]
     }
 
-    fn mutants(&self) -> Vec<MutantRow> {
+    fn mutants(&self) -> Vec<MutantEntry> {
         match self.0 {
             Load::Store => mutants::rows(mutants::OF_DRIVER, "the time limit"),
             Load::Locks => mutants::rows(mutants::OF_LOCK_CLIENT, "the time limit"),

@@ -2,7 +2,7 @@
 
 use crate::locks::history::History;
 use proofmark_conform::outcome::FoundDivergence;
-use proofmark_conform::sim::Fired;
+use proofmark_conform::sim::FaultCounts;
 use proofmark_impl::kv::{Outcome, Request, Response};
 use proofmark_registry::{WriteError, write_atomically};
 use std::collections::BTreeMap;
@@ -19,7 +19,7 @@ pub(crate) struct Recording {
     pub(crate) locks: History,
     /// The injected faults and the output of the nodes, for people.
     pub(crate) log: String,
-    pub(crate) fired: Fired,
+    pub(crate) fired: FaultCounts,
     /// The disruptions for which the harness has no kind of fault.
     pub(crate) disruptions: Counts,
     /// A lack of progress, a wrong recovery, or a node that has failed by itself.

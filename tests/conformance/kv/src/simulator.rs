@@ -20,7 +20,7 @@ use proofmark_impl::kv::{Entry, Protocol};
 use proofmark_impl::paxos::Paxos;
 use proofmark_impl::raft::Raft;
 use proofmark_registry::service::{Plan, Suite, Watch};
-use proofmark_registry::{InputError, MutantRow};
+use proofmark_registry::{InputError, MutantEntry};
 use std::ops::ControlFlow;
 use std::panic::{catch_unwind, resume_unwind};
 use world::{NewRecorder, World};
@@ -40,7 +40,7 @@ impl Suite for Simulator {
         &[Link::L2, Link::L5]
     }
 
-    fn mutants(&self) -> Vec<MutantRow> {
+    fn mutants(&self) -> Vec<MutantEntry> {
         match self.0 {
             Load::Store => mutants::rows(mutants::OF_STORE, SEEDS),
             Load::Locks => {

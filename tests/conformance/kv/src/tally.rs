@@ -80,7 +80,7 @@ impl Tally {
                 mutant: plan.mutant.map(ToOwned::to_owned),
                 witnessed: kinds.iter().chain(disruptions).map(|&kind| (kind, 0)).collect(),
                 fired: faults.iter().map(|&fault| (fault, 0)).collect(),
-                ..Conformance::begun(name, link, 0, 0)
+                ..Conformance::new(name, link, 0, 0)
             }
         };
         let results = plan.links.iter().map(begin).collect();
@@ -165,7 +165,7 @@ mod tests {
     fn verdict(has_crash: bool, kinds: &[&'static str], steps: u64, is_cut_short: bool) -> ConformVerdict {
         let parts = Part::all("kv", Load::Store, &Plan::new(vec![Link::L5], 0..1));
         let mut tally = Tally::new(&parts[0], &[Fault::Crash], &[]);
-        let (mut recording, mut run) = (Recording::default(), Conformance::begun("kv", Link::L5, 1, steps));
+        let (mut recording, mut run) = (Recording::default(), Conformance::new("kv", Link::L5, 1, steps));
         recording.fired.count(if has_crash { Fault::Crash } else { Fault::Loss });
         run.witnessed = kinds.iter().map(|&kind| (kind, 1)).collect();
         tally.add(Checked { seed: 0, recording, results: vec![run] });

@@ -6,7 +6,7 @@ use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::sim::Fault;
 use proofmark_impl::wal::testing::{Counts, check};
-use proofmark_registry::MutantRow;
+use proofmark_registry::MutantEntry;
 use proofmark_registry::service::{Plan, Suite, Watch};
 use std::time::Instant;
 
@@ -25,12 +25,12 @@ impl Suite for CrashPoints {
         &[Link::L5]
     }
 
-    fn mutants(&self) -> Vec<MutantRow> {
+    fn mutants(&self) -> Vec<MutantEntry> {
         mutants::rows(mutants::OF_WAL, "every crash point")
     }
 
     fn run(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, String> {
-        let (started, mut found) = (Instant::now(), Conformance::begun(self.name(), Link::L5, 0, 0));
+        let (started, mut found) = (Instant::now(), Conformance::new(self.name(), Link::L5, 0, 0));
         found.mutant = plan.mutant.map(ToOwned::to_owned);
         for seed in plan.seeds.clone().step_by(SEED_STEP) {
             if watch.interrupted() {

@@ -7,7 +7,7 @@ mod members;
 use crate::Load;
 use crate::recording::{Operation, violation};
 use proofmark_conform::outcome::FoundDivergence;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Limits, Request};
 use std::collections::BTreeMap;
@@ -43,12 +43,12 @@ pub(crate) fn clients(
     pace: Duration,
 ) -> Vec<Box<dyn Workload>> {
     let client = |number: usize| -> Box<dyn Workload> {
-        let dice = Dice::of(seed, &format!("client {number}"));
+        let rng = SimRng::of(seed, &format!("client {number}"));
         match number {
-            0..4 => Box::new(keys::Writer::new(number, dice, pace)),
-            4..6 => Box::new(keys::Watcher::new(dice, pace)),
-            6..8 => Box::new(leases::Holder::new(dice)),
-            _ => Box::new(members::Operator::new(dice, addresses)),
+            0..4 => Box::new(keys::Writer::new(number, rng, pace)),
+            4..6 => Box::new(keys::Watcher::new(rng, pace)),
+            6..8 => Box::new(leases::Holder::new(rng)),
+            _ => Box::new(members::Operator::new(rng, addresses)),
         }
     };
     if load == Load::Store { 0..9 } else { 8..9 }.map(client).collect()
@@ -73,13 +73,13 @@ pub(crate) fn starved(clients: usize, limit: Duration) -> FoundDivergence {
 }
 
 /// Returns a random time below a limit.
-pub(crate) fn below(dice: &mut Dice, limit: Duration) -> Duration {
-    Duration::from_nanos(dice.below(limit.as_nanos() as u64))
+pub(crate) fn below(rng: &mut SimRng, limit: Duration) -> Duration {
+    Duration::from_nanos(rng.below(limit.as_nanos() as u64))
 }
 
 /// Returns a random item of a list that is not empty.
-pub(crate) fn pick<T: Clone>(dice: &mut Dice, items: &[T]) -> T {
-    items[dice.below(items.len() as u64) as usize].clone()
+pub(crate) fn pick<T: Clone>(rng: &mut SimRng, items: &[T]) -> T {
+    items[rng.below(items.len() as u64) as usize].clone()
 }
 
 pub(crate) const PROGRESS: &str = "the cluster recovers after faults";

@@ -31,7 +31,7 @@ use proofmark_core::{Never, NodeId, Time};
 use proofmark_impl::Planted;
 use proofmark_impl::locks::service::{Bug, Mode};
 use proofmark_model_lock_service::{self as model, Action, Resource};
-use proofmark_registry::SystemRow;
+use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use world::{Config, NAME, TICK, World};
 
@@ -203,8 +203,8 @@ fn no_holder_is_kept_waiting(world: &World) -> bool {
 }
 
 /// Returns the code as a row of a registry.
-pub fn row() -> SystemRow {
-    SystemRow::of_protocol::<LockService>()
+pub fn row() -> SystemEntry {
+    SystemEntry::of_protocol::<LockService>()
 }
 
 const NODE: NodeId = NodeId(0);

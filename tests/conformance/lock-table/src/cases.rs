@@ -3,7 +3,7 @@
 use super::history::{Answer, Moment, Operation, calls, in_words, instead, told};
 use super::mutants::MUTANTS;
 use super::threads::{NoOrder, in_some_order};
-use proofmark_conform::beside::{Beside, BesideVerdict, of_history, of_moments};
+use proofmark_conform::alignment::{AlignedRun, AlignmentVerdict, align_history, unaligned_history};
 use proofmark_conform::explain::explain;
 use proofmark_conform::interleave::{Case, Counter, Explorer, Interleavings, undecided, unexplained};
 use proofmark_impl::locks::table::Bug;
@@ -287,20 +287,20 @@ impl Interleavings for Cases {
         Ok(())
     }
 
-    fn beside(&self, name: &str, history: &serde_json::Value) -> Result<Beside, String> {
+    fn beside(&self, name: &str, history: &serde_json::Value) -> Result<AlignedRun, String> {
         let moments =
             Vec::<Moment>::deserialize(history).map_err(|error| format!("{name} told no history: {error}"))?;
         let (threads, model) = rules_of(name).ok_or(format!("there is no case {name}"))?;
         let (callers, told) = told(&moments);
         if threads > MOST_OWNERS {
             let verdict = match in_some_order(&moments) {
-                Ok(()) => BesideVerdict::Ordered,
-                Err(NoOrder::Found(why)) => BesideVerdict::Wrong(why),
-                Err(NoOrder::Unknown(why)) => BesideVerdict::Undecided(None, why),
+                Ok(()) => AlignmentVerdict::Ordered,
+                Err(NoOrder::Found(why)) => AlignmentVerdict::Wrong(why),
+                Err(NoOrder::Unknown(why)) => AlignmentVerdict::Undecided(None, why),
             };
-            return Ok(of_moments(callers, told, verdict));
+            return Ok(unaligned_history(callers, told, verdict));
         }
-        Ok(of_history(&model, callers, told, &calls(&moments, model.eventual), |call| {
+        Ok(align_history(&model, callers, told, &calls(&moments, model.eventual), |call| {
             instead(&moments, call, model.eventual)
         }))
     }

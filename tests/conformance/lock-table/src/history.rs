@@ -1,6 +1,6 @@
 //! What the threads of a case did, and how the model may explain it.
 
-use proofmark_conform::beside::Told;
+use proofmark_conform::alignment::HistoryEvent;
 use proofmark_conform::explain::{Call, Step};
 use proofmark_model_lock_table::{self as model, Action, FairTable, LockTable, MOST_OWNERS, Mode, Policy, State};
 use proofmark_vocabulary::{Model, Value};
@@ -119,18 +119,23 @@ pub(super) fn in_words(history: &[Moment]) -> Vec<String> {
 }
 
 /// Who calls, and each moment of a history as people see it.
-pub(super) fn told(history: &[Moment]) -> (Vec<String>, Vec<Told>) {
+pub(super) fn told(history: &[Moment]) -> (Vec<String>, Vec<HistoryEvent>) {
     let mut asked = Vec::new();
     let told = history.iter().map(|moment| match *moment {
         Moment::Invoked { owner, operation, .. } => {
             asked.push((owner, operation));
             let says = operation.in_words();
-            Told { caller: owner, event: format!("owner {owner} calls: {says}"), says: says.into(), responds: false }
+            HistoryEvent {
+                caller: owner,
+                event: format!("owner {owner} calls: {says}"),
+                says: says.into(),
+                responds: false,
+            }
         }
         Moment::Responded { call, answer } => {
             let (owner, operation) = asked[call];
             let (operation, says) = (operation.in_words(), answer.in_words());
-            Told {
+            HistoryEvent {
                 caller: owner,
                 event: format!("owner {owner}, {operation}: {says}"),
                 says: says.into(),

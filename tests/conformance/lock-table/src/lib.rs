@@ -24,11 +24,11 @@ mod threads;
 
 use clients::Locks;
 use entries::{Config, Entries, Key, Operation, Reply, Request, number};
-use proofmark_conform::cluster::{Cluster, Envelope, Event, Member, Possible, State, System};
+use proofmark_conform::cluster::{Cluster, Envelope, Event, Member, RequestFilter, State, System};
 use proofmark_conform::interleave::Interleavings;
 use proofmark_conform::links::{self, CodeMutant, Linked};
 use proofmark_conform::mapping::{Field, Mapping, Refines, Whole};
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_core::{Never, NodeId};
 use proofmark_impl::Planted;
 use proofmark_impl::locks::table::entry::Entry;
@@ -36,7 +36,7 @@ use proofmark_impl::locks::table::{Bug, Mode};
 use proofmark_model_lock_table::{
     self as model, Action, FairTable, Guard, MOST_GENERATIONS, Policy, Step, of_generation, of_mode, place,
 };
-use proofmark_registry::SystemRow;
+use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{
     Bound, Clause, Constant, ConstantError, Constants, Counts, Domain, Model, Profile, PropertySet, Refinement,
     Temporal, Value,
@@ -184,7 +184,7 @@ impl System for LockTable {
         (0..self.owners).flat_map(|owner| operations.iter().map(move |operation| ask(owner, operation))).collect()
     }
 
-    fn at_any_time(&self) -> Option<Possible<Entries>> {
+    fn at_any_time(&self) -> Option<RequestFilter<Entries>> {
         Some(Entries::possible)
     }
 
@@ -199,12 +199,12 @@ impl System for LockTable {
     /// Every other run is a long one without sequencers in the model; the others end when generations are used up.
     /// Half of each kind have eventual fairness.
     fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
-        let mut dice = Dice::of(seed, "lock table");
+        let mut rng = SimRng::of(seed, "lock table");
         let generations = if seed.is_multiple_of(2) { 0 } else { MOST_GENERATIONS };
-        let modes = if dice.per_mille(500) { "all" } else { "S-X" };
+        let modes = if rng.per_mille(500) { "all" } else { "S-X" };
         vec![
-            ("owners", (2 + dice.below(3)).cast_signed().into()),
-            ("keys", (1 + dice.below(3)).cast_signed().into()),
+            ("owners", (2 + rng.below(3)).cast_signed().into()),
+            ("keys", (1 + rng.below(3)).cast_signed().into()),
             ("modes", modes.into()),
             ("generations", i64::from(generations).into()),
             ("fairness", if seed % 16 < 8 { "strict" } else { "eventual" }.into()),
@@ -436,6 +436,6 @@ impl Mapping for AsModel {
 }
 
 /// Returns the code and its links as a row of a registry.
-pub fn row() -> SystemRow {
-    SystemRow::of::<LockTable>()
+pub fn row() -> SystemEntry {
+    SystemEntry::of::<LockTable>()
 }

@@ -1,7 +1,7 @@
 //! The bugs of the entry machine, and what each link must say of them. A link that is not named must miss the bug.
 
 use super::{FOUND, REFINES, UNUSED};
-use proofmark_conform::interleave::{ASSERTIONS, AWAKE, HISTORIES};
+use proofmark_conform::interleave::{ASSERTIONS, HISTORIES, NO_DEADLOCK};
 use proofmark_conform::links::{self, CodeMutant, Link};
 use proofmark_impl::locks::table::Bug;
 
@@ -10,7 +10,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "barges",
         bug: Bug::Barges,
         bound: "ci",
-        expected: &[(Link::L1, REFINES), (Link::L2, "holders"), (Link::L3, "Request"), (Link::L6, AWAKE)],
+        expected: &[(Link::L1, REFINES), (Link::L2, "holders"), (Link::L3, "Request"), (Link::L6, NO_DEADLOCK)],
         lesson: "who comes later waits behind who waits, or writers starve",
     },
     CodeMutant {
@@ -24,28 +24,28 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "rwmutex-fetchsub-prev-value",
         bug: Bug::ServesByPreviousCount,
         bound: "ci",
-        expected: &[(Link::L1, REFINES), (Link::L2, "holders"), (Link::L3, "Release"), (Link::L6, AWAKE)],
+        expected: &[(Link::L1, REFINES), (Link::L2, "holders"), (Link::L3, "Release"), (Link::L6, NO_DEADLOCK)],
         lesson: "the last to leave is told by the count after it, not before (asterinas/asterinas#1303)",
     },
     CodeMutant {
         name: "downgrade-serves-nobody",
         bug: Bug::DowngradeServesNobody,
         bound: "ci",
-        expected: &[(Link::L1, REFINES), (Link::L2, "holders"), (Link::L3, "Downgrade"), (Link::L6, AWAKE)],
+        expected: &[(Link::L1, REFINES), (Link::L2, "holders"), (Link::L3, "Downgrade"), (Link::L6, NO_DEADLOCK)],
         lesson: "whatever makes room serves who waits for it",
     },
     CodeMutant {
         name: "leave-serves-nobody",
         bug: Bug::LeaveServesNobody,
         bound: "ci",
-        expected: &[(Link::L1, REFINES), (Link::L2, "waiters"), (Link::L3, "Cancel"), (Link::L6, AWAKE)],
+        expected: &[(Link::L1, REFINES), (Link::L2, "waiters"), (Link::L3, "Cancel"), (Link::L6, NO_DEADLOCK)],
         lesson: "who gives up may be what others waited behind",
     },
     CodeMutant {
         name: "serves-one",
         bug: Bug::ServesOne,
         bound: "ci",
-        expected: &[(Link::L1, REFINES), (Link::L2, "holders"), (Link::L3, "Release"), (Link::L6, AWAKE)],
+        expected: &[(Link::L1, REFINES), (Link::L2, "holders"), (Link::L3, "Release"), (Link::L6, NO_DEADLOCK)],
         lesson: "readers are granted as a group",
     },
     CodeMutant {
@@ -98,7 +98,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "rwlock-upgradable-deadlock",
         bug: Bug::QueueBlocksNobody,
         bound: "ci",
-        expected: &[(Link::L1, FOUND), (Link::L3, "Victim"), (Link::L6, AWAKE)],
+        expected: &[(Link::L1, FOUND), (Link::L3, "Victim"), (Link::L6, NO_DEADLOCK)],
         lesson: "who waits waits for those before it, too (Amanieu/parking_lot#101)",
     },
     CodeMutant {
@@ -145,7 +145,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "rwlock-writer-handoff-starves-readers",
         bug: Bug::ServeEndsAtDeadWaiter,
         bound: "ci",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "to hand over to nobody is not to have handed over (microsoft/litebox#809)",
     },
     CodeMutant {
@@ -159,14 +159,14 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "wound-is-ignored",
         bug: Bug::WoundIsIgnored,
         bound: "ci",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "who is wounded and asks on closes the circle",
     },
     CodeMutant {
         name: "wakes-before-grant",
         bug: Bug::WakesBeforeGrant,
         bound: "ci",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "who is woken before its fate is decided goes to sleep again",
     },
     CodeMutant {
@@ -194,14 +194,14 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "keeps-first-waker",
         bug: Bug::KeepsFirstWaker,
         bound: "ci",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "a future is woken by the waker of its last poll",
     },
     CodeMutant {
         name: "condvar-notify-without-mutex",
         bug: Bug::LooksBeforeRegistering,
         bound: "ci",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "who looks, and then says how to be woken, misses what happens in between (tokio-rs/tokio#2134)",
     },
     CodeMutant {
@@ -222,7 +222,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "searches-before-waiting",
         bug: Bug::SearchesBeforeWaiting,
         bound: "ci",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "of two that close a circle, one must see the other",
     },
     CodeMutant {
@@ -243,7 +243,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "dead-waiter-hides-queue",
         bug: Bug::NamesLastWaiterOnly,
         bound: "ci",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "a waiter that gives up leaves the queue later, and until then must not hide those before it",
     },
     CodeMutant {
@@ -264,7 +264,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "tried-upgrade-stays-queued",
         bug: Bug::TriedUpgradeStaysQueued,
         bound: "ci",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "a try that is refused leaves nothing in the queue",
     },
     CodeMutant {
@@ -314,14 +314,14 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "removes-awaited-entry",
         bug: Bug::RemovesAwaitedEntry,
         bound: "eventual",
-        expected: &[(Link::L1, REFINES), (Link::L2, "holders"), (Link::L6, AWAKE)],
+        expected: &[(Link::L1, REFINES), (Link::L2, "holders"), (Link::L6, NO_DEADLOCK)],
         lesson: "with eventual fairness, a key without holders may still have waiters",
     },
     CodeMutant {
         name: "leave-keeps-wakeup",
         bug: Bug::LeaveKeepsWakeup,
         bound: "eventual",
-        expected: &[(Link::L1, REFINES), (Link::L2, "woken"), (Link::L6, AWAKE)],
+        expected: &[(Link::L1, REFINES), (Link::L2, "woken"), (Link::L6, NO_DEADLOCK)],
         lesson: "a woken waiter that gives up must wake the next",
     },
     CodeMutant {
@@ -329,35 +329,35 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         bug: Bug::RetryKeepsWakeup,
         bound: "eventual",
         // A retry that changes nothing is a stuttering step, which L1 and L2 allow.
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "a waiter that was woken in vain must be woken again",
     },
     CodeMutant {
         name: "overtakes-at-any-age",
         bug: Bug::OvertakesAtAnyAge,
         bound: "eventual",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "overtaking adds waits, which must follow the order of age too",
     },
     CodeMutant {
         name: "wakes-before-retry-flag",
         bug: Bug::WakesBeforeRetryFlag,
         bound: "eventual",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "the wakeup publishes the retry flag, so the flag is set first",
     },
     CodeMutant {
         name: "clears-retry-flag-late",
         bug: Bug::ClearsRetryFlagLate,
         bound: "eventual",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "the latch orders the writes of the retry flag; a later write erases the next wakeup",
     },
     CodeMutant {
         name: "reads-retry-flag-early",
         bug: Bug::ReadsRetryFlagEarly,
         bound: "eventual",
-        expected: &[(Link::L6, AWAKE)],
+        expected: &[(Link::L6, NO_DEADLOCK)],
         lesson: "a future registers its waker before it reads the retry flag, or it misses a wakeup in between",
     },
 ];

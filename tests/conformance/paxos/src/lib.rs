@@ -31,7 +31,7 @@ use proofmark_impl::paxos::{self, Bug, Config, Members, Message, Request, Role};
 use proofmark_impl::replicated::ReplicatedLog;
 use proofmark_mapping_replicated_log as runs;
 use proofmark_model_multi_paxos::{self as model, Action, Budget, Guard, MultiPaxos, Step};
-use proofmark_registry::SystemRow;
+use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use std::sync::Arc;
 
@@ -308,8 +308,8 @@ fn has_recovered(servers: &[&Server]) -> bool {
 }
 
 /// Returns the code as a row of a registry.
-pub fn row() -> SystemRow {
-    SystemRow::of_protocol::<Paxos>()
+pub fn row() -> SystemEntry {
+    SystemEntry::of_protocol::<Paxos>()
 }
 
 const READS_WAIT: &str = "a read waits for a round that begins after it";

@@ -32,7 +32,7 @@ use proofmark_impl::Planted;
 use proofmark_impl::raft::{self, Bug, Bytes, Config, ENTRY_BYTES, Entry, Log, Message, Record, Request, Role};
 use proofmark_mapping_replicated_log as runs;
 use proofmark_model_raft::{self as model, Action, Change, Guard};
-use proofmark_registry::SystemRow;
+use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Temporal, Value};
 use reads::{LEASE, MOST_READS, ReadKind, ReadView};
 use std::borrow::Cow;
@@ -508,6 +508,6 @@ fn is_in_own_term(state: &model::State, i: usize) -> bool {
 const MOST_SNAPSHOTS: u64 = 40;
 
 /// Returns the code as a row of a registry.
-pub fn row() -> SystemRow {
-    SystemRow::of_protocol::<Raft>()
+pub fn row() -> SystemEntry {
+    SystemEntry::of_protocol::<Raft>()
 }

@@ -7,7 +7,7 @@ mod checkpoints;
 
 pub use checkpoints::{Inspect, checkpoint, compare_disks};
 
-use proofmark_conform::steps::{CALM, Event, Run};
+use proofmark_conform::steps::{Event, FAULT_FREE_PERIOD, Run};
 use proofmark_core::NodeId;
 use proofmark_impl::replicated::{ReplicatedLog, Reply, Request};
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,7 +67,10 @@ pub fn judge<L: ReplicatedLog<u8>>(
     let servers: Vec<_> = run.nodes().iter().filter_map(|node| node.core()).collect();
     if servers.len() < run.nodes().len() || !has_recovered(&servers) {
         let states: Vec<_> = run.nodes().iter().map(|node| format!("{:?}", node.core())).collect();
-        return Err((RECOVERS, format!("after {} s without faults: {}", CALM.as_secs(), states.join("; "))));
+        return Err((
+            RECOVERS,
+            format!("after {} s without faults: {}", FAULT_FREE_PERIOD.as_secs(), states.join("; ")),
+        ));
     }
     if let Some((node, (read, _))) =
         (0..).zip(&seen.servers).find_map(|(node, server)| Some((node, server.reads.first()?)))

@@ -2,7 +2,7 @@
 
 use proofmark_conform::cluster::{Cluster, System};
 use proofmark_conform::links::CodeMutant;
-use proofmark_conform::sim::{self, Dice, Faults, Options};
+use proofmark_conform::sim::{self, Faults, Options, SimRng};
 use proofmark_core::{Effects, NodeId, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::paxos::{self, Paxos};
@@ -90,7 +90,7 @@ fn simulate<L: Inspect<Proposal<u64>>>(configure: impl Fn(NodeId) -> L::Config) 
             most_time: Duration::from_secs(10),
         };
         // For each server: the length of its full log, and its last checkpoint with the records after it.
-        let (mut disks, mut dice, mut result) = (vec![(0, Vec::new()); 3], Dice::of(seed, "checkpoints"), Ok(()));
+        let (mut disks, mut rng, mut result) = (vec![(0, Vec::new()); 3], SimRng::of(seed, "checkpoints"), Ok(()));
         sim::run(&cluster, &options, &mut |happening| {
             let (full_log, config) = (&happening.after.disk, &configs[happening.node.index()]);
             let (length, disk) = &mut disks[happening.node.index()];
@@ -99,7 +99,7 @@ fn simulate<L: Inspect<Proposal<u64>>>(configure: impl Fn(NodeId) -> L::Config) 
                 (*length, *disk) = (full_log.len(), full_log.clone());
             } else if *length < full_log.len() {
                 disk.extend_from_slice(&full_log[std::mem::replace(length, full_log.len())..]);
-                if let Some(server) = happening.after.core.as_ref().filter(|_| dice.per_mille(100)) {
+                if let Some(server) = happening.after.core.as_ref().filter(|_| rng.per_mille(100)) {
                     *disk = server.clone().checkpoint(happening.clock, &mut Effects::none());
                 }
                 compared += usize::from(disk != full_log);

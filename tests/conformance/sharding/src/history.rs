@@ -1,7 +1,7 @@
 //! Judges a simulated run by what its clients see, and by its end (L5).
 
 use super::member::{Command, Member, Part, Request};
-use proofmark_conform::steps::{CALM, Event, Run};
+use proofmark_conform::steps::{Event, FAULT_FREE_PERIOD, Run};
 use proofmark_impl::replicated::Response;
 use std::collections::BTreeMap;
 
@@ -66,7 +66,7 @@ fn judge_end(run: &Run<Member>) -> Result<(), (&'static str, String)> {
             }
             _ => continue,
         };
-        return Err((problem.0, format!("after {CALM:?} without faults, node {node} has {}", problem.1)));
+        return Err((problem.0, format!("after {FAULT_FREE_PERIOD:?} without faults, node {node} has {}", problem.1)));
     }
     Ok(())
 }

@@ -35,7 +35,7 @@ use proofmark_core::{NodeId, Time};
 use proofmark_impl::Planted;
 use proofmark_impl::sharding::{Bug, Settings};
 use proofmark_model_sharding::{self as model, Action};
-use proofmark_registry::SystemRow;
+use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use std::num::NonZeroUsize;
 use std::sync::Arc;
@@ -222,6 +222,6 @@ impl Sharding {
 }
 
 /// Returns the code as a row of a registry.
-pub fn row() -> SystemRow {
-    SystemRow::of_protocol::<Sharding>()
+pub fn row() -> SystemEntry {
+    SystemEntry::of_protocol::<Sharding>()
 }

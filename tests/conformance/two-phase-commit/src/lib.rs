@@ -19,7 +19,7 @@ use proofmark_conform::cluster::{Cluster, Envelope, Event, Member, State, System
 use proofmark_conform::history::Sequential;
 use proofmark_conform::links::{self, CodeMutant, Linked};
 use proofmark_conform::mapping::{Field, Mapping, Refines};
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_core::{NodeId, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::two_phase::{
@@ -28,7 +28,7 @@ use proofmark_impl::two_phase::{
 };
 use proofmark_model_problems::transaction_commit::Phase;
 use proofmark_model_two_phase_commit::{self as model, Action};
-use proofmark_registry::SystemRow;
+use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, Clause, Constant, ConstantError, Constants, Counts, Domain, Profile, PropertySet, Temporal, Value,
 };
@@ -63,11 +63,10 @@ impl TwoPhase {
     /// The work of every transaction as the workload's seed decides. Who has no work votes all the same, since the
     /// model has as many participants in each transaction.
     fn drawn_work(&self) -> Vec<BTreeMap<NodeId, Work>> {
-        let mut dice = Dice::of(self.workload, "workload");
+        let mut rng = SimRng::of(self.workload, "workload");
         let mut transaction = |ticket: u16| {
-            let works =
-                |dice: &mut Dice| if dice.per_mille(850) { drawn_operations(ticket, dice) } else { Work::new() };
-            self.participants().map(|participant| (participant, works(&mut dice))).collect()
+            let works = |rng: &mut SimRng| if rng.per_mille(850) { drawn_operations(ticket, rng) } else { Work::new() };
+            self.participants().map(|participant| (participant, works(&mut rng))).collect()
         };
         (0..self.transactions).map(&mut transaction).collect()
     }
@@ -75,12 +74,12 @@ impl TwoPhase {
 
 /// One operation or two, and now and then as many as four, on few keys, so that transactions meet. What is put says by
 /// which transaction, and which of its operations, so that a read tells whose it is.
-fn drawn_operations(ticket: u16, dice: &mut Dice) -> Work {
-    let most = if dice.per_mille(300) { 4 } else { 2 };
-    let count = 1 + dice.below(most);
+fn drawn_operations(ticket: u16, rng: &mut SimRng) -> Work {
+    let most = if rng.per_mille(300) { 4 } else { 2 };
+    let count = 1 + rng.below(most);
     let operation = |place: u64| {
-        let key = ["a", "b", "c"][dice.below(3) as usize].to_owned();
-        if dice.per_mille(500) { Operation::Get(key) } else { Operation::Put(key, format!("{ticket}.{place}")) }
+        let key = ["a", "b", "c"][rng.below(3) as usize].to_owned();
+        if rng.per_mille(500) { Operation::Get(key) } else { Operation::Put(key, format!("{ticket}.{place}")) }
     };
     (0..count).map(operation).collect()
 }
@@ -198,8 +197,8 @@ impl System for TwoPhase {
     }
 
     fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
-        let mut dice = Dice::of(seed, "two-phase commit");
-        let mut drawn = |most| (1 + dice.below(most)).cast_signed();
+        let mut rng = SimRng::of(seed, "two-phase commit");
+        let mut drawn = |most| (1 + rng.below(most)).cast_signed();
         vec![
             ("participants", drawn(3).into()),
             ("transactions", 10_i64.into()),
@@ -587,6 +586,6 @@ fn participant_holds(state: &mut model::State, id: TransactionId, p: usize, Memb
 }
 
 /// Returns the code and its links as a row of a registry.
-pub fn row() -> SystemRow {
-    SystemRow::of::<TwoPhase>()
+pub fn row() -> SystemEntry {
+    SystemEntry::of::<TwoPhase>()
 }

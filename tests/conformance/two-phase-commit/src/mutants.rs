@@ -101,7 +101,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "2pc-late-prepare-after-rollback",
         bug: Bug::ForgottenRollback,
         bound: "ci",
-        expected: &[(Link::L1, REFINES[0]), (Link::L2, "rm_state"), (Link::L5, links::AT_REST)],
+        expected: &[(Link::L1, REFINES[0]), (Link::L2, "rm_state"), (Link::L5, links::QUIESCENCE)],
         lesson: "a rollback leaves a record, or a late prepare undoes it (tikv/tikv#921)",
     },
     CodeMutant {
@@ -127,7 +127,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "2pc-commit-twice-two-ts",
         bug: Bug::CommitTwice,
         bound: "ci",
-        expected: &[(Link::L1, REFINES[0]), (Link::L2, "rm_state"), (Link::L5, links::AT_REST)],
+        expected: &[(Link::L1, REFINES[0]), (Link::L2, "rm_state"), (Link::L5, links::QUIESCENCE)],
         lesson: "a prepare that comes after the commit is not obeyed once more (tikv/tikv#10600)",
     },
     CodeMutant {

@@ -205,7 +205,7 @@ fn agrees_in_parts<S: Sequential>(spec: S, history: &History<S::Operation, S::Re
             prop_assert!(allows(&spec, history, order));
         }
         (Linearizability::NotLinearizable { stuck }, Linearizability::NotLinearizable { .. }) => {
-            let part = |id: &OperationId| spec.part(&history.operations[id.0].asked);
+            let part = |id: &OperationId| spec.part(&history.operations[id.0].input);
             let named = stuck.prefix.iter().chain(stuck.next.iter().map(|(id, _)| id));
             prop_assert!(named.map(part).all(|named| named == part(&stuck.overdue)));
             prop_assert!(history.response(stuck.overdue).is_some() && !stuck.prefix.contains(&stuck.overdue));

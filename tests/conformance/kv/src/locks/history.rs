@@ -139,7 +139,7 @@ impl Holding {
 /// Checks a recording. A violation of safety takes precedence over a lack of progress.
 pub(crate) fn check(recording: &Recording) -> Conformance {
     let history = &recording.locks;
-    let mut found = Conformance::begun("", Link::L5, 1, (history.holdings.len() + history.writes.len()) as u64);
+    let mut found = Conformance::new("", Link::L5, 1, (history.holdings.len() + history.writes.len()) as u64);
     let wrong = history.first_violation().or_else(|| recording.failure.clone());
     found.divergence = wrong.map(|wrong| FoundDivergence { events: found.steps as usize, ..wrong });
     found.verdict = if found.divergence.is_some() { ConformVerdict::Violated } else { ConformVerdict::Ok };

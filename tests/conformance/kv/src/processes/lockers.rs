@@ -2,7 +2,7 @@
 
 use crate::locks::history::{CRASHED, History, PAUSED, RECOVERED, REFUSED};
 use crate::locks::{ABSENCE, CLIENTS, GRACE, LEASE, LOCKS, Mishap, Turn};
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_impl::Planted;
 use proofmark_impl::locks::client::{Client, Error, Guard, Mode, Options, Status};
 use proofmark_impl::locks::fence::{Fence, FenceError};
@@ -35,7 +35,7 @@ struct Shared {
 
 struct Locker {
     number: usize,
-    dice: Dice,
+    rng: SimRng,
     /// The locks that it must still get after the faults.
     last_turns: Vec<&'static str>,
     shared: Arc<Shared>,
@@ -52,8 +52,8 @@ impl Lockers {
         let (history, faults_are_over, must_stop) = Default::default();
         let shared = Arc::new(Shared { endpoints, directory, planted, started, history, faults_are_over, must_stop });
         let spawn = |number| {
-            let dice = Dice::of(seed, &format!("locker {number}"));
-            let locker = Locker { number, dice, last_turns: LOCKS.to_vec(), shared: shared.clone() };
+            let rng = SimRng::of(seed, &format!("locker {number}"));
+            let locker = Locker { number, rng, last_turns: LOCKS.to_vec(), shared: shared.clone() };
             std::thread::spawn(move || locker.run())
         };
         Self { threads: (0..CLIENTS).map(spawn).collect(), shared }
@@ -123,7 +123,7 @@ impl Locker {
     async fn take_turns(&mut self, client: &Client) -> io::Result<()> {
         while let Some(&last) = self.last_turns.last() {
             let is_last = self.shared.faults_are_over.load(Ordering::Relaxed);
-            let turn = if is_last { Turn::last(last) } else { Turn::draw(&mut self.dice, true) };
+            let turn = if is_last { Turn::last(last) } else { Turn::draw(&mut self.rng, true) };
             sleep(turn.think).await;
             let requested = self.shared.started.elapsed();
             match client.lock_with(turn.lock, turn.options).await {

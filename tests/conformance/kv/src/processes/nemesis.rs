@@ -4,7 +4,7 @@ use super::round::Round;
 use crate::mutants;
 use crate::recording::{PAUSE, POWER_LOSS};
 use crate::workload::{below, pick};
-use proofmark_conform::sim::{Dice, Fault};
+use proofmark_conform::sim::{Fault, SimRng};
 use proofmark_core::NodeId;
 use proofmark_impl::Planted;
 use proofmark_impl::drive::Bug;
@@ -27,27 +27,27 @@ enum Action {
 
 /// Injects the faults of a seed. Afterwards, all nodes run and reach each other.
 pub(super) async fn run(round: &Round, seed: u64, mutant: Option<&str>) -> io::Result<()> {
-    let mut dice = Dice::of(seed, "nemesis");
-    for action in schedule(&mut dice, mutant) {
-        sleep(SHORTEST + below(&mut dice, CALM)).await;
-        let (any, wants_leader) = (pick(&mut dice, &round.cluster.borrow().nodes), dice.per_mille(650));
+    let mut rng = SimRng::of(seed, "nemesis");
+    for action in schedule(&mut rng, mutant) {
+        sleep(SHORTEST + below(&mut rng, CALM)).await;
+        let (any, wants_leader) = (pick(&mut rng, &round.cluster.borrow().nodes), rng.per_mille(650));
         let view = round.client(SHORTEST).member_list().await.ok();
         let leader = view.and_then(|view| view.log.leader);
         let victim = leader.filter(|_| wants_leader).unwrap_or(any);
         if matches!(action, Action::KillAll) || matches!(action, Action::Kill) && leader == Some(victim) {
             round.recording.borrow_mut().locks.failovers.push(round.started.elapsed());
         }
-        let length = SHORTEST + below(&mut dice, LENGTH);
+        let length = SHORTEST + below(&mut rng, LENGTH);
         round.note(format_args!("{action:?}, aimed at node {victim}, for {length:?}"));
-        begin(round, action, victim, &mut dice);
+        begin(round, action, victim, &mut rng);
         sleep(length).await;
-        end(round, action, victim, &mut dice)?;
+        end(round, action, victim, &mut rng)?;
     }
     Ok(())
 }
 
 /// Returns each action once, in random order. A planted bug gets only the action that exposes it.
-fn schedule(dice: &mut Dice, mutant: Option<&str>) -> Vec<Action> {
+fn schedule(rng: &mut SimRng, mutant: Option<&str>) -> Vec<Action> {
     use Action::{Isolate, IsolateOneWay, Kill, KillAll, Pause, Reset, ShutDown};
     // A crash of the nodes would restart the lease of a paused holder, and so hide its bug.
     if mutants::planted(mutants::OF_LOCK_CLIENT, mutant) != Planted::none() {
@@ -60,11 +60,11 @@ fn schedule(dice: &mut Dice, mutant: Option<&str>) -> Vec<Action> {
         ];
     }
     let mut actions = vec![Kill, KillAll, ShutDown, Pause, Isolate, IsolateOneWay, Reset];
-    actions.sort_by_cached_key(|_| dice.below(u64::MAX));
+    actions.sort_by_cached_key(|_| rng.below(u64::MAX));
     actions
 }
 
-fn begin(round: &Round, action: Action, victim: NodeId, dice: &mut Dice) {
+fn begin(round: &Round, action: Action, victim: NodeId, rng: &mut SimRng) {
     let (mut cluster, mut recording) = (round.cluster.borrow_mut(), round.recording.borrow_mut());
     let outgoing: Vec<_> = cluster.nodes.iter().map(|&other| (victim, other)).collect();
     let directions = [outgoing.iter().map(|&(from, to)| (to, from)).collect(), outgoing];
@@ -75,19 +75,19 @@ fn begin(round: &Round, action: Action, victim: NodeId, dice: &mut Dice) {
         Action::Pause if cluster.signal(victim, Signal::STOP) => recording.count(PAUSE),
         Action::Reset if round.network.reset() => recording.count(RESET),
         Action::Isolate => round.network.block(directions.concat()),
-        Action::IsolateOneWay => round.network.block(pick(dice, &directions)),
+        Action::IsolateOneWay => round.network.block(pick(rng, &directions)),
         _ => {}
     }
 }
 
-fn end(round: &Round, action: Action, victim: NodeId, dice: &mut Dice) -> io::Result<()> {
+fn end(round: &Round, action: Action, victim: NodeId, rng: &mut SimRng) -> io::Result<()> {
     let mut cluster = round.cluster.borrow_mut();
     match action {
         Action::ShutDown => drop(cluster.kill(&[victim])),
         Action::Pause => drop(cluster.signal(victim, Signal::CONT)),
         Action::Isolate | Action::IsolateOneWay => {
             // The messages that were held back are either lost or late.
-            if dice.per_mille(500) {
+            if rng.per_mille(500) {
                 round.network.reset();
             }
             if round.network.heal() {

@@ -3,7 +3,7 @@
 use super::world::{Event, World};
 use crate::recording::{PAUSE, POWER_LOSS};
 use crate::workload::{below, pick};
-use proofmark_conform::sim::{Dice, Fault, Faults};
+use proofmark_conform::sim::{Fault, Faults, SimRng};
 use proofmark_core::NodeId;
 use proofmark_impl::kv::Consensus;
 use std::time::Duration;
@@ -23,8 +23,8 @@ pub(super) enum FaultEvent {
 }
 
 /// Draws the rates at which messages are lost, duplicated and delayed.
-pub(super) fn of_messages(dice: &mut Dice) -> Faults {
-    let [loss, duplication, delay] = [(); 3].map(|()| pick(dice, &[0, 10, 60]));
+pub(super) fn of_messages(rng: &mut SimRng) -> Faults {
+    let [loss, duplication, delay] = [(); 3].map(|()| pick(rng, &[0, 10, 60]));
     Faults { loss, duplication, delay, longest_delay: LONGEST, ..Faults::none() }
 }
 
@@ -34,8 +34,8 @@ impl<L: Consensus> World<L> {
         for (fault, most) in
             [(FaultEvent::Crash, 4), (FaultEvent::PowerLoss, 1), (FaultEvent::Pause, 2), (both_ways, 2), (one_way, 2)]
         {
-            for _ in 0..self.dice.below(most + 1) {
-                let time = below(&mut self.dice, PERIOD);
+            for _ in 0..self.rng.below(most + 1) {
+                let time = below(&mut self.rng, PERIOD);
                 self.schedule(time, Event::Fault(fault));
             }
         }
@@ -66,7 +66,7 @@ impl<L: Consensus> World<L> {
                 }
             }
             FaultEvent::Partition { one_way } => {
-                if let Some(cut) = self.network.cut(self.hosts.len(), one_way, &mut self.dice) {
+                if let Some(cut) = self.network.cut(self.hosts.len(), one_way, &mut self.rng) {
                     let length = self.length();
                     self.schedule(length, Event::Fault(FaultEvent::Heal(cut)));
                     self.recording.note(self.now, format_args!("{:?}", self.network));
@@ -90,12 +90,12 @@ impl<L: Consensus> World<L> {
     /// Returns a leader half of the time, and otherwise any node.
     fn victim(&mut self) -> NodeId {
         let leader = self.ids().find(|id| self.hosts[id.index()].node().is_some_and(|node| node.log().leads()));
-        leader.filter(|_| self.dice.per_mille(500)).unwrap_or_else(|| self.any_node())
+        leader.filter(|_| self.rng.per_mille(500)).unwrap_or_else(|| self.any_node())
     }
 
     /// Draws the length of a fault.
     fn length(&mut self) -> Duration {
-        below(&mut self.dice, LONGEST).min(PERIOD.saturating_sub(self.now))
+        below(&mut self.rng, LONGEST).min(PERIOD.saturating_sub(self.now))
     }
 }
 

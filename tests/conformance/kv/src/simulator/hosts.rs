@@ -121,7 +121,7 @@ impl<L: Consensus> World<L> {
         }
         if let Some(write) = process.writing {
             self.recording.fired.count(Fault::TornWrite);
-            if self.dice.per_mille(500) {
+            if self.rng.per_mille(500) {
                 host.full_log.extend_from_slice(&write.records);
                 host.disk.extend(write.records);
             }
@@ -137,7 +137,7 @@ impl<L: Consensus> World<L> {
                 process.flush(self);
             }
             process.handle(self, serial, event);
-            if is_message && self.dice.per_mille(300) {
+            if is_message && self.rng.per_mille(300) {
                 self.schedule(Duration::from_millis(2), Event::Host(id, HostEvent::Flush));
             } else {
                 process.flush(self);
@@ -171,7 +171,7 @@ impl<L: Consensus> Process<L> {
                 let Host { disk, full_log, .. } = &mut world.hosts[self.id.index()];
                 full_log.extend_from_slice(&write.records);
                 // A driver may skip a checkpoint.
-                match write.checkpoint.filter(|_| world.dice.per_mille(750)) {
+                match write.checkpoint.filter(|_| world.rng.per_mille(750)) {
                     Some(checkpoint) => *disk = checkpoint,
                     None => disk.extend(write.records),
                 }
@@ -200,7 +200,7 @@ impl<L: Consensus> Process<L> {
     fn flush(&mut self, world: &mut World<L>) {
         loop {
             let writes = self.writing.is_none() && self.effects.writes() > 0;
-            let is_due = writes && world.dice.per_mille(80);
+            let is_due = writes && world.rng.per_mille(80);
             let checkpoint = is_due.then(|| self.node.checkpoint(self.clock(world), &mut self.effects));
             let early = self.effects.take_early();
             self.carry_out(world, early);
@@ -210,8 +210,8 @@ impl<L: Consensus> Process<L> {
             let mut log = MemoryLog::new();
             let outputs = std::mem::take(&mut self.effects).release(&mut log).expect("a log in memory does not fail");
             if writes {
-                let stalls = !world.faults_are_over() && world.dice.per_mille(10);
-                let time = below(&mut world.dice, Duration::from_millis(if stalls { 600 } else { 12 }));
+                let stalls = !world.faults_are_over() && world.rng.per_mille(10);
+                let time = below(&mut world.rng, Duration::from_millis(if stalls { 600 } else { 12 }));
                 let serial = world.schedule(time, Event::Host(self.id, HostEvent::Synced));
                 self.record(|recorder| recorder.writing(serial));
                 self.writing = Some(Write { serial, records: log.durable().to_vec(), outputs, checkpoint });
@@ -241,7 +241,7 @@ impl<L: Consensus> Process<L> {
                     });
                 }
                 Output::Arm { timer, wait } => {
-                    let time = Duration::from_nanos(world.dice.wait(wait));
+                    let time = Duration::from_nanos(world.rng.wait(wait));
                     let serial = world.schedule(time, Event::Host(self.id, HostEvent::Timer(timer.clone())));
                     self.timers.insert(timer, serial);
                 }

@@ -6,7 +6,7 @@ use super::world::{Caller, Event, World};
 use crate::locks::history::{CRASHED, PAUSED, RECOVERED, REFUSED};
 use crate::locks::{ABSENCE, GRACE, LEASE, LOCKS, Mishap, Turn};
 use crate::workload::pick;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_core::{NodeId, Time};
 use proofmark_impl::kv::{self, Consensus, Outcome};
 use proofmark_impl::locks::service::{Mode, Phase, Request, Response, Session, Status, Ticket};
@@ -14,7 +14,7 @@ use proofmark_impl::replicated::Response as Reply;
 use std::time::Duration;
 
 pub(super) struct Locker {
-    dice: Dice,
+    rng: SimRng,
     /// The milliseconds that its clock counts in a second.
     rate: u32,
     session: Option<Session>,
@@ -69,11 +69,11 @@ enum Stage {
 
 impl Locker {
     pub(super) fn new(seed: u64, number: usize) -> Self {
-        let mut dice = Dice::of(seed, &format!("locker {number}"));
+        let mut rng = SimRng::of(seed, &format!("locker {number}"));
         Self {
-            rate: pick(&mut dice, &[1_000, 810, 1_200]),
-            stage: Stage::Thinking { turn: Turn::draw(&mut dice, false), until: Duration::ZERO },
-            dice,
+            rate: pick(&mut rng, &[1_000, 810, 1_200]),
+            stage: Stage::Thinking { turn: Turn::draw(&mut rng, false), until: Duration::ZERO },
+            rng,
             session: None,
             last_turns: LOCKS.to_vec(),
             calls: Vec::new(),
@@ -97,7 +97,7 @@ impl Locker {
         let turn = if faults_are_over {
             self.last_turns.last().map(|lock| Turn::last(lock))
         } else {
-            Some(Turn::draw(&mut self.dice, false))
+            Some(Turn::draw(&mut self.rng, false))
         };
         turn.map_or(Stage::Finished, |turn| Stage::Thinking { turn, until: now + turn.think })
     }

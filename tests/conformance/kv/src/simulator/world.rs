@@ -7,7 +7,7 @@ use super::lockers::{Locker, LockerEvent};
 use crate::recording::Recording;
 use crate::{Load, locks, workload};
 use proofmark_conform::outcome::FoundDivergence;
-use proofmark_conform::sim::{Dice, Faults, Network};
+use proofmark_conform::sim::{Faults, Network, SimRng};
 use proofmark_core::{Core, NodeId, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::drive::Observer;
@@ -22,7 +22,7 @@ use std::time::Duration;
 
 pub(super) struct World<L: Consensus> {
     pub(super) now: Duration,
-    pub(super) dice: Dice,
+    pub(super) rng: SimRng,
     pub(super) hosts: Vec<Host<L>>,
     pub(super) clients: Vec<Client>,
     pub(super) lockers: Vec<Locker>,
@@ -75,8 +75,8 @@ impl<L: Consensus> World<L> {
     where
         L: Inspect<Entry>,
     {
-        let mut dice = Dice::of(seed, "world");
-        let spare = NodeId(workload::pick(&mut dice, &[3, 3, 3, 5]));
+        let mut rng = SimRng::of(seed, "world");
+        let spare = NodeId(workload::pick(&mut rng, &[3, 3, 3, 5]));
         let mut addresses: BTreeMap<_, _> = (0..=spare.0).map(|id| (NodeId(id), format!("node{id}:1"))).collect();
         let clients = workload::clients(seed, load, &addresses, PACE).into_iter().map(Client::new).collect();
         addresses.remove(&spare);
@@ -84,8 +84,8 @@ impl<L: Consensus> World<L> {
         hosts.push(Host::new(spare, BTreeMap::new(), planted));
         Self {
             now: Duration::ZERO,
-            faults: faults::of_messages(&mut dice),
-            dice,
+            faults: faults::of_messages(&mut rng),
+            rng,
             hosts,
             clients,
             lockers: (0..locks::CLIENTS)
@@ -118,7 +118,7 @@ impl<L: Consensus> World<L> {
             self.now = at;
             match event {
                 Event::Host(id, _) if self.hosts[id.index()].paused_until > at => {
-                    let jitter = workload::below(&mut self.dice, LATENCY.most);
+                    let jitter = workload::below(&mut self.rng, LATENCY.most);
                     self.queue.insert((self.hosts[id.index()].paused_until + jitter, serial), event);
                 }
                 Event::Host(id, event) => self.host_event(id, serial, event),
@@ -141,7 +141,7 @@ impl<L: Consensus> World<L> {
 
     /// Sends an event through the network, which may lose, duplicate or delay it.
     pub(super) fn transmit(&mut self, event: &Event<L>) {
-        for nanos in Network::copies(LATENCY, &self.faults, &mut self.dice, &mut self.recording.fired) {
+        for nanos in Network::copies(LATENCY, &self.faults, &mut self.rng, &mut self.recording.fired) {
             self.schedule(Duration::from_nanos(nanos), event.clone());
         }
     }
@@ -151,7 +151,7 @@ impl<L: Consensus> World<L> {
     }
 
     pub(super) fn any_node(&mut self) -> NodeId {
-        NodeId(self.dice.below(self.hosts.len() as u64) as u16)
+        NodeId(self.rng.below(self.hosts.len() as u64) as u16)
     }
 
     /// Returns the violation of a run that has not settled.

@@ -2,7 +2,7 @@
 
 use super::{Workload, below, pick};
 use crate::recording::Operation;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_impl::kv::{
     Compare, CompareResult, CompareTarget, KeyRange, KeyValue, PutRequest, RangeRequest, Rejection, Request, RequestOp,
     Response, TxnRequest, WatchRequest,
@@ -13,7 +13,7 @@ use std::time::Duration;
 /// Reads and writes keys. Each value is unique. It finishes with a put that it has begun after the last fault.
 pub(super) struct Writer {
     number: usize,
-    dice: Dice,
+    rng: SimRng,
     pace: Duration,
     values: u64,
     /// The keys of the last read, with which transactions compare.
@@ -23,35 +23,35 @@ pub(super) struct Writer {
 
 /// Follows the changes of a range. At times it goes back, also to compacted revisions.
 pub(super) struct Watcher {
-    dice: Dice,
+    rng: SimRng,
     pace: Duration,
     request: WatchRequest,
 }
 
 impl Writer {
-    pub(super) fn new(number: usize, dice: Dice, pace: Duration) -> Self {
-        Self { number, dice, pace, values: 0, seen: Vec::new(), is_finishing: false }
+    pub(super) fn new(number: usize, rng: SimRng, pace: Duration) -> Self {
+        Self { number, rng, pace, values: 0, seen: Vec::new(), is_finishing: false }
     }
 
     fn request(&mut self) -> Request {
-        match self.dice.below(12) {
+        match self.rng.below(12) {
             0..4 => Request::Range(RangeRequest {
-                range: range(&mut self.dice),
-                limit: pick(&mut self.dice, &[0, 0, 1, 2]),
-                serializable: self.dice.per_mille(250),
-                count_only: self.dice.per_mille(100),
+                range: range(&mut self.rng),
+                limit: pick(&mut self.rng, &[0, 0, 1, 2]),
+                serializable: self.rng.per_mille(250),
+                count_only: self.rng.per_mille(100),
             }),
             4..7 => Request::Put(self.put()),
-            7 => Request::DeleteRange(range(&mut self.dice)),
+            7 => Request::DeleteRange(range(&mut self.rng)),
             8..10 => {
                 let compare = Compare { result: CompareResult::Equal, ..self.compare() };
                 let set = RequestOp::Put(PutRequest { key: compare.key.clone(), ..self.put() });
                 Request::Txn(TxnRequest { compare: vec![compare], success: vec![set], failure: Vec::new() })
             }
             _ => Request::Txn(TxnRequest {
-                compare: (0..self.dice.below(3)).map(|_| self.compare()).collect(),
-                success: (0..self.dice.below(5)).map(|_| self.part()).collect(),
-                failure: (0..self.dice.below(3)).map(|_| self.part()).collect(),
+                compare: (0..self.rng.below(3)).map(|_| self.compare()).collect(),
+                success: (0..self.rng.below(5)).map(|_| self.part()).collect(),
+                failure: (0..self.rng.below(3)).map(|_| self.part()).collect(),
             }),
         }
     }
@@ -59,19 +59,19 @@ impl Writer {
     fn put(&mut self) -> PutRequest {
         self.values += 1;
         let value = format!("{}.{}", self.number, self.values).into();
-        PutRequest { key: pick(&mut self.dice, &KEYS).into(), value, lease: 0 }
+        PutRequest { key: pick(&mut self.rng, &KEYS).into(), value, lease: 0 }
     }
 
     fn part(&mut self) -> RequestOp {
-        match self.dice.below(6) {
+        match self.rng.below(6) {
             0..3 => RequestOp::Put(self.put()),
-            3..5 => RequestOp::Range(range(&mut self.dice)),
-            _ => RequestOp::DeleteRange(range(&mut self.dice)),
+            3..5 => RequestOp::Range(range(&mut self.rng)),
+            _ => RequestOp::DeleteRange(range(&mut self.rng)),
         }
     }
 
     fn compare(&mut self) -> Compare {
-        let key = pick(&mut self.dice, &KEYS);
+        let key = pick(&mut self.rng, &KEYS);
         let kv = self.seen.iter().find(|kv| kv.key == key).cloned().unwrap_or_default();
         let targets = [
             CompareTarget::Value(kv.value.clone()),
@@ -81,7 +81,7 @@ impl Writer {
             CompareTarget::Lease(kv.lease),
         ];
         let results = [CompareResult::Equal, CompareResult::NotEqual, CompareResult::Less, CompareResult::Greater];
-        Compare { key: key.into(), result: pick(&mut self.dice, &results), target: pick(&mut self.dice, &targets) }
+        Compare { key: key.into(), result: pick(&mut self.rng, &results), target: pick(&mut self.rng, &targets) }
     }
 }
 
@@ -96,7 +96,7 @@ impl Workload for Writer {
         }
         self.is_finishing = faults_are_over;
         let request = if faults_are_over { Request::Put(self.put()) } else { self.request() };
-        Some((below(&mut self.dice, self.pace), request))
+        Some((below(&mut self.rng, self.pace), request))
     }
 
     fn timeout(&self) -> Option<Duration> {
@@ -105,33 +105,33 @@ impl Workload for Writer {
 }
 
 impl Watcher {
-    pub(super) fn new(dice: Dice, pace: Duration) -> Self {
-        Self { dice, pace, request: WatchRequest { range: KeyRange::prefix(""), start_revision: 1 } }
+    pub(super) fn new(rng: SimRng, pace: Duration) -> Self {
+        Self { rng, pace, request: WatchRequest { range: KeyRange::prefix(""), start_revision: 1 } }
     }
 }
 
 impl Workload for Watcher {
     fn next(&mut self, last: Option<&Operation>, faults_are_over: bool) -> Option<(Duration, Request)> {
-        let Self { dice, pace, request } = self;
+        let Self { rng, pace, request } = self;
         match last.and_then(Operation::outcome) {
             Some(Ok(_)) if faults_are_over => return None,
             Some(Ok(Response::Watch(response))) => request.start_revision = response.next_revision,
             Some(Err(Rejection::Compacted { oldest })) => request.start_revision = *oldest,
             _ => {}
         }
-        if dice.per_mille(100) {
-            let start_revision = (request.start_revision + 4).saturating_sub(dice.below(50)).max(1);
-            *request = WatchRequest { range: range(dice), start_revision };
+        if rng.per_mille(100) {
+            let start_revision = (request.start_revision + 4).saturating_sub(rng.below(50)).max(1);
+            *request = WatchRequest { range: range(rng), start_revision };
         }
-        Some((below(dice, *pace), Request::Watch(request.clone())))
+        Some((below(rng, *pace), Request::Watch(request.clone())))
     }
 }
 
-fn range(dice: &mut Dice) -> KeyRange {
-    match dice.below(4) {
-        0..2 => KeyRange::key(pick(dice, &KEYS)),
-        2 => KeyRange::prefix(pick(dice, &["", "a", "b"])),
-        _ => KeyRange { key: pick(dice, &KEYS).into(), range_end: pick(dice, &["ab", "b", "c", "\0"]).into() },
+fn range(rng: &mut SimRng) -> KeyRange {
+    match rng.below(4) {
+        0..2 => KeyRange::key(pick(rng, &KEYS)),
+        2 => KeyRange::prefix(pick(rng, &["", "a", "b"])),
+        _ => KeyRange { key: pick(rng, &KEYS).into(), range_end: pick(rng, &["ab", "b", "c", "\0"]).into() },
     }
 }
 

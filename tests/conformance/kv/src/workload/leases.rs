@@ -2,21 +2,21 @@
 
 use super::{Workload, pick};
 use crate::recording::Operation;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_impl::kv::{LeaseResponse, PutRequest, Request, RequestOp, Response, TxnRequest};
 use std::time::Duration;
 
 /// Takes one lease after another, attaches keys to it and renews it. It then revokes the lease or waits for its end.
 pub(super) struct Holder {
-    dice: Dice,
+    rng: SimRng,
     lease: Option<u64>,
     /// The remaining requests for this lease, each with its pause in milliseconds.
     script: std::vec::IntoIter<(u64, Request)>,
 }
 
 impl Holder {
-    pub(super) fn new(dice: Dice) -> Self {
-        Self { dice, lease: None, script: Vec::new().into_iter() }
+    pub(super) fn new(rng: SimRng) -> Self {
+        Self { rng, lease: None, script: Vec::new().into_iter() }
     }
 
     fn begin(&mut self, LeaseResponse { id, ttl_ms }: LeaseResponse) {
@@ -24,15 +24,15 @@ impl Holder {
         // Other clients write `c` too, which detaches it. If the lease has ended, neither put may take effect.
         let success = vec![RequestOp::Put(put("b", 0)), RequestOp::Put(put("c", id))];
         let mut script = vec![
-            (0, Request::Put(put(pick(&mut self.dice, &["L1", "L2", "L3"]), id))),
-            (self.dice.below(20), Request::Txn(TxnRequest { success, ..TxnRequest::default() })),
+            (0, Request::Put(put(pick(&mut self.rng, &["L1", "L2", "L3"]), id))),
+            (self.rng.below(20), Request::Txn(TxnRequest { success, ..TxnRequest::default() })),
         ];
-        for _ in 0..self.dice.below(4) {
+        for _ in 0..self.rng.below(4) {
             // A late renewal races with the expiry.
-            let pause = if self.dice.per_mille(500) { ttl_ms / 3 } else { ttl_ms + self.dice.below(100) };
+            let pause = if self.rng.per_mille(500) { ttl_ms / 3 } else { ttl_ms + self.rng.below(100) };
             script.extend([(pause, Request::LeaseKeepAlive(id)), (20, Request::LeaseTimeToLive(id))]);
         }
-        script.extend(self.dice.per_mille(400).then_some((0, Request::LeaseRevoke(id))));
+        script.extend(self.rng.per_mille(400).then_some((0, Request::LeaseRevoke(id))));
         (self.lease, self.script) = (Some(id), script.into_iter());
     }
 }
@@ -47,7 +47,7 @@ impl Workload for Holder {
         let (pause, request) = match self.lease {
             Some(id) => self.script.next().unwrap_or((60, Request::LeaseTimeToLive(id))),
             None if faults_are_over => return None,
-            None => (10, Request::LeaseGrant { ttl_ms: 100 + self.dice.below(300) }),
+            None => (10, Request::LeaseGrant { ttl_ms: 100 + self.rng.below(300) }),
         };
         Some((Duration::from_millis(pause), request))
     }

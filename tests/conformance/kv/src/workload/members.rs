@@ -2,7 +2,7 @@
 
 use super::{Workload, below, pick};
 use crate::recording::Operation;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Request, Response};
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,17 +18,17 @@ pub(super) struct Operator {
 }
 
 impl Operator {
-    pub(super) fn new(mut dice: Dice, addresses: &BTreeMap<NodeId, String>) -> Self {
+    pub(super) fn new(mut rng: SimRng, addresses: &BTreeMap<NodeId, String>) -> Self {
         let ids: Vec<_> = addresses.keys().copied().collect();
         let (&id, founders) = ids.split_last().expect("a cluster has nodes");
-        let old = pick(&mut dice, founders);
+        let old = pick(&mut rng, founders);
         let add = Request::MemberAdd { id, address: addresses[&id].clone(), is_learner: false };
-        let mut requests = [Request::MemberRemove(old), add, Request::MoveLeader(pick(&mut dice, founders))];
-        if dice.per_mille(300) {
+        let mut requests = [Request::MemberRemove(old), add, Request::MoveLeader(pick(&mut rng, founders))];
+        if rng.per_mille(300) {
             requests.swap(0, 1);
         }
         let mut script = vec![(Duration::from_millis(100), Request::MemberList)];
-        script.extend(requests.map(|request| (below(&mut dice, Duration::from_millis(1_500)), request)));
+        script.extend(requests.map(|request| (below(&mut rng, Duration::from_millis(1_500)), request)));
         Self { script, old, voters: ids.into_iter().filter(|&id| id != old).collect() }
     }
 }

@@ -4,9 +4,9 @@ use super::links::build;
 use super::missing::Missing;
 use super::{Cluster, Event, Protocol, REFINES, State, TAKES_ALL};
 use crate::counts::Counts;
-use crate::links::{Link, Linkage, Plan};
+use crate::links::{Link, LinkResult, Plan};
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use proofmark_check::judgement::{Asked, Judgement};
+use proofmark_check::judgement::{CheckRequest, Judgement};
 use proofmark_check::saved::{self, Saved};
 use proofmark_check::{Counterexample, Engine, Options, Outcome, Watch, check};
 use proofmark_input::names::InputError;
@@ -35,8 +35,8 @@ pub(super) fn follow<P: Protocol>(
 }
 
 /// The cluster of a protocol with these constants, as a counterexample names it.
-pub(super) fn asked<P: Protocol>(plan: &Plan<'_>, constants: Constants) -> Asked {
-    Asked {
+pub(super) fn check_request<P: Protocol>(plan: &Plan<'_>, constants: Constants) -> CheckRequest {
+    CheckRequest {
         model: format!("{}.cluster", P::NAME),
         bound: P::bounds()[0].name.to_owned(),
         constants,
@@ -55,16 +55,16 @@ fn explore<P: Protocol>(
     watch: &dyn Watch,
 ) -> Result<(Arc<Cluster<P>>, Judgement), InputError> {
     let (cluster, constants) = build::<P>(plan, P::driven())?;
-    let (cluster, asked) = (Arc::new(cluster), asked::<P>(plan, constants));
+    let (cluster, check_request) = (Arc::new(cluster), check_request::<P>(plan, constants));
     let options = Options { fail_fast: true, ..Options::default() };
     let refused = |why| InputError::new(format!("{}: {why}", P::NAME));
     let outcome = check(&cluster, |name| name == property, &options, watch).map_err(refused)?;
-    Ok((cluster, judge(&asked, outcome)))
+    Ok((cluster, judge(&check_request, outcome)))
 }
 
-fn judge(asked: &Asked, outcome: Outcome) -> Judgement {
-    let id = |name: &str, found: &Counterexample| saved::id(asked, name, found);
-    Judgement::new(asked, outcome, 0, id, |_, _| None)
+fn judge(check_request: &CheckRequest, outcome: Outcome) -> Judgement {
+    let id = |name: &str, found: &Counterexample| saved::id(check_request, name, found);
+    Judgement::new(check_request, outcome, 0, id, |_, _| None)
 }
 
 /// Compares the steps of the code with the model (L1).
@@ -74,9 +74,9 @@ pub(super) fn refine<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<
 }
 
 /// Compares the steps that the model allows with those of the code (L3).
-pub(super) fn drive<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<Linkage, InputError> {
+pub(super) fn drive<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<LinkResult, InputError> {
     let (cluster, judgement) = explore::<P>(plan, TAKES_ALL, watch)?;
-    let mut found = Conformance::begun(P::NAME, Link::L3, 0, 0);
+    let mut found = Conformance::new(P::NAME, Link::L3, 0, 0);
     let (mut taken, mut left_out) = (Counts::default(), Counts::default());
     cluster.judge().each_options(|node| {
         found.runs += usize::from(node.events > 0);
@@ -89,21 +89,21 @@ pub(super) fn drive<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<L
 }
 
 /// Adds the verdict of L3. `missing` returns the step that the code lacks at the end of a counterexample.
-fn conclude(mut found: Conformance, judgement: &Judgement, missing: &dyn Fn(&Saved) -> Option<Missing>) -> Linkage {
+fn conclude(mut found: Conformance, judgement: &Judgement, missing: &dyn Fn(&Saved) -> Option<Missing>) -> LinkResult {
     found.mutant.clone_from(&judgement.mutant);
     found.seconds = judgement.seconds;
     let kept = saved::counterexamples(judgement).next();
     if let Some((id, saved)) = &kept {
         let missing = missing(saved);
-        let told = missing.as_ref();
+        let step = missing.as_ref();
         found.verdict = ConformVerdict::Diverged;
         found.divergence = Some(FoundDivergence {
             at: "a step of the model".to_owned(),
             property: TAKES_ALL.to_owned(),
-            evidence: told.map_or(TAKES_ALL, |missing| missing.kind).to_owned(),
+            evidence: step.map_or(TAKES_ALL, |missing| missing.kind).to_owned(),
             id: id.clone(),
-            event: told.map(|missing| format!("no event of the code takes this step: {}", missing.action)),
-            explanation: told.map(|missing| format!("the step is enabled in {}", missing.at)),
+            event: step.map(|missing| format!("no event of the code takes this step: {}", missing.action)),
+            explanation: step.map(|missing| format!("the step is enabled in {}", missing.at)),
             events: saved.steps.len() - 1,
             ..FoundDivergence::default()
         });

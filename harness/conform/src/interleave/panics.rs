@@ -3,22 +3,22 @@
 /// The evidence of a history that the judge refuses.
 pub const HISTORIES: &str = "the model explains every history";
 /// The evidence of a deadlock or of a wake-up that is lost.
-pub const AWAKE: &str = "no thread sleeps for ever";
+pub const NO_DEADLOCK: &str = "no thread sleeps for ever";
 /// The evidence of two accesses of which neither happens before the other.
 pub const RACES: &str = "there is no data race";
 /// The evidence of memory that nobody frees, or of a message that nobody takes.
 pub const LEAKS: &str = "nothing is left behind";
 /// The evidence of a process that dies without a word.
-pub const LIVES: &str = "the process lives";
+pub const NO_ABORT: &str = "the process lives";
 /// The evidence of any other panic.
 pub const ASSERTIONS: &str = "the case's own assertions hold";
 
 /// All evidence that L6 knows.
-pub const EVIDENCE: [&str; 6] = [HISTORIES, AWAKE, RACES, LEAKS, LIVES, ASSERTIONS];
+pub const EVIDENCE: [&str; 6] = [HISTORIES, NO_DEADLOCK, RACES, LEAKS, NO_ABORT, ASSERTIONS];
 
 /// What a panic tells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Found {
+pub enum PanicKind {
     /// Something is wrong, by this evidence.
     Wrong(&'static str),
     /// A limit of the explorer was reached, or the case is not one that it can run: nothing is known of the rest.
@@ -42,21 +42,21 @@ pub fn undecided(why: &str) -> ! {
 }
 
 /// What the words of a panic tell.
-pub fn evidence_of(panic: &str) -> Found {
+pub fn evidence_of(panic: &str) -> PanicKind {
     let panic = panic.trim_start();
     let begins = |words: &[&str]| words.iter().any(|words| panic.starts_with(words));
     if begins(&[UNEXPLAINED]) {
-        Found::Wrong(HISTORIES)
+        PanicKind::Wrong(HISTORIES)
     } else if begins(&["deadlock; threads = ", "deadlock! "]) {
-        Found::Wrong(AWAKE)
+        PanicKind::Wrong(NO_DEADLOCK)
     } else if begins(&["Causality violation: "]) {
-        Found::Wrong(RACES)
+        PanicKind::Wrong(RACES)
     } else if begins(&["Arc leaked.", "Allocation leaked.", "Messages leaked."]) {
-        Found::Wrong(LEAKS)
+        PanicKind::Wrong(LEAKS)
     } else if begins(&[UNDECIDED]) || begins(LIMITS) {
-        Found::Limit
+        PanicKind::Limit
     } else {
-        Found::Wrong(ASSERTIONS)
+        PanicKind::Wrong(ASSERTIONS)
     }
 }
 
@@ -85,24 +85,30 @@ mod tests {
     fn every_wording_is_known() {
         let said = |says: fn()| *std::panic::catch_unwind(says).unwrap_err().downcast::<String>().unwrap();
         for (panic, found) in [
-            (&*said(|| unexplained("a lock has two holders")), Found::Wrong(HISTORIES)),
-            (&*said(|| undecided("the search was given up")), Found::Limit),
-            ("deadlock; threads = [(Id(0), Blocked(Location(None)))]", Found::Wrong(AWAKE)),
-            ("deadlock! blocked tasks: [main-thread(task 0)]\nfailing schedule:\n\"\n91010\n\"", Found::Wrong(AWAKE)),
-            ("deadlock! task TaskId(1) tried to acquire a Mutex it already holds", Found::Wrong(AWAKE)),
-            ("Causality violation: Concurrent write accesses to `UnsafeCell`.\n", Found::Wrong(RACES)),
-            ("\nCausality violation: Concurrent load and mut accesses.\n    created: a.rs:1:2", Found::Wrong(RACES)),
-            ("Arc leaked.\n  Index: 3", Found::Wrong(LEAKS)),
-            ("Allocation leaked.\n  Index: 3", Found::Wrong(LEAKS)),
-            ("Messages leaked.\n     Index: 1\n  Messages: 2", Found::Wrong(LEAKS)),
-            ("Model exceeded maximum number of branches. This is often caused by an algorithm", Found::Limit),
-            ("assertion failed: self.threads.len() < self.max()", Found::Limit),
-            ("exceeded max_steps bound 1000000. this might be caused by an unfair schedule", Found::Limit),
-            ("Reached unexpected exploration state. Is the model fully deterministic?", Found::Limit),
-            ("possible nondeterminism: current execution ended earlier than expected", Found::Limit),
-            ("assertion `left == right` failed: one lock, two holders", Found::Wrong(ASSERTIONS)),
-            ("there was a deadlock! so I give up", Found::Wrong(ASSERTIONS)),
-            ("", Found::Wrong(ASSERTIONS)),
+            (&*said(|| unexplained("a lock has two holders")), PanicKind::Wrong(HISTORIES)),
+            (&*said(|| undecided("the search was given up")), PanicKind::Limit),
+            ("deadlock; threads = [(Id(0), Blocked(Location(None)))]", PanicKind::Wrong(NO_DEADLOCK)),
+            (
+                "deadlock! blocked tasks: [main-thread(task 0)]\nfailing schedule:\n\"\n91010\n\"",
+                PanicKind::Wrong(NO_DEADLOCK),
+            ),
+            ("deadlock! task TaskId(1) tried to acquire a Mutex it already holds", PanicKind::Wrong(NO_DEADLOCK)),
+            ("Causality violation: Concurrent write accesses to `UnsafeCell`.\n", PanicKind::Wrong(RACES)),
+            (
+                "\nCausality violation: Concurrent load and mut accesses.\n    created: a.rs:1:2",
+                PanicKind::Wrong(RACES),
+            ),
+            ("Arc leaked.\n  Index: 3", PanicKind::Wrong(LEAKS)),
+            ("Allocation leaked.\n  Index: 3", PanicKind::Wrong(LEAKS)),
+            ("Messages leaked.\n     Index: 1\n  Messages: 2", PanicKind::Wrong(LEAKS)),
+            ("Model exceeded maximum number of branches. This is often caused by an algorithm", PanicKind::Limit),
+            ("assertion failed: self.threads.len() < self.max()", PanicKind::Limit),
+            ("exceeded max_steps bound 1000000. this might be caused by an unfair schedule", PanicKind::Limit),
+            ("Reached unexpected exploration state. Is the model fully deterministic?", PanicKind::Limit),
+            ("possible nondeterminism: current execution ended earlier than expected", PanicKind::Limit),
+            ("assertion `left == right` failed: one lock, two holders", PanicKind::Wrong(ASSERTIONS)),
+            ("there was a deadlock! so I give up", PanicKind::Wrong(ASSERTIONS)),
+            ("", PanicKind::Wrong(ASSERTIONS)),
         ] {
             assert_eq!(evidence_of(panic), found, "{panic}");
         }

@@ -4,45 +4,45 @@
 mod search;
 
 #[cfg(feature = "server")]
-use super::live::Live;
+use super::live::LiveCheck;
 use super::view::{
     AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, PathView, StateView, StepView, TruthView,
     name_of,
 };
-use super::{Leased, Refused, known};
+use super::{RequestError, WalkGuard, known};
 use proofmark_check as check;
 use proofmark_check::walk::{Edge, StateId, Walk};
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_registry::itf;
 use proofmark_registry::store::{self, Saved};
 use proofmark_registry::{Case, InputError};
 use proofmark_vocabulary::Value;
 
 /// A case that is open.
-pub struct Open {
+pub struct LoadedModel {
     /// It as people see it.
     pub view: CaseView,
     /// The case.
     pub case: Case,
     /// Its check.
     #[cfg(feature = "server")]
-    pub live: Live,
+    pub live: LiveCheck,
     walk: parking_lot::Mutex<Box<dyn Walk>>,
 }
 
-impl Open {
+impl LoadedModel {
     /// A case whose check has not begun.
     pub(super) fn new(view: CaseView, case: Case, walk: Box<dyn Walk>) -> Self {
         Self {
             view,
             #[cfg(feature = "server")]
-            live: Live::of(&case),
+            live: LiveCheck::of(&case),
             walk: parking_lot::Mutex::new(walk),
             case,
         }
     }
 
-    pub(super) fn walk(&self) -> Leased<'_> {
+    pub(super) fn walk(&self) -> WalkGuard<'_> {
         // A model that panicked has left its walk as it was.
         self.walk.lock()
     }
@@ -51,7 +51,7 @@ impl Open {
     ///
     /// # Errors
     /// When it was not met.
-    pub fn state(&self, name: &str) -> Result<StateView, Refused> {
+    pub fn state(&self, name: &str) -> Result<StateView, RequestError> {
         let mut walk = self.walk();
         let id = known(&**walk, name)?;
         let steps: Vec<_> = walk.steps(id).into_iter().map(|step| step_view(&**walk, step)).collect();
@@ -69,10 +69,10 @@ impl Open {
     ///
     /// # Errors
     /// When the state was not met.
-    pub fn disabled(&self, name: &str) -> Result<DisabledView, Refused> {
+    pub fn disabled(&self, name: &str) -> Result<DisabledView, RequestError> {
         let mut walk = self.walk();
         let id = known(&**walk, name)?;
-        let (looked_at, exhaustive) = walk.look_around(LOOKED_AROUND);
+        let (looked_at, exhaustive) = walk.look_around(SAMPLED_STATES);
         let disabled = walk.disabled(id).into_iter().map(Into::into).collect();
         Ok(DisabledView { disabled, looked_at, exhaustive })
     }
@@ -81,9 +81,9 @@ impl Open {
     ///
     /// # Errors
     /// When it is too long, or a name in it is none.
-    pub fn path(&self, asked: &AskedPath) -> Result<PathView, Refused> {
-        if asked.steps.len() > MOST_STEPS {
-            return Err(Refused::Wrong(format!("a path has at most {MOST_STEPS} steps")));
+    pub fn path(&self, request: &AskedPath) -> Result<PathView, RequestError> {
+        if request.steps.len() > MAX_STEPS {
+            return Err(RequestError::Wrong(format!("a path has at most {MAX_STEPS} steps")));
         }
         let mut walk = self.walk();
         let is = |walk: &dyn Walk, id: StateId, name: &Option<String>| {
@@ -94,36 +94,37 @@ impl Open {
         };
         let initial = walk.initial().to_vec();
         let Some(&first) = initial.first() else {
-            return Err(Refused::wrong("the model has no initial state"));
+            return Err(RequestError::wrong("the model has no initial state"));
         };
-        let Some(start) = initial.into_iter().find(|&id| is(&**walk, id, &asked.start)) else {
+        let Some(start) = initial.into_iter().find(|&id| is(&**walk, id, &request.start)) else {
             let why = "no initial state matches the link".to_owned();
             return Ok(PathView { changed: Some(ChangedView { at: 0, why }), ..path_view(&mut **walk, first, &[]) });
         };
-        let (mut trail, mut changed) = (Trail::from(start), None);
-        for (step, asked) in (1..).zip(&asked.steps) {
-            let at = trail.at;
+        let (mut partial, mut changed) = (PartialPath::from(start), None);
+        for (step, request) in (1..).zip(&request.steps) {
+            let at = partial.at;
             let edges = walk.edges(at);
-            let alike: Vec<_> = edges.iter().copied().filter(|&edge| walk.action(at, edge).0 == asked.action).collect();
-            let fits = |edge: &Edge| edge.to().is_some_and(|to| is(&**walk, to, &asked.to));
+            let alike: Vec<_> =
+                edges.iter().copied().filter(|&edge| walk.action(at, edge).0 == request.action).collect();
+            let fits = |edge: &Edge| edge.to().is_some_and(|to| is(&**walk, to, &request.to));
             if let Some(edge) = alike.iter().copied().find(fits) {
-                trail.go(edge);
+                partial.go(edge);
                 continue;
             }
             let why = if alike.is_empty() {
-                let refusal = walk.disabled(at).into_iter().find(|disabled| disabled.action == asked.action);
+                let refusal = walk.disabled(at).into_iter().find(|disabled| disabled.action == request.action);
                 let guard = refusal.and_then(|disabled| disabled.guard);
                 let guard = guard.map_or_else(String::new, |guard| format!(": {guard} is false"));
-                format!("\"{}\" is not enabled{guard}", asked.action)
+                format!("\"{}\" is not enabled{guard}", request.action)
             } else if alike.iter().all(|edge| edge.to().is_none()) {
-                format!("\"{}\" leads beyond the model's boundary", asked.action)
+                format!("\"{}\" leads beyond the model's boundary", request.action)
             } else {
-                format!("\"{}\" leads to another state", asked.action)
+                format!("\"{}\" leads to another state", request.action)
             };
             changed = Some(ChangedView { at: step, why });
             break;
         }
-        Ok(PathView { changed, ..trail.view(&mut **walk) })
+        Ok(PathView { changed, ..partial.view(&mut **walk) })
     }
 
     /// The steps of a kept counterexample, as far as the model goes along.
@@ -140,69 +141,72 @@ impl Open {
         let Some(start) = begin else {
             return PathView { changed: changed(0), ..path_view(&mut **walk, first, &[]) };
         };
-        let mut trail = Trail::from(start);
+        let mut partial = PartialPath::from(start);
         for (place, step) in saved.steps.iter().enumerate().skip(1) {
-            let edges = walk.edges(trail.at);
+            let edges = walk.edges(partial.at);
             let fits = |edge: &Edge| {
-                Some(&walk.action(trail.at, *edge).0) == step.action.as_ref()
+                Some(&walk.action(partial.at, *edge).0) == step.action.as_ref()
                     && edge.to().is_some_and(|to| is(&**walk, to, step))
             };
             let Some(edge) = edges.iter().copied().find(fits) else {
-                return PathView { changed: changed(place), ..trail.view(&mut **walk) };
+                return PathView { changed: changed(place), ..partial.view(&mut **walk) };
             };
-            trail.go(edge);
+            partial.go(edge);
         }
-        trail.view(&mut **walk)
+        partial.view(&mut **walk)
     }
 
     /// A walk that goes one of the possible ways each time, all equally likely.
     ///
     /// # Errors
     /// When the state was not met, or too many steps are asked for.
-    pub fn wander(&self, asked: &AskedWalk) -> Result<PathView, Refused> {
-        if asked.steps > MOST_STEPS {
-            return Err(Refused::Wrong(format!("a walk has at most {MOST_STEPS} steps")));
+    pub fn random_walk(&self, request: &AskedWalk) -> Result<PathView, RequestError> {
+        if request.steps > MAX_STEPS {
+            return Err(RequestError::Wrong(format!("a walk has at most {MAX_STEPS} steps")));
         }
         let mut walk = self.walk();
-        let start = known(&**walk, &asked.from)?;
-        let mut dice = Dice::of(asked.seed, "walk");
-        let mut trail = Trail::from(start);
-        while trail.way.len() < asked.steps {
-            let possible: Vec<_> = walk.edges(trail.at).iter().copied().filter(|edge| edge.to().is_some()).collect();
-            let Some(place) = dice.place(possible.len()) else { break };
-            trail.go(possible[place]);
+        let start = known(&**walk, &request.from)?;
+        let mut rng = SimRng::of(request.seed, "walk");
+        let mut partial = PartialPath::from(start);
+        while partial.way.len() < request.steps {
+            let possible: Vec<_> = walk.edges(partial.at).iter().copied().filter(|edge| edge.to().is_some()).collect();
+            let Some(place) = rng.index(possible.len()) else { break };
+            partial.go(possible[place]);
         }
-        Ok(trail.view(&mut **walk))
+        Ok(partial.view(&mut **walk))
     }
 
     /// The path that is to be exported, all of which the model goes along.
-    pub(super) fn whole_path(&self, asked: &AskedExport) -> Result<PathView, Refused> {
-        let path = self.path(&asked.path)?;
+    pub(super) fn whole_path(&self, request: &AskedExport) -> Result<PathView, RequestError> {
+        let path = self.path(&request.path)?;
         if let Some(changed) = path.changed {
-            return Err(Refused::Wrong(format!("model changed at step {}: {}", changed.at, changed.why)));
+            return Err(RequestError::Wrong(format!("model changed at step {}: {}", changed.at, changed.why)));
         }
         let last = path.states.len() - 1;
-        match asked.back_to {
+        match request.back_to {
             // It stays in its last state, or is back in an earlier one.
-            Some(at) if at != last && path.states.get(at) != path.states.last() => Err(Refused::Wrong(format!(
+            Some(at) if at != last && path.states.get(at) != path.states.last() => Err(RequestError::Wrong(format!(
                 "the behaviour does not return to state {at}: its last state ({last}) differs"
             ))),
             _ => Ok(path),
         }
     }
 
-    /// A path as the text of a file: see [`Desk::export`](super::Desk::export).
-    pub(super) fn export(&self, asked: &AskedExport, path: PathView, format: &str) -> Result<String, Refused> {
+    /// A path as the text of a file: see [`ExplorerState::export`](super::ExplorerState::export).
+    pub(super) fn export(&self, request: &AskedExport, path: PathView, format: &str) -> Result<String, RequestError> {
         let claims = self.case.subject.claims();
-        let claim = asked.property.as_ref().map(|name| {
+        let claim = request.property.as_ref().map(|name| {
             claims.iter().find(|claim| claim.name == name).ok_or_else(|| {
-                Refused::from(InputError::unknown("property", name, claims.iter().map(|claim| claim.name)))
+                RequestError::from(InputError::unknown("property", name, claims.iter().map(|claim| claim.name)))
             })
         });
         let claim = claim.transpose()?;
         let walk = self.walk();
-        let values: Vec<Value> =
-            path.states.iter().map(|name| Ok(walk.value(known(&**walk, name)?))).collect::<Result<_, Refused>>()?;
+        let values: Vec<Value> = path
+            .states
+            .iter()
+            .map(|name| Ok(walk.value(known(&**walk, name)?)))
+            .collect::<Result<_, RequestError>>()?;
         let actions = std::iter::once(None).chain(path.steps.into_iter().map(Some));
         let steps = actions.zip(values).map(|(step, state)| check::Step {
             kind: step.as_ref().and_then(|step| step.kind.map(ToOwned::to_owned)),
@@ -219,27 +223,27 @@ impl Open {
             kind: claim.map_or_else(String::new, |claim| claim.kind.to_owned()),
             symmetry: false,
             steps: steps.collect(),
-            back_to: asked.back_to,
+            back_to: request.back_to,
             explanation: None,
         };
         let text = match format {
             "itf" => serde_json::to_string_pretty(&itf::trace(&saved)),
             "json" => serde_json::to_string_pretty(&saved),
-            other => return Err(Refused::Wrong(format!("unknown format `{other}`: use html, itf or json"))),
+            other => return Err(RequestError::Wrong(format!("unknown format `{other}`: use html, itf or json"))),
         };
         Ok(text.unwrap_or_default() + "\n")
     }
 }
 
 /// A path while it is followed.
-struct Trail {
+struct PartialPath {
     start: StateId,
     way: Vec<(StateId, Edge)>,
     /// Where it has come to.
     at: StateId,
 }
 
-impl Trail {
+impl PartialPath {
     fn from(start: StateId) -> Self {
         Self { start, way: Vec::new(), at: start }
     }
@@ -274,6 +278,17 @@ pub(super) fn path_view(walk: &mut dyn Walk, start: StateId, way: &[(StateId, Ed
 }
 
 /// Steps of a path.
-const MOST_STEPS: usize = 10_000;
+const MAX_STEPS: usize = 10_000;
 /// States whose actions are learnt before it is told which of them cannot happen.
-const LOOKED_AROUND: usize = 5_000;
+const SAMPLED_STATES: usize = 5_000;
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::LoadedModel as Open;
+
+#[doc(hidden)]
+impl LoadedModel {
+    pub fn wander(&self, request: &AskedWalk) -> Result<PathView, RequestError> {
+        self.random_walk(request)
+    }
+}

@@ -1,7 +1,7 @@
 //! The recorded lines of a run beside the model.
 
 use super::Linked;
-use crate::beside::{Beside, BesideEvent, BesideInstance, BesideVerdict};
+use crate::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdict};
 use crate::cluster::{Cluster, Envelope, Event};
 use crate::mapping::{Mapping, MessageOf, initial};
 use crate::trace::{self, LineOf};
@@ -10,43 +10,43 @@ use proofmark_vocabulary::{Describe, Fault, Message, Scene, Value};
 use std::collections::BTreeMap;
 
 /// The lines of a run beside the model.
-pub(super) fn beside<S: Linked>(
+pub(super) fn align<S: Linked>(
     cluster: &Cluster<S>,
     mapping: &S::Mapping,
     lines: &[LineOf<S::Mapping>],
     nodes: &BTreeMap<NodeId, u64>,
-) -> Beside {
+) -> AlignedRun {
     let mut explained = Vec::new();
     let judged = trace::explain(mapping, lines, nodes, &mut explained);
-    let begin = mapping.spec().value(&initial(mapping));
-    let mut shown = Beside {
+    let initial_value = mapping.spec().value(&initial(mapping));
+    let mut aligned = AlignedRun {
         nodes: (0..cluster.configs.len()).map(|node| format!("node {node}")).collect(),
         instances: Vec::new(),
         events: lines.iter().map(|line| event::<S>(line)).collect(),
-        verdict: BesideVerdict::Explained,
+        verdict: AlignmentVerdict::Explained,
     };
-    for told in explained {
-        let instance = shown.instance(&told.instance, &begin);
-        let code = fields::<S>(&lines[told.at], &told.instance);
-        let (actions, model) = (told.actions, Some(told.value));
-        shown.events[told.at].instances.push(BesideInstance { instance, code, actions, model, allowed: Vec::new() });
+    for step in explained {
+        let instance = aligned.instance(&step.instance, &initial_value);
+        let code = fields::<S>(&lines[step.at], &step.instance);
+        let (actions, model) = (step.actions, Some(step.value));
+        aligned.events[step.at].instances.push(AlignedInstance { instance, code, actions, model, allowed: Vec::new() });
     }
-    if let Err(strayed) = judged {
-        let (at, why) = (strayed.at, strayed.why());
-        if let Some(name) = &strayed.instance {
-            let instance = shown.instance(name, &begin);
+    if let Err(mismatch) = judged {
+        let (at, why) = (mismatch.at, mismatch.why());
+        if let Some(name) = &mismatch.instance {
+            let instance = aligned.instance(name, &initial_value);
             let code = fields::<S>(&lines[at], name);
-            let (actions, model, allowed) = (Vec::new(), None, strayed.allowed);
-            shown.events[at].instances.push(BesideInstance { instance, code, actions, model, allowed });
+            let (actions, model, allowed) = (Vec::new(), None, mismatch.allowed);
+            aligned.events[at].instances.push(AlignedInstance { instance, code, actions, model, allowed });
         }
-        let certain = strayed.certain;
-        shown.verdict =
-            if certain { BesideVerdict::Diverges(at, why) } else { BesideVerdict::Undecided(Some(at), why) };
+        let certain = mismatch.certain;
+        aligned.verdict =
+            if certain { AlignmentVerdict::Diverges(at, why) } else { AlignmentVerdict::Undecided(Some(at), why) };
     }
-    shown
+    aligned
 }
 
-fn event<S: Linked>(line: &LineOf<S::Mapping>) -> BesideEvent {
+fn event<S: Linked>(line: &LineOf<S::Mapping>) -> AlignedEvent {
     let message = |envelope: &Envelope<MessageOf<S::Mapping>>| Message {
         from: envelope.from.index(),
         to: Some(envelope.to.index()),
@@ -67,7 +67,7 @@ fn event<S: Linked>(line: &LineOf<S::Mapping>) -> BesideEvent {
     };
     let sent = line.sent.iter().map(message).collect();
     let scene = Scene { process: Some(line.node.index()), sent, received, lost: Vec::new(), fault };
-    BesideEvent { event: line.event.in_words(), scene, instances: Vec::new() }
+    AlignedEvent { event: line.event.in_words(), scene, instances: Vec::new() }
 }
 
 fn fields<S: Linked>(line: &LineOf<S::Mapping>, instance: &str) -> BTreeMap<String, Value> {

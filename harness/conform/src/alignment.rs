@@ -1,27 +1,27 @@
 //! What the code did beside its model, event by event: what the explorer shows.
 
-use crate::explain::{Call, Step, Taken, explain, moments};
-use crate::trace::{Allowed, Difference};
+use crate::explain::{Call, Step, TakenStep, explain, moments};
+use crate::trace::{AllowedState, Difference};
 use proofmark_vocabulary::{Describe, Scene, Value};
 use std::collections::BTreeMap;
 use std::hash::Hash;
 
 /// A run of the code, each event with what the model makes of it.
 #[derive(Clone, Debug)]
-pub struct Beside {
+pub struct AlignedRun {
     /// The names of the nodes, or of whoever calls.
     pub nodes: Vec<String>,
     /// The instances of the model that the run is about, each with the state in which it begins.
     pub instances: Vec<(String, Value)>,
     /// The events, in the order of the run.
-    pub events: Vec<BesideEvent>,
+    pub events: Vec<AlignedEvent>,
     /// Whether the model explains them.
-    pub verdict: BesideVerdict,
+    pub verdict: AlignmentVerdict,
 }
 
 /// Whether the model explains a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum BesideVerdict {
+pub enum AlignmentVerdict {
     /// Every event.
     Explained,
     /// Not this one, for this reason.
@@ -36,18 +36,18 @@ pub enum BesideVerdict {
 
 /// An event of the code.
 #[derive(Clone, Debug)]
-pub struct BesideEvent {
+pub struct AlignedEvent {
     /// It in words.
     pub event: String,
     /// Who does what.
     pub scene: Scene,
     /// What the model makes of it, for each instance that it is about.
-    pub instances: Vec<BesideInstance>,
+    pub instances: Vec<AlignedInstance>,
 }
 
 /// An event of the code, as one instance of the model.
 #[derive(Clone, Debug)]
-pub struct BesideInstance {
+pub struct AlignedInstance {
     /// Its place among the instances.
     pub instance: usize,
     /// What the node then decides, or what is called and answered, by the names of the fields.
@@ -57,12 +57,12 @@ pub struct BesideInstance {
     /// The model's state afterwards; none where it is not explained.
     pub model: Option<Value>,
     /// What the model would have allowed, the nearest first, where it is not explained.
-    pub allowed: Vec<Allowed>,
+    pub allowed: Vec<AllowedState>,
 }
 
 /// An invocation or a response, as people see it.
 #[derive(Clone, Debug)]
-pub struct Told {
+pub struct HistoryEvent {
     /// Who calls, by its place among the callers.
     pub caller: usize,
     /// What happens, in words.
@@ -79,59 +79,60 @@ pub struct Told {
 /// Where a response has no explanation, `others` has the answers that there might have been instead of that of the call
 /// in this place: each with the calls of the history that ends with it. Those that the model can give are shown, in the
 /// same order, with the steps in which their behaviour is another than the one that is shown.
-pub fn of_history<M>(
+pub fn align_history<M>(
     model: &M,
     callers: Vec<String>,
-    told: Vec<Told>,
+    recorded: Vec<HistoryEvent>,
     calls: &[Call<M>],
     others: impl FnOnce(usize) -> Vec<(Value, Vec<Call<M>>)>,
-) -> Beside
+) -> AlignedRun
 where
     M: Describe,
     M::State: Clone + Eq + Hash,
     M::Action: Clone,
 {
-    let begin = model.init_states().first().map_or_else(|| Value::Record(BTreeMap::new()), |state| model.value(state));
+    let initial =
+        model.init_states().first().map_or_else(|| Value::Record(BTreeMap::new()), |state| model.value(state));
     let (steps, stuck) = match explain(model, calls) {
         Ok(steps) => (steps, None),
         Err(unexplained) => (unexplained.steps, Some(unexplained.call)),
     };
-    let place = |call| moments(calls).iter().position(|moment| *moment == (call, true));
-    let stuck = stuck.and_then(|call| Some((call, place(call)?)));
-    let (explained, mut others) = (stuck.map_or(told.len(), |(_, place)| place), Some(others));
-    let mut at = begin.clone();
-    let mut events = Vec::with_capacity(told.len());
-    for (moment, told) in told.into_iter().enumerate() {
+    let index = |call| moments(calls).iter().position(|moment| *moment == (call, true));
+    let stuck = stuck.and_then(|call| Some((call, index(call)?)));
+    let (explained, mut others) = (stuck.map_or(recorded.len(), |(_, index)| index), Some(others));
+    let mut at = initial.clone();
+    let mut events = Vec::with_capacity(recorded.len());
+    for (moment, recorded) in recorded.into_iter().enumerate() {
         let instance = if moment < explained {
             let (actions, state) = taken_before(model, calls, &steps, moment);
             at = state.map_or(at, |state| model.value(state));
-            Some(beside_one(&told, actions, Some(at.clone()), Vec::new()))
+            Some(aligned_instance(&recorded, actions, Some(at.clone()), Vec::new()))
         } else if let Some(((call, _), others)) = stuck.zip(others.take()) {
             let allowed = others(call).into_iter().filter_map(|(answer, calls)| {
                 let instead = explain(model, &calls).ok()?;
-                let actions = leaves(model, &steps, &instead, &calls, moment);
-                let value = instead.last().map_or_else(|| begin.clone(), |taken| model.value(&taken.state));
-                let differences = vec![Difference::of_field(ANSWER, told.says.clone(), answer)];
-                Some(Allowed { actions, value, differences })
+                let actions = differing_steps(model, &steps, &instead, &calls, moment);
+                let value = instead.last().map_or_else(|| initial.clone(), |taken| model.value(&taken.state));
+                let differences = vec![Difference::of_field(ANSWER, recorded.says.clone(), answer)];
+                Some(AllowedState { actions, value, differences })
             });
             let allowed = allowed.collect();
-            Some(beside_one(&told, Vec::new(), None, allowed))
+            Some(aligned_instance(&recorded, Vec::new(), None, allowed))
         } else {
             None
         };
-        events.push(event(told, instance));
+        events.push(event(recorded, instance));
     }
-    let verdict = stuck.map_or(BesideVerdict::Explained, |(_, place)| {
-        BesideVerdict::Diverges(place, "the model does not allow this response".to_owned())
+    let verdict = stuck.map_or(AlignmentVerdict::Explained, |(_, index)| {
+        AlignmentVerdict::Diverges(index, "the model does not allow this response".to_owned())
     });
-    Beside { nodes: callers, instances: vec![("model".to_owned(), begin)], events, verdict }
+    AlignedRun { nodes: callers, instances: vec![("model".to_owned(), initial)], events, verdict }
 }
 
 /// The steps of a behaviour from where it leaves another one on, in words; where that is before a moment, it is told.
-fn leaves<M>(
+fn differing_steps<M>(
     model: &M,
-    steps: &[Taken<M::State>],
-    instead: &[Taken<M::State>],
+    steps: &[TakenStep<M::State>],
+    instead: &[TakenStep<M::State>],
     calls: &[Call<M>],
     moment: usize,
 ) -> Vec<String>
@@ -139,7 +140,7 @@ where
     M: Describe,
     M::State: Eq,
 {
-    let is_same = |(one, other): &(&Taken<_>, &Taken<_>)| {
+    let is_same = |(one, other): &(&TakenStep<_>, &TakenStep<_>)| {
         (one.before, one.call, one.step, &one.state) == (other.before, other.call, other.step, &other.state)
     };
     let shown: Vec<_> = steps.iter().filter(|taken| taken.before < moment).collect();
@@ -155,33 +156,38 @@ where
 fn taken_before<'a, M: Describe>(
     model: &M,
     calls: &[Call<M>],
-    steps: &'a [Taken<M::State>],
+    steps: &'a [TakenStep<M::State>],
     moment: usize,
 ) -> (Vec<String>, Option<&'a M::State>) {
     let taken = || steps.iter().filter(move |taken| taken.before == moment);
-    let in_words = |taken: &Taken<_>| in_words(model, &calls[taken.call].ways[taken.way][taken.step]);
+    let in_words = |taken: &TakenStep<_>| in_words(model, &calls[taken.call].ways[taken.way][taken.step]);
     (taken().filter_map(in_words).collect(), taken().last().map(|taken| &taken.state))
 }
 
 /// A history that no model steps through: what was told at each of its moments, and what was found of the whole.
-pub fn of_moments(callers: Vec<String>, told: Vec<Told>, verdict: BesideVerdict) -> Beside {
-    let events = told.into_iter().map(|told| event(told, None)).collect();
-    Beside { nodes: callers, instances: Vec::new(), events, verdict }
+pub fn unaligned_history(callers: Vec<String>, recorded: Vec<HistoryEvent>, verdict: AlignmentVerdict) -> AlignedRun {
+    let events = recorded.into_iter().map(|recorded| event(recorded, None)).collect();
+    AlignedRun { nodes: callers, instances: Vec::new(), events, verdict }
 }
 
-fn event(told: Told, instance: Option<BesideInstance>) -> BesideEvent {
-    BesideEvent {
-        event: told.event,
-        scene: Scene { process: Some(told.caller), ..Scene::default() },
+fn event(recorded: HistoryEvent, instance: Option<AlignedInstance>) -> AlignedEvent {
+    AlignedEvent {
+        event: recorded.event,
+        scene: Scene { process: Some(recorded.caller), ..Scene::default() },
         instances: instance.into_iter().collect(),
     }
 }
 
-fn beside_one(told: &Told, actions: Vec<String>, model: Option<Value>, allowed: Vec<Allowed>) -> BesideInstance {
-    let field = if told.responds { ANSWER } else { CALL };
-    BesideInstance {
+fn aligned_instance(
+    recorded: &HistoryEvent,
+    actions: Vec<String>,
+    model: Option<Value>,
+    allowed: Vec<AllowedState>,
+) -> AlignedInstance {
+    let field = if recorded.responds { ANSWER } else { CALL };
+    AlignedInstance {
         instance: 0,
-        code: BTreeMap::from([(field.to_owned(), told.says.clone())]),
+        code: BTreeMap::from([(field.to_owned(), recorded.says.clone())]),
         actions,
         model,
         allowed,
@@ -197,12 +203,12 @@ fn in_words<M: Describe>(model: &M, step: &Step<M>) -> Option<String> {
     }
 }
 
-impl Beside {
+impl AlignedRun {
     /// The place of an instance, a new one if it was not named before.
-    pub(crate) fn instance(&mut self, name: &str, begin: &Value) -> usize {
+    pub(crate) fn instance(&mut self, name: &str, initial: &Value) -> usize {
         let known = self.instances.iter().position(|(known, _)| known == name);
         known.unwrap_or_else(|| {
-            self.instances.push((name.to_owned(), begin.clone()));
+            self.instances.push((name.to_owned(), initial.clone()));
             self.instances.len() - 1
         })
     }
@@ -211,3 +217,11 @@ impl Beside {
 /// The fields of what is called and of what is answered.
 const CALL: &str = "call";
 const ANSWER: &str = "answer";
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{
+    AlignedEvent as BesideEvent, AlignedInstance as BesideInstance, AlignedRun as Beside,
+    AlignmentVerdict as BesideVerdict, HistoryEvent as Told, align_history as of_history,
+    unaligned_history as of_moments,
+};

@@ -1,18 +1,18 @@
 //! The counterexamples that can be opened: those that are kept, and those that were found from here.
 
-use super::Desk;
-use crate::Refused;
+use super::ExplorerState;
+use crate::RequestError;
 use crate::view::{CounterexampleView, KeptRow, KeptView, StartView};
 use proofmark_input::{self as input, Kind};
 use proofmark_registry::Case;
-use proofmark_registry::replay::{self, Ending, Replay, Scripted};
+use proofmark_registry::replay::{self, Replay, ReplayedScript, ScriptVerdict};
 use proofmark_registry::store::{self, Saved};
 use std::collections::BTreeMap;
 use std::sync::PoisonError;
 
-impl Desk {
+impl ExplorerState {
     /// The counterexamples that are kept; those that cannot be read are left out.
-    pub fn kept(&self) -> KeptView {
+    pub fn stored_counterexamples(&self) -> KeptView {
         let mut rows: BTreeMap<String, KeptRow> = BTreeMap::new();
         for id in self.store.ids() {
             let saved = input::read(&self.store.path(&id)).ok();
@@ -35,7 +35,7 @@ impl Desk {
             property: saved.property.clone(),
             kind: saved.kind.clone(),
             steps: saved.steps.len().saturating_sub(1),
-            code: self.registry.systems().iter().any(|row| row.cluster.name == saved.model),
+            code: self.registry.systems().iter().any(|entry| entry.cluster.name == saved.model),
         }
     }
 
@@ -43,43 +43,43 @@ impl Desk {
     ///
     /// # Errors
     /// When there is none, or it does not fit the registry.
-    pub fn counterexample(&self, id: &str) -> Result<CounterexampleView, Refused> {
+    pub fn counterexample(&self, id: &str) -> Result<CounterexampleView, RequestError> {
         let (saved, case) = self.saved(id)?;
         self.show(saved, &case)
     }
 
     /// What is kept under an ID, with its model.
-    pub(super) fn saved(&self, id: &str) -> Result<(Saved, Case), Refused> {
+    pub(super) fn saved(&self, id: &str) -> Result<(Saved, Case), RequestError> {
         let found = self.found.lock().unwrap_or_else(PoisonError::into_inner).get(id).cloned();
         let text = match found {
             Some(saved) => serde_json::to_string(&saved).unwrap_or_default(),
             // Only what the store lists is read: an ID is no path.
             None if self.store.ids().iter().any(|known| known == id) => {
-                input::read(&self.store.path(id)).map_err(|error| Refused::Missing(error.to_string()))?
+                input::read(&self.store.path(id)).map_err(|error| RequestError::Missing(error.to_string()))?
             }
-            None => return Err(Refused::Missing(format!("no counterexample has the ID `{id}`"))),
+            None => return Err(RequestError::Missing(format!("no counterexample has the ID `{id}`"))),
         };
         self.parse(id, &text)
     }
 
-    fn parse(&self, shown: &str, text: &str) -> Result<(Saved, Case), Refused> {
-        replay::parse_named(&self.registry, shown, text).map_err(|error| Refused::Wrong(error.to_string()))
+    fn parse(&self, shown: &str, text: &str) -> Result<(Saved, Case), RequestError> {
+        replay::parse_named(&self.registry, shown, text).map_err(|error| RequestError::Wrong(error.to_string()))
     }
 
     /// The counterexample or script in the text of a file, which errors call `shown`.
     ///
     /// # Errors
     /// When it is neither, does not fit the registry, or is a script with a step that its model does not allow.
-    pub fn read_counterexample(&self, shown: &str, text: &str) -> Result<CounterexampleView, Refused> {
+    pub fn read_counterexample(&self, shown: &str, text: &str) -> Result<CounterexampleView, RequestError> {
         if Kind::of(text) == Kind::Script {
             let stepped = replay::run_text(&self.registry, shown, text);
-            return self.show_script(&stepped.map_err(|error| Refused::Wrong(error.to_string()))?);
+            return self.show_script(&stepped.map_err(|error| RequestError::Wrong(error.to_string()))?);
         }
         let (saved, case) = self.parse(shown, text)?;
         self.show(saved, &case)
     }
 
-    fn show(&self, saved: Saved, case: &Case) -> Result<CounterexampleView, Refused> {
+    fn show(&self, saved: Saved, case: &Case) -> Result<CounterexampleView, RequestError> {
         let replayed = case.subject.replay(&saved);
         let (verdict, words) = match &replayed {
             Replay::Reproduced(_) => ("reproduced", format!("`{}` is violated", saved.property)),
@@ -98,17 +98,19 @@ impl Desk {
     }
 
     /// The behaviour of a script: the one with its mutant, unless the model without the mutant departs from the script.
-    fn show_script(&self, stepped: &Scripted) -> Result<CounterexampleView, Refused> {
-        let is_sound = matches!(stepped.played.ending, Ending::Allowed | Ending::Violated(_));
-        let (case, played) = if is_sound { stepped.told() } else { (&stepped.sound, &stepped.played) };
+    fn show_script(&self, stepped: &ReplayedScript) -> Result<CounterexampleView, RequestError> {
+        let is_sound = matches!(stepped.played.ending, ScriptVerdict::Allowed | ScriptVerdict::Violated(_));
+        let (case, played) = if is_sound { stepped.main_run() } else { (&stepped.sound, &stepped.played) };
         let (verdict, words, violated) = match &played.ending {
-            Ending::Allowed => ("allowed", "the script violates no property".to_owned(), None),
-            Ending::Violated(found) => ("reproduced", "violated, as the script states".to_owned(), found.last()),
-            Ending::Unexpected(found) => {
+            ScriptVerdict::Allowed => ("allowed", "the script violates no property".to_owned(), None),
+            ScriptVerdict::Violated(found) => ("reproduced", "violated, as the script states".to_owned(), found.last()),
+            ScriptVerdict::Unexpected(found) => {
                 ("reproduced", "violated, which the script does not state".to_owned(), Some(found))
             }
-            Ending::Harmless(property, why) => ("harmless", format!("`{property}` is not violated: {why}"), None),
-            Ending::Undecided(why) => ("undecided", format!("incomplete: {why}"), None),
+            ScriptVerdict::Harmless(property, why) => {
+                ("harmless", format!("`{property}` is not violated: {why}"), None)
+            }
+            ScriptVerdict::Undecided(why) => ("undecided", format!("incomplete: {why}"), None),
         };
         let saved = Saved {
             schema: store::SCHEMA,
@@ -126,7 +128,7 @@ impl Desk {
         self.view(saved, verdict, words)
     }
 
-    fn view(&self, saved: Saved, verdict: &'static str, words: String) -> Result<CounterexampleView, Refused> {
+    fn view(&self, saved: Saved, verdict: &'static str, words: String) -> Result<CounterexampleView, RequestError> {
         let open = self.open(&StartView::of(&saved).asked())?;
         Ok(CounterexampleView {
             case: open.view.clone(),

@@ -10,9 +10,9 @@ use std::time::Duration;
 ///
 /// Every draw is a whole number of 64 bits, and takes exactly one word from the generator.
 #[derive(Clone, Debug)]
-pub struct Dice(ChaCha8Rng);
+pub struct SimRng(ChaCha8Rng);
 
-impl Dice {
+impl SimRng {
     /// The draws of a seed for a purpose, of which the first 24 bytes count. Those for another purpose have nothing to
     /// do with them: otherwise runs of many nodes, say, would be the runs of many faults.
     pub fn of(seed: u64, purpose: &str) -> Self {
@@ -20,7 +20,7 @@ impl Dice {
         // may change.
         let mut key = [0; 32];
         let bytes = seed.to_le_bytes().into_iter().chain(purpose.bytes());
-        key.iter_mut().zip(bytes).for_each(|(place, byte)| *place = byte);
+        key.iter_mut().zip(bytes).for_each(|(slot, byte)| *slot = byte);
         Self(ChaCha8Rng::from_seed(key))
     }
 
@@ -36,7 +36,7 @@ impl Dice {
     }
 
     /// One of the places of a list of that length; nothing when it is empty.
-    pub fn place(&mut self, length: usize) -> Option<usize> {
+    pub fn index(&mut self, length: usize) -> Option<usize> {
         let drawn = self.below(length as u64) as usize;
         (length > 0).then_some(drawn)
     }
@@ -64,23 +64,23 @@ mod tests {
 
     #[test]
     fn draws_stay_within_their_bounds() {
-        let mut dice = Dice::of(1, "");
+        let mut rng = SimRng::of(1, "");
         let wait = Wait { least: Duration::from_nanos(3), most: Duration::from_nanos(5) };
-        let mut seen: Vec<_> = (0..100).map(|_| dice.wait(wait)).collect();
+        let mut seen: Vec<_> = (0..100).map(|_| rng.wait(wait)).collect();
         seen.sort_unstable();
         seen.dedup();
         assert_eq!(seen, [3, 4, 5]);
-        assert_eq!((dice.below(0), dice.below(1), dice.place(0), dice.place(1)), (0, 0, None, Some(0)));
-        assert!(!dice.per_mille(0) && dice.per_mille(1_000));
+        assert_eq!((rng.below(0), rng.below(1), rng.index(0), rng.index(1)), (0, 0, None, Some(0)));
+        assert!(!rng.per_mille(0) && rng.per_mille(1_000));
         let forever = Wait { least: Duration::ZERO, most: Duration::MAX };
-        assert!(dice.wait(forever) > 0 && dice.about(Duration::MAX) > 0);
+        assert!(rng.wait(forever) > 0 && rng.about(Duration::MAX) > 0);
     }
 
     #[test]
     fn a_seed_decides_every_draw() {
         let draws = |seed, purpose: &str| {
-            let mut dice = Dice::of(seed, purpose);
-            [0; 4].map(|_| dice.below(1_000_000))
+            let mut rng = SimRng::of(seed, purpose);
+            [0; 4].map(|_| rng.below(1_000_000))
         };
         assert_eq!(draws(7, "a"), draws(7, "a"));
         assert_ne!(draws(7, "a"), draws(8, "a"));

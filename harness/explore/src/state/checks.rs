@@ -1,15 +1,15 @@
 //! Checks that are started from a page.
 
-use super::Desk;
-use crate::open::Open;
+use super::ExplorerState;
+use crate::loaded::LoadedModel;
 use proofmark_check::Options;
 use proofmark_check::judgement::Judgement;
 use proofmark_registry::store;
 use std::sync::PoisonError;
 
-impl Desk {
+impl ExplorerState {
     /// Checks an open case whose check has begun, to its end, on the thread that calls.
-    pub fn check(&self, open: &Open, options: &Options) {
+    pub fn check(&self, open: &LoadedModel, options: &Options) {
         let checked = proofmark_check::panics::catch(|| open.case.check_with(&options.clone().into(), &open.live));
         let judged = match checked {
             Ok(judged) => judged,

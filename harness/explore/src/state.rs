@@ -2,44 +2,44 @@
 
 #[cfg(feature = "server")]
 mod checks;
-mod kept;
+mod counterexamples;
 mod runs;
 
 use super::compare::compare;
-use super::export::{self, Shown};
-use super::open::{Open, path_view, step_view};
+use super::export::{self, PageContent};
+use super::loaded::{LoadedModel, path_view, step_view};
 use super::view::{
     AskedCase, AskedCompare, AskedExport, CaseView, ClaimView, CommandsView, ComparedView, DifferView, ModelView,
     ModelsView, StartView, SystemView, name_of,
 };
-use super::{Budget, Refused};
+use super::{Budget, RequestError};
 use proofmark_check::Options;
 use proofmark_check::memory;
 use proofmark_check::saved;
 use proofmark_check::walk::Walk;
 use proofmark_conform::interleave::Runner;
 use proofmark_registry::store::{Saved, Store};
-use proofmark_registry::{Case, InputError, Registry, Row};
-use proofmark_report::words::changes;
+use proofmark_registry::{Case, InputError, ModelEntry, Registry};
+use proofmark_report::format::changes;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// The cases that are open, and what can be opened.
-pub struct Desk {
+pub struct ExplorerState {
     registry: Arc<Registry>,
     store: Store,
     program: String,
     start: StartView,
     /// The one that was asked for last is the last.
-    open: Mutex<Vec<Arc<Open>>>,
+    open: Mutex<Vec<Arc<LoadedModel>>>,
     /// What runs the cases of concurrent code, if this program can.
     runner: Option<Runner>,
     /// Counterexamples that were found from here, whether or not they could be kept.
     found: Mutex<BTreeMap<String, Saved>>,
 }
 
-impl Desk {
+impl ExplorerState {
     /// A desk without an open case; `start` is where a page without a link begins.
     pub fn new(registry: Arc<Registry>, store: Store, program: String, start: StartView) -> Self {
         Self { registry, store, program, start, runner: None, open: Mutex::default(), found: Mutex::default() }
@@ -52,7 +52,7 @@ impl Desk {
     }
 
     /// Makes a counterexample one that can be opened by this name, like those that are kept.
-    pub fn offer(&self, id: String, saved: Saved) {
+    pub fn add_counterexample(&self, id: String, saved: Saved) {
         self.found.lock().unwrap_or_else(PoisonError::into_inner).insert(id, saved);
     }
 
@@ -61,7 +61,7 @@ impl Desk {
         ModelsView {
             program: self.program.clone(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
-            models: self.registry.rows_and_clusters().map(ModelView::of).collect(),
+            models: self.registry.models_and_clusters().map(ModelView::of).collect(),
             systems: self.registry.systems().iter().map(SystemView::of).collect(),
             start: self.start.clone(),
         }
@@ -71,30 +71,30 @@ impl Desk {
     ///
     /// # Errors
     /// When the registry does not have what is asked for.
-    pub fn open(&self, asked: &AskedCase) -> Result<Arc<Open>, Refused> {
-        let row = self.registry.find(&asked.model)?;
-        let set: Vec<_> = asked.set.iter().map(|(name, value)| (name.clone(), value.clone())).collect();
-        let case = row.case(asked.bound.as_deref(), &set, asked.mutant.as_deref())?;
+    pub fn open(&self, request: &AskedCase) -> Result<Arc<LoadedModel>, RequestError> {
+        let entry = self.registry.find(&request.model)?;
+        let set: Vec<_> = request.set.iter().map(|(name, value)| (name.clone(), value.clone())).collect();
+        let case = entry.case(request.bound.as_deref(), &set, request.mutant.as_deref())?;
         let name = case_name(&case);
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = in_use(&mut open, &name) {
+        if let Some(known) = touch(&mut open, &name) {
             return Ok(known);
         }
         let walk = case.subject.walk();
-        let view = self.case_view(name, row, &case, &*walk);
-        let opened = Arc::new(Open::new(view, case, walk));
+        let view = self.case_view(name, entry, &case, &*walk);
+        let opened = Arc::new(LoadedModel::new(view, case, walk));
         // A case whose check is running is not put away.
         #[cfg(feature = "server")]
-        let idle = |open: &Arc<Open>| !matches!(open.live.told().borrow().state, "running" | "paused");
+        let idle = |open: &Arc<LoadedModel>| !matches!(open.live.subscribe().borrow().state, "running" | "paused");
         #[cfg(not(feature = "server"))]
-        let idle = |_: &Arc<Open>| true;
-        while open.len() >= MOST_OPEN
+        let idle = |_: &Arc<LoadedModel>| true;
+        while open.len() >= MAX_OPEN
             && let Some(at) = open.iter().position(idle)
         {
             open.remove(at);
         }
-        if open.len() >= MOST_OPEN {
-            return Err(Refused::Busy(format!("{MOST_OPEN} checks are running; stop one first")));
+        if open.len() >= MAX_OPEN {
+            return Err(RequestError::Busy(format!("{MAX_OPEN} checks are running; stop one first")));
         }
         open.push(Arc::clone(&opened));
         Ok(opened)
@@ -104,12 +104,13 @@ impl Desk {
     ///
     /// # Errors
     /// When it is not open, or not any more.
-    pub fn case(&self, name: &str) -> Result<Arc<Open>, Refused> {
+    pub fn case(&self, name: &str) -> Result<Arc<LoadedModel>, RequestError> {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        in_use(&mut open, name).ok_or_else(|| Refused::Missing(format!("the case `{name}` is not open; open it again")))
+        touch(&mut open, name)
+            .ok_or_else(|| RequestError::Missing(format!("the case `{name}` is not open; open it again")))
     }
 
-    fn case_view(&self, name: String, row: &Row, case: &Case, walk: &dyn Walk) -> CaseView {
+    fn case_view(&self, name: String, entry: &ModelEntry, case: &Case, walk: &dyn Walk) -> CaseView {
         let checked = case.claims();
         let claims = case.subject.claims().into_iter().map(|claim| ClaimView {
             name: claim.name,
@@ -118,13 +119,14 @@ impl Desk {
             expected_to_fail: case.bound.expected.contains(&claim.name),
             stated: case.stated(claim.name, claim.kind).map(|place| place.to_string()),
         });
-        let lesson = case.mutant.as_ref().and_then(|mutant| row.mutant(mutant).ok()).map(|row| row.lesson.to_owned());
+        let lesson =
+            case.mutant.as_ref().and_then(|mutant| entry.mutant(mutant).ok()).map(|entry| entry.lesson.to_owned());
         let (kinds, guards) = walk.names();
         let words = words(case);
         CaseView {
             case: name,
             model: case.model.to_owned(),
-            about: row.about.to_owned(),
+            about: entry.about.to_owned(),
             bound: case.bound.name.to_owned(),
             bound_about: case.bound.about.to_owned(),
             constants: case.constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect(),
@@ -146,14 +148,14 @@ impl Desk {
     ///
     /// # Errors
     /// When there is no such case or counterexample, or this build has no page.
-    pub fn page(&self, asked: &AskedCase, counterexample: Option<&str>) -> Result<String, Refused> {
+    pub fn page(&self, request: &AskedCase, counterexample: Option<&str>) -> Result<String, RequestError> {
         let shown = counterexample.map(|id| self.counterexample(id)).transpose()?;
         let open = match &shown {
             Some(shown) => self.case(&shown.case.case)?,
-            None => self.open(asked)?,
+            None => self.open(request)?,
         };
-        let shown = shown.map_or(Shown::Start, |shown| Shown::Counterexample(Box::new(shown)));
-        export::page(self.models(), &open, shown).map_err(Refused::Broken)
+        let shown = shown.map_or(PageContent::Start, |shown| PageContent::Counterexample(Box::new(shown)));
+        export::page(self.models(), &open, shown).map_err(RequestError::Broken)
     }
 
     /// A path of an open case as the text of a file: `html`, `itf`, or `json`, which `replay` reads where a property is
@@ -161,32 +163,37 @@ impl Desk {
     ///
     /// # Errors
     /// When the path is none of the model's, or there is no such format or property.
-    pub fn export(&self, open: &Open, asked: &AskedExport, format: &str) -> Result<String, Refused> {
-        let path = open.whole_path(asked)?;
+    pub fn export(&self, open: &LoadedModel, request: &AskedExport, format: &str) -> Result<String, RequestError> {
+        let path = open.whole_path(request)?;
         if format != "html" {
-            return open.export(asked, path, format);
+            return open.export(request, path, format);
         }
-        let shown = Shown::Path { path, back_to: asked.back_to, property: asked.property.clone() };
-        export::page(self.models(), open, shown).map_err(Refused::Broken)
+        let shown = PageContent::Path { path, back_to: request.back_to, property: request.property.clone() };
+        export::page(self.models(), open, shown).map_err(RequestError::Broken)
     }
 
     /// An open case beside another variant of its model.
     ///
     /// # Errors
     /// When there is no such mutant, or they share no initial state.
-    pub fn compare(&self, open: &Open, asked: &AskedCompare, budget: &Budget) -> Result<ComparedView, Refused> {
+    pub fn compare(
+        &self,
+        open: &LoadedModel,
+        request: &AskedCompare,
+        budget: &Budget,
+    ) -> Result<ComparedView, RequestError> {
         let set = open.case.constants.iter().map(|(name, value)| (name.to_owned(), value.to_string())).collect();
         let bound = Some(open.case.bound.name.to_owned());
         let other =
-            self.open(&AskedCase { model: open.view.model.clone(), bound, set, mutant: asked.mutant.clone() })?;
+            self.open(&AskedCase { model: open.view.model.clone(), bound, set, mutant: request.mutant.clone() })?;
         if other.view.case == open.view.case {
-            return Err(Refused::wrong("this variant is already open; choose another mutant"));
+            return Err(RequestError::wrong("this variant is already open; choose another mutant"));
         }
         // A walk of its own, so that no two are ever waited for.
         let mut there = other.case.subject.walk();
         let mut here = open.walk();
         let compared = compare(&mut here, &mut *there, budget)
-            .ok_or_else(|| Refused::wrong("cannot compare: the two have no initial state in common"))?;
+            .ok_or_else(|| RequestError::wrong("cannot compare: the two have no initial state in common"))?;
         let of_this = |step| step_view(&**here, step);
         let of_other = |step| step_view(&*there, step);
         let differ = compared.differ.into_iter();
@@ -203,9 +210,9 @@ impl Desk {
     }
 }
 
-impl From<InputError> for Refused {
+impl From<InputError> for RequestError {
     fn from(error: InputError) -> Self {
-        Refused::Wrong(error.to_string())
+        RequestError::Wrong(error.to_string())
     }
 }
 
@@ -215,7 +222,7 @@ pub fn options() -> Options {
 }
 
 /// The open case of that name. What is in use is the last to be put away.
-fn in_use(open: &mut Vec<Arc<Open>>, name: &str) -> Option<Arc<Open>> {
+fn touch(open: &mut Vec<Arc<LoadedModel>>, name: &str) -> Option<Arc<LoadedModel>> {
     let at = open.iter().position(|known| known.view.case == name)?;
     let known = open.remove(at);
     open.push(Arc::clone(&known));
@@ -225,8 +232,8 @@ fn in_use(open: &mut Vec<Arc<Open>>, name: &str) -> Option<Arc<Open>> {
 /// The name of a case: the model's, and a hash of all that tells it from another.
 fn case_name(case: &Case) -> String {
     let constants: BTreeMap<_, _> = case.constants.iter().collect();
-    let told = serde_json::json!([case.bound.name, constants, case.mutant]).to_string();
-    format!("{}-{}", case.model, saved::hex(&Sha256::digest(told)[..5]))
+    let identity = serde_json::json!([case.bound.name, constants, case.mutant]).to_string();
+    format!("{}-{}", case.model, saved::hex(&Sha256::digest(identity)[..5]))
 }
 
 /// The model and its constants as the command line takes them.
@@ -239,4 +246,19 @@ fn words(case: &Case) -> String {
 }
 
 /// Cases that are open at a time. Each keeps the states that were met.
-const MOST_OPEN: usize = 8;
+const MAX_OPEN: usize = 8;
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::ExplorerState as Desk;
+
+#[doc(hidden)]
+impl ExplorerState {
+    pub fn offer(&self, id: String, saved: Saved) {
+        self.add_counterexample(id, saved);
+    }
+
+    pub fn kept(&self) -> crate::view::KeptView {
+        self.stored_counterexamples()
+    }
+}

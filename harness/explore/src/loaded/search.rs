@@ -1,22 +1,22 @@
 //! Searches in the state graph of an open case.
 
-use super::{Open, path_view};
+use super::{LoadedModel, path_view};
 use crate::find::find;
 use crate::graph::{self, Abstraction};
 use crate::view::{AskedFind, ClustersView, FoundView, NeighbourhoodView, PointsView};
-use crate::{Budget, Refused, known};
+use crate::{Budget, RequestError, known};
 use std::time::Instant;
 
-impl Open {
+impl LoadedModel {
     /// The shortest path to a goal.
     ///
     /// # Errors
     /// When the state was not met, or the goal is none of the model's.
-    pub fn find(&self, asked: &AskedFind, budget: &Budget) -> Result<FoundView, Refused> {
+    pub fn find(&self, request: &AskedFind, budget: &Budget) -> Result<FoundView, RequestError> {
         let begun = Instant::now();
         let mut walk = self.walk();
-        let from = known(&**walk, &asked.from)?;
-        let found = find(&mut walk, from, &asked.goal, budget)?;
+        let from = known(&**walk, &request.from)?;
+        let found = find(&mut walk, from, &request.goal, budget)?;
         Ok(FoundView {
             path: found.path.map(|(start, way)| path_view(&mut **walk, start, &way)),
             looked_at: found.looked_at,
@@ -31,17 +31,17 @@ impl Open {
     ///
     /// # Errors
     /// When it was not met.
-    pub fn neighbourhood(&self, around: &str, layers: u8, nodes: usize) -> Result<NeighbourhoodView, Refused> {
+    pub fn neighbourhood(&self, around: &str, layers: u8, nodes: usize) -> Result<NeighbourhoodView, RequestError> {
         let mut walk = self.walk();
         let around = known(&**walk, around)?;
-        Ok(graph::neighbourhood(&mut **walk, around, layers.into(), nodes.clamp(1, MOST_NODES)))
+        Ok(graph::neighbourhood(&mut **walk, around, layers.into(), nodes.clamp(1, MAX_NODES)))
     }
 
     /// The whole graph, states that are alike taken together.
     ///
     /// # Errors
     /// When `by` says nothing by which states are alike.
-    pub fn clusters(&self, by: &str, budget: &Budget) -> Result<ClustersView, Refused> {
+    pub fn clusters(&self, by: &str, budget: &Budget) -> Result<ClustersView, RequestError> {
         let by = Abstraction::read(by)?;
         let mut walk = self.walk();
         if let Abstraction::Expression(expression) = &by {
@@ -57,4 +57,4 @@ impl Open {
 }
 
 /// Nodes of a neighbourhood.
-const MOST_NODES: usize = 1_000;
+const MAX_NODES: usize = 1_000;

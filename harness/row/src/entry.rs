@@ -11,7 +11,7 @@ use std::panic::{AssertUnwindSafe, Location};
 use std::sync::Arc;
 
 /// A model, with its type erased.
-pub struct Row {
+pub struct ModelEntry {
     /// The name on the command line.
     pub name: &'static str,
     /// The source, and what the model is about.
@@ -21,7 +21,7 @@ pub struct Row {
     /// The bounds that it is checked at; the first is the default.
     pub bounds: Vec<Bound>,
     /// The bugs that can be planted.
-    pub mutants: Vec<MutantRow>,
+    pub mutants: Vec<MutantEntry>,
     /// The model or system that is checked, and the link; `model` stands for the check of a model itself.
     pub target: (&'static str, Link),
     /// The source file that adds the row.
@@ -29,13 +29,13 @@ pub struct Row {
     build: Box<Build>,
 }
 
-type Build = dyn Fn(&Constants, Option<&str>) -> Made + Send + Sync;
+type Build = dyn Fn(&Constants, Option<&str>) -> BuildResult + Send + Sync;
 /// A model with its type erased, or why its constants do not fit.
-pub type Made = Result<Box<dyn Subject>, ConstantError>;
+pub type BuildResult = Result<Box<dyn Subject>, ConstantError>;
 
 /// A mutant, with the type of its bug erased.
 #[derive(Clone, Debug)]
-pub struct MutantRow {
+pub struct MutantEntry {
     /// The name.
     pub name: &'static str,
     /// The smallest bound that shows it.
@@ -46,14 +46,14 @@ pub struct MutantRow {
     pub lesson: &'static str,
 }
 
-impl Row {
+impl ModelEntry {
     /// Returns a row without constants, bounds and mutants, for the caller to fill in. `build` makes the model from its
     /// constants and the name of a mutant.
     #[track_caller]
     pub fn new(
         name: &'static str,
         about: &'static str,
-        build: impl Fn(&Constants, Option<&str>) -> Made + Send + Sync + 'static,
+        build: impl Fn(&Constants, Option<&str>) -> BuildResult + Send + Sync + 'static,
     ) -> Self {
         Self {
             name,
@@ -70,17 +70,17 @@ impl Row {
     /// Returns the row of a model that names its constants, bounds and mutants.
     #[track_caller]
     pub fn of<M: Catalogued>() -> Self {
-        let planted = M::MUTANTS.iter().map(|mutant| MutantRow {
+        let planted = M::MUTANTS.iter().map(|mutant| MutantEntry {
             name: mutant.name,
             bound: mutant.bound,
             expected: vec![(Link::Model, mutant.property)],
             lesson: mutant.lesson,
         });
-        let row = Self::new(M::NAME, M::ABOUT, |constants, mutant| {
+        let entry = Self::new(M::NAME, M::ABOUT, |constants, mutant| {
             let bug = M::MUTANTS.iter().find(|planted| Some(planted.name) == mutant).map(|planted| planted.bug);
             Ok(Box::new(Arc::new(M::new(constants, bug)?)))
         });
-        Self { constants: M::constants(), bounds: M::bounds(), mutants: planted.collect(), ..row }
+        Self { constants: M::constants(), bounds: M::bounds(), mutants: planted.collect(), ..entry }
     }
 
     /// The bound of that name, or the first where none is named.
@@ -98,7 +98,7 @@ impl Row {
     ///
     /// # Errors
     /// When there is none; the text lists those that there are.
-    pub fn mutant(&self, name: &str) -> Result<&MutantRow, InputError> {
+    pub fn mutant(&self, name: &str) -> Result<&MutantEntry, InputError> {
         let what = format!("mutant of {}", self.name);
         let names = self.mutants.iter().map(|mutant| mutant.name);
         self.mutants.iter().find(|mutant| mutant.name == name).ok_or_else(|| InputError::unknown(&what, name, names))
@@ -123,8 +123,8 @@ impl Row {
                 .map_err(|refused| InputError::new(format!("{}: {refused}", self.name)))?;
             let mutant = mutant.map(ToOwned::to_owned);
             let case = Case { model: self.name, bound, constants, mutant, subject, added_in: self.added_in };
-            case.has_no_twins()?;
-            case.expects_what_it_checks()?;
+            case.validate_unique_names()?;
+            case.validate_expected_failures()?;
             Ok(case)
         }));
         made.unwrap_or_else(|panic| self.pass_on(panic.as_ref()))
@@ -139,7 +139,7 @@ impl Row {
     }
 }
 
-impl MutantRow {
+impl MutantEntry {
     /// The evidence by which a link must report it; none where the link must miss it.
     pub fn evidence(&self, link: Link) -> Vec<&'static str> {
         self.expected.iter().filter(|(of, _)| *of == link).map(|(_, evidence)| *evidence).collect()

@@ -1,13 +1,13 @@
 //! The models and systems that a command line offers, one row each.
 
 use crate::InputError;
-use crate::service::ServiceRow;
+use crate::service::ServiceEntry;
 use proofmark_conform::cluster::Cluster;
 use proofmark_conform::interleave::{self, Interleavings};
 use proofmark_conform::links::{CodeMutant, Link, Linked, Links, links_of};
 use proofmark_conform::outside::{Event, Traces, header};
 use proofmark_conform::steps::{self, Protocol};
-use proofmark_row::{Made, MutantRow, Row};
+use proofmark_row::{BuildResult, ModelEntry, MutantEntry};
 use proofmark_vocabulary::{
     Bound, Catalogued, Checkable, Constant, Constants, HashOmits, Plain, Profile, PropertySet, Value,
 };
@@ -17,20 +17,20 @@ use std::sync::Arc;
 /// The models and systems of a command line.
 #[derive(Default)]
 pub struct Registry {
-    rows: Vec<Row>,
-    systems: Vec<SystemRow>,
-    services: Vec<ServiceRow>,
+    models: Vec<ModelEntry>,
+    systems: Vec<SystemEntry>,
+    services: Vec<ServiceEntry>,
     traces: Vec<(&'static str, Box<dyn Traces>)>,
 }
 
 /// A system: code that is linked to its model.
-pub struct SystemRow {
+pub struct SystemEntry {
     /// The name on the command line.
     pub name: &'static str,
     /// Description of the code.
     pub about: &'static str,
     /// The cluster of its nodes as a model, named like the system with `.cluster` behind it.
-    pub cluster: Row,
+    pub cluster: ModelEntry,
     /// The links that judge runs.
     pub links: Box<dyn Links>,
     /// The cases of its concurrent code, if it has any.
@@ -47,13 +47,13 @@ impl Registry {
     #[must_use]
     #[track_caller]
     pub fn model<M: Catalogued>(self) -> Self {
-        self.row(Row::of::<M>())
+        self.model_entry(ModelEntry::of::<M>())
     }
 
     /// Adds the row of a model. Where a crate makes the row, the checker for its model is compiled there.
     #[must_use]
-    pub fn row(mut self, row: Row) -> Self {
-        self.rows.push(row);
+    pub fn model_entry(mut self, entry: ModelEntry) -> Self {
+        self.models.push(entry);
         self
     }
 
@@ -61,20 +61,20 @@ impl Registry {
     #[must_use]
     #[track_caller]
     pub fn system<S: Linked>(self) -> Self {
-        self.system_row(SystemRow::of::<S>())
+        self.system_entry(SystemEntry::of::<S>())
     }
 
-    /// Adds the row of a system, as [`Registry::row`] does for a model.
+    /// Adds the row of a system, as [`Registry::model_entry`] does for a model.
     #[must_use]
-    pub fn system_row(mut self, row: SystemRow) -> Self {
-        self.systems.push(row);
+    pub fn system_entry(mut self, entry: SystemEntry) -> Self {
+        self.systems.push(entry);
         self
     }
 
     /// Adds a service: a complete program that is tested from the outside.
     #[must_use]
-    pub fn service_row(mut self, row: ServiceRow) -> Self {
-        self.services.push(row);
+    pub fn service_entry(mut self, entry: ServiceEntry) -> Self {
+        self.services.push(entry);
         self
     }
 
@@ -123,7 +123,7 @@ impl Registry {
         model: impl Fn(&Constants) -> M + Send + Sync + 'static,
     ) -> Self {
         self.single(
-            Row::new(name, about, move |constants, _| Ok(Box::new(Arc::new(Plain(model(constants)))))),
+            ModelEntry::new(name, about, move |constants, _| Ok(Box::new(Arc::new(Plain(model(constants)))))),
             constants,
         )
     }
@@ -141,11 +141,11 @@ impl Registry {
         model: impl Fn(&Constants) -> M + Send + Sync + 'static,
     ) -> Self {
         let model = move |constants: &Constants| Arc::new(HashOmits::new(model(constants), omitted));
-        self.single(Row::new(name, about, move |constants, _| Ok(Box::new(model(constants)))), constants)
+        self.single(ModelEntry::new(name, about, move |constants, _| Ok(Box::new(model(constants)))), constants)
     }
 
     /// Adds a model with the single bound `ci`.
-    fn single(self, mut row: Row, constants: Vec<(Constant, Value)>) -> Self {
+    fn single(self, mut entry: ModelEntry, constants: Vec<(Constant, Value)>) -> Self {
         let ci = Bound {
             name: "ci",
             about: "the model as it is",
@@ -155,48 +155,50 @@ impl Registry {
             expected: &[],
             counts: None,
         };
-        row.constants = constants.into_iter().map(|(constant, _)| constant).collect();
-        row.bounds = vec![ci];
-        self.row(row)
+        entry.constants = constants.into_iter().map(|(constant, _)| constant).collect();
+        entry.bounds = vec![ci];
+        self.model_entry(entry)
     }
 
     /// The models, in the order in which they were added.
-    pub fn rows(&self) -> &[Row] {
-        &self.rows
+    pub fn models(&self) -> &[ModelEntry] {
+        &self.models
     }
 
     /// The systems, in the order in which they were added.
-    pub fn systems(&self) -> &[SystemRow] {
+    pub fn systems(&self) -> &[SystemEntry] {
         &self.systems
     }
 
     /// The services, in the order in which they were added.
-    pub fn services(&self) -> &[ServiceRow] {
+    pub fn services(&self) -> &[ServiceEntry] {
         &self.services
     }
 
     /// The models, then the clusters of the systems, which are models too.
-    pub fn rows_and_clusters(&self) -> impl Iterator<Item = &Row> + Clone {
-        self.rows.iter().chain(self.systems.iter().map(|system| &system.cluster))
+    pub fn models_and_clusters(&self) -> impl Iterator<Item = &ModelEntry> + Clone {
+        self.models.iter().chain(self.systems.iter().map(|system| &system.cluster))
     }
 
     /// The model or the cluster of that name.
     ///
     /// # Errors
     /// When there is none; the text lists those that there are.
-    pub fn find(&self, name: &str) -> Result<&Row, InputError> {
-        let names = self.rows_and_clusters().map(|row| row.name);
-        self.rows_and_clusters().find(|row| row.name == name).ok_or_else(|| InputError::unknown("model", name, names))
+    pub fn find(&self, name: &str) -> Result<&ModelEntry, InputError> {
+        let names = self.models_and_clusters().map(|entry| entry.name);
+        self.models_and_clusters()
+            .find(|entry| entry.name == name)
+            .ok_or_else(|| InputError::unknown("model", name, names))
     }
 
     /// The system of that name.
     ///
     /// # Errors
     /// When there is none; the text lists those that there are.
-    pub fn find_system(&self, name: &str) -> Result<&SystemRow, InputError> {
+    pub fn find_system(&self, name: &str) -> Result<&SystemEntry, InputError> {
         let names =
             self.systems.iter().map(|system| system.name).chain(self.services.iter().map(|service| service.name));
-        self.systems.iter().find(|row| row.name == name).ok_or_else(|| InputError::unknown("system", name, names))
+        self.systems.iter().find(|entry| entry.name == name).ok_or_else(|| InputError::unknown("system", name, names))
     }
 
     /// Checks that there are models, and that each has a bound and a unique name that can be a file name.
@@ -204,41 +206,41 @@ impl Registry {
     /// # Errors
     /// What is wrong with which row: a mistake of whoever wrote the registry.
     pub fn validate(&self) -> Result<(), InputError> {
-        if self.rows.is_empty() {
+        if self.models.is_empty() {
             return Err(InputError::new("registry: there are no models; add one".to_owned()));
         }
         let mut seen = BTreeSet::new();
-        for row in self.rows_and_clusters() {
-            if !is_proper(row.name) {
+        for entry in self.models_and_clusters() {
+            if !is_valid_name(entry.name) {
                 return Err(InputError::new(format!(
                     "registry: invalid model name `{}`: use letters, digits, `-`, `_` and `.`, and do not begin with `-` or `.`",
-                    row.name
+                    entry.name
                 )));
             }
-            if !seen.insert(row.name) {
+            if !seen.insert(entry.name) {
                 return Err(InputError::new(format!(
                     "registry: two models are named `{}`; give one of them another name",
-                    row.name
+                    entry.name
                 )));
             }
-            if row.bounds.is_empty() {
-                return Err(InputError::new(format!("registry: the model `{}` has no bounds; add one", row.name)));
+            if entry.bounds.is_empty() {
+                return Err(InputError::new(format!("registry: the model `{}` has no bounds; add one", entry.name)));
             }
         }
         seen.extend(self.systems.iter().map(|system| system.name));
-        let mut services = self.services.iter().flat_map(ServiceRow::names);
-        if let Some(name) = services.find(|name| !is_proper(name) || !seen.insert(name)) {
+        let mut services = self.services.iter().flat_map(ServiceEntry::names);
+        if let Some(name) = services.find(|name| !is_valid_name(name) || !seen.insert(name)) {
             return Err(InputError::new(format!("registry: duplicate or invalid name `{name}` of a service")));
         }
-        self.systems.iter().try_for_each(SystemRow::has_proper_cases)
+        self.systems.iter().try_for_each(SystemEntry::validate_cases)
     }
 }
 
-impl SystemRow {
+impl SystemEntry {
     /// Returns the row of code that is tied to its model by links.
     #[track_caller]
     pub fn of<S: Linked>() -> Self {
-        let cluster = cluster_row(S::NAME, S::ABOUT, (S::constants(), S::bounds()), S::MUTANTS, |constants, bug| {
+        let cluster = cluster_entry(S::NAME, S::ABOUT, (S::constants(), S::bounds()), S::MUTANTS, |constants, bug| {
             Ok(Box::new(Arc::new(Cluster::of(S::new(constants, bug)?))))
         });
         Self { name: S::NAME, about: S::ABOUT, cluster, links: links_of::<S>(), interleavings: S::interleavings() }
@@ -247,7 +249,7 @@ impl SystemRow {
     /// Returns the row of a protocol's code that is checked step by step.
     #[track_caller]
     pub fn of_protocol<P: Protocol>() -> Self {
-        let cluster = cluster_row(P::NAME, P::ABOUT, (P::constants(), P::bounds()), P::MUTANTS, |constants, bug| {
+        let cluster = cluster_entry(P::NAME, P::ABOUT, (P::constants(), P::bounds()), P::MUTANTS, |constants, bug| {
             Ok(Box::new(Arc::new(steps::Cluster::of(P::new(constants, bug)?))))
         });
         Self { name: P::NAME, about: P::ABOUT, cluster, links: steps::links_of::<P>(), interleavings: None }
@@ -265,10 +267,10 @@ impl SystemRow {
     }
 
     /// A case is run and told by its name.
-    fn has_proper_cases(&self) -> Result<(), InputError> {
+    fn validate_cases(&self) -> Result<(), InputError> {
         let cases = self.cases();
         let mut seen = BTreeSet::new();
-        match cases.iter().find(|case| !is_proper(case.name) || !seen.insert(case.name)) {
+        match cases.iter().find(|case| !is_valid_name(case.name) || !seen.insert(case.name)) {
             Some(case) => Err(InputError::new(format!(
                 "registry: duplicate or invalid case name `{}` of {}: use letters, digits, `-`, `_` and `.`, and do not \
                  begin with `-` or `.`",
@@ -281,31 +283,31 @@ impl SystemRow {
 
 /// Returns the row of a system's cluster, whose own check is L1. It is named like the system with `.cluster` behind it.
 #[track_caller]
-fn cluster_row<B: Copy + Send + Sync + 'static>(
+fn cluster_entry<B: Copy + Send + Sync + 'static>(
     system: &'static str,
     about: &'static str,
     (constants, bounds): (Vec<Constant>, Vec<Bound>),
     mutants: &'static [CodeMutant<B>],
-    make: fn(&Constants, Option<B>) -> Made,
-) -> Row {
+    make: fn(&Constants, Option<B>) -> BuildResult,
+) -> ModelEntry {
     // Names live as long as the program; there are as many as there are systems.
     let name = Box::leak(format!("{system}.cluster").into_boxed_str());
-    let mut row = Row::new(name, about, move |constants, name| {
+    let mut entry = ModelEntry::new(name, about, move |constants, name| {
         make(constants, mutants.iter().find(|mutant| Some(mutant.name) == name).map(|mutant| mutant.bug))
     });
-    let planted = mutants.iter().map(|mutant| MutantRow {
+    let planted = mutants.iter().map(|mutant| MutantEntry {
         name: mutant.name,
         bound: mutant.bound,
         expected: mutant.expected.to_vec(),
         lesson: mutant.lesson,
     });
-    (row.constants, row.bounds, row.mutants) = (constants, bounds, planted.collect());
-    row.target = (system, Link::L1);
-    row
+    (entry.constants, entry.bounds, entry.mutants) = (constants, bounds, planted.collect());
+    entry.target = (system, Link::L1);
+    entry
 }
 
 /// Whether a name can be typed, and be that of a file.
-fn is_proper(name: &str) -> bool {
+fn is_valid_name(name: &str) -> bool {
     let proper = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
     !name.is_empty() && !name.starts_with(['-', '.']) && name.chars().all(proper)
 }

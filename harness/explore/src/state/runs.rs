@@ -1,0 +1,160 @@
+//! Runs of the code beside its model.
+
+use super::ExplorerState;
+use crate::RequestError;
+use crate::view::{AskedRun, HistoryView, RunView};
+use proofmark_conform::alignment::AlignmentVerdict;
+use proofmark_conform::interleave::{Explorer, HistoryError, HistorySelector};
+use proofmark_conform::links::Plan;
+use proofmark_conform::outside::Source;
+use proofmark_input as input;
+use proofmark_registry::{Case, InputError, trace};
+use proofmark_report::format::changes;
+use proofmark_vocabulary::Profile;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+impl ExplorerState {
+    /// A run of the code beside its model.
+    ///
+    /// # Errors
+    /// When there is no such system, mutant or divergence, or the trace is damaged.
+    pub fn run(&self, request: &AskedRun, cancelled: &AtomicBool) -> Result<RunView, RequestError> {
+        let program = &self.program;
+        match request {
+            AskedRun::Seed { seed: u64::MAX, .. } => {
+                Err(RequestError::Wrong(format!("the seed must be less than {}", u64::MAX)))
+            }
+            AskedRun::Seed { system, seed, set: requested_set, mutant } => {
+                let entry = self.registry.find_system(system)?;
+                let set: Vec<_> = requested_set.iter().map(|(name, value)| (name.clone(), value.clone())).collect();
+                let plan = Plan { mutant: mutant.as_deref(), set: &set, ..Plan::default() };
+                let aligned = entry.links.beside_run(&plan, *seed)?;
+                let mut command = vec![format!("{program} conform {system} --link L2 --seed {seed}")];
+                command.extend(changes(requested_set, mutant.as_deref()));
+                let title = format!("run of seed {seed}{}", planted(mutant.as_deref()));
+                Ok(RunView::new(entry.name, entry.links.model(), title, Some(command.join(" ")), aligned))
+            }
+            AskedRun::Trace { text } => {
+                let text = input::clean(text.clone());
+                if let Some(case) = trace::case_of(&self.registry, &text)? {
+                    return self.external_trace(&case, &text);
+                }
+                let entry = trace::system_of(&self.registry, &text)
+                    .map_err(|wrong| RequestError::Wrong(wrong.show("the file", &text).to_string()))?;
+                let aligned = entry
+                    .links
+                    .beside_trace("the file", &text)
+                    .map_err(|error| RequestError::Wrong(error.to_string()))?;
+                Ok(RunView::new(entry.name, entry.links.model(), "recorded trace".to_owned(), None, aligned))
+            }
+            AskedRun::Case { system, case, mutant, history } => {
+                self.run_case(system, case, mutant.as_deref(), *history, cancelled)
+            }
+            AskedRun::Counterexample { id } => {
+                let (saved, _) = self.saved(id)?;
+                let mut systems = self.registry.systems().iter();
+                let Some(entry) = systems.find(|entry| entry.cluster.name == saved.model) else {
+                    return Err(RequestError::Wrong(format!(
+                        "{id} is a counterexample of the model {}, not of code; open it as a path",
+                        saved.model
+                    )));
+                };
+                let aligned = entry.links.beside_kept(&saved)?;
+                let title = format!("{id}: {}", saved.property);
+                let command = Some(format!("{program} replay {id}"));
+                Ok(RunView::new(entry.name, entry.links.model(), title, command, aligned))
+            }
+        }
+    }
+
+    /// Returns the trace of any program beside a model.
+    fn external_trace(&self, case: &Case, text: &str) -> Result<RunView, RequestError> {
+        let (model, sources) = (case.model, [Source { name: "the file", text }]);
+        let followed = trace::follow(&self.registry, case, &sources, MAX_STATES);
+        let followed = followed.map_err(|error| RequestError::Wrong(error.to_string()))?;
+        let missing =
+            || RequestError::Wrong(format!("traces of {model} cannot be shown here; use `{} trace`", self.program));
+        let aligned = followed.beside.ok_or_else(missing)?;
+        Ok(RunView::new(model, model, "recorded trace".to_owned(), None, aligned))
+    }
+
+    /// A history of the threads of a case beside the model.
+    fn run_case(
+        &self,
+        system: &str,
+        case: &str,
+        mutant: Option<&str>,
+        history: Option<u64>,
+        cancelled: &AtomicBool,
+    ) -> Result<RunView, RequestError> {
+        let entry = self.registry.find_system(system)?;
+        let cases = entry.cases();
+        let Some(interleavings) = entry.interleavings else {
+            return Err(RequestError::Wrong(format!("{system} has no concurrent code, so it has no cases")));
+        };
+        let Some(known) = cases.iter().find(|known| known.name == case) else {
+            let what = format!("case of {system}");
+            return Err(InputError::unknown(&what, case, cases.iter().map(|known| known.name)).into());
+        };
+        mutant.map(|mutant| entry.cluster.mutant(mutant)).transpose()?;
+        let Some(runner) = &self.runner else {
+            return Err(RequestError::wrong("this explorer cannot run cases: they need the program's command line"));
+        };
+        let is_stress = matches!(known.explorer, Explorer::Stress { .. });
+        let wanted = match history {
+            Some(0) => return Err(RequestError::wrong("histories are numbered from 1")),
+            Some(_) if is_stress => {
+                return Err(RequestError::wrong(
+                    "histories of real threads are not reproducible, so they have no numbers",
+                ));
+            }
+            history => history.map_or(HistorySelector::Wrong, HistorySelector::Number),
+        };
+        let is_cancelled = || cancelled.load(Ordering::Relaxed);
+        let recorded = runner.history(entry.name, known, mutant, wanted, &is_cancelled).map_err(|none| match none {
+            HistoryError::None(why) => RequestError::Wrong(why),
+            HistoryError::Lost(why) => RequestError::Broken(why),
+        })?;
+        let mut aligned = interleavings.beside(case, &recorded.history).map_err(RequestError::Broken)?;
+        if aligned.events.is_empty() {
+            let else_wrong = recorded.wrong.map_or_else(String::new, |wrong| format!("; it fails: {wrong}"));
+            return Err(RequestError::Wrong(format!(
+                "{case} records no calls, so it has no history to show{else_wrong}"
+            )));
+        }
+        aligned.verdict = match (aligned.verdict, recorded.wrong, recorded.cut) {
+            (AlignmentVerdict::Diverges(at, why), Some(wrong), _) => {
+                AlignmentVerdict::Diverges(at, format!("{why}; also, {wrong}"))
+            }
+            (AlignmentVerdict::Wrong(why), Some(wrong), _) => AlignmentVerdict::Wrong(format!("{wrong}; also, {why}")),
+            (_, Some(wrong), _) => AlignmentVerdict::Wrong(wrong),
+            (AlignmentVerdict::Explained | AlignmentVerdict::Ordered, None, Some(cut)) => {
+                AlignmentVerdict::Undecided(None, cut)
+            }
+            (verdict, ..) => verdict,
+        };
+        let which = match recorded.number {
+            _ if is_stress => ", one run on real threads".to_owned(),
+            Some(number) => format!(", history {number}"),
+            None => ", up to the failure".to_owned(),
+        };
+        let title = format!("{case}{}{which}", planted(mutant));
+        // `conform` runs what every profile has.
+        let command = (known.profile == Profile::Ci).then(|| {
+            let mut words = vec![format!("{} conform {system} --link L6", self.program)];
+            words.extend(changes::<&str, &str>([], mutant));
+            words.join(" ")
+        });
+        let shown = RunView::new(entry.name, entry.links.model(), title, command, aligned);
+        let history = (!is_stress).then_some(HistoryView { number: recorded.number, met: recorded.met });
+        Ok(RunView { history, ..shown })
+    }
+}
+
+/// The planted bug, for a title.
+fn planted(mutant: Option<&str>) -> String {
+    mutant.map_or_else(String::new, |mutant| format!(" with {mutant} planted"))
+}
+
+/// Number of states that are searched for steps that a trace lacks.
+const MAX_STATES: usize = 100_000;
