@@ -165,7 +165,7 @@ impl<D: Describe> Path<D> {
         model.forbids_deadlock() && !model.may_end(self.last()) && successors(model, self.last()).next().is_none()
     }
 
-    /// Where the part begins that goes on for ever; a path without a loop stutters at its end.
+    /// Returns the index at which the loop starts. A path without a loop stutters in its last state.
     fn loop_start(&self) -> usize {
         self.back_to.unwrap_or(self.states.len() - 1)
     }

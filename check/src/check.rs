@@ -21,13 +21,13 @@ const _: () = assert!(usize::BITS == 64, "state spaces are indexed by 64 bits");
 /// Explores every reachable state of `model` within its boundary and judges those of its claims whose names
 /// are selected.
 ///
-/// `watch` is told how far the search is and may stop it.
+/// `watch` receives the progress of the search, and may stop it.
 ///
 /// # Panics
 /// If the model panics. The text has the steps to the state where it did, and ends with the model's own message.
 ///
 /// # Errors
-/// When the options do not fit the model, and nothing was explored; or when its graph of steps is beyond what
+/// If the options do not fit the model, and nothing was explored; or when its graph of steps is beyond what
 /// can be recorded for its claims of behaviours.
 pub fn check<D: Describe>(
     model: &Arc<D>,
@@ -46,7 +46,7 @@ pub fn check<D: Describe>(
 /// As `check` does.
 ///
 /// # Errors
-/// As `check` has them.
+/// The same as for `check`.
 pub fn check_with<D: Describe>(
     model: &Arc<D>,
     selected: &dyn Fn(&str) -> bool,

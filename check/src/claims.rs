@@ -15,7 +15,7 @@ pub(super) struct Claims<D: Describe> {
     pub(super) deadlock: bool,
 }
 
-/// What first decided a claim, in the order of the search.
+/// The first state or step that decided a claim, in the order of the search.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Evidence {
     /// A state, by its number: it violates an `always`, meets a `can`, is a deadlock, or is an initial
@@ -49,7 +49,7 @@ impl<D: Describe> Claims<D> {
         twin(names).map_or(Ok(()), |name| Err(two_of_one_name(name)))
     }
 
-    /// For each claim of the list, how often a refinement took each action of its specification.
+    /// Returns, for each claim, how often its refinement took each action of the specification.
     pub(super) fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>> {
         let witnessed = self.list.iter().map(|claim| match &claim.formula {
             Formula::Refinement(refinement) => refinement.witnessed(),
@@ -58,7 +58,7 @@ impl<D: Describe> Claims<D> {
         witnessed.collect()
     }
 
-    /// How many claims there are, deadlock included.
+    /// Returns the number of claims, including freedom from deadlock.
     pub(super) fn len(&self) -> usize {
         self.list.len() + usize::from(self.deadlock)
     }
@@ -77,7 +77,7 @@ impl<D: Describe> Claims<D> {
         self.needs_graph() || self.of_steps().next().is_some()
     }
 
-    /// The refinements whose specification has no such initial state, with how it strays.
+    /// Returns the refinements whose specification lacks this initial state, each with the divergence.
     pub(super) fn initial_divergences(&self, state: &D::State) -> Vec<(usize, String)> {
         let refinements = self.list.iter().enumerate().filter_map(|(at, claim)| match &claim.formula {
             Formula::Refinement(refinement) => Some((at, refinement)),
@@ -149,7 +149,7 @@ impl<D: Describe> StepClaim<'_, D> {
     /// Whether the step satisfies the claim.
     ///
     /// # Errors
-    /// When it does not, with an explanation where more can be said.
+    /// If it does not, with an explanation where more can be said.
     #[inline]
     pub(super) fn judge(
         &self,

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt::{self, Debug};
 use table::Table;
 
-/// How a search has told states apart. Serialised, it is the field `comparison` of `--format json`.
+/// The method by which a search compared states. Serialised, it is the field `comparison` of `--format json`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Comparison {

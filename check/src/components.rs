@@ -7,7 +7,7 @@ use std::collections::HashMap;
 /// The components of a part of the graph, each with its states in ascending order.
 pub(super) struct Components {
     members: Vec<u32>,
-    /// Where each component ends among the members.
+    /// End index of each component in `members`.
     ends: Vec<usize>,
 }
 
@@ -106,7 +106,7 @@ impl Tarjan {
     }
 }
 
-/// Where each state stands among the restricted ones.
+/// Index of each state in the restricted set.
 enum Places {
     /// Few of the graph's states.
     Sparse(HashMap<u32, u32>),

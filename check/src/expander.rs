@@ -58,7 +58,7 @@ impl Stop<'_> {
         self.watch.interrupted() || self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
     }
 
-    /// Whether the process occupies too much. The kernel is asked only if that was long ago: `asked` tells when.
+    /// Returns whether the process exceeds its memory limit. Measures only if enough time has passed since `asked`.
     fn exceeds_memory(&self, asked: &mut Instant) -> bool {
         let Some(limit) = self.memory.filter(|_| asked.elapsed() >= ASKED_EVERY) else { return false };
         *asked = Instant::now();
@@ -94,12 +94,12 @@ pub(super) struct Work {
     asked: Instant,
 }
 
-/// What an expander records for the graph of steps.
+/// An expander's contribution to the graph of steps.
 #[derive(Default)]
 pub(super) struct Recording {
     /// The label of each candidate's step.
     pub(super) labels: Vec<ClassSet>,
-    /// How many candidates each parent has.
+    /// Number of candidates of each parent.
     pub(super) degrees: Vec<u32>,
     /// For each parent the classes of actions that leave the boundary there.
     pub(super) leaving: Vec<ClassSet>,
@@ -111,7 +111,7 @@ pub(super) struct Recording {
     sent: Vec<(u32, u32)>,
     /// For each candidate, the partition of its state and its place there.
     pub(super) targets: Vec<(u32, u32)>,
-    /// For each new state the same, in the order of their numbers.
+    /// Partition and index of each new state, in the order of their numbers.
     pub(super) found: Vec<(u32, u32)>,
 }
 
@@ -283,6 +283,5 @@ impl Recent {
     }
 }
 
-/// How long a piece may take before the kernel is asked how much the process occupies: long enough that most pieces
-/// never ask, short enough that little can be written meanwhile.
+/// Interval between measurements of the memory. Most pieces finish sooner, and little can be allocated in this time.
 const ASKED_EVERY: Duration = Duration::from_millis(1);

@@ -30,7 +30,7 @@ pub(super) struct Found<'a> {
     pub(super) watch: &'a dyn Watch,
     /// The start of the check, which may have searched before.
     started: Instant,
-    /// How many states were expanded.
+    /// Number of expanded states.
     pub(super) explored: u64,
     pub(super) tally: Tally,
     /// Memory of the process when it was last measured.
@@ -44,10 +44,10 @@ pub(super) struct Found<'a> {
     pub(super) levels: Levels,
 }
 
-/// Why a search has no result.
+/// The reason why a search has no result.
 #[derive(Debug)]
 pub(super) enum Failed {
-    /// It cannot be done with these options.
+    /// The options do not fit the model.
     Refused(String),
     /// The model did not give the same answer twice.
     Unsteady(Unsteady),
@@ -178,7 +178,7 @@ impl<'a> Found<'a> {
         self.options.max_depth.filter(|&limit| self.depth >= limit.max(1)).map(Cut::Depth)
     }
 
-    /// Tells the watch how far the search is.
+    /// Reports the progress to the watch.
     pub(super) fn tell_progress(&self) {
         self.watch.progress(&self.progress_in("states"));
         self.watch.details(&|| self.details());
@@ -247,7 +247,7 @@ impl<'a> Found<'a> {
         (self.options.fail_fast && violations.next().is_some()).then_some(Cut::FirstViolation)
     }
 
-    /// How far the search is once the states are explored.
+    /// Returns the progress for the liveness phase, which follows the exploration of states.
     pub(super) fn liveness_progress(&self) -> Progress {
         self.progress_in("liveness")
     }

@@ -9,7 +9,7 @@ use std::collections::HashMap;
 /// A set of classes of actions: those of fairness and those that an `always-can` excludes.
 pub(super) type ClassSet = u128;
 
-/// What the graph records of states and actions, and which bit stands for what.
+/// The state predicates and action classes that the graph records, with the bit of each.
 pub(super) struct Classes<'a, D: Describe> {
     of_actions: Vec<&'a ActionPredicate<D>>,
     /// Each with the index of its claim.
@@ -44,7 +44,7 @@ pub(super) struct FairClass {
 
 /// The steps between the states that were expanded, by the states' numbers.
 pub(super) struct Graph {
-    /// Where each expanded state's steps begin, and at last where they end.
+    /// Index of the first step of each expanded state, followed by the total number of steps.
     offsets: Vec<u64>,
     targets: Vec<u32>,
     labels: Vec<u16>,
@@ -55,7 +55,7 @@ pub(super) struct Graph {
     /// For each expanded state, the `always-can` claims whose allowed actions leave the boundary there, and
     /// at [`LEAVES`] whether any action does.
     pub(super) escapes: Vec<u64>,
-    /// How many states have a number.
+    /// Number of states that have been numbered.
     states: u32,
     /// For each expanded state, the predicates that hold there.
     pub(super) marks: Vec<u64>,
@@ -65,14 +65,14 @@ pub(super) struct Graph {
     pub(super) levels: Vec<u64>,
 }
 
-/// The bit of `Graph::escapes` that tells that some action leaves the boundary.
+/// The bit of `Graph::escapes` that is set if any action leaves the boundary.
 pub(super) const LEAVES: u64 = 1 << 63;
 
 impl<'a, D: Describe> Classes<'a, D> {
     /// Gives every predicate and class of the claims a bit.
     ///
     /// # Errors
-    /// When there are more than there are bits.
+    /// If there are more than there are bits.
     pub(super) fn new(claims: &'a Claims<D>) -> Result<Self, String> {
         let mut classes =
             Self { of_actions: Vec::new(), of_states: Vec::new(), excluded: Vec::new(), claims: Vec::new() };
@@ -202,7 +202,7 @@ impl Graph {
     /// Adds the steps of the next states, once all their targets have numbers.
     ///
     /// # Errors
-    /// When there are more states or distinct labels than fit.
+    /// If there are more states or distinct labels than fit.
     pub(super) fn push_steps(&mut self, recording: &Recording) -> Result<(), String> {
         if self.states == u32::MAX {
             return Err("more than 4,294,967,294 states: check the liveness properties at a smaller bound".into());
@@ -244,7 +244,7 @@ impl Graph {
         Ok(label)
     }
 
-    /// How many states were expanded: those with smaller numbers.
+    /// Returns the number of expanded states. They are the states with the lowest numbers.
     pub(super) fn expanded(&self) -> usize {
         self.offsets.len() - 1
     }

@@ -105,8 +105,8 @@ struct Liveness<'a, 'b> {
 }
 
 impl Liveness<'_, '_> {
-    /// Judges the claims of behaviours; tells what stopped it. A violation in the part that was explored is
-    /// one all the same: a search that was cut is given as much time again to find one.
+    /// Judges the liveness properties, and returns the limit that stopped it, if any. A violation in the explored part
+    /// is real, so a search that was cut gets the same time again to find one.
     fn judge(
         &self,
         properties: &mut [PropertyOutcome],
@@ -192,6 +192,6 @@ impl Liveness<'_, '_> {
     }
 }
 
-/// Distances, ways, components and places of each state while one claim of behaviours is judged; the steps
-/// backwards come to two thirds of the graph.
+/// Bytes per state for distances, paths, components and indices while one liveness property is judged. The reversed
+/// steps add two thirds of the size of the graph.
 const JUDGING_BYTES_PER_STATE: u64 = 64;

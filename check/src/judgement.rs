@@ -34,7 +34,7 @@ pub enum PropertyVerdict {
     /// Nothing tested the property: no state satisfies a `can` or the condition of a `leads-to`, all behaviours leave
     /// the model's boundary before it is decided, the model has no states, or an expected failure did not occur.
     Unmet,
-    /// The search was cut before it could tell.
+    /// The search was cut before it decided the property.
     Unknown,
 }
 
@@ -55,7 +55,7 @@ pub struct CheckRequest {
     pub engine: Engine,
     /// Number of threads.
     pub threads: usize,
-    /// Whether states were told apart by their orbits only.
+    /// Whether symmetry reduction was used.
     pub symmetry: bool,
 }
 
@@ -74,7 +74,7 @@ pub struct Judgement {
     pub threads: usize,
     /// The planted bug, by its mutant's name.
     pub mutant: Option<String>,
-    /// Whether states were told apart by their orbits only.
+    /// Whether symmetry reduction was used.
     pub symmetry: bool,
     /// The verdict.
     pub verdict: Verdict,
@@ -146,13 +146,13 @@ pub struct JudgedAction {
     pub name: &'static str,
     /// Steps of this kind.
     pub generated: u64,
-    /// Steps that led to a state not seen before; absent where the engine does not tell.
+    /// Number of steps that led to a new state; absent if the engine does not count them.
     pub distinct: Option<u64>,
 }
 
 impl Judgement {
-    /// Judges an outcome. `id` names the counterexample of a property; `stated` tells where the property of a name
-    /// and kind is stated.
+    /// Judges an outcome. `id` returns the ID of a property's counterexample, and `stated` the source location of a
+    /// property with a given name and kind.
     pub fn new(
         asked: &CheckRequest,
         outcome: Outcome,
@@ -266,7 +266,7 @@ impl Judgement {
     }
 }
 
-/// Why a property that was not violated shows nothing.
+/// Returns the reason why a property that was not violated is vacuous.
 fn untested(name: &str, kind: &str, witnessed: &[(&'static str, u64)]) -> String {
     if kind == "can" {
         format!("no state satisfies `{name}`")
@@ -277,7 +277,7 @@ fn untested(name: &str, kind: &str, witnessed: &[(&'static str, u64)]) -> String
     }
 }
 
-/// The exit code of a violation: the kind of property tells which.
+/// Returns the exit code for a violated property of this kind.
 pub fn violation_code(kind: &str) -> u8 {
     match kind {
         "deadlock" => 11,

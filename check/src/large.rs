@@ -38,7 +38,7 @@ use worker::Worker;
 /// The most processes of a search: each needs a partition of the visited set.
 pub const MOST_PROCESSES: usize = crate::visited::PARTITIONS;
 
-/// Options of a search beside those of [`Options`].
+/// Options of a search in addition to [`Options`].
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Plan {
@@ -78,7 +78,7 @@ pub trait Network {
     /// Sends a message to each process, and waits for one from each. Both lists are in the order of the ranks.
     ///
     /// # Errors
-    /// When a process is lost. The text names it.
+    /// If a process is lost. The text names it.
     fn exchange(&mut self, messages: Vec<Vec<u8>>) -> Result<Vec<Vec<u8>>, String>;
 
     /// Returns the number of bytes that this process has sent to others.
@@ -105,7 +105,7 @@ pub struct Searched {
     pub outcome: Outcome,
     /// The failure that ended the search, if one did. [`Outcome::cut`] has no variant for it, and says `Interrupted`.
     pub failure: Option<Failure>,
-    /// How states were told apart. After a collision, their `Debug` text is part of their fingerprints.
+    /// The method by which states were compared. After a collision, their `Debug` text is part of their fingerprints.
     pub comparison: Comparison,
     /// Memory, disk and network use.
     pub resources: Resources,
@@ -145,7 +145,7 @@ pub struct Resources {
 /// If the model panics, as `check` does.
 ///
 /// # Errors
-/// When the options, the checkpoint or the other processes do not fit the model, and nothing was explored.
+/// If the options, the checkpoint or the other processes do not fit the model, and nothing was explored.
 pub fn search<D: Describe>(
     model: &Arc<D>,
     selected: &dyn Fn(&str) -> bool,

@@ -4,18 +4,18 @@
 //! breadth-first search finds, in the same order. So a counterexample is a shortest one, and it is the same on
 //! every run and with any number of threads. See `docs/internals/search.md` for the invariants.
 //!
-//! | module | what it has |
+//! | module | content |
 //! | --- | --- |
 //! | (root) | [`check()`] and [`check_with`], their [`Settings`] and their [`Outcome`] |
 //! | [`large`] | the same search on disk, with checkpoints and on several processes |
 //! | [`simulate`] | random walks, for models that are too large to search |
 //! | [`shrink`] | the shrinker, which deletes chunks of a failing sequence |
-//! | [`judgement`] | what an outcome means at a bound |
+//! | [`judgement`] | the verdict on an outcome at a bound |
 //! | [`saved`] | a counterexample with everything that replaying it needs |
 //! | [`behaviour`] | whether a given behaviour violates a property |
 //! | [`walk`] | the states of a model one by one, for the web explorer |
 //! | [`steps_text`] | a behaviour as text |
-//! | [`memory`] | what the process occupies and may occupy |
+//! | [`memory`] | memory use and limits of the process |
 
 #![forbid(unsafe_code)]
 

@@ -81,7 +81,7 @@ fn doomed(
     Ok(first.map(|start| Behaviour { start, steps: Vec::new(), back_to: None }))
 }
 
-/// For each state whether it is one of `ends` or steps without the excluded classes lead from it to one.
+/// Returns, for each state, whether it is one of `ends` or can reach one without the excluded classes of actions.
 pub(super) fn leading_to(
     graph: &Graph,
     excluded: ClassSet,
@@ -159,7 +159,7 @@ impl Reversed {
 
 /// The hunt for a fair behaviour that comes from one of the starts and stays within some states.
 struct Hunt<'a> {
-    /// In ascending order; those outside `within` do not count.
+    /// The start states in ascending order. Those outside `within` are ignored.
     starts: Vec<u32>,
     within: &'a dyn Fn(u32) -> bool,
     /// The loop must visit a state of these.
@@ -249,7 +249,7 @@ struct Traps<'a> {
     graph: &'a Graph,
     reach: &'a Reach,
     stop: &'a dyn Fn() -> bool,
-    /// Whether a state is in the component that is looked at.
+    /// Whether each state is in the current component.
     inside: Vec<bool>,
     nearest: Option<Trap>,
 }
@@ -334,13 +334,13 @@ impl Traps<'_> {
 /// A component on its own, to walk in.
 struct Inner<'a> {
     graph: &'a Graph,
-    /// In ascending order.
+    /// The states of the component in ascending order.
     component: &'a [u32],
 }
 
 impl Inner<'_> {
-    /// The shortest walk of at least one step from a state until a step satisfies `arrives`, which is told
-    /// the state that the step leaves.
+    /// Returns the shortest non-empty walk from a state to a step that satisfies `arrives`, which gets the state before
+    /// the step.
     fn walk(&self, from: u32, arrives: impl Fn(u32, Taken) -> bool) -> Option<Vec<Taken>> {
         let mut came: HashMap<u32, (u32, Taken)> = HashMap::new();
         let mut queue = VecDeque::from([from]);

@@ -5,7 +5,7 @@ mod group;
 
 use sysinfo::{MemoryRefreshKind, Pid, ProcessRefreshKind, ProcessesToUpdate, RefreshKind, System};
 
-/// Bytes that the process occupies now; 0 where the platform does not tell.
+/// Returns the resident memory of the process in bytes, or 0 if the platform does not report it.
 pub fn resident() -> u64 {
     #[cfg(target_os = "linux")]
     if let Ok(pages) = procfs::process::Process::myself().and_then(|process| process.statm()) {
@@ -14,7 +14,7 @@ pub fn resident() -> u64 {
     resident_by_sysinfo()
 }
 
-/// The most bytes that the process ever occupied; where the platform does not tell, what it occupies now.
+/// Returns the peak resident memory of the process in bytes, or the current value if the platform reports no peak.
 pub fn high_water() -> u64 {
     #[cfg(target_os = "linux")]
     if let Ok(status) = procfs::process::Process::myself().and_then(|process| process.status())
@@ -26,7 +26,8 @@ pub fn high_water() -> u64 {
 }
 
 /// Bytes that the process can occupy before the machine's memory or the limit of one of its control groups is
-/// exhausted: its present size and what is available. Page cache is available. `None` where the platform does not tell.
+/// exhausted: its present size and what is available. Page cache is available. `None` if the platform does not report
+/// this.
 pub fn attainable() -> Option<u64> {
     let what = RefreshKind::nothing().with_memory(MemoryRefreshKind::nothing().with_ram());
     let machine = System::new_with_specifics(what).ok()?.available_memory();

@@ -9,7 +9,7 @@ pub struct Options {
     pub engine: Engine,
     /// Number of threads, at least 1.
     pub threads: usize,
-    /// Whether states are told apart by their orbits only, where the model has a symmetry.
+    /// Whether to use symmetry reduction, which keeps one state of each orbit.
     pub symmetry: bool,
     /// The width of a fingerprint.
     pub fingerprint: Fingerprint,
@@ -47,7 +47,7 @@ pub enum Engine {
     Stateright,
 }
 
-/// The width of a fingerprint, by which states are told apart.
+/// Width of the fingerprints that identify states.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fingerprint {
     /// 64 bits: a billion states collide with a probability of 3 %.

@@ -145,7 +145,7 @@ impl Hash for Numbered {
     }
 }
 
-/// What was seen during the search, by any thread.
+/// Observations of all threads during the search.
 struct Seen {
     stopped: AtomicBool,
     /// For each claim and for deadlock: the initial state by which it fails, and whether it fails.
@@ -303,7 +303,8 @@ macro_rules! conditions {
 conditions!(0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39);
 const CONDITIONS: usize = 40;
 
-/// No claim is named so: Stateright knows a property by its name.
+/// Name of the property that keeps Stateright searching. Properties are identified by name, and no claim can have this
+/// one.
 const NEVER_DISCOVERED: &str = "\0every state is explored";
 
 fn outcome(checker: &impl Checker<Oracle>, cut: Option<Cut>, elapsed: Duration) -> Result<Outcome, Unsteady> {

@@ -12,7 +12,7 @@ use std::hash::BuildHasher;
 /// needs the action. A model that collects its actions in a `HashSet` lists them differently each time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Order {
-    /// The model's own order. Whoever asks again verifies that the same state results.
+    /// The model's own order. Code that repeats a step verifies that it leads to the same state.
     Listed,
     /// Sorted by the state that an action leads to, so that only the set of actions has to be the same each time.
     Sorted,
@@ -21,7 +21,7 @@ pub(super) enum Order {
 /// The model gave another answer when it was asked again.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Unsteady {
-    /// How the answers differ.
+    /// Description of the difference between the model's answers.
     pub(super) difference: String,
     /// Whether another order of its actions may explain it. Then the model can be searched with sorted actions.
     pub(super) may_be_order: bool,

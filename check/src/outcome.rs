@@ -57,7 +57,7 @@ pub enum Finding {
     /// The search was exhaustive and nothing tested the property: no state satisfies a `can`, or no behaviour within the
     /// model's boundary decides a property of behaviours.
     Unmet,
-    /// The search was cut before it could tell.
+    /// The search was cut before it decided the property.
     Unknown,
 }
 
@@ -86,7 +86,7 @@ pub struct Step {
 }
 
 impl Step {
-    /// The state, and the action that led there, as they are told.
+    /// Returns the displayed form of a state and of the action that led to it.
     pub fn of<D: Describe>(model: &D, action: Option<&D::Action>, state: &D::State) -> Self {
         let kind = action.and_then(|action| model.action_kinds().get(model.action_kind(action)));
         Self {
@@ -104,7 +104,7 @@ pub struct ActionCoverage {
     pub name: &'static str,
     /// Steps of this kind.
     pub generated: u64,
-    /// Steps of this kind that led to a state not seen before; `None` where the engine does not tell.
+    /// Number of steps of this kind that led to a new state; `None` if the engine does not count them.
     pub distinct: Option<u64>,
     /// Whether the model says that its constants switch this kind off.
     pub switched_off: bool,

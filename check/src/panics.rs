@@ -1,4 +1,4 @@
-//! Panics are internal errors: they are caught, told in a clear line, and never mistaken for a verdict.
+//! Catches panics. They are reported as internal errors, and never mistaken for a verdict.
 
 use serde::{Deserialize, Serialize};
 use std::cell::{Cell, RefCell};
@@ -28,7 +28,7 @@ pub fn install() {
 /// Runs `work`.
 ///
 /// # Errors
-/// When `work` panics: the message of the panic, and its place.
+/// If `work` panics: the message of the panic, and its place.
 pub fn catch<T>(work: impl FnOnce() -> T) -> Result<T, String> {
     panic::catch_unwind(AssertUnwindSafe(work)).map_err(|payload| {
         let said = SAID.lock().unwrap_or_else(PoisonError::into_inner).take();
@@ -53,7 +53,7 @@ pub struct Caught {
 /// Runs `work` and catches a panic within it. [`catch`] reports that panic only if it is passed on.
 ///
 /// # Errors
-/// When `work` panics.
+/// If `work` panics.
 pub fn isolate<T>(work: impl FnOnce() -> T) -> Result<T, Caught> {
     let outer = ISOLATED.replace(true);
     let done = panic::catch_unwind(AssertUnwindSafe(work));

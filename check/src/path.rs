@@ -1,4 +1,4 @@
-//! From what the search recorded back to a behaviour in words.
+//! Reconstructs a behaviour from the records of the search.
 
 use super::any_model::{AnyAction, AnyModel, AnyState};
 use super::fingerprint::fingerprint;
@@ -21,7 +21,7 @@ impl Path {
     /// The shortest path to the state of that number.
     ///
     /// # Errors
-    /// When the model does not list the actions that the search saw; so do the other methods.
+    /// If the model does not list the actions that the search saw; so do the other methods.
     pub(super) fn to((model, order): (&AnyModel, Order), log: &TraceLog, number: u64) -> Result<Self, Unsteady> {
         let (initial, actions) = log.path(number);
         let state = order.initial(model).into_iter().nth(initial);
@@ -87,11 +87,11 @@ impl Path {
         Ok(())
     }
 
-    /// The path as people and files see it, once it was judged again by itself: the search tells states apart by
-    /// their fingerprints, takes the model for a function, and would believe a model that is none.
+    /// Returns the path as a counterexample, after judging it again on its own. The search relies on fingerprints and
+    /// on the model being deterministic, so it cannot be trusted alone.
     ///
     /// # Errors
-    /// When the path is not one of the model, or does not violate the claim.
+    /// If the path is not one of the model, or does not violate the claim.
     pub(super) fn shows(
         &self,
         (model, order): (&AnyModel, Order),

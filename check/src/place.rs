@@ -15,10 +15,10 @@ pub struct Place {
 }
 
 impl Place {
-    /// The place of a property of that name and kind that `file` states, or another file beside it where the model has
-    /// a crate of its own, or a directory as `raft/properties.rs` beside `raft.rs`. Stateright's properties carry no
-    /// place, so the line is looked for: the first that calls something with the name or, where there is none, that
-    /// quotes it; and where that is a constant's, the first that calls something with the constant.
+    /// Returns the location of the property with this name and kind. Searches `file`, and its sibling files if the
+    /// model has its own crate or directory (such as `raft/properties.rs` for `raft.rs`). Stateright's properties carry
+    /// no location, so this finds the first line that passes the name to a call or, failing that, quotes it. If that
+    /// line defines a constant, it finds the first call with the constant.
     pub fn of(file: &str, property: &str, kind: &str) -> Self {
         let sought = if kind == "deadlock" { "fn forbids_deadlock".to_owned() } else { format!("{property:?}") };
         let stated = std::iter::once(file.to_owned()).chain(beside(file));

@@ -12,7 +12,7 @@ pub struct Progress {
     pub generated: u64,
     /// Distinct states found so far.
     pub distinct: u64,
-    /// States found and not yet explored, where the engine tells.
+    /// Number of states found but not yet explored, if the engine reports it.
     pub queue: Option<u64>,
     /// The level that is being explored, the initial states being 1.
     pub depth: u64,
@@ -31,7 +31,7 @@ pub struct Details {
     pub decided: Vec<(&'static str, bool)>,
 }
 
-/// An observer that is told the progress of a search many times a second, and may stop it.
+/// An observer that receives the progress of a search many times a second, and may stop it.
 pub trait Watch: Sync {
     /// Called on the thread that drives the search.
     fn progress(&self, progress: &Progress);
@@ -46,7 +46,7 @@ pub trait Watch: Sync {
     fn interrupted(&self) -> bool;
 }
 
-/// Nobody watches.
+/// Ignores the progress, and never stops the search.
 impl Watch for () {
     fn progress(&self, _: &Progress) {}
 

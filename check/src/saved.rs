@@ -26,7 +26,7 @@ pub struct Saved {
     pub property: String,
     /// The property's kind.
     pub kind: String,
-    /// Whether states were told apart by their orbits only.
+    /// Whether symmetry reduction was used.
     pub symmetry: bool,
     /// The states of the behaviour, each with the action that led there.
     pub steps: Vec<Step>,
@@ -40,8 +40,8 @@ pub struct Saved {
 /// The version of the format that this program writes and reads.
 pub const SCHEMA: u32 = 1;
 
-/// The ID of a counterexample: the model's name and a hash of everything that tells it from another. It is the
-/// same on every run and machine.
+/// Returns the ID of a counterexample: the model's name and a hash of its identifying content. It is the same on every
+/// run and machine.
 pub fn id(asked: &CheckRequest, property: &str, found: &Counterexample) -> String {
     let constants: BTreeMap<_, _> = asked.constants.iter().collect();
     let told = serde_json::json!([
@@ -115,5 +115,5 @@ impl Saved {
     }
 }
 
-/// Bytes of the hash in an ID: 40 bits tell a million counterexamples apart.
+/// Bytes of the hash in an ID. Forty bits suffice for a million counterexamples.
 const ID_BYTES: usize = 5;

@@ -6,7 +6,7 @@
 use super::graph::{FairClass, Form, Graph, LEAVES};
 use super::liveness::{Reach, Stopped, leading_to, stays};
 
-/// Where a claim of behaviours that was not violated was decided.
+/// Coverage of a liveness property that was not violated: the states in which it could be decided.
 pub(super) struct Scope {
     /// Number of states in which the claim's goal was still to be reached.
     pending: u64,

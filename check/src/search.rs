@@ -24,12 +24,12 @@ pub(super) struct Search<'a> {
     stepper: &'a dyn AnyStepper,
     pool: Option<rayon::ThreadPool>,
     partitions: Vec<Partition>,
-    /// What each partition answered to each expander.
+    /// The answer of each partition to each expander.
     answers: Vec<Vec<Answer>>,
     expanders: Vec<Expander>,
     frontier: VecDeque<Piece>,
     next: VecDeque<Piece>,
-    /// How many pieces a round may take, and the most that one was ever seen to need in bytes.
+    /// Maximum number of pieces in a round, and the largest size of a piece so far in bytes.
     pieces: usize,
     piece_bytes: u64,
     pub(super) found: Found<'a>,
@@ -57,8 +57,8 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Searches until all is explored, or tells what cut it. Judging needs the memory of everything but the result, so
-    /// the rest is dropped.
+    /// Searches until all states are explored or a limit is reached, and returns that limit. Drops everything except
+    /// the result, because judging needs the memory.
     pub(super) fn run(mut self) -> (Found<'a>, Result<Option<Cut>, Failed>) {
         // Within the pool once and for all: entering it anew for each step of a round would wake its threads.
         let explored = match self.pool.take() {
@@ -189,9 +189,9 @@ impl<'a> Search<'a> {
         true
     }
 
-    /// Takes over what the expanders found, in their order, until a limit that is no matter of time or memory is
-    /// reached: as if each piece had been a round of its own, so that the threads do not tell where the search ends.
-    /// A panic counts if no limit was reached before it.
+    /// Merges the results of the expanders in order, up to a limit other than time or memory. Each piece is treated
+    /// like a round of its own, so the end of the search does not depend on the number of threads. A panic counts if no
+    /// limit was reached before it.
     fn merge(&mut self, used: &mut [Expander]) -> Result<Option<Cut>, Failed> {
         let mut cut = None;
         for expander in used.iter_mut() {
@@ -245,8 +245,8 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Whether the visited set, once it has grown for the batches that wait, would exceed the memory. This is when a
-    /// round occupies most, so the next one is told here how large it may be.
+    /// Returns whether the visited set would exceed the memory limit after growing for the waiting batches. A round
+    /// uses most memory at this point, so this also sets the size of the next round.
     fn exceeds_memory(&mut self, used: &[Expander]) -> bool {
         let Some(limit) = self.found.options.memory else { return false };
         let before = std::mem::replace(&mut self.found.resident, memory::resident());
@@ -264,7 +264,7 @@ impl<'a> Search<'a> {
     }
 }
 
-/// How many pieces a thread gets in a round, on average: enough that none waits long for the other.
+/// Average number of pieces per thread in a round. With this many, threads rarely wait long for each other.
 const PIECES_PER_THREAD: usize = 8;
 
 /// Number of fingerprints that an expander remembers: few enough to stay in cache.
@@ -273,5 +273,5 @@ const RECENT: usize = 1 << 9;
 /// Up to this level, a path is made again at every level that is a power of two.
 const TRIED_DEPTH: u64 = 64;
 
-/// How many states a round must have before threads are woken for it.
+/// Minimum number of states in a round for which threads are woken.
 const WORTH_THREADS: usize = 64;

@@ -45,8 +45,8 @@ pub struct Simulated {
     pub outcome: Outcome,
     /// Reason why the result is incomplete, as a clause.
     pub reason: String,
-    /// How states were told apart. After a collision in the first walks, their `Debug` text is part of their
-    /// fingerprints. No violation depends on that, but the number of distinct states does.
+    /// The method by which states were compared. After a collision in the first walks, their `Debug` text is part of
+    /// their fingerprints. No violation depends on that, but the number of distinct states does.
     pub comparison: Comparison,
     /// Figures that only a simulation has.
     pub summary: Summary,

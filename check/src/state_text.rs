@@ -118,7 +118,8 @@ fn entries<'t, 'a>(path: &str, old: &'t Group<'a>, new: &'t Group<'a>) -> Option
     Some(entries.into_iter().map(|(key, [old, new])| (format!("{path}[{key}]"), old, new)).collect())
 }
 
-/// Returns a value to be shown: a set as such, so that it can be told what came and went, and all else as text.
+/// Converts a tree for display. Sets stay sets, so that added and removed members can be shown; everything else becomes
+/// text.
 fn value(tree: &Tree<'_>) -> Value {
     if let Tree::Group(Group { open: "{", parts }) = tree
         && parts.iter().all(|part| part.key.is_none())

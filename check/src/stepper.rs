@@ -97,7 +97,7 @@ impl<D: Describe> Stepper<'_, D> {
     /// Computes the states of a piece again, in order, unless the round is stopped.
     ///
     /// # Errors
-    /// When the model leads to another state than before.
+    /// If the model leads to another state than before.
     fn unfold(
         &self,
         parents: &mut Vec<D::State>,
@@ -153,7 +153,8 @@ impl<D: Describe> Stepper<'_, D> {
         Ok(())
     }
 
-    /// Tells a model that lists its actions in another order, which can be searched, from one that answers at random.
+    /// Repeats a question to distinguish a model that only lists its actions in varying order, which can be searched,
+    /// from a nondeterministic one.
     ///
     /// No action led from `parent` to the `expected` fingerprint where it should have. `led` is the action that was
     /// there instead, with the fingerprint of the state that it led to.
@@ -260,7 +261,7 @@ pub(super) fn print_and_offer<D: Describe>(
     print
 }
 
-/// After this many states, the clock is read and perhaps the memory is measured.
+/// Number of states between two readings of the clock and, if due, of the memory.
 const MANY_STATES: usize = 16;
 
 /// Likewise after this many actions of one state.

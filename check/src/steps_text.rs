@@ -64,7 +64,7 @@ impl Format<'_> {
         }
     }
 
-    /// Returns the lines that tell how two states differ.
+    /// Returns the differences between two states as lines of text.
     fn changes(&self, before: &Value, after: &Value) -> Vec<String> {
         let changes = match (before, after) {
             (Value::Text(before), Value::Text(after)) => match state_text::changes(before, after) {

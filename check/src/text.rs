@@ -1,4 +1,4 @@
-//! Numbers, durations and lists as people read them.
+//! Formats numbers, durations and lists for display.
 
 use std::fmt::Display;
 
@@ -20,7 +20,7 @@ pub fn plural(number: usize, one: &str, many: &str) -> String {
     format!("{} {}", count(number as u64), if number == 1 { one } else { many })
 }
 
-/// Cuts a text that has more than so many characters, and marks the cut.
+/// Truncates a text to this number of characters, and marks the cut.
 pub fn abridge(text: &str, characters: usize) -> String {
     text.char_indices().nth(characters).map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
 }
@@ -48,7 +48,7 @@ pub fn duration(seconds: f64) -> String {
     }
 }
 
-/// Steps generated in a second, where the search took long enough to tell.
+/// Formats the steps generated per second, if the search ran long enough to measure that.
 pub fn rate(generated: u64, seconds: f64) -> String {
     if seconds < 0.01 {
         return "too quick to tell".to_owned();

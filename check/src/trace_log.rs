@@ -14,7 +14,7 @@ pub(super) struct TraceLog {
     initial: Vec<usize>,
     records: Vec<u8>,
     samples: Vec<Sample>,
-    /// How many states were expanded.
+    /// Number of expanded states.
     parents: u64,
     /// The number that the next child gets.
     next_child: u64,
@@ -25,7 +25,7 @@ pub(super) struct TraceLog {
 /// Paths by the number of their last state: the index of the initial state, then of each action.
 pub(super) type Paths = BTreeMap<u64, (usize, Vec<usize>)>;
 
-/// Where the record of a parent stands.
+/// Position of a parent's record in the log.
 #[derive(Clone, Copy)]
 struct Sample {
     parent: u64,
@@ -115,7 +115,7 @@ impl TraceLog {
         }
     }
 
-    /// How many initial states there are.
+    /// Returns the number of initial states.
     pub(super) fn initial_states(&self) -> usize {
         self.initial.len()
     }
@@ -146,7 +146,8 @@ pub(super) fn take(bytes: &mut &[u8]) -> u64 {
     }
 }
 
-/// How far apart samples are: far enough to weigh nothing, near enough to be summed in microseconds.
+/// Distance between samples in bytes. The samples need little memory, and the records between two are scanned in
+/// microseconds.
 const SAMPLE_BYTES: usize = 4096;
 
 #[cfg(test)]

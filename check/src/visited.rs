@@ -3,9 +3,8 @@
 use super::fingerprint::Print;
 use super::slots::Slots;
 
-/// How many partitions there are. A partition owns the fingerprints with its index in the topmost bits, so
-/// that two partitions never speak of the same state; and it is small, so that it stays in cache while a
-/// batch is absorbed.
+/// Number of partitions. The topmost bits of a fingerprint select its partition, so no two partitions hold the same
+/// state. A partition is small enough to stay in the cache while it absorbs a batch.
 pub(super) const PARTITIONS: usize = 16;
 const PARTITION_BITS: u32 = PARTITIONS.trailing_zeros();
 
@@ -21,8 +20,8 @@ pub(super) fn owner_of_short(short: u32) -> usize {
     (short >> (32 - PARTITION_BITS)) as usize
 }
 
-/// How a candidate was reached: the parent's place in the piece, and the index of its action. Ordered as
-/// candidates are generated.
+/// The step that reached a candidate: the index of the parent in the piece, and that of the action. Origins are ordered
+/// as candidates are generated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Origin {
     pub(super) parent: u32,
@@ -69,13 +68,13 @@ impl Batch {
     }
 }
 
-/// What a partition answers to a batch.
+/// A partition's response to a batch.
 #[derive(Default)]
 pub(super) struct Answer {
     /// The candidates that no one had seen before, each with its place in the batch, in the batch's order.
     pub(super) fresh: Vec<(Origin, u32)>,
-    /// For each of the batch, the place of its state among this partition's, in the order of arrival; filled
-    /// only where the graph of steps is kept.
+    /// Index of each candidate's state in this partition, by order of arrival. Filled only if the graph of steps is
+    /// kept.
     pub(super) places: Vec<u32>,
 }
 
@@ -87,7 +86,7 @@ pub(super) struct Partition {
     /// Zero is an empty slot.
     low: Slots,
     high: Option<Vec<u64>>,
-    /// For each slot the place of its state, where the graph of steps is kept.
+    /// Index of the state in each slot, if the graph of steps is kept.
     places: Option<Vec<u32>>,
     len: usize,
 }
@@ -173,8 +172,8 @@ impl Partition {
         8 + self.high.as_ref().map_or(0, |_| 8) + self.places.as_ref().map_or(0, |_| 4)
     }
 
-    /// Finds `print` from its home on, or puts it into the first empty slot. Tells the slot and whether it
-    /// was new.
+    /// Probes for `print` from its home slot, and inserts it into the first empty slot if it is missing. Returns the
+    /// slot and whether it was new.
     #[inline]
     fn insert(&mut self, mut slot: usize, print: Print) -> (usize, bool) {
         let words = self.low.words_mut();
@@ -233,15 +232,15 @@ impl Partition {
     }
 }
 
-/// The slot among so many, a power of two, where the search for a fingerprint begins: its topmost bits after
-/// those that chose the partition.
+/// Returns the slot at which probing for a fingerprint starts: its topmost bits after those that select the partition.
+/// `slots` is a power of two.
 #[inline]
 fn home_among(slots: usize, low: u64) -> usize {
     // So few bits are left that they are an index.
     ((low << PARTITION_BITS) >> (64 - slots.trailing_zeros())) as usize
 }
 
-/// How many loads are in flight at once.
+/// Number of memory loads in flight at once.
 const OVERLAP: usize = 32;
 /// A power of two.
 const LEAST_SLOTS: usize = 16;
@@ -253,8 +252,8 @@ mod tests {
     use std::collections::HashMap;
 
     proptest! {
-        /// A partition answers as a map would that remembers who came first. Few fingerprints, so that they
-        /// repeat; small ones and great ones, so that homes clash and wrap around.
+        /// A partition behaves like a map that keeps the first insertion. The fingerprints are few, so that they
+        /// repeat, and both small and large, so that probes collide and wrap around.
         #[test]
         fn answers_like_a_map(
             wide: bool,

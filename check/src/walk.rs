@@ -47,7 +47,7 @@ pub trait Walk: Send {
     /// Value of a predicate of a property in a state; `None` if there is no such predicate.
     fn holds(&self, id: StateId, claim: &str, predicate: &str) -> Option<bool>;
 
-    /// The names of the processes, which scenes tell by their index.
+    /// Returns the names of the processes. Scenes refer to them by index.
     fn processes(&self) -> Vec<String>;
 
     /// The kinds of action and the guards, where the model names them.
@@ -103,11 +103,11 @@ pub trait Walk: Send {
 pub struct Edge {
     /// Its place among the model's actions of the state, those that lead nowhere included.
     action: u32,
-    /// Where it leads; `NOWHERE` where that is beyond the model's boundary.
+    /// The target state, or `NOWHERE` if it is beyond the model's boundary.
     to: u32,
 }
 
-/// No state has this number: there are fewer by the memory that they take.
+/// Marks the absence of a state. Memory runs out before any state gets this number.
 const NOWHERE: u32 = u32::MAX;
 
 impl Edge {
@@ -178,9 +178,9 @@ pub struct Space<D: Describe> {
     by_hash: Index,
     /// The states that were not the first with their hash, by their fingerprints.
     collided: HashMap<u64, StateId>,
-    /// The actions that the model names in some state that was looked at, by their words.
+    /// The actions that the model lists in any sampled state, by their description.
     actions: BTreeMap<String, D::Action>,
-    /// Which states were looked at for that: those before this one.
+    /// The first state that has not been sampled for actions.
     looked_at: StateId,
     claims: Vec<Temporal<D>>,
 }
@@ -461,7 +461,7 @@ impl<D: Describe> Walk for Space<D> {
 /// A predicate of a state, by the name that it has within its claim.
 type Predicate<'a, D> = (&'static str, &'a dyn Fn(&D, &<D as proofmark_vocabulary::Model>::State) -> bool);
 
-/// What a claim says of single states.
+/// Returns the state predicates of a claim.
 fn predicates<D: Describe>(claim: &Temporal<D>) -> Vec<Predicate<'_, D>> {
     match &claim.formula {
         Formula::Always(holds)
@@ -498,7 +498,7 @@ fn violated<D: Describe>(
 pub struct Breadth {
     /// The states in the order in which they were met, each with the place of the one before it and the edge between.
     met: Vec<(StateId, Option<(usize, Edge)>)>,
-    /// How many steps each is away from a start.
+    /// Distance of each state from a start state.
     depths: Vec<u32>,
     seen: Vec<bool>,
     next: usize,

@@ -102,7 +102,7 @@ impl Describe for Tree {
     }
 }
 
-/// Checks a model that panics. Returns what the command line tells of it, without the source position.
+/// Checks a model that panics. Returns the message of the command line, without the source position.
 fn told<D: Describe>(model: D, options: &Options) -> String {
     static ALONE: Mutex<()> = Mutex::new(());
     let alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);

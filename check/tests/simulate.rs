@@ -40,7 +40,7 @@ fn text(mut simulated: Simulated) -> String {
     format!("{simulated:?}")
 }
 
-/// A counter beside noise that multiplies the number of states. The counter must stay below `limit`.
+/// A counter combined with noise that multiplies the number of states. The counter must stay below `limit`.
 #[derive(Clone, Copy)]
 struct Counter {
     limit: u64,

@@ -1,4 +1,4 @@
-//! The page is part of the program, so a page that was built anew makes the program anew.
+//! Rebuilds the program when the page changes, since the page is embedded in it.
 
 fn main() {
     println!("cargo::rerun-if-changed=page/dist");

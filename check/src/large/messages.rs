@@ -59,7 +59,7 @@ pub(super) struct Level {
 pub(super) struct Reply {
     /// The reason why the command failed.
     pub(super) halt: Option<Halt>,
-    /// Whether the user has told this process to stop.
+    /// Whether the user has interrupted this process.
     pub(super) is_interrupted: bool,
     /// For `Expand`: a report for each piece.
     pub(super) reports: Vec<Report>,
@@ -71,9 +71,9 @@ pub(super) struct Reply {
     pub(super) found: Vec<Vec<PathPiece>>,
     /// For `Save`: the files of the worker's partitions.
     pub(super) runs: RunRecords,
-    /// For `Count`.
+    /// The actions that refinements have witnessed, in answer to `Count`.
     pub(super) witnessed: Witnessed,
-    /// For `Count`.
+    /// The resources that were used, in answer to `Count`.
     pub(super) resources: Resources,
 }
 

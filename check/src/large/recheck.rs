@@ -12,9 +12,9 @@ use proofmark_vocabulary::{Describe, Model};
 
 /// The result of generating states again in this process.
 pub(super) enum Rechecked {
-    /// Their fingerprints are equal exactly if they are.
+    /// Two states have the same fingerprint exactly if they are equal.
     All,
-    /// They are too many, or the search was stopped.
+    /// There are too many states to check again, or the search was stopped.
     Undecided,
     /// Two of them are unequal and have the same fingerprint.
     Collided(Collision),

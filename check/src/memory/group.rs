@@ -38,7 +38,7 @@ pub(super) fn available(read: impl Fn(&Path) -> Option<String>) -> Option<u64> {
 /// File names and keys of a version of the interface.
 struct Interface {
     file_system: &'static str,
-    /// Mount option that tells the memory controller's hierarchy from others.
+    /// Mount option that identifies the hierarchy of the memory controller.
     option: Option<&'static str>,
     /// A group above `memory.high` is throttled so much that a search would not end.
     limits: &'static [&'static str],

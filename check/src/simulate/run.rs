@@ -38,7 +38,7 @@ const TRIAL_LENGTH: u64 = 200;
 /// If the model panics in a walk. The text has the steps to the state where it did, and ends with the model's message.
 ///
 /// # Errors
-/// When the length is 0, two properties have the same name, or the threads cannot be started.
+/// If the length is 0, two properties have the same name, or the threads cannot be started.
 pub fn simulate(
     model: &AnyModel,
     selected: &dyn Fn(&str) -> bool,

@@ -16,7 +16,7 @@ pub(crate) struct Number {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Text {
     Value,
-    /// Only what is hashed.
+    /// Covers only the hashed variables.
     Hashed,
     /// The value, and from this value on something random, so that equal numbers have different texts.
     NoiseFrom(u64),

@@ -21,7 +21,7 @@ fn plan(disk: Disk, buffers: u64) -> Plan {
     plan
 }
 
-/// Everything of an outcome but its time.
+/// Returns an outcome as text, without its duration.
 fn result(outcome: &Outcome) -> String {
     format!("{:#?}", Outcome { elapsed: Duration::ZERO, ..outcome.clone() })
 }

@@ -1,4 +1,4 @@
-//! What the code did beside its model, event by event: what the explorer shows.
+//! Aligns a run of the code with its model, event by event, for display in the explorer.
 
 use crate::explain::{Call, Step, TakenStep, explain, moments};
 use crate::trace::{AllowedState, Difference};
@@ -6,10 +6,10 @@ use proofmark_vocabulary::{Describe, Scene, Value};
 use std::collections::BTreeMap;
 use std::hash::Hash;
 
-/// A run of the code, each event with what the model makes of it.
+/// A run of the code, with the model's steps for each event.
 #[derive(Clone, Debug)]
 pub struct AlignedRun {
-    /// The names of the nodes, or of whoever calls.
+    /// Names of the nodes or callers.
     pub nodes: Vec<String>,
     /// The instances of the model that the run is about, each with the state in which it begins.
     pub instances: Vec<(String, Value)>,
@@ -22,63 +22,63 @@ pub struct AlignedRun {
 /// Whether the model explains a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AlignmentVerdict {
-    /// Every event.
+    /// The model explains every event.
     Explained,
-    /// Not this one, for this reason.
+    /// The model does not allow the event with this index, for this reason.
     Diverges(usize, String),
-    /// Perhaps not this one, or not some other, for this reason: not all that is possible was looked at.
+    /// The check reached a limit, for this reason. Holds the index of the unexplained event, if there is one.
     Undecided(Option<usize>, String),
-    /// No model steps through its events, but their calls have an order in which they can be.
+    /// The history is linearizable. Its events were not aligned with a model.
     Ordered,
-    /// Something is wrong that no one event tells.
+    /// The run fails for a reason that belongs to no single event.
     Wrong(String),
 }
 
 /// An event of the code.
 #[derive(Clone, Debug)]
 pub struct AlignedEvent {
-    /// It in words.
+    /// Description of the event.
     pub event: String,
-    /// Who does what.
+    /// The acting process and its messages.
     pub scene: Scene,
-    /// What the model makes of it, for each instance that it is about.
+    /// The model's steps for each instance that the event concerns.
     pub instances: Vec<AlignedInstance>,
 }
 
-/// An event of the code, as one instance of the model.
+/// The effect of an event on one instance of the model.
 #[derive(Clone, Debug)]
 pub struct AlignedInstance {
-    /// Its place among the instances.
+    /// Index of the instance.
     pub instance: usize,
-    /// What the node then decides, or what is called and answered, by the names of the fields.
+    /// The fields that the node determines afterwards, or the call or response, by name.
     pub code: BTreeMap<String, Value>,
-    /// The actions that explain it; none where it is a stutter, or not explained.
+    /// The actions that explain the event; empty for a stuttering step or an unexplained event.
     pub actions: Vec<String>,
-    /// The model's state afterwards; none where it is not explained.
+    /// The model's state afterwards; `None` if the event is unexplained.
     pub model: Option<Value>,
-    /// What the model would have allowed, the nearest first, where it is not explained.
+    /// The states that the model allows instead, nearest first. Empty if the event is explained.
     pub allowed: Vec<AllowedState>,
 }
 
-/// An invocation or a response, as people see it.
+/// An invocation or a response, for display.
 #[derive(Clone, Debug)]
 pub struct HistoryEvent {
-    /// Who calls, by its place among the callers.
+    /// Index of the caller.
     pub caller: usize,
-    /// What happens, in words.
+    /// Description of the event.
     pub event: String,
-    /// What is called, or what is answered.
+    /// The operation or the response.
     pub says: Value,
     /// Whether it is a response.
     pub responds: bool,
 }
 
-/// A history of concurrent calls beside the model: what was told at each of its moments, and its calls as [`explain`]
-/// takes them.
+/// Aligns a history of concurrent calls with the model. `recorded` has its events in order, and `calls` its calls as
+/// [`explain`] takes them.
 ///
-/// Where a response has no explanation, `others` has the answers that there might have been instead of that of the call
-/// in this place: each with the calls of the history that ends with it. Those that the model can give are shown, in the
-/// same order, with the steps in which their behaviour is another than the one that is shown.
+/// If a response is unexplained, `others` gets the index of its call. It returns the alternative responses, each with
+/// the calls of the history that ends with it. Those that the model allows are shown in the same order, with the steps
+/// that differ from the displayed behaviour.
 pub fn align_history<M>(
     model: &M,
     callers: Vec<String>,
@@ -128,7 +128,8 @@ where
     AlignedRun { nodes: callers, instances: vec![("model".to_owned(), initial)], events, verdict }
 }
 
-/// The steps of a behaviour from where it leaves another one on, in words; where that is before a moment, it is told.
+/// Describes the steps of `instead` from the point where it departs from `steps`. Names that point if it is before
+/// `moment`.
 fn differing_steps<M>(
     model: &M,
     steps: &[TakenStep<M::State>],
@@ -152,7 +153,7 @@ where
     early.into_iter().chain(words).collect()
 }
 
-/// What the model does just before a moment, in words, and its state then, unless it does nothing.
+/// Describes the model's steps just before a moment, and returns the state after them, if there are any.
 fn taken_before<'a, M: Describe>(
     model: &M,
     calls: &[Call<M>],
@@ -164,7 +165,7 @@ fn taken_before<'a, M: Describe>(
     (taken().filter_map(in_words).collect(), taken().last().map(|taken| &taken.state))
 }
 
-/// A history that no model steps through: what was told at each of its moments, and what was found of the whole.
+/// Returns a history for display without a model: its events, and the verdict on the whole.
 pub fn unaligned_history(callers: Vec<String>, recorded: Vec<HistoryEvent>, verdict: AlignmentVerdict) -> AlignedRun {
     let events = recorded.into_iter().map(|recorded| event(recorded, None)).collect();
     AlignedRun { nodes: callers, instances: Vec::new(), events, verdict }
@@ -194,7 +195,7 @@ fn aligned_instance(
     }
 }
 
-/// What the model does, or does not allow; nothing where a call only looks.
+/// Describes the action that a step takes or refuses. Returns `None` for a step that only reads the state.
 fn in_words<M: Describe>(model: &M, step: &Step<M>) -> Option<String> {
     match step {
         Step::Takes(action) => Some(model.action_in_words(action)),
@@ -204,7 +205,7 @@ fn in_words<M: Describe>(model: &M, step: &Step<M>) -> Option<String> {
 }
 
 impl AlignedRun {
-    /// The place of an instance, a new one if it was not named before.
+    /// Returns the index of an instance, and adds it if it is new.
     pub(crate) fn instance(&mut self, name: &str, initial: &Value) -> usize {
         let known = self.instances.iter().position(|(known, _)| known == name);
         known.unwrap_or_else(|| {
@@ -214,7 +215,7 @@ impl AlignedRun {
     }
 }
 
-/// The fields of what is called and of what is answered.
+/// Names of the fields for the call and for the response.
 const CALL: &str = "call";
 const ANSWER: &str = "answer";
 

@@ -1,15 +1,14 @@
-//! A cluster of real cores as a model: the code itself, explored exhaustively at a small bound.
+//! Turns a cluster of real cores into a model, so that the code can be explored exhaustively at a small bound.
 //!
-//! The state is everything that the nodes, their disks and the network hold; the actions are what can happen to
-//! them. A message that was sent can arrive at any moment, any number of times, or never: so there is no action
-//! that loses, repeats or delays one. A timer that is armed can fire at any moment: so no clock is in the state.
-//! What a node writes and sends in one step is never torn apart by a crash: its records come first, by type, and
-//! to lose its messages is never to receive them.
+//! The state consists of the nodes, their disks and the network, and the actions are the events. A message that was
+//! sent can arrive at any time, any number of times, or never, so no action is needed to lose, duplicate or delay it.
+//! An armed timer can fire at any time, so the state has no clock. A crash never splits a step: the types ensure that
+//! its records are written first, and losing its messages equals never receiving them.
 //!
 //! A run of the simulator is a behaviour of the same model, of a system that [is simulated](System::is_simulated):
 //! there a disk may stop while records are written to it, and a client may leave requests out.
 //!
-//! What cannot happen to a core is known from its types: one whose messages are [`Never`] sends none, and so on.
+//! A core's types rule out some events. For example, a core whose message type is [`Never`] receives no messages.
 
 use crate::links::CodeMutant;
 use proofmark_core::{Core, Effects, Input, Log, MemoryLog, Never, NodeId, Output, Time};
@@ -23,7 +22,7 @@ use std::fmt::Debug;
 use std::io;
 use std::sync::Arc;
 
-/// Code under test: which nodes there are, what is asked of them, and what must be true of that.
+/// The code under test: its nodes, the clients' requests, and the properties that must hold.
 pub trait System: Clone + Send + Sync + 'static {
     /// The code of a node.
     type Core: Core;
@@ -32,38 +31,39 @@ pub trait System: Clone + Send + Sync + 'static {
 
     /// The name on the command line.
     const NAME: &'static str;
-    /// What it implements, in one or two sentences.
+    /// Description of the system in one or two sentences.
     const ABOUT: &'static str;
-    /// The bugs, each with what must notice it.
+    /// The mutants, each with the evidence that must catch it.
     const MUTANTS: &'static [CodeMutant<Self::Bug>];
 
     /// The constants that it has.
     fn constants() -> Vec<Constant>;
 
-    /// The bounds that it is explored at. The first is `ci`.
+    /// Returns the bounds at which the system is explored. The first is `ci`.
     fn bounds() -> Vec<Bound>;
 
     /// The system with these constants, and with a bug planted if one is named.
     ///
     /// # Errors
-    /// When the constants, each within its domain, do not fit together.
+    /// If the constants, each within its domain, do not fit together.
     fn new(constants: &Constants, bug: Option<Self::Bug>) -> Result<Self, ConstantError>;
 
-    /// What each node is told when it is built, by its index.
+    /// Returns the configuration of each node.
     fn configs(&self) -> Vec<<Self::Core as Core>::Config>;
 
-    /// What clients ask, and of whom: in this order, each once or never; or else [at any time](Self::at_any_time).
+    /// Returns the clients' requests, each with its target node. They are made in this order and at most once, unless
+    /// they are made [at any time](Self::at_any_time).
     fn requests(&self) -> Vec<(NodeId, <Self::Core as Core>::Request)>;
 
-    /// When a node can be asked for something, of a system whose clients may ask for each of [`Self::requests`] at any
-    /// moment and any number of times. What a node that holds this cannot be asked for is no event.
+    /// Returns a filter if clients may make each of [`Self::requests`] at any time and any number of times. A request
+    /// that the filter rejects for a node's current state does not happen.
     ///
     /// The states of such a system hold no replies, to which there is no end: links see those of each event.
     fn at_any_time(&self) -> Option<RequestFilter<Self::Core>> {
         None
     }
 
-    /// How many crashes there may be, all in all.
+    /// Returns the maximum total number of crashes.
     fn crashes(&self) -> u32;
 
     /// Whether this is a run of the simulator: disks may stop while records are written to them, and clients may
@@ -80,10 +80,10 @@ pub trait System: Clone + Send + Sync + 'static {
         Vec::new()
     }
 
-    /// What must be true: that it refines its specification, and more.
+    /// Returns the properties to check, including the refinement of the specification.
     fn claims(&self) -> Vec<Temporal<Cluster<Self>>>;
 
-    /// The parts of what a claim says of a state, by the claim's name: see [`Describe::clauses`].
+    /// Returns the clauses of a claim with their values in a state: see [`Describe::clauses`].
     fn clauses(&self, claim: &str, state: &State<Self::Core>) -> Vec<Clause> {
         let _ = (claim, state);
         Vec::new()
@@ -95,7 +95,7 @@ pub trait System: Clone + Send + Sync + 'static {
     }
 }
 
-/// Whether a node, as it is, can be asked for something.
+/// A predicate that says whether a node can get a request in its current state.
 pub type RequestFilter<C> = fn(&C, &<C as Core>::Request) -> bool;
 
 /// A system as a model.
@@ -107,69 +107,69 @@ pub struct Cluster<S: System> {
     pub(crate) crashes: u32,
 }
 
-/// Everything there is between two events.
+/// State of a cluster between two events.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct State<C: Core> {
     /// The nodes, by their index.
     pub nodes: Vec<Arc<Member<C>>>,
     /// Every message that was ever sent.
     pub network: Arc<BTreeSet<Envelope<C::Message>>>,
-    /// How many of the requests have been made or left out; 0 where they may be made at any time.
+    /// Number of requests that were made or skipped; 0 if they may be made at any time.
     pub requested: usize,
-    /// Every answer that a client was ever given, and by whom; none where clients ask at any time.
+    /// Every reply so far, with the node that gave it. Empty if clients make requests at any time.
     pub replies: Arc<BTreeSet<(NodeId, C::Reply)>>,
-    /// How many crashes there have been.
+    /// Number of crashes so far.
     pub crashes: u32,
 }
 
 /// A node with its disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Member<C: Core> {
-    /// The node; nothing while it is down.
+    /// The node's state; `None` while it is down.
     pub core: Option<C>,
-    /// What is on its disk.
+    /// The durable records.
     pub disk: Vec<C::Record>,
     /// The timers that are armed.
     pub timers: BTreeSet<C::Timer>,
 }
 
-/// A message and its way.
+/// A message with its sender and receiver.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Envelope<M> {
-    /// Who sent it.
+    /// The sender.
     pub from: NodeId,
-    /// To whom.
+    /// The receiver.
     pub to: NodeId,
-    /// What it says.
+    /// The payload.
     pub message: M,
 }
 
-/// What can happen to a cluster.
+/// An event of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Event<C: Core> {
     /// A message arrives.
     Receive(Envelope<C::Message>),
-    /// A client asks.
+    /// A client sends a request to a node.
     Request(NodeId, C::Request),
     /// A timer fires.
     Fire(NodeId, C::Timer),
-    /// A node stops, and loses what is not on its disk.
+    /// A node crashes, and loses everything that is not on its disk.
     Crash(NodeId),
     /// A node recovers from its disk.
     Restart(NodeId),
-    /// The disk stops while a node writes what an event made it write, and the node with it: nothing is sent.
+    /// A node crashes while it writes the records of an event. It sends nothing.
     Torn {
-        /// That event: one that gives the node something to do.
+        /// The event that caused the write.
         cause: Box<Event<C>>,
-        /// How many of the records are on the disk, from the first.
+        /// Length of the prefix of the records that reached the disk.
         kept: usize,
     },
 }
 
 impl<C: Core> Event<C> {
-    /// Its place among [`EVENTS`].
+    /// Returns the index of the event's kind in [`EVENTS`].
     pub(crate) fn kind(&self) -> usize {
         match self {
             Event::Receive(_) => 0,
@@ -195,7 +195,7 @@ impl<C: Core> Event<C> {
         }
     }
 
-    /// What it brings to its node: itself, unless the node's disk stops meanwhile.
+    /// Returns the event that the node handles: the cause of a torn write, or else the event itself.
     fn trigger(&self) -> &Self {
         match self {
             Event::Torn { cause, .. } => cause.trigger(),
@@ -211,7 +211,7 @@ impl<C: Core> Event<C> {
         }
     }
 
-    /// It as a sentence.
+    /// Describes the event in a sentence.
     pub fn in_words(&self) -> String {
         match self {
             Event::Receive(Envelope { from, to, message }) => format!("node {to} receives from {from}: {message:?}"),
@@ -244,7 +244,7 @@ impl<S: System> Cluster<S> {
         &self.system
     }
 
-    /// What clients can ask for now, and of whom, where they ask at any time.
+    /// Returns the requests that the filter accepts now, each with its target node.
     pub(crate) fn offered<'a>(
         &'a self,
         possible: RequestFilter<S::Core>,
@@ -253,7 +253,7 @@ impl<S: System> Cluster<S> {
         self.requests.iter().filter(move |(to, request)| core(*to).is_some_and(|core| possible(core, request)))
     }
 
-    /// Where an event leads, if it can happen; what it makes its node put out is shown to `on_output`.
+    /// Returns the state after an event, or `None` if it cannot happen. Passes each output of the node to `on_output`.
     pub(crate) fn apply(
         &self,
         state: &State<S::Core>,
@@ -320,7 +320,7 @@ impl<S: System> Cluster<S> {
         }
     }
 
-    /// Hands an event to its node, and answers with what the node then asks for; `None` when it cannot happen.
+    /// Delivers an event to its node, and returns the effects. Returns `None` if the event cannot happen.
     fn take(&self, state: &mut State<S::Core>, event: Event<S::Core>) -> Option<Effects<S::Core>> {
         let node = event.node();
         let config = self.configs.get(node.index())?;
@@ -336,7 +336,7 @@ impl<S: System> Cluster<S> {
         Arc::make_mut(&mut state.nodes[node.index()]).take(config, Time::default(), event)
     }
 
-    /// The same event, for every number of records that may be on the disk when it stops.
+    /// Returns a torn write of this event for each number of records that may reach the disk.
     fn torn_writes(
         &self,
         state: &State<S::Core>,
@@ -354,8 +354,8 @@ impl<C: Core> Member<C> {
         Self { core: None, disk: Vec::new(), timers: BTreeSet::new() }
     }
 
-    /// Gives a node what an event brings, and answers with what the node asks for; `None` when the node is down, or
-    /// up and to be started, or has no such timer, and when the event brings it nothing.
+    /// Delivers an event, and returns the effects. Returns `None` if the event is no input, or if the node is down, is
+    /// restarted while up, or lacks the timer.
     pub(crate) fn take(&mut self, config: &C::Config, now: Time, event: Event<C>) -> Option<Effects<C>> {
         let input = match event {
             Event::Receive(Envelope { from, message, .. }) => Input::Receive { from, message },
@@ -371,7 +371,7 @@ impl<C: Core> Member<C> {
         Some(self.core.as_mut()?.step(now, input))
     }
 
-    /// Stops a node: what is not on its disk is lost.
+    /// Crashes the node, which keeps only its disk.
     pub(crate) fn stop(&mut self) {
         self.core = None;
         self.timers.clear();
@@ -391,7 +391,7 @@ fn unsynced<C: Core>(effects: Effects<C>) -> Option<Vec<C::Record>> {
     effects.release(&mut disk).err().map(|_| disk.0)
 }
 
-/// A disk that stops before anything on it is synced.
+/// A disk on which every sync fails.
 struct FailingDisk<R>(Vec<R>);
 
 impl<R: Clone> Log<R> for FailingDisk<R> {
@@ -405,7 +405,7 @@ impl<R: Clone> Log<R> for FailingDisk<R> {
     }
 }
 
-/// Whether there is no value of a core's part.
+/// Returns whether `T` is the uninhabited type [`Never`].
 pub(crate) fn is_never<T: 'static>() -> bool {
     TypeId::of::<T>() == TypeId::of::<Never>()
 }
@@ -493,13 +493,13 @@ impl<S: System> Describe for Cluster<S> {
         ])
     }
 
-    /// The nodes, and all clients as one where there is something to ask for.
+    /// Returns the nodes and, if there are requests, one process for all clients.
     fn processes(&self) -> Vec<String> {
         let nodes = (0..self.configs.len()).map(|node| format!("node {node}"));
         nodes.chain((!self.requests.is_empty()).then(|| "clients".into())).collect()
     }
 
-    /// A client asks, and is answered, in the step of its node.
+    /// Shows a client's request and its reply as part of the node's step.
     fn scene(&self, before: &State<S::Core>, event: &Event<S::Core>, _: &State<S::Core>) -> Scene {
         let (node, clients) = (event.node().index(), self.configs.len());
         let message = |from, to, text: &dyn Debug| Message { from, to: Some(to), text: format!("{text:?}") };

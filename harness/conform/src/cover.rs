@@ -1,9 +1,9 @@
-//! Paths that together take every edge of a finite graph: as many runs as it takes to show code every step that
-//! its model can take.
+//! Computes paths that cover every edge of a finite graph, so that the code can be driven through every step of its
+//! model.
 //!
-//! The way is greedy and not the shortest (that would be a Chinese postman's tour of a directed graph, cut into
-//! pieces): a path goes on along edges that none has taken yet, else the shortest way to the nearest such edge, and
-//! where that is too far a new path begins. The same graph has the same paths.
+//! The algorithm is greedy; an optimal cover would be a directed Chinese postman tour, cut into pieces. A path follows
+//! uncovered edges, or else the shortest path to the nearest one. If that is too far, a new path begins. The result is
+//! deterministic.
 
 use std::collections::VecDeque;
 
@@ -12,18 +12,17 @@ use std::collections::VecDeque;
 pub struct Path {
     /// The initial node that it starts at.
     pub start: u32,
-    /// The edges that it takes, each by its place among the successors of the node that was reached.
+    /// The edges, each as an index into the successors of the current node.
     pub edges: Vec<u32>,
 }
 
 /// Paths from initial nodes that take every edge that can be reached from there at least once.
 ///
-/// A node is its index in `successors`; parallel edges and loops are edges like others. No path is longer than
-/// `longest` edges, unless the shortest way from the initial nodes to an edge is: then one path is that way and that
-/// edge. Every path takes some edge that no path before it takes.
+/// A node is its index in `successors`. Parallel edges and loops are allowed. No path is longer than `longest` edges,
+/// unless it is a shortest path to an edge that is further away. Every path covers at least one new edge.
 ///
 /// # Panics
-/// When an initial node or a successor is no node of the graph.
+/// If an initial node or a successor is not a node of the graph.
 pub fn cover(successors: &[Vec<u32>], initial: &[u32], longest: usize) -> Vec<Path> {
     let mut cover = Cover::of(successors);
     let mut paths = Vec::new();
@@ -39,14 +38,14 @@ pub fn cover(successors: &[Vec<u32>], initial: &[u32], longest: usize) -> Vec<Pa
     paths
 }
 
-/// What has been taken so far.
+/// Progress of the computation.
 struct Cover<'a> {
     successors: &'a [Vec<u32>],
-    /// By node: how many of its edges were taken. They are taken in their order, so these are the first ones.
+    /// Number of covered edges of each node. A node's edges are covered in order.
     taken: Vec<u32>,
-    /// By node: that no edge is left to take from here on. What is so stays so.
+    /// Whether no uncovered edge is reachable from each node. Once set, this stays true.
     exhausted: Vec<bool>,
-    /// By node: the edge by which the search with this number came here, and from where.
+    /// The edge by which a search last reached each node, with the number of that search.
     parents: Vec<Arrival>,
     search: u32,
 }
@@ -70,7 +69,7 @@ impl<'a> Cover<'a> {
         (self.taken[node as usize] as usize) < self.successors[node as usize].len()
     }
 
-    /// Takes an edge that is left at the end of this path, however long it is, and goes on from there.
+    /// Appends an uncovered edge to a path, whatever its length, and extends it up to `longest` edges.
     fn extend(&mut self, path: &mut Path, mut node: u32, longest: usize) {
         loop {
             while self.open(node) {
@@ -99,7 +98,8 @@ impl<'a> Cover<'a> {
         self.successors[node as usize][edge as usize]
     }
 
-    /// The nearest node with an edge that is left, at most `farthest` edges away; `parents` then tells the way.
+    /// Returns the nearest node with an uncovered edge, at most `farthest` edges away. `parents` then holds the path to
+    /// it.
     fn nearest(&mut self, node: u32, farthest: usize) -> Option<u32> {
         self.search += 1;
         self.parents[node as usize].search = self.search;
@@ -131,10 +131,10 @@ impl<'a> Cover<'a> {
     }
 }
 
-/// The nodes that can be reached, the nearest to the initial ones first, and the shortest way to each.
+/// The reachable nodes in breadth-first order, with a shortest path to each.
 struct Reached {
     nodes: Vec<u32>,
-    /// By node: the edge by which it was reached first, and from where. An initial node has none.
+    /// The predecessor and edge by which each node was first reached; `None` for an initial node.
     parents: Vec<Option<(u32, u32)>>,
 }
 
@@ -209,7 +209,7 @@ mod tests {
         assert_eq!(cover(&graph, &[2, 0], 9), [path(2, &[0]), path(0, &[0, 0])]);
     }
 
-    /// Steps of a model at a bound that is of use: none of this may be quadratic where it need not be.
+    /// Covers a graph of realistic size, to catch quadratic running time.
     #[test]
     fn twenty_thousand_edges_are_covered() {
         let nodes = 5_000_u32;
@@ -220,7 +220,7 @@ mod tests {
         }
     }
 
-    /// Every path is one of the graph's, and together they take what can be reached, within the lengths promised.
+    /// Checks that the paths are valid, cover all reachable edges, and keep to the limit on their length.
     fn covers(successors: &[Vec<u32>], initial: &[u32], longest: usize, paths: &[Path]) -> Result<(), TestCaseError> {
         let reached = Reached::from(successors, initial);
         let mut taken = BTreeSet::new();

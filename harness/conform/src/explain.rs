@@ -1,9 +1,9 @@
-//! Whether a model can do what concurrent callers saw: each call takes its steps of the model at some moments between
-//! its invocation and its response, and steps of different calls come in any order.
+//! Checks whether a model explains a history of concurrent calls. Each call takes steps of the model between its
+//! invocation and its response, and the steps of different calls interleave.
 //!
-//! That is more than linearizability, which gives a call one moment: a call that waits has begun before it is granted,
-//! and others see that it waits (Castañeda, Rajsbaum and Raynal, *Unifying Concurrent Objects and Distributed Tasks:
-//! Interval-Linearizability*, JACM 2018).
+//! This generalises linearizability, which gives each call a single point: a blocking call starts to wait before it is
+//! granted, and others can observe that (Castañeda, Rajsbaum and Raynal, *Unifying Concurrent Objects and Distributed
+//! Tasks: Interval-Linearizability*, JACM 2018).
 
 use foldhash::fast::FixedState;
 use proofmark_vocabulary::Model;
@@ -16,8 +16,7 @@ pub struct Call<M: Model> {
     pub invoked: usize,
     /// The moment of its response; `None` if there was none.
     pub responded: Option<usize>,
-    /// The ways in which it may have come to its answer, each some steps in order. Without a response, any part of one
-    /// may have happened.
+    /// The alternative sequences of steps that explain the response. A pending call may have taken any prefix of one.
     pub ways: Vec<Vec<Step<M>>>,
 }
 
@@ -27,7 +26,7 @@ pub enum Step<M: Model> {
     Takes(M::Action),
     /// The model does not allow this action.
     Refuses(M::Action),
-    /// The model's state is so.
+    /// The model's state satisfies this predicate.
     Finds(StatePredicate<M>),
 }
 
@@ -37,36 +36,35 @@ pub type StatePredicate<M> = Box<dyn Fn(&<M as Model>::State) -> bool>;
 /// A step of a call that a behaviour of the model has.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TakenStep<T> {
-    /// Before which moment it is taken: by its place among the moments of the history, in their order.
+    /// Index of the invocation or response before which the step is taken.
     pub before: usize,
-    /// The call, by its place.
+    /// Index of the call.
     pub call: usize,
-    /// Which of the call's ways it goes.
+    /// Index of the alternative in [`Call::ways`].
     pub way: usize,
-    /// Which step of that way it is.
+    /// Index of the step in that alternative.
     pub step: usize,
     /// The model's state afterwards.
     pub state: T,
 }
 
-/// Why a history is no behaviour of a model.
+/// Evidence that a history is not a behaviour of the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unexplained<T> {
-    /// The call whose response has no explanation, by its place: however the model goes up to there, it cannot have been
-    /// answered so.
+    /// Index of the call whose response no behaviour of the model explains.
     pub call: usize,
     /// The steps of a behaviour that comes as far as to this response.
     pub steps: Vec<TakenStep<T>>,
 }
 
-/// The steps of a behaviour of the model that explains every response: a call begins at once if it can, and else no step
-/// is taken before it is needed.
+/// Returns the steps of a behaviour of the model that explains every response. A call takes its first step as early as
+/// possible, and every other step as late as possible.
 ///
-/// The search visits each way of the model to do some of the calls' steps once. It is for histories of some tens of
-/// calls: what it visits grows with the number of calls that overlap, not with their number.
+/// The search visits each configuration once. It is meant for histories of a few dozen calls. Its cost depends mainly
+/// on the number of overlapping calls.
 ///
 /// # Errors
-/// The response that no behaviour comes to, of those that were met the latest.
+/// The latest response that the search reached and could not explain.
 pub fn explain<M>(model: &M, calls: &[Call<M>]) -> Result<Vec<TakenStep<M::State>>, Unexplained<M::State>>
 where
     M: Model,
@@ -117,7 +115,7 @@ where
     Err(Unexplained { call, steps: way(tried, last) })
 }
 
-/// The steps up to and with one of those that were tried.
+/// Returns the sequence of steps that ends with `last`.
 fn way<T>(tried: Vec<(TakenStep<T>, Option<usize>)>, last: Option<usize>) -> Vec<TakenStep<T>> {
     let (mut way, mut next) = (Vec::new(), last);
     // Each stands behind the one before it.
@@ -131,10 +129,10 @@ fn way<T>(tried: Vec<(TakenStep<T>, Option<usize>)>, last: Option<usize>) -> Vec
     way
 }
 
-/// How far a search has come.
+/// A node of the search: a position in the history, the progress of each call, and the model's state.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Configuration<T> {
-    /// Of the moments of invocations and responses, which comes next.
+    /// Index of the next invocation or response.
     moment: usize,
     progress: Vec<Progress>,
     state: T,
@@ -147,21 +145,21 @@ impl<T> Configuration<T> {
     }
 }
 
-/// How far a call has come.
+/// Progress of a call.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 enum Progress {
-    /// It was not invoked.
+    /// Not yet invoked.
     #[default]
     NotYet,
-    /// It was invoked, and has taken no step.
+    /// Invoked, but without a step so far.
     Open,
-    /// It has taken some steps of one of its ways.
+    /// Has taken some steps of one alternative.
     On { way: u8, taken: u8 },
-    /// It was answered.
+    /// Has returned.
     Over,
 }
 
-/// The moments of a history in their order, each with its call, by its place, and whether it is the response.
+/// Returns the invocations and responses in order, each as the index of its call and whether it is the response.
 pub(crate) fn moments<M: Model>(calls: &[Call<M>]) -> Vec<(usize, bool)> {
     let of_call = |(index, call): (usize, &Call<M>)| {
         let response = call.responded.map(|moment| (moment, index, true));
@@ -178,7 +176,7 @@ where
     M::State: Clone,
     M::Action: Clone,
 {
-    /// Where a step of this call leads.
+    /// Returns the possible next steps of this call, each with the configuration after it.
     fn steps(
         &self,
         model: &M,
@@ -229,7 +227,7 @@ mod tests {
     use super::*;
     use proofmark_vocabulary::Property;
 
-    /// A lock with a queue: who asks waits, and the first who waits has it.
+    /// A lock with a queue of waiters, whose head holds it.
     struct Queue;
 
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]

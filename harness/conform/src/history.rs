@@ -1,14 +1,12 @@
-//! Histories of what clients asked and were answered, and whether an object that does one thing at a time could
-//! have answered so (L5).
+//! Histories of clients' operations, and the check that they are linearizable (L5).
 //!
-//! The check is Wing and Gong's search (*Testing and Verifying Concurrent Objects*, JPDC 1993) as Lowe improved it
-//! (*Testing for linearizability*, Concurrency and Computation: Practice and Experience 29(4), 2017: the graph
-//! search, which remembers the configurations that it has visited). From Lowe's other algorithm, just-in-time
-//! linearization, comes that a pending operation is tried only when no answered one leads on. Where an object has
-//! independent [parts](Part), each is judged alone (Horn and Kroening, *Faster linearizability checking via
-//! P-compositionality*, FORTE 2015). Two rules of our own prune the search and are argued where they stand: a read is
-//! taken as soon as it is allowed (`search`), and pending operations that were of no use make no difference
-//! (`visited`).
+//! The check is Wing and Gong's search (*Testing and Verifying Concurrent Objects*, JPDC 1993) with Lowe's memoisation
+//! of visited configurations (*Testing for linearizability*, Concurrency and Computation: Practice and Experience
+//! 29(4), 2017). As in Lowe's just-in-time linearization, a pending operation is tried only if no completed one leads
+//! further. Independent [parts](Part) of an object are checked separately (Horn and Kroening, *Faster linearizability
+//! checking via P-compositionality*, FORTE 2015). Two further rules prune the search, and are justified in their
+//! modules: a read is taken as soon as it is allowed (`search`), and a configuration subsumes those with more pending
+//! operations (`visited`).
 //!
 //! Histories come from the simulator's clients or from real threads ([`Recording`]). One that is not linearizable can
 //! be made small ([`minimise`]) and drawn ([`Drawing`]).
@@ -30,27 +28,27 @@ use search::{Search, SearchOp};
 use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash};
 
-/// An object that does one thing at a time: what clients should believe they talk to.
+/// A sequential specification: the object that clients should observe.
 ///
-/// *Strict serializability* of transactions is linearizability of an object whose operations are whole
-/// transactions. So an operation here may be a transaction with all its reads and writes, and its response all that
-/// it has read; the response of an aborted one leaves the state as it was.
+/// *Strict serializability* is linearizability of an object whose operations are whole transactions. So an operation
+/// may be a transaction with all its reads and writes, and its response the values that it read. An aborted transaction
+/// leaves the state unchanged.
 ///
-/// The response must determine the state: an object that has a choice says in its response what it chose, and the same
-/// question to this trait has the same answer.
+/// The response must determine the next state: a nondeterministic object reveals its choice in the response. All
+/// methods must be deterministic.
 pub trait Sequential {
-    /// What the object remembers.
+    /// State of the object.
     type State: Clone + Eq + Hash;
-    /// What is asked of it.
+    /// An operation on the object.
     type Operation;
-    /// What it answers.
+    /// The response to an operation.
     type Response;
 
     /// Its state before the first operation.
     fn initial(&self) -> Self::State;
 
-    /// The state after an operation that was answered by `response`; `None` when it cannot be answered so. A pending
-    /// operation has no response: then it is the state after it took effect.
+    /// Returns the state after an operation with this response, or `None` if the response is not allowed. For a pending
+    /// operation, `response` is `None`, and the result is the state after it took effect.
     fn after(
         &self,
         state: &Self::State,
@@ -58,70 +56,70 @@ pub trait Sequential {
         response: Option<&Self::Response>,
     ) -> Option<Self::State>;
 
-    /// Whether an operation that was answered so, or is pending, leaves every state as it is, like a read. To say so
-    /// makes the search shorter, the more the more reads overlap; to say nothing is always right.
+    /// Returns whether an operation with this response, or without one, leaves every state unchanged. Declaring reads
+    /// speeds up the search, especially if many overlap. Returning false is always correct.
     fn only_reads(&self, _operation: &Self::Operation, _response: Option<&Self::Response>) -> bool {
         false
     }
 
-    /// The part of the object that an operation concerns, such as a key of a map or one of many locks; `None` when it
-    /// concerns all of it, and a history with such an operation is judged as one.
+    /// Returns the part of the object that an operation concerns, such as a key of a map or one of many locks. `None`
+    /// means the whole object; a history with such an operation is not split.
     ///
-    /// What happens to one part may make no difference to another: neither to what it answers nor to whether it can.
-    /// The state is still that of the whole object; where each part is judged alone, it is as if nothing ever happened
-    /// to the others.
+    /// Parts must be independent: an operation on one may affect neither the responses of another nor whether its
+    /// operations are allowed. The state is still that of the whole object. Each part is checked as if the others had
+    /// no operations.
     fn part(&self, _operation: &Self::Operation) -> Option<Part> {
         None
     }
 }
 
-/// A part of an object that knows nothing of the others.
+/// An independent part of an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Part(u64);
 
 impl Part {
-    /// The part with this key. By a rare accident two keys are one part: they are then judged together, which is as
-    /// right and takes longer.
+    /// Returns the part with this key. If two keys have the same hash, they are checked together, which is slower but
+    /// still correct.
     pub fn of(key: impl Hash) -> Self {
         Self(FixedState::default().hash_one(key))
     }
 }
 
-/// The name of an operation in the history that it was invoked in: how many were invoked before it.
+/// Identifies an operation in its history by the number of earlier invocations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct OperationId(usize);
 
 impl OperationId {
-    /// The name as an index.
+    /// Returns the ID as an index.
     pub fn index(self) -> usize {
         self.0
     }
 }
 
-/// What happens to an operation.
+/// An invocation or a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// A client asked.
+    /// The operation was invoked.
     Invoked(OperationId),
-    /// It was answered.
+    /// The operation returned.
     Answered(OperationId),
 }
 
 /// Invocations and responses in the order of real time.
 ///
-/// An operation without a response is *pending*: it may take effect at any time after its invocation, or never. Who
-/// records a history tells of an invocation no later than it happens and of a response no earlier; what lies between
-/// may be told wider than it was, which never makes a linearizable history look like one that is not.
+/// An operation without a response is *pending*: it may take effect at any time after its invocation, or never. Record
+/// an invocation no later than it happens, and a response no earlier. A wider interval never makes a linearizable
+/// history look non-linearizable.
 #[derive(Clone, Debug)]
 pub struct History<O, R> {
     operations: Vec<Operation<O, R>>,
-    /// How many invocations and responses there were: the time.
+    /// Number of invocations and responses so far. It serves as the clock.
     events: usize,
 }
 
 #[derive(Clone, Debug)]
 struct Operation<O, R> {
-    /// Who asked, where that is known.
+    /// The client, if known.
     client: Option<usize>,
     input: O,
     invoked: usize,
@@ -140,13 +138,13 @@ impl<O, R> History<O, R> {
         Self { operations: Vec::new(), events: 0 }
     }
 
-    /// Somebody asks, after everything that was told before.
+    /// Appends the invocation of an operation.
     pub fn invoke(&mut self, operation: O) -> OperationId {
         self.push_invocation(None, operation)
     }
 
-    /// A client asks, after everything that was told before. Clients are told apart where a history is drawn; that one
-    /// asks again before it was answered is as if another did.
+    /// Appends an invocation by a client. Clients matter only in drawings: a second invocation before the response is
+    /// treated like one by another client.
     pub fn invoke_by(&mut self, client: usize, operation: O) -> OperationId {
         self.push_invocation(Some(client), operation)
     }
@@ -157,8 +155,8 @@ impl<O, R> History<O, R> {
         OperationId(self.operations.len() - 1)
     }
 
-    /// A client is answered. Only the first response of an operation counts, since that is what its client went on
-    /// with: of a second one, or of one to an operation that was never invoked, nothing is kept, and false returned.
+    /// Appends the response to an operation. Only the first response counts, since the client acted on it. Returns
+    /// false, and records nothing, for a second response or an unknown operation.
     pub fn respond(&mut self, id: OperationId, response: R) -> bool {
         let Some(operation) = self.operations.get_mut(id.0) else { return false };
         if operation.answer.is_some() {
@@ -169,7 +167,7 @@ impl<O, R> History<O, R> {
         true
     }
 
-    /// How many operations were invoked.
+    /// Returns the number of operations.
     pub fn len(&self) -> usize {
         self.operations.len()
     }
@@ -191,17 +189,17 @@ impl<O, R> History<O, R> {
         events.into_iter().flatten().collect()
     }
 
-    /// What was asked; `None` of an operation of another history.
+    /// Returns an operation, or `None` if this history has no such ID.
     pub fn operation(&self, id: OperationId) -> Option<&O> {
         Some(&self.operations.get(id.0)?.input)
     }
 
-    /// What was answered; `None` of a pending operation.
+    /// Returns the response to an operation, or `None` if it is pending.
     pub fn response(&self, id: OperationId) -> Option<&R> {
         self.operations.get(id.0)?.response()
     }
 
-    /// The client that asked; `None` where it was not told.
+    /// Returns the client of an operation, if it was recorded.
     pub fn client(&self, id: OperationId) -> Option<usize> {
         self.operations.get(id.0)?.client
     }
@@ -222,50 +220,49 @@ impl<O, R> Operation<O, R> {
 /// Whether a history is linearizable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Linearizability {
-    /// It is: the operations took effect in this order. The pending ones that are not among them never did.
+    /// The operations took effect in this order. Pending operations that are not listed never took effect.
     Linearizable(Vec<OperationId>),
-    /// No order explains what was answered.
+    /// No order of the operations explains the responses.
     NotLinearizable {
-        /// How far an order can come, and what stands in its way.
+        /// The longest valid order, and the operations that cannot follow it.
         stuck: Stuck,
     },
-    /// The budget was used up before the search ended, so nothing is known. This is never a success.
+    /// The budget was spent before the search ended. This is never a success.
     Unknown,
 }
 
-/// Why a history is not linearizable, as far as one order can tell. Where an object has parts, all of this is of the
-/// one part that is to blame.
+/// Evidence that a history is not linearizable: a longest valid order that cannot be extended. If the object has parts,
+/// it concerns only the part that fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stuck {
     /// An order that the object allows and that no other exceeds in answered operations.
     pub prefix: Vec<OperationId>,
-    /// Of the answered operations that are not in the prefix, the one that was answered first. All that come next
-    /// in any order were invoked before that response.
+    /// The operation with the earliest response among those not in the prefix. Only operations invoked before that
+    /// response can come next.
     pub overdue: OperationId,
-    /// All operations that could come next by their time, in the order of their invocation: the overdue one and those
-    /// that overlap with it, as far as they are not in the prefix.
+    /// The operations that could come next in real time, in the order of their invocation: the overdue one, and those
+    /// outside the prefix that overlap it.
     pub next: Vec<(OperationId, Obstacle)>,
 }
 
-/// Why an operation does not lead on from a prefix.
+/// The reason why an operation cannot extend a prefix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Obstacle {
-    /// After the prefix the object would not answer it so; a pending one cannot take effect there.
+    /// The specification does not allow this response after the prefix or, for a pending operation, its effect.
     Refused,
-    /// It is pending and could take effect there, but no answered operation more can be ordered if it does.
+    /// The operation is pending and could take effect here, but no further completed operation could follow it.
     Fruitless,
 }
 
 /// Looks for an order of the operations that the object allows: each between its invocation and its response.
 ///
-/// A *configuration* is the set of the operations that took effect, with the state that they led to. The search
-/// visits each once, and not more than `budget` of them: then it gives up, with [`Linearizability::Unknown`]. It keeps
-/// each in memory, which takes the size of a state and a few words more. The same question has the same answer.
+/// A *configuration* is a set of operations that took effect, with the resulting state. The search visits each once,
+/// and returns [`Linearizability::Unknown`] after `budget` of them. Each takes the memory of a state and a few more
+/// words. The result is deterministic.
 ///
-/// To find an order takes little more than a configuration for each operation that may change the state, where few
-/// overlap. To find that there is none takes all that can be visited: which of the operations under way took effect,
-/// and to what state that led. A pending operation is under way for ever. Parts share the budget: each gets as much as
-/// the others, and what it leaves is theirs.
+/// If few operations overlap, finding an order takes about one configuration for each operation that may change the
+/// state. Proving that there is none visits every reachable configuration. A pending operation overlaps all later ones.
+/// Parts get equal shares of the budget, and the unused share of one goes to the others.
 pub fn linearize<S: Sequential>(
     spec: &S,
     history: &History<S::Operation, S::Response>,
@@ -320,8 +317,8 @@ fn grouped(part_of: Vec<Part>) -> Vec<Vec<usize>> {
 
 /// One order of all parts (Herlihy and Wing: linearizability is local).
 ///
-/// An operation takes effect at the latest invocation of those before it in its part and its own. That is before it is
-/// answered, since nothing before it was invoked later; and no two operations of different parts share one.
+/// Each operation is placed at the latest invocation among itself and its predecessors in its part. That is before its
+/// response, since no predecessor was invoked later. Operations of different parts never share such a time.
 fn merged(mut orders: Vec<Vec<OperationId>>, invoked: &dyn Fn(OperationId) -> usize) -> Vec<OperationId> {
     if orders.len() == 1 {
         return orders.swap_remove(0);

@@ -1,11 +1,11 @@
-//! Every interleaving of a system's concurrent code (L6).
+//! Runs a system's concurrent code in many interleavings (L6).
 //!
-//! A system brings cases: a few threads that use its code, and a judge of what they saw. Whoever runs a case's threads
-//! in every order is no business of this module: loom for all orders, shuttle for some beyond what loom can do, real
-//! threads for comparison. Each case runs in a child process, since an explorer ends the process over what it finds.
+//! A system provides cases, each with a few threads that use its code and a check of their history. The system also
+//! chooses the explorer: loom for all interleavings, shuttle for a sample of larger cases, or real threads for
+//! comparison. Each case runs in a child process, since an explorer may abort the process on a failure.
 //!
-//! A case says what it finds by a panic. [`evidence_of`] tells by its words what it is: the explorers' own words, the
-//! judge's [`unexplained`], or else an assertion of the case.
+//! A case reports a failure by panicking. [`evidence_of`] classifies the message: it comes from an explorer, from
+//! [`unexplained`], or else from an assertion of the case.
 
 mod child;
 mod limits;
@@ -47,34 +47,34 @@ pub trait Interleavings: Send + Sync {
         &[]
     }
 
-    /// Runs one of the cases, perhaps with a bug planted that a mutant names, in this process. What is wrong is told by
-    /// a panic, on whichever thread. Each interleaving and each history is told to `count`.
+    /// Runs a case in this process, optionally with the bug of a mutant. A failure is reported by a panic on any
+    /// thread. Each interleaving and each history must be reported to `count`.
     ///
     /// # Errors
-    /// Why the case was not run to its end, as a clause: the limit of an explorer that returns when it is reached.
+    /// The reason why the case did not finish, as a clause, if the explorer returns at a limit.
     fn explore(&self, case: &str, mutant: Option<&str>, count: &Counter) -> Result<(), String>;
 
-    /// A history of a case beside the model, as [`Counter::watch`] was told it.
+    /// Aligns a history of a case with the model. `history` is in the form that [`Counter::watch`] reads.
     ///
     /// # Errors
-    /// Why it cannot be shown.
+    /// If the history cannot be aligned.
     fn beside(&self, case: &str, history: &serde_json::Value) -> Result<AlignedRun, String> {
         let _ = history;
         Err(format!("{case} does not record histories"))
     }
 }
 
-/// Which history of a case somebody wants to see.
+/// Selects one history of a case for display.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HistorySelector {
-    /// The one of the interleaving in which something is wrong; the first, where nothing is.
+    /// The history of the failing interleaving, or the first history if none fails.
     Wrong,
-    /// Of those that are unlike every earlier one, the one of this number, from 1.
+    /// The distinct history with this number, counted from 1.
     Number(u64),
 }
 
 impl HistorySelector {
-    /// As the command of a child takes it.
+    /// Returns the argument for the child process.
     fn argument(self) -> String {
         match self {
             HistorySelector::Wrong => format!("{HISTORY}{WRONG}"),
@@ -82,7 +82,7 @@ impl HistorySelector {
         }
     }
 
-    /// What the argument of a child says.
+    /// Parses the argument of a child process.
     pub fn of_argument(argument: &str) -> Option<Self> {
         match argument.strip_prefix(HISTORY)? {
             WRONG => Some(HistorySelector::Wrong),
@@ -90,7 +90,7 @@ impl HistorySelector {
         }
     }
 
-    /// The number of the history that is kept for it.
+    /// Returns the number of the history to keep.
     const fn number(self) -> u64 {
         match self {
             HistorySelector::Wrong => 1,
@@ -99,42 +99,42 @@ impl HistorySelector {
     }
 }
 
-/// Some threads that use the code.
+/// A test case: a few threads that use the code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Case {
     /// The name: letters, digits, `-` and `_`.
     pub name: &'static str,
-    /// What it is about, in one sentence.
+    /// Description in one sentence.
     pub about: &'static str,
-    /// How many threads there are, the one that starts the others included.
+    /// Number of threads, including the one that starts the others.
     pub threads: usize,
-    /// How their interleavings are chosen.
+    /// The explorer that chooses the interleavings.
     pub explorer: Explorer,
-    /// In which profiles of `verify` it is run.
+    /// The smallest profile of `verify` that runs the case.
     pub profile: Profile,
-    /// How many interleavings an exhaustive exploration of sound code has, when that was recorded.
+    /// Recorded number of interleavings in an exhaustive exploration of correct code, if any.
     pub recorded: Option<u64>,
-    /// After how long it is stopped, and *incomplete*.
+    /// Time after which the case is stopped and reported as *incomplete*.
     pub limit: Duration,
 }
 
-/// How interleavings are chosen.
+/// A method of choosing interleavings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Explorer {
-    /// All of them, by loom.
+    /// All interleavings, explored by loom.
     Loom {
-        /// How often a thread may be preempted; `None`: as often as there is.
+        /// Maximum number of preemptions; `None` for no limit.
         preemptions: Option<usize>,
     },
-    /// At random, by shuttle, so many.
+    /// Random interleavings, chosen by shuttle.
     Shuttle {
-        /// How many.
+        /// Number of interleavings.
         schedules: u64,
     },
     /// Runs on real threads, as the machine schedules them. L6 runs these cases too, and diverges if one fails. One
     /// that passes is no evidence that the code is correct.
     Stress {
-        /// How many times.
+        /// Number of runs.
         repetitions: u64,
     },
 }
@@ -158,7 +158,8 @@ pub fn cases(interleavings: &dyn Interleavings, profile: Profile, mutant: Option
     cases
 }
 
-/// What a case tells while it runs. Clones count together. It is of the standard library and no explorer sees it.
+/// Counts the interleavings and histories of a running case. Clones share their counts. It uses the standard library's
+/// primitives, so explorers do not see it.
 #[derive(Clone, Default)]
 pub struct Counter(Arc<Counts>);
 
@@ -168,7 +169,7 @@ struct Counts {
     histories: Mutex<HashSet<[u64; 2]>>,
     /// The public functions that were called.
     called: Mutex<BTreeSet<String>>,
-    /// Who is to be told of the history that somebody wants to see.
+    /// The selected history, and the callback that receives it.
     wanted: Option<(HistorySelector, OnHistory)>,
     /// Reads the history of the interleaving that runs, as far as it has come.
     now: Mutex<Option<Reader>>,
@@ -176,10 +177,10 @@ struct Counts {
 
 /// Reads a history.
 type Reader = Box<dyn Fn() -> serde_json::Value + Send>;
-/// Takes a history.
+/// Receives a history.
 type OnHistory = Box<dyn Fn(NewHistory) + Send + Sync>;
 
-/// A history that was met.
+/// A distinct history, with its number.
 struct NewHistory {
     history: serde_json::Value,
     /// Its number.
@@ -187,19 +188,19 @@ struct NewHistory {
 }
 
 impl Counter {
-    /// Nothing yet.
+    /// Returns a counter at zero.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Nothing yet, for somebody who is told of a history when it is met: of the one of that number, or, where the one
-    /// that is wrong is wanted, of the first.
+    /// Returns a counter that passes the selected history to `on_history`. If the failing history is selected, it
+    /// passes the first one.
     fn selecting(wanted: HistorySelector, on_history: impl Fn(NewHistory) + Send + Sync + 'static) -> Self {
         Self(Arc::new(Counts { wanted: Some((wanted, Box::new(on_history))), ..Counts::default() }))
     }
 
-    /// Tells where the history of the interleaving that begins can be read, at any time and by any thread: what has
-    /// happened so far, as [`Interleavings::beside`] takes it.
+    /// Registers a function that returns the history of the new interleaving so far, in the form that
+    /// [`Interleavings::beside`] takes. Any thread may call it at any time.
     pub fn watch(&self, history: impl Fn() -> serde_json::Value + Send + 'static) {
         if self.0.wanted.is_some() {
             *self.0.now.lock().unwrap_or_else(PoisonError::into_inner) = Some(Box::new(history));
@@ -216,8 +217,8 @@ impl Counter {
         self.0.interleavings.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// A history was seen; tells whether for the first time, since no other need be judged. Histories are told apart by
-    /// 128 bits of their hash, so their `Hash` must cover all that the check of a history reads.
+    /// Records a history, and returns whether it is new. Only new ones need to be checked. Histories are identified by
+    /// 128 bits of their hash, so their `Hash` must cover everything that the check reads.
     pub fn history(&self, history: &impl Hash) -> bool {
         let print = SEEDS.map(|seed| FixedState::with_seed(seed).hash_one(history));
         let mut histories = self.0.histories.lock().unwrap_or_else(PoisonError::into_inner);
@@ -245,12 +246,12 @@ impl Counter {
         self.0.called.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// How many interleavings have begun.
+    /// Returns the number of interleavings that have begun.
     pub fn interleavings(&self) -> u64 {
         self.0.interleavings.load(Ordering::Relaxed)
     }
 
-    /// How many histories were unlike every earlier one.
+    /// Returns the number of distinct histories.
     pub fn histories(&self) -> u64 {
         self.0.histories.lock().unwrap_or_else(PoisonError::into_inner).len() as u64
     }

@@ -1,15 +1,16 @@
-//! Holds code to its model, for any protocol.
+//! Checks that code conforms to its model, for any protocol.
 //!
-//! | module | what it has |
+//! | module | content |
 //! | --- | --- |
-//! | [`cluster`] | the nodes of a system as a model, which is explored as any other |
-//! | [`mapping`] | how the states and events of code are seen as the model's |
+//! | [`cluster`] | the nodes of a system as a model, which is explored like any other |
+//! | [`mapping`] | the refinement mapping from code to its model |
 //! | [`steps`] | a check of single steps, for protocols that do not terminate |
-//! | [`sim`], [`trace`] | a simulator of runs with faults, and whether the model explains what they record |
+//! | [`sim`], [`trace`] | the simulator, and the validation of its traces |
 //! | [`cover`], [`links`] | paths through the model that the code is driven along, and all links of a system |
-//! | [`history`] | whether what clients saw is linearizable |
-//! | [`interleave`], [`explain`] | threads in every order, and whether the model explains what they were told |
-//! | [`outcome`] | what a link says of a system |
+//! | [`history`] | the linearizability check |
+//! | [`interleave`], [`explain`] | interleavings of threads, and the check of their histories against the model |
+//! | [`outcome`] | the result of a link |
+//! | [`alignment`] | a run of the code next to its model, for display |
 
 #![forbid(unsafe_code)]
 

@@ -1,8 +1,8 @@
-//! The links that tie code to its model, beside the exhaustive one: runs of the simulator as traces (L2) and as
-//! histories of clients (L5), and the model's own paths driven on the code (L3).
+//! The links between code and its model, in addition to exhaustive refinement: trace validation (L2) and client
+//! histories (L5) of simulated runs, and model-driven tests (L3).
 //!
-//! They share the system's [`Mapping`]. Whatever strays is made as small as it gets and kept as a counterexample of the
-//! system's cluster (L4), whose claims then are those of [`claims`]: so `replay` steps it like any other.
+//! All use the system's [`Mapping`]. A diverging run is shrunk and stored as a counterexample of the system's cluster
+//! (L4), with the properties of [`claims`], so `replay` treats it like any other.
 
 mod alignment;
 mod drive;
@@ -32,7 +32,7 @@ use proofmark_vocabulary::{Catalogued, Temporal, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// A bug in a system's code, planted on purpose, and what each link must say of it.
+/// A planted bug in a system's code, with the expected result of each link.
 #[derive(Clone, Copy, Debug)]
 pub struct CodeMutant<B: 'static> {
     /// The name; a real bug bears the slug of its entry in the list of bugs.
@@ -41,17 +41,17 @@ pub struct CodeMutant<B: 'static> {
     pub bug: B,
     /// The bound at which L1 explores it: the smallest that shows it.
     pub bound: &'static str,
-    /// The evidence by which a link must report it; any of them, where a link is named several times. A link that is
-    /// not named must miss it.
+    /// The evidence by which each link must report the bug. If a link is listed several times, any of these suffices. A
+    /// link that is not listed must miss the bug.
     pub expected: &'static [(Link, &'static str)],
-    /// What the bug teaches, in one sentence, with the source of a real one.
+    /// Description of the bug in one sentence, with the source if it is a real one.
     pub lesson: &'static str,
 }
 
 /// Returns the bug of the mutant of that name.
 ///
 /// # Errors
-/// If there is none; the text lists those that there are.
+/// If there is no such mutant. The message lists the valid names.
 pub(crate) fn planted<B: Copy>(
     system: &str,
     mutants: &[CodeMutant<B>],
@@ -64,40 +64,40 @@ pub(crate) fn planted<B: Copy>(
     Ok(Some(found.bug))
 }
 
-/// In what way a guard of the model is wrong.
+/// A change that makes a guard of the model wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum GuardMutation {
-    /// It is dropped: the model allows more than the code does.
+    /// The guard is dropped, so the model allows more than the code does.
     Loosened,
-    /// It never holds: the model allows less.
+    /// The guard never holds, so the model allows less than the code does.
     Tightened,
 }
 
 /// A system that is tied to a model by links.
 pub trait Linked: System {
-    /// How it is seen as its model.
+    /// The mapping from the code to its model.
     type Mapping: Mapping<Core = Self::Core>;
-    /// What its clients take it for.
+    /// The sequential specification that clients rely on.
     type Service: Sequential<Operation = RequestOf<Self>, Response = ReplyOf<Self>> + Send + Sync;
 
     /// The mapping, with the model's constants.
     fn mapping(&self) -> Self::Mapping;
 
-    /// The same, with a bug planted in the model.
+    /// Returns the system with a bug planted in its model.
     #[must_use]
     fn with_model_bug(self, bug: ModelBug<Self>) -> Self;
 
-    /// The model's guards by name, each with the bug that drops it and the one by which it never holds.
+    /// Returns the names of the model's guards, each with a bug that drops it and one that makes it always false.
     fn guards() -> Vec<(&'static str, [ModelBug<Self>; 2])>;
 
-    /// What its clients take it for, as one object.
+    /// Returns the sequential specification that clients rely on.
     fn service(&self) -> Self::Service;
 
-    /// Whether a reply answers a request. Of several that are open, it answers the one that was made last.
+    /// Returns whether a reply can answer a request. It is matched with the latest such request that is pending.
     fn answers(request: &RequestOf<Self>, reply: &ReplyOf<Self>) -> bool;
 
-    /// Whether a run comes to rest once faults have ceased and everything was asked: code with heartbeats does not.
+    /// Returns whether a run becomes quiescent after the last fault and request. Code with heartbeats does not.
     fn comes_to_rest() -> bool {
         true
     }
@@ -105,18 +105,18 @@ pub trait Linked: System {
     /// The constants with which the model's paths are driven on the code, as changes to those of the first bound.
     fn driven() -> Vec<(&'static str, Value)>;
 
-    /// The constants that a counterexample is the simpler for the smaller they are.
+    /// Returns the names of the constants that shrinking tries to reduce.
     fn sizes() -> &'static [&'static str];
 
-    /// The cases of its concurrent code (L6); `None` where it has none.
+    /// Returns the cases of the system's concurrent code (L6), if it has any.
     fn interleavings() -> Option<&'static dyn Interleavings> {
         None
     }
 }
 
-/// What clients ask of a system.
+/// A client's request to a system.
 pub type RequestOf<S> = <<S as System>::Core as Core>::Request;
-/// What clients are told by a system.
+/// A system's reply to a client.
 pub type ReplyOf<S> = <<S as System>::Core as Core>::Reply;
 /// The model of a system.
 pub(crate) type SpecOf<S> = <<S as Linked>::Mapping as Mapping>::Spec;
@@ -128,10 +128,10 @@ pub const EXPLAINED: &str = "the model explains every event";
 /// The claim that L5 makes of a run.
 pub const LINEARIZABLE: &str = "clients see one object";
 
-/// The claim that L5 makes of a run's end: once faults have ceased and everything was asked, nothing goes on for ever.
+/// The claim that L5 makes of a run's end: the system becomes quiescent after the last fault and request.
 pub const QUIESCENCE: &str = "the system comes to rest";
 
-/// What is claimed of single runs of a system: a system that is simulated adds them to its claims.
+/// Returns the properties of single runs. A simulated system adds them to its own claims.
 pub fn claims<S: Linked>(system: &S) -> Vec<Temporal<Cluster<S>>> {
     let (mapping, service) = (system.mapping(), system.service());
     vec![
@@ -146,7 +146,7 @@ pub fn claims<S: Linked>(system: &S) -> Vec<Temporal<Cluster<S>>> {
     ]
 }
 
-/// What is seen of a run: a trace, and what clients see.
+/// The trace and the client history of a run.
 pub(crate) struct Observation<S: Linked> {
     pub(crate) lines: Vec<LineOf<S::Mapping>>,
     pub(crate) history: History<RequestOf<S>, ReplyOf<S>>,
@@ -172,7 +172,7 @@ impl<'a, S: Linked> Observer<'a, S> {
         observer
     }
 
-    /// An event, and what came of it.
+    /// Records an event with its effects.
     pub(crate) fn on_event(
         &mut self,
         event: &Event<S::Core>,
@@ -204,7 +204,7 @@ fn request_in<C: Core>(event: &Event<C>) -> Option<&C::Request> {
     }
 }
 
-/// What is seen of a behaviour of the cluster.
+/// Returns the trace and the client history of a behaviour of the cluster.
 fn observe<S: Linked>(
     cluster: &Cluster<S>,
     mapping: &S::Mapping,
@@ -226,23 +226,23 @@ fn observe<S: Linked>(
     observer.observation
 }
 
-/// What is wrong with a run, by one link.
+/// A failure that one link found in a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Failure {
     pub(crate) link: Link,
     /// The evidence by name.
     pub(crate) evidence: String,
-    /// The line of the trace that strays, from 0; none of what is wrong with a run as a whole.
+    /// Index of the diverging line of the trace; `None` if the run fails as a whole.
     pub at: Option<usize>,
     /// The event, in words.
     pub(crate) event: Option<String>,
-    /// What the model, or the object that clients should see, says to it.
+    /// Explanation in terms of the model or the sequential specification.
     pub(crate) why: String,
-    /// Whether it is certain.
+    /// Whether the failure is certain. It is not if a search reached its limit.
     pub(crate) certain: bool,
 }
 
-/// Whether clients see one object.
+/// Checks that the history is linearizable.
 fn judge_history<S: Linked>(service: &S::Service, observation: &Observation<S>) -> Result<(), Failure> {
     let failure = |why: String, certain| Failure {
         link: Link::L5,
@@ -261,13 +261,13 @@ fn judge_history<S: Linked>(service: &S::Service, observation: &Observation<S>) 
     }
 }
 
-/// A picture of why clients cannot have seen one object, with as few operations as show it; `None` where they can have.
+/// Draws a minimal violation of linearizability, if there is one.
 fn draw_history<S: Linked>(service: &S::Service, observation: &Observation<S>) -> Option<Drawing> {
     let violation = minimise(service, &observation.history, BUDGET)?;
     Some(Drawing::of(&violation.history, &Linearizability::NotLinearizable { stuck: violation.stuck }))
 }
 
-/// Why clients cannot have seen one object.
+/// Explains why a history is not linearizable.
 fn in_words<S: Linked>(stuck: &Stuck, history: &History<RequestOf<S>, ReplyOf<S>>) -> String {
     let describe = |id: OperationId| match (history.operation(id), history.response(id)) {
         (Some(operation), Some(response)) => format!("{operation:?} -> {response:?}"),
@@ -295,7 +295,7 @@ fn judge_trace<S: Linked>(mapping: &S::Mapping, observation: &Observation<S>) ->
     })
 }
 
-/// Configurations that the search for an order of a history looks at.
+/// Maximum number of configurations in a linearizability check.
 const BUDGET: u64 = 1_000_000;
 
 // Former names, which released programs use.

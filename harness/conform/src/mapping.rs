@@ -1,8 +1,8 @@
 //! The mapping from code to its model, which all links share.
 //!
-//! A mapping says what each node and each message contributes to the model's state, and which of the model's actions
-//! may explain an event of the code. Whole clusters are mapped by [`Refines`] (L1 and L3); of a recorded run only the
-//! node that an event happened at is seen, so [`Field`]s name what of the model's state that node alone decides (L2).
+//! A mapping defines what each node and message contributes to the model's state, and which actions of the model may
+//! explain an event of the code. [`Refines`] maps whole clusters (L1 and L3). A line of a trace shows only one node, so
+//! [`Field`]s name the parts of the model's state that this node alone determines (L2).
 
 use crate::cluster::{Envelope, Event, Member, State};
 use crate::step::{Applied, check};
@@ -11,20 +11,20 @@ use proofmark_vocabulary::{Catalogued, Describe, Model, Refinement, Value};
 use serde::{Deserialize, Serialize};
 use std::fmt::{self, Display};
 
-/// How code is seen as its model.
+/// The refinement mapping from code to its model.
 pub trait Mapping: Send + Sync + 'static {
     /// The code of a node.
     type Core: Core;
     /// The model.
     type Spec: Catalogued;
-    /// The name of what the model describes one of and the code runs many of: a transaction, a slot; [`Whole`] where
-    /// the model describes all that the code runs.
+    /// Identifies an instance of the model if the code runs many, such as a transaction or a slot. Use [`Whole`] if the
+    /// model describes the whole system.
     type Instance: Part + Display;
 
-    /// The model, with its constants. It has one initial state: that of an instance of which nothing was said.
+    /// Returns the model. It must have one initial state, which is that of an instance without messages.
     fn spec(&self) -> &Self::Spec;
 
-    /// The only instance, where there is one alone: it is there from the start, and every event is about it.
+    /// Returns the instance if there is only one. It exists from the start, and every event concerns it.
     fn only(&self) -> Option<Self::Instance> {
         None
     }
@@ -44,30 +44,30 @@ pub trait Mapping: Send + Sync + 'static {
     /// Adds a message that was sent about the instance.
     fn said(&self, state: &mut SpecState<Self>, envelope: &Envelope<MessageOf<Self>>);
 
-    /// Sets what a node decides of an instance, from what it holds. Everything that was sent is in the state.
+    /// Sets the variables of an instance that a node determines. `state` already contains all messages that were sent.
     fn holds(&self, state: &mut SpecState<Self>, instance: &Self::Instance, node: NodeId, member: &Member<Self::Core>);
 
     /// The fields of the model's state that [`Self::holds`] sets of a node.
     fn fields(&self, node: NodeId) -> Vec<Field>;
 
-    /// The ways in which an event may be explained, each some actions in order. That it is a stutter is always one
-    /// more, and need not be listed.
+    /// Returns the sequences of actions that may explain an event. A stuttering step is always allowed, and need not be
+    /// listed.
     fn explanations(&self, event: &Event<Self::Core>) -> Vec<Vec<SpecAction<Self>>>;
 
     /// The node that takes an action.
     fn actor(&self, action: &SpecAction<Self>) -> NodeId;
 
-    /// Why the code never does what the model allows here, where the model allows more by intention.
+    /// Returns the reason if the code intentionally never takes this step of the model.
     fn leaves_out(&self, state: &SpecState<Self>, action: &SpecAction<Self>) -> Option<&'static str>;
 
-    /// Why the code need not do what the model allows here, where that hangs on more than the model's state tells.
+    /// Returns the reason if the code need not take this step, because that depends on more than the model's state.
     fn leaves_open(&self, state: &SpecState<Self>, action: &SpecAction<Self>) -> Option<&'static str> {
         let _ = (state, action);
         None
     }
 }
 
-/// The name of the one instance of a model that describes all that the code runs.
+/// The only instance of a model that describes the whole system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Whole;
 
@@ -91,14 +91,14 @@ pub type TimerOf<M> = <<M as Mapping>::Core as Core>::Timer;
 pub enum Field {
     /// A whole field.
     Whole(&'static str),
-    /// A place in a field that is a list.
+    /// An element of a field that is a list.
     Place(&'static str, usize),
     /// Whether this is a member of a field that is a set.
     Member(&'static str, Value),
 }
 
 impl Field {
-    /// The name of the field that it is, or is a part of.
+    /// Returns the name of the variable that contains this field.
     pub fn variable(&self) -> &'static str {
         match self {
             Field::Whole(name) | Field::Place(name, _) | Field::Member(name, _) => name,
@@ -115,7 +115,7 @@ impl Field {
         }
     }
 
-    /// What it is in a state; `None` where the state has no such field.
+    /// Returns the value of the field in a state, or `None` if the state lacks it.
     pub fn of(&self, state: &Value) -> Option<Value> {
         let Value::Record(fields) = state else { return None };
         let variable = fields.get(self.variable())?;
@@ -128,15 +128,14 @@ impl Field {
     }
 }
 
-/// The cluster refines the model: one instance of it, the only one or the one of its place among those that messages
-/// are about.
+/// The refinement of one instance of the model by a cluster.
 pub struct Refines<M> {
     mapping: M,
     index: usize,
 }
 
 impl<M: Mapping> Refines<M> {
-    /// The instance of that place, from 0.
+    /// Returns the refinement for the instance with this index among those that have messages, in sorted order.
     pub const fn instance(mapping: M, index: usize) -> Self {
         Self { mapping, index }
     }
@@ -159,7 +158,7 @@ impl<M: Mapping> Refines<M> {
     }
 }
 
-/// The state of a model's instance that the nodes and what was sent amount to.
+/// Returns the state of an instance that the nodes and the sent messages map to.
 pub(crate) fn assemble<'a, M: Mapping>(
     mapping: &M,
     instance: &M::Instance,
@@ -176,12 +175,13 @@ pub(crate) fn assemble<'a, M: Mapping>(
     state
 }
 
-/// The state of an instance of which nothing has been said.
+/// Returns the state of an instance without messages.
 pub(crate) fn initial<M: Mapping>(mapping: &M) -> SpecState<M> {
     mapping.spec().init_states().swap_remove(0)
 }
 
-/// The explanations of an event with those of what the harness knows by itself: a node whose disk tears crashes.
+/// Returns the mapping's explanations of an event. For a torn write, derives them from those of its cause and of a
+/// crash.
 pub(crate) fn explanations<M: Mapping>(mapping: &M, event: &Event<M::Core>) -> Vec<Vec<SpecAction<M>>> {
     let Event::Torn { cause, kept } = event else { return mapping.explanations(event) };
     let crash = crash_of(mapping, event.node());
@@ -202,7 +202,7 @@ pub(crate) fn crash_of<M: Mapping>(mapping: &M, node: NodeId) -> Vec<SpecAction<
     mapping.explanations(&Event::Crash(node)).into_iter().next().unwrap_or_default()
 }
 
-/// Takes some actions in a row.
+/// Applies a sequence of actions.
 pub(crate) fn take<S: Describe>(spec: &S, from: &S::State, actions: &[S::Action]) -> Applied<S::State> {
     let mut state = from.clone();
     for (taken, action) in actions.iter().enumerate() {
@@ -227,7 +227,7 @@ impl<M: Mapping> Refinement for Refines<M> {
         assemble(&self.mapping, &instance, state.network.iter(), nodes)
     }
 
-    /// The first explanation that leads to where the code went; if none does, the one that goes furthest.
+    /// Returns the first explanation that leads to the code's new state or, if none does, the nearest one.
     fn witness(&self, before: &State<M::Core>, event: &Event<M::Core>, after: &State<M::Core>) -> Vec<SpecAction<M>> {
         let (spec, from, to) = (self.spec(), self.abstraction(before), self.abstraction(after));
         let mut candidates = explanations(&self.mapping, event);

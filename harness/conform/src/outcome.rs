@@ -1,4 +1,4 @@
-//! Conformance: whether code does what its model says, as told by the links.
+//! Results of conformance checks.
 
 use crate::counts::Counts;
 use crate::history::Drawing;
@@ -10,7 +10,7 @@ use proofmark_check::text::count;
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What one link says of one system. Serialised, it is a line of `conform --format json`.
+/// Result of one link for one system. Serialised, it is a line of `conform --format json`.
 #[derive(Clone, Debug, Serialize)]
 pub struct Conformance {
     /// The system.
@@ -21,30 +21,29 @@ pub struct Conformance {
     pub mutant: Option<String>,
     /// The verdict.
     pub verdict: ConformVerdict,
-    /// How many runs were judged; of L1 bounds that were explored, of L3 paths that were driven, of L6 cases.
+    /// Number of runs that were checked. For L1 it counts bounds, for L3 paths, and for L6 cases.
     pub runs: usize,
-    /// How many steps of the code were judged; of L6 interleavings.
+    /// Number of steps of the code that were checked. For L6 it counts interleavings.
     pub steps: u64,
-    /// How often an action of each of the model's kinds has explained a step.
+    /// Number of steps that each kind of the model's actions explained.
     pub witnessed: BTreeMap<&'static str, u64>,
     /// The kinds of the model's actions that no step was explained by; of L6 the public functions that no case called.
     pub unwitnessed: Vec<&'static str>,
-    /// Which fields of the model's state were compared, and how often; L1 compares whole states at every step.
+    /// Number of comparisons of each field of the model's state. L1 compares whole states at every step.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub compared: BTreeMap<&'static str, u64>,
-    /// How often each fault of the simulator has fired.
+    /// Number of times that each simulated fault fired.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub fired: BTreeMap<Fault, u64>,
-    /// What the model can do and the code never does by intention, with the reason, and how many steps of the model
-    /// that are.
+    /// Number of the model's steps that the code intentionally never takes, for each reason.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub left_out: BTreeMap<&'static str, u64>,
-    /// Of L6 what came of each case. In JSON, the field `limits` follows: see [`interleave::limits`].
+    /// Result of each case of L6. In JSON, the field `limits` follows: see [`interleave::limits`].
     #[serde(flatten, skip_serializing_if = "Vec::is_empty", serialize_with = "cases_and_limits")]
     pub cases: Vec<CaseResult>,
     /// The first step that the model does not allow, or else the first claim of the code that fails.
     pub divergence: Option<FoundDivergence>,
-    /// How long it took.
+    /// Duration in seconds.
     pub seconds: f64,
 }
 
@@ -54,20 +53,20 @@ pub struct Conformance {
 pub enum ConformVerdict {
     /// Every step is a step of the model, and together they witness all of it.
     Ok,
-    /// No step strays, but some action of the model was never witnessed: nothing is known of it.
+    /// No step diverges, but some action of the model was never witnessed and so is untested.
     Vacuous,
     /// A limit was reached.
     Incomplete,
-    /// Something else that is claimed of the code fails.
+    /// Another property of the code is violated.
     Violated,
     /// The code takes a step that the model does not allow.
     Diverged,
 }
 
-/// Where code and model part.
+/// A divergence of the code from its model.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct FoundDivergence {
-    /// Where it was found: a bound, a seed, a line of a trace.
+    /// Location: a bound, a seed, or a line of a trace.
     pub at: String,
     /// The seed of the run.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -76,21 +75,21 @@ pub struct FoundDivergence {
     pub property: String,
     /// The evidence by name, as mutants name it: of L1 the claim, of others a field of the model's state or an action.
     pub evidence: String,
-    /// The ID under which the way there is kept; empty where it is not.
+    /// ID of the stored counterexample; empty if there is none.
     pub id: String,
     /// The event of the code, in words.
     pub event: Option<String>,
-    /// What the model says to it.
+    /// The reason why the model does not allow the event.
     pub explanation: Option<String>,
-    /// How many events lead there, that one included.
+    /// Number of events up to and including the diverging one.
     pub events: usize,
-    /// What clients see, drawn, where that is what is wrong.
+    /// Drawing of the client history, if it is not linearizable.
     #[serde(skip)]
     pub drawing: Option<Drawing>,
 }
 
 impl Conformance {
-    /// Of a link that has found nothing yet.
+    /// Returns a result with the verdict *ok* and no findings.
     pub fn new(system: &str, link: Link, runs: usize, steps: u64) -> Self {
         Self {
             system: system.to_owned(),
@@ -133,8 +132,8 @@ impl Conformance {
         self.fired.values().any(|&times| times == 0) || !self.unwitnessed.is_empty()
     }
 
-    /// What the exploration of a system's cluster at some bounds says: every step of every behaviour is a step of
-    /// the model or a stutter (L1).
+    /// Returns the result of L1 from the checks of a system's cluster at some bounds. Every step must be a step of the
+    /// model or a stuttering step.
     pub fn of_clusters(system: &str, judgements: &[Judgement]) -> Self {
         let mut witnessed: BTreeMap<&'static str, u64> = BTreeMap::new();
         for property in judgements.iter().flat_map(|judgement| &judgement.properties) {
@@ -176,7 +175,7 @@ impl Conformance {
 }
 
 impl Conformance {
-    /// What the cases of a system's concurrent code say (L6).
+    /// Returns the result of L6 from the results of its cases.
     pub fn of_cases(system: &str, mutant: Option<&str>, cases: Vec<CaseResult>, seconds: f64) -> Self {
         let wrong = cases.iter().find(|case| case.verdict == ConformVerdict::Diverged);
         let any = |verdict| cases.iter().any(|case| case.verdict == verdict);
@@ -211,7 +210,7 @@ impl Conformance {
 }
 
 impl Conformance {
-    /// Requires of L6 that its cases called each of these public functions: it is vacuous if one was not called.
+    /// Makes the result of L6 vacuous unless its cases called each of these public functions.
     #[must_use]
     pub fn requiring_calls(mut self, functions: &[&'static str], called: &BTreeSet<String>) -> Self {
         self.unwitnessed = functions.iter().copied().filter(|&function| !called.contains(function)).collect();
@@ -232,7 +231,7 @@ fn cases_and_limits<S: Serializer>(cases: &[CaseResult], serializer: S) -> Resul
     Fields { cases, limits: interleave::limits(cases) }.serialize(serializer)
 }
 
-/// The first violated property of such a kind, as where code and model part.
+/// Returns the first violated property of a selected kind as a divergence.
 fn first_violation(judgement: &Judgement, is_such: impl Fn(&str) -> bool) -> Option<FoundDivergence> {
     let fails = |property: &&JudgedProperty| property.verdict == PropertyVerdict::Violated && is_such(property.kind);
     let property = judgement.properties.iter().find(fails)?;

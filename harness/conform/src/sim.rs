@@ -1,16 +1,14 @@
-//! The simulator: real cores in virtual time, with a network, clocks and disks that go wrong as a seed decides.
+//! The simulator: runs real cores in virtual time, and injects faults into the network, clocks and disks from a seed.
 //!
-//! A run is a behaviour of the [`Cluster`] of the same system as a model: the simulator chooses when a message
-//! arrives, how often or not at all, when a timer fires, a node crashes, and how much of a write is on the disk; it
-//! can do nothing that the model cannot. What the model leaves open and a schedule must settle is here alone: time,
-//! and how likely things are. The same seed gives the same run, byte for byte, on every machine: there is no
-//! floating point in it, nothing is iterated over in an order that depends on addresses, and nothing is drawn that
-//! is as wide as a pointer.
+//! A run is a behaviour of the system's [`Cluster`]. The simulator chooses when and how often a message arrives, when a
+//! timer fires or a node crashes, and how much of a write reaches the disk. It adds only time and probabilities to the
+//! model. The same seed gives the same run, byte for byte, on every machine: the simulator uses no floating point, no
+//! iteration order that depends on addresses, and no random numbers of pointer width.
 //!
-//! Of the kinds of fault that the core [can have](Fault::of), each run draws those that are on ([`Faults`] says at most
-//! which): some runs are calm, and some see nothing but full disks. When clients have asked for everything, faults go on
-//! for a while and then cease: partitions heal, disks have space, nodes recover. What is still due then happens, so that
-//! code that makes progress when the world is well can be seen to.
+//! Each run enables a random subset of the [`Faults`] that [can affect](Fault::of) the core, so some runs have no
+//! faults and others only full disks. After the last request, faults continue for a while and then end: partitions
+//! heal, disks have space, and nodes recover. The remaining events still happen, which shows whether the code makes
+//! progress without faults.
 
 mod clock;
 mod disk;
@@ -38,78 +36,78 @@ use std::fmt::Debug;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-/// A run: what decides it.
+/// Settings that determine a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// Decides everything that is drawn.
+    /// Seed of all random choices.
     pub seed: u64,
-    /// What may go wrong at most: a run draws which kinds of it are on.
+    /// The faults that may occur. Each run enables a random subset of their kinds.
     pub faults: Faults,
-    /// How long a message is on its way when nothing holds it up.
+    /// Latency of a message that is not delayed.
     pub latency: Wait,
-    /// How many requests clients make, where they ask at any time: each is drawn among what can be asked for then.
+    /// Number of requests, if clients make them at any time. Each is drawn from those that are possible at that moment.
     pub requests: usize,
-    /// How long clients wait from one request to the next.
+    /// Pause between two requests.
     pub pause: Wait,
-    /// How long faults go on after the last request.
+    /// Time for which faults continue after the last request.
     pub aftermath: Wait,
-    /// After how many events a run is cut.
+    /// Maximum number of events.
     pub most_events: u64,
-    /// After how much simulated time a run is cut.
+    /// Maximum simulated time.
     pub most_time: Duration,
 }
 
-/// An event of a run, and what came of it.
+/// An event of a simulated run, with its effects.
 ///
-/// The nodes have started before the first one: what they wrote, sent and replied then is in the initial state of
-/// the [`Cluster`] as a model. From there on each event leads from a state of that model to the next.
+/// The nodes start before the first event, and their first effects are part of the initial state of the [`Cluster`].
+/// After that, each event is a step of that model.
 #[derive(Clone, Copy, Debug)]
 pub struct SimEvent<'a, C: Core> {
-    /// When, since the start of the run.
+    /// Simulated time since the start of the run.
     pub at: Duration,
-    /// What the node's clock showed, which is what the node was told.
+    /// Time on the node's own clock, as passed to the node.
     pub clock: Time,
     /// The event.
     pub event: &'a Event<C>,
     /// The node that it happened to.
     pub node: NodeId,
-    /// That node, with its disk, after it.
+    /// The node and its disk after the event.
     pub after: &'a Member<C>,
-    /// What the node sent, whether it will arrive or not.
+    /// The messages that the node sent, including those that will be lost.
     pub sent: &'a [Envelope<C::Message>],
-    /// What clients were told.
+    /// The replies to clients.
     pub replies: &'a [C::Reply],
 }
 
-/// What a run came to.
+/// Summary of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Summary {
-    /// How many events there were, by the kinds that the model names them by.
+    /// Number of events of each kind.
     pub events: BTreeMap<&'static str, u64>,
-    /// How often each fault has fired.
+    /// Number of times that each fault fired.
     pub fired: FaultCounts,
-    /// How it ended.
+    /// The reason why the run ended.
     pub end: End,
-    /// When the last event was.
+    /// Time of the last event.
     pub duration: Duration,
-    /// SHA-256 of a text that says what happened, in hexadecimal: two runs that are the same have the same.
+    /// SHA-256 of the run's transcript, in hexadecimal. Equal runs have equal fingerprints.
     pub fingerprint: String,
 }
 
-/// How a run ended.
+/// The reason why a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum End {
-    /// Quiet: every node is up, no message is on its way, and no timer is armed.
+    /// The run is quiescent: every node is up, no message is in flight, and no timer is armed.
     Quiet,
     /// A limit of the options was reached.
     Limit,
-    /// Whoever watched it has seen enough.
+    /// The observer stopped the run.
     Stopped,
 }
 
 impl Summary {
-    /// How many events there were.
+    /// Returns the total number of events.
     pub fn total(&self) -> u64 {
         self.events.values().sum()
     }
@@ -117,7 +115,7 @@ impl Summary {
 
 /// Runs a cluster. Every event is shown to `see` once it has happened; the run stops where that says so.
 ///
-/// The cluster's limit of crashes is kept: beyond it no node crashes, and no disk goes wrong.
+/// After the cluster's maximum number of crashes, no node crashes and no disk fails.
 pub fn run<S: System>(
     cluster: &Cluster<S>,
     options: &Options,
@@ -157,7 +155,7 @@ pub(crate) fn simulate<S: System>(
     Summary { events, fired: schedule.fired().clone(), end, duration, fingerprint: String::new() }
 }
 
-/// A happening as a line. What the node holds is not in it: that follows from what the node was given.
+/// Returns the transcript's line for an event. It omits the node's state, which follows from its inputs.
 fn line<C: Core>(sim_event: &SimEvent<'_, C>) -> String {
     let SimEvent { at, clock, event, node, after, sent, replies } = sim_event;
     let (at, clock, up, disk) = (at.as_nanos(), clock.as_nanos(), after.core.is_some(), after.disk.len());
@@ -165,7 +163,7 @@ fn line<C: Core>(sim_event: &SimEvent<'_, C>) -> String {
     format!("{at} {node} {clock} {} {up} {disk} {sent:?} {}\n", words(event), json(replies))
 }
 
-/// An event, without the words of `Debug`, which a compiler may change.
+/// Formats an event without `Debug`, whose output may change with the compiler.
 fn words<C: Core>(event: &Event<C>) -> String {
     let name = event.name();
     match event {
@@ -177,7 +175,7 @@ fn words<C: Core>(event: &Event<C>) -> String {
     }
 }
 
-/// Canonical text. What JSON has no words for, such as a map whose keys are no text, is said as `Debug` does.
+/// Returns JSON, or the `Debug` text of a value that JSON cannot represent, such as a map whose keys are not strings.
 fn json(part: &(impl Serialize + Debug + ?Sized)) -> String {
     serde_json::to_string(part).unwrap_or_else(|_| format!("{part:?}"))
 }

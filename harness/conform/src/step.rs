@@ -1,4 +1,4 @@
-//! The check of one step of the code: whether actions of the model lead to where the code went.
+//! Checks one step of the code: some sequence of the model's actions must lead to the state that the code reached.
 
 /// The state after some actions or, if one of them is refused, the number of actions before it and the state there.
 pub(crate) type Applied<S> = Result<S, (usize, S)>;
@@ -6,7 +6,7 @@ pub(crate) type Applied<S> = Result<S, (usize, S)>;
 /// Returns the place of the first explanation that leads to a state that fits.
 ///
 /// # Errors
-/// If there is none, the place of the one that comes nearest, and where it leads. `None` without explanations.
+/// If none fits, the index and result of the nearest explanation, or `None` if there are no explanations.
 pub(crate) fn check<A, S>(
     explanations: &[Vec<A>],
     take: impl Fn(&[A]) -> Applied<S>,

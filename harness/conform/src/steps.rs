@@ -102,7 +102,7 @@ pub trait Protocol: Clone + Send + Sync + 'static {
         sent: &[Envelope<MessageOf<Self>>],
     ) -> Vec<Vec<ModelAction<Self>>>;
 
-    /// Why the code does not take a step that the model allows, if that is intended.
+    /// Returns the reason if the code intentionally does not take this step of the model.
     fn leaves_out(&self, state: &ModelState<Self>, action: &ModelAction<Self>) -> Option<&'static str> {
         let _ = (state, action);
         None

@@ -1,4 +1,4 @@
-//! Recorded runs, and whether a model explains them (L2).
+//! Records traces of runs, and validates them against a model (L2).
 //!
 //! A trace is a file of JSON lines, which any process can write without knowing the model's code:
 //!
@@ -9,12 +9,11 @@
 //! {"end":{"events":812,"nodes":{"0":301,"1":511},"checksum":"3f…"}}
 //! ```
 //!
-//! `seq` counts the events of one node from 0, and `nodes` says how many each has recorded, so that lost lines show as a
-//! gap. `sent` are the messages of the event,
-//! once its records are durable. `instances` are those that the event is about, each with the fields of the model's state
-//! that this node decides, by their names in the model. The checksum adds up the SHA-256 of all lines before the last:
-//! it tells when a line is damaged or missing, and not in which order they stand, so that the traces of several
-//! processes may be put together in any order that keeps causes before effects.
+//! `seq` counts the events of one node from 0, and `nodes` has the total for each node, so lost lines show as a gap.
+//! `sent` has the messages that the event released once its records were durable. `instances` has the instances that
+//! the event concerns, each with the fields of the model's state that this node determines. The checksum is the sum of
+//! the SHA-256 hashes of all earlier lines. It detects damaged or missing lines but ignores their order, so the traces
+//! of several processes can be merged in any order that keeps causes before effects.
 
 mod read;
 mod validate;
@@ -60,23 +59,23 @@ impl Header {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, bound(serialize = "I: Serialize", deserialize = "I: Deserialize<'de>"))]
 pub struct Line<C: Core, I> {
-    /// Where.
+    /// The node at which the event happened.
     pub node: NodeId,
-    /// How many events the node had recorded before.
+    /// Number of events that the node had recorded before.
     pub seq: u64,
-    /// What happened.
+    /// The event.
     pub event: Event<C>,
-    /// What the node sent in answer.
+    /// The messages that the node sent.
     pub sent: Vec<Envelope<C::Message>>,
-    /// The instances that it is about, as they are afterwards.
+    /// The instances that the event concerns, with their fields after it.
     pub instances: Vec<OfInstance<I>>,
 }
 
-/// What a node decides of one instance.
+/// The fields of one instance that a node determines.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OfInstance<I> {
-    /// Which.
+    /// The instance.
     pub instance: I,
     /// The fields of the model's state.
     pub fields: BTreeMap<String, Value>,
@@ -100,16 +99,16 @@ struct End {
 /// A line of a mapping's code.
 pub type LineOf<M> = Line<<M as Mapping>::Core, <M as Mapping>::Instance>;
 
-/// Makes lines of the events of a run, of one node or of several.
+/// Converts the events of one or several nodes into lines of a trace.
 pub struct Recorder<'a, M: Mapping> {
     mapping: &'a M,
-    /// What has been said of each instance.
+    /// State of each instance with only the messages that were sent.
     said: BTreeMap<M::Instance, SpecState<M>>,
     seqs: BTreeMap<NodeId, u64>,
 }
 
 impl<'a, M: Mapping> Recorder<'a, M> {
-    /// Of a run that begins.
+    /// Returns a recorder for a new run.
     pub const fn new(mapping: &'a M) -> Self {
         Self { mapping, said: BTreeMap::new(), seqs: BTreeMap::new() }
     }
@@ -162,7 +161,7 @@ fn values_of(fields: &[Field], state: &Value) -> BTreeMap<String, Value> {
     fields.iter().filter_map(|field| Some((field.name(), field.of(state)?))).collect()
 }
 
-/// The instances that an event and what was sent in answer name.
+/// Returns the instances that an event and its outgoing messages refer to.
 fn named<M: Mapping>(
     mapping: &M,
     event: &Event<M::Core>,
@@ -208,7 +207,7 @@ pub fn footer(text: &str, nodes: BTreeMap<NodeId, u64>) -> String {
 pub struct Trace<C: Core, I> {
     /// The events, in the order of the file.
     pub lines: Vec<Line<C, I>>,
-    /// How many events each node has recorded, lost ones included.
+    /// Number of events that each node recorded, including lost ones.
     pub nodes: BTreeMap<NodeId, u64>,
 }
 

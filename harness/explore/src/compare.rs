@@ -1,28 +1,28 @@
-//! Two variants of a model side by side: where do they part?
+//! Finds the first state in which two variants of a model differ.
 
 use super::{Budget, WalkGuard};
 use proofmark_check::walk::{Breadth, Edge, StateId, Step, Walk};
 use std::collections::{HashMap, HashSet};
 
-/// Where two variants part.
+/// Result of comparing two variants of a model.
 pub struct Comparison {
-    /// The state in which both begin, and the edges of the first variant to where they part, each with the state that
-    /// it leaves; `None` where they do not part in what was looked at.
+    /// The common initial state, and the first variant's edges to the state in which they differ, each with its source.
+    /// `None` if no explored state differs.
     pub path: Option<(StateId, Vec<(StateId, Edge)>)>,
-    /// What only the first can do there.
+    /// Steps that only the first variant can take there.
     pub only_here: Vec<Step>,
-    /// What only the second can do there.
+    /// Steps that only the second variant can take there.
     pub only_there: Vec<Step>,
-    /// What both can do and leads elsewhere.
+    /// Actions that both can take, but with different results.
     pub differ: Vec<(Step, Step)>,
-    /// How many states were looked at.
+    /// Number of explored states.
     pub looked_at: usize,
-    /// Whether nothing was left to look at.
+    /// Whether all reachable states were explored.
     pub exhaustive: bool,
 }
 
-/// The first state, breadth first, that both variants reach and whose steps differ. An initial state that one of them
-/// alone has is no such state: `None` is answered where they share none.
+/// Searches breadth first for a state that both variants reach and in which their steps differ. Starts from their
+/// common initial states, and returns `None` if there are none.
 pub fn compare(here: &mut WalkGuard<'_>, there: &mut dyn Walk, budget: &Budget) -> Option<Comparison> {
     // The state of the other variant that is the same as each.
     let mut counterparts = HashMap::new();
@@ -98,7 +98,7 @@ fn step_keys(walk: &dyn Walk, id: StateId, edges: &[Edge], name: Naming) -> Hash
 
 type StepKey = (Option<u64>, String);
 
-/// Sorts the steps of the state where they part.
+/// Classifies the steps of the state in which the variants differ.
 fn split_steps(
     comparison: &mut Comparison,
     here: Vec<Step>,

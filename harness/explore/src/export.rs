@@ -1,4 +1,4 @@
-//! Pages without a server: a part of the state graph, a path, or a counterexample.
+//! Exports pages that need no server: a part of the state graph, a path, or a counterexample.
 
 use super::loaded::LoadedModel;
 use super::view::{
@@ -8,7 +8,7 @@ use proofmark_check::walk::{Breadth, StateId, Walk};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What the page has instead of a server.
+/// The data that a page contains instead of asking a server.
 #[derive(Serialize)]
 struct Recorded {
     models: ModelsView,
@@ -21,11 +21,11 @@ struct Recorded {
     back_to: Option<usize>,
 }
 
-/// What a page shows.
+/// Content of an exported page.
 pub enum PageContent {
     /// The states near the initial ones.
     Start,
-    /// A path, and what can happen beside it; where a lasso returns to, and the property that it is about.
+    /// A path and its neighbouring states.
     Path {
         /// The path.
         path: PathView,
@@ -34,7 +34,7 @@ pub enum PageContent {
         /// The property.
         property: Option<String>,
     },
-    /// A counterexample, and what can happen beside it.
+    /// A counterexample and its neighbouring states.
     Counterexample(Box<CounterexampleView>),
 }
 
@@ -85,7 +85,7 @@ fn record(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Recorde
     Recorded { models, case: open.view.clone(), states, disabled, path, counterexample, back_to }
 }
 
-/// The states of a path, and those up to so many steps beside it, as many as a page holds.
+/// Returns the states of a path and those within `steps` of it, up to the limit of a page.
 fn near(walk: &mut dyn Walk, path: &[StateId], steps: u32) -> BTreeSet<StateId> {
     let mut breadth = Breadth::from(walk, path);
     while let Some((place, _)) = breadth.take() {
@@ -100,7 +100,7 @@ fn near(walk: &mut dyn Walk, path: &[StateId], steps: u32) -> BTreeSet<StateId> 
 
 /// States of a page.
 const MAX_STATES: usize = 300;
-/// States of a page of which it is told what cannot happen.
+/// Maximum number of states for which a page lists the disabled actions.
 const MAX_DISABLED: usize = 60;
 /// States whose actions are learnt for that.
 const SAMPLED_STATES: usize = 500;

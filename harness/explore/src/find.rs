@@ -1,25 +1,25 @@
-//! Shortest paths through the states of a model.
+//! Finds shortest paths through the states of a model.
 
 use super::predicate::Predicate;
 use super::view::Goal;
 use super::{Budget, RequestError, WalkGuard};
 use proofmark_check::walk::{Breadth, Edge, StateId, Walk};
 
-/// What a search found.
+/// Result of a search.
 pub struct SearchResult {
     /// The state in which the path begins, and its edges, each with the state that it leaves.
     pub path: Option<(StateId, Vec<(StateId, Edge)>)>,
-    /// How many states were looked at.
+    /// Number of explored states.
     pub looked_at: usize,
-    /// Whether nothing was left to look at.
+    /// Whether all reachable states were explored.
     pub exhaustive: bool,
-    /// How often the predicate could not be evaluated.
+    /// Number of failed evaluations of the predicate.
     pub failed: usize,
-    /// Why not the first time.
+    /// Error of the first failed evaluation.
     pub why: Option<String>,
 }
 
-/// What is sought, ready to be asked.
+/// A compiled goal.
 enum Target {
     Predicate(Predicate),
     /// The claim, the predicate of it and its truth.
@@ -32,7 +32,7 @@ enum Target {
 /// The shortest path from a state to a goal.
 ///
 /// # Errors
-/// When the goal is none of the model's.
+/// If the goal does not fit the model.
 pub fn find(
     walk: &mut WalkGuard<'_>,
     from: StateId,
@@ -114,13 +114,13 @@ fn target(walk: &dyn Walk, from: StateId, goal: &Goal) -> Result<Target, Request
 
 struct Search {
     target: Target,
-    /// How often a predicate was asked.
+    /// Number of evaluations of the predicate.
     evaluations: usize,
     found: SearchResult,
 }
 
 impl Search {
-    /// Whether what is sought depends on the step by which a state is reached.
+    /// Returns whether the goal depends on the step that reaches a state.
     fn asks_step(&self) -> bool {
         matches!(&self.target, Target::Predicate(predicate) if predicate.asks_action())
     }

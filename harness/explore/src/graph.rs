@@ -1,4 +1,4 @@
-//! The graph of states: near a state, and as a whole.
+//! Views of the state graph: a state's neighbourhood, clusters, and points.
 
 use super::predicate::Predicate;
 use super::view::{
@@ -8,8 +8,7 @@ use super::{Budget, RequestError, WalkGuard};
 use proofmark_check::walk::{Breadth, StateId, Walk};
 use std::collections::{BTreeMap, HashMap};
 
-/// The states that are at most `layers` steps away from one, and those one step before it that were met already; at
-/// most `nodes` of them.
+/// Returns up to `nodes` states: those within `layers` steps of `around`, and its known predecessors.
 pub fn neighbourhood(walk: &mut dyn Walk, around: StateId, layers: i64, nodes: usize) -> NeighbourhoodView {
     let mut shown: Vec<(StateId, i64, String)> = vec![(around, 0, String::new())];
     let mut place: HashMap<StateId, usize> = HashMap::from([(around, 0)]);
@@ -62,11 +61,11 @@ pub fn neighbourhood(walk: &mut dyn Walk, around: StateId, layers: i64, nodes: u
     NeighbourhoodView { nodes: shown.into_iter().map(node).collect(), edges, left_out: left_out.len() }
 }
 
-/// By what states are alike.
+/// A criterion for grouping states.
 pub enum Abstraction {
-    /// How many steps they are away from an initial one.
+    /// The distance from an initial state.
     Depth,
-    /// What an expression in CEL is there.
+    /// The value of a CEL expression.
     Expression(Predicate),
 }
 
@@ -74,7 +73,7 @@ impl Abstraction {
     /// Reads `depth`, `field:…` or `predicate:…`.
     ///
     /// # Errors
-    /// When it is none of them, or the expression is none.
+    /// If the text has none of these forms, or the expression is invalid.
     pub fn read(text: &str) -> Result<Self, RequestError> {
         if text == "depth" {
             return Ok(Self::Depth);
@@ -164,7 +163,7 @@ pub fn clusters(walk: &mut WalkGuard<'_>, by: &Abstraction, budget: &Budget) -> 
     }
 }
 
-/// A key with what it is ordered by: numbers by their size, and texts before them.
+/// Returns a sort key that puts texts first, and numbers in numerical order.
 fn in_order(key: String) -> (Option<i64>, String) {
     (key.parse().ok(), key)
 }
@@ -174,7 +173,7 @@ fn is_deadlock(walk: &dyn Walk, id: StateId) -> bool {
     walk.known_edges(id).is_some_and(|edges| edges.is_empty()) && !walk.may_end(id)
 }
 
-/// States as points: those of one depth side by side in the order in which they are found, so that steps seldom cross.
+/// Lays out states as points. Those of one depth are in the order of discovery, so that few edges cross.
 pub fn points(walk: &mut WalkGuard<'_>, budget: &Budget) -> PointsView {
     let (states, exhaustive) = all(walk, budget);
     let mut points = PointsView { exhaustive, ..PointsView::default() };
@@ -210,7 +209,7 @@ pub fn points(walk: &mut WalkGuard<'_>, budget: &Budget) -> PointsView {
     points
 }
 
-/// More clusters than this are not told apart by eye.
+/// Maximum number of clusters. More would be unreadable.
 const MAX_CLUSTERS: usize = 200;
 /// Steps that are drawn between points.
 const MAX_EDGES: usize = 200_000;

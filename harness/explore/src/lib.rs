@@ -1,10 +1,11 @@
-//! Models to be walked through, state by state, by people who look: the web explorer.
+//! The web explorer, in which users step through the states of a model.
 //!
-//! A [`Walk`] is a model whose states were met one after the other, with its type forgotten. A [`ExplorerState`] has the cases
-//! that are open, and answers in the words of [`view`]. The module `server` puts that on the network, with the page.
+//! A [`Walk`] is a type-erased model whose states are explored on demand. [`ExplorerState`] holds the loaded models,
+//! and answers requests with the types of [`view`]. The module `server` serves it over HTTP, together with the page.
 //!
-//! The default feature `server` enables the server and what only it needs: predicates, path searches, graph views, live
-//! checks and the `OpenAPI` schemas of the views. Without it, a [`ExplorerState`] still writes pages that open from a file.
+//! The default feature `server` enables the server and the parts that only it needs: predicates, path searches, graph
+//! views, live checks and the `OpenAPI` schemas of the views. Without it, an [`ExplorerState`] still writes pages that
+//! open from a file.
 
 pub mod compare;
 pub mod export;
@@ -34,21 +35,21 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// Why something is not answered.
+/// The reason why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RequestError {
-    /// What was asked is wrong, or the model has no such thing.
+    /// The request is invalid, or names something that the model lacks.
     Wrong(String),
-    /// It is not there, or not any more.
+    /// The resource does not exist, or no longer exists.
     Missing(String),
-    /// It cannot be done now.
+    /// The server cannot handle the request now.
     Busy(String),
     /// A mistake of this program or of the model.
     Broken(String),
 }
 
 impl RequestError {
-    /// What was asked is wrong.
+    /// Returns the error for an invalid request.
     pub fn wrong(text: impl Into<String>) -> Self {
         Self::Wrong(text.into())
     }
@@ -69,20 +70,20 @@ impl fmt::Display for RequestError {
 
 impl std::error::Error for RequestError {}
 
-/// How much may be looked at for one answer.
+/// Limits on the states, time and memory for one request.
 #[derive(Clone, Debug)]
 pub struct Budget {
     pub(crate) states: usize,
     until: Instant,
     memory: Option<u64>,
-    /// Whoever asked has gone.
+    /// Set when the client has disconnected.
     cancelled: Arc<AtomicBool>,
-    /// How often it was asked.
+    /// Number of calls of `is_spent`.
     polls: Cell<u32>,
 }
 
 impl Budget {
-    /// So many states and so much time.
+    /// Returns a budget of this number of states and this time. Setting `cancelled` ends it early.
     pub fn new(states: usize, time: Duration, cancelled: Arc<AtomicBool>) -> Self {
         let now = Instant::now();
         Self {
@@ -94,12 +95,12 @@ impl Budget {
         }
     }
 
-    /// Whether the time is over, or whoever asked has gone.
+    /// Returns whether the time is up or the request was cancelled.
     pub(crate) fn is_expired(&self) -> bool {
         Instant::now() >= self.until || self.cancelled.load(Ordering::Relaxed)
     }
 
-    /// Whether no more is to be looked at, so many states having been met.
+    /// Returns whether a search that has found `met` states must stop.
     pub(crate) fn is_spent(&self, met: usize, walk: &dyn Walk) -> bool {
         // The memory is asked now and then only.
         let polls = self.polls.replace(self.polls.get().wrapping_add(1));
@@ -108,7 +109,7 @@ impl Budget {
     }
 }
 
-/// A walk while somebody uses it. Whoever uses it long lets others in between: what they meet is met for all.
+/// Exclusive access to a walk. A long search releases it regularly for other requests, which share the explored states.
 pub type WalkGuard<'a> = parking_lot::MutexGuard<'a, Box<dyn Walk>>;
 
 /// The state of that name.
@@ -119,7 +120,7 @@ pub(crate) fn known(walk: &dyn Walk, name: &str) -> Result<StateId, RequestError
         .ok_or_else(|| RequestError::Missing(format!("unknown state {name}: follow the path to it again")))
 }
 
-/// States that are kept of one case, at the most: some gigabytes where states are large.
+/// Maximum number of states that are kept for one case. Large states need several gigabytes at this limit.
 const MAX_STATES: usize = 4_000_000;
 
 // Former names, which released programs use.

@@ -1,4 +1,4 @@
-//! A check that is watched from a page: it tells how far it is many times a second, and can be made to wait.
+//! A check that a page watches. It reports its progress many times a second, and can be paused.
 
 use super::view::{CheckView, CoverageView, ProgressView, PropertyView};
 use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
@@ -9,16 +9,16 @@ use std::sync::{Condvar, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// The check of one case: at most one at a time.
+/// The check of one case. At most one runs at a time.
 pub struct LiveCheck {
     command: Mutex<Command>,
     command_changed: Condvar,
     status: watch::Sender<CheckView>,
-    /// When what is found was told last, and how many states there were.
+    /// Time and number of states at the last progress report.
     last: Mutex<(Duration, u64)>,
 }
 
-/// What the user wants.
+/// The user's latest command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Command {
     Idle,
@@ -38,12 +38,12 @@ impl LiveCheck {
         }
     }
 
-    /// How far it is, now and whenever that changes.
+    /// Returns a receiver of the status, which is notified of each change.
     pub fn subscribe(&self) -> watch::Receiver<CheckView> {
         self.status.subscribe()
     }
 
-    /// Begins, unless it is running; whether it was not.
+    /// Marks the check as started. Returns false if it is already running.
     pub fn begin(&self, case: &Case) -> bool {
         let mut command = self.command.lock().unwrap_or_else(PoisonError::into_inner);
         if *command != Command::Idle {
@@ -55,12 +55,12 @@ impl LiveCheck {
         true
     }
 
-    /// Makes it wait, or go on; nothing where it is not running.
+    /// Pauses or resumes the check, if it is running.
     pub fn pause(&self, pause: bool) {
         self.send_command(if pause { Command::Pause } else { Command::Run }, if pause { "paused" } else { "running" });
     }
 
-    /// Stops it: what it knows by then is its verdict.
+    /// Stops the check. Its verdict covers the states explored so far.
     pub fn stop(&self) {
         self.send_command(Command::Stop, "running");
     }
@@ -76,7 +76,7 @@ impl LiveCheck {
         self.command_changed.notify_all();
     }
 
-    /// Ends with a judgement, or with the reason why there is none.
+    /// Ends the check with a judgement or an error.
     pub fn end(&self, case: &Case, judged: Result<&Judgement, String>) {
         self.end_with(case, judged.map(|judgement| (judgement, None)));
     }
@@ -146,7 +146,7 @@ impl Watch for LiveCheck {
     }
 }
 
-/// What is known before anything is.
+/// Returns the status of a check that has no results yet.
 fn initial_status(case: &Case, state: &'static str) -> CheckView {
     let property = |claim: proofmark_registry::Claim| PropertyView {
         name: claim.name.to_owned(),
@@ -203,7 +203,7 @@ fn show(status: &mut CheckView, case: &Case, judgement: &Judgement) {
     status.verdict = Some(verdict(judgement.verdict).to_owned());
 }
 
-/// A verdict with the bound that it is of.
+/// Describes a verdict, with its bound.
 fn words(judgement: &Judgement) -> String {
     let Judgement { bound, distinct, verdict, .. } = judgement;
     let states = format!("{} states", count(*distinct));
@@ -231,7 +231,7 @@ fn words(judgement: &Judgement) -> String {
     }
 }
 
-/// How often a page is told.
+/// Interval between progress reports.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(100);
 
 // Former names, which released programs use.

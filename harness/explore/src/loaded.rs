@@ -1,4 +1,4 @@
-//! A case that is open: its states, and the paths through them.
+//! A loaded model: its explored states, and the paths through them.
 
 #[cfg(feature = "server")]
 mod search;
@@ -20,7 +20,7 @@ use proofmark_vocabulary::Value;
 
 /// A case that is open.
 pub struct LoadedModel {
-    /// It as people see it.
+    /// Description of the model for the page.
     pub view: CaseView,
     /// The case.
     pub case: Case,
@@ -50,7 +50,7 @@ impl LoadedModel {
     /// A state.
     ///
     /// # Errors
-    /// When it was not met.
+    /// If the state has not been visited.
     pub fn state(&self, name: &str) -> Result<StateView, RequestError> {
         let mut walk = self.walk();
         let id = known(&**walk, name)?;
@@ -65,10 +65,10 @@ impl LoadedModel {
         })
     }
 
-    /// What cannot happen in a state.
+    /// Returns the actions that are disabled in a state.
     ///
     /// # Errors
-    /// When the state was not met.
+    /// If the state has not been visited.
     pub fn disabled(&self, name: &str) -> Result<DisabledView, RequestError> {
         let mut walk = self.walk();
         let id = known(&**walk, name)?;
@@ -77,10 +77,10 @@ impl LoadedModel {
         Ok(DisabledView { disabled, looked_at, exhaustive })
     }
 
-    /// Follows a path by its actions, as far as the model goes along.
+    /// Follows a path by its actions, as far as the model allows.
     ///
     /// # Errors
-    /// When it is too long, or a name in it is none.
+    /// If the path is too long, or the model has no initial state.
     pub fn path(&self, request: &AskedPath) -> Result<PathView, RequestError> {
         if request.steps.len() > MAX_STEPS {
             return Err(RequestError::Wrong(format!("a path has at most {MAX_STEPS} steps")));
@@ -127,7 +127,7 @@ impl LoadedModel {
         Ok(PathView { changed, ..partial.view(&mut **walk) })
     }
 
-    /// The steps of a kept counterexample, as far as the model goes along.
+    /// Follows the steps of a stored counterexample, as far as the model allows.
     pub(super) fn retrace(&self, saved: &Saved) -> PathView {
         let mut walk = self.walk();
         let initial = walk.initial().to_vec();
@@ -156,10 +156,10 @@ impl LoadedModel {
         partial.view(&mut **walk)
     }
 
-    /// A walk that goes one of the possible ways each time, all equally likely.
+    /// Takes a random walk, in which all enabled steps are equally likely.
     ///
     /// # Errors
-    /// When the state was not met, or too many steps are asked for.
+    /// If the state has not been visited, or too many steps are asked for.
     pub fn random_walk(&self, request: &AskedWalk) -> Result<PathView, RequestError> {
         if request.steps > MAX_STEPS {
             return Err(RequestError::Wrong(format!("a walk has at most {MAX_STEPS} steps")));
@@ -176,7 +176,7 @@ impl LoadedModel {
         Ok(partial.view(&mut **walk))
     }
 
-    /// The path that is to be exported, all of which the model goes along.
+    /// Returns the path to export. Fails unless the model allows all of it.
     pub(super) fn whole_path(&self, request: &AskedExport) -> Result<PathView, RequestError> {
         let path = self.path(&request.path)?;
         if let Some(changed) = path.changed {
@@ -235,11 +235,11 @@ impl LoadedModel {
     }
 }
 
-/// A path while it is followed.
+/// A path under construction.
 struct PartialPath {
     start: StateId,
     way: Vec<(StateId, Edge)>,
-    /// Where it has come to.
+    /// The last state.
     at: StateId,
 }
 
@@ -259,13 +259,13 @@ impl PartialPath {
     }
 }
 
-/// A step as people see it, with the name of where it leads.
+/// Returns the view of a step, with the name of its target state.
 pub(super) fn step_view(walk: &dyn Walk, step: super::Step) -> StepView {
     let to = step.to.map(|to| name_of(walk.fingerprint(to)));
     StepView::new(step, to)
 }
 
-/// A path as people see it.
+/// Returns the view of a path.
 pub(super) fn path_view(walk: &mut dyn Walk, start: StateId, way: &[(StateId, Edge)]) -> PathView {
     let mut states = vec![name_of(walk.fingerprint(start))];
     let mut steps = Vec::with_capacity(way.len());
@@ -279,7 +279,7 @@ pub(super) fn path_view(walk: &mut dyn Walk, start: StateId, way: &[(StateId, Ed
 
 /// Steps of a path.
 const MAX_STEPS: usize = 10_000;
-/// States whose actions are learnt before it is told which of them cannot happen.
+/// Number of states whose actions are collected in order to list the disabled ones.
 const SAMPLED_STATES: usize = 5_000;
 
 // Former names, which released programs use.

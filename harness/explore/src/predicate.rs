@@ -1,8 +1,8 @@
-//! Predicates that people type, in CEL, the Common Expression Language.
+//! Predicates over states, which users write in CEL, the Common Expression Language.
 //!
-//! The fields of a state are variables; where a name is none in CEL there is `state["that name"]`, and a state that is
-//! no record is `state` alone. `properties["agreement"]` is what a claim says of the state. `action` and `kind` are the
-//! words and the kind of the step that led there. A set is the list of its members in order.
+//! The fields of a state are variables. Write `state["that name"]` for a field whose name is not a CEL identifier, and
+//! `state` for a state that is not a record. `properties["agreement"]` is the value of that property in the state.
+//! `action` and `kind` describe the step that led to the state. A set is the sorted list of its members.
 
 mod expression;
 
@@ -22,7 +22,7 @@ pub struct Predicate {
     /// The standard library.
     environment: Arc<Env>,
     text: String,
-    /// The names that it asks for.
+    /// The names that the expression uses.
     names: Box<Expression>,
 }
 
@@ -34,7 +34,7 @@ impl Predicate {
     /// Compiles an expression.
     ///
     /// # Errors
-    /// When it is none, is too long, or calls a function that CEL does not have.
+    /// If it is invalid, is too long, or calls a function that CEL lacks.
     pub fn compile(text: &str) -> Result<Self, String> {
         if text.len() > MAX_LENGTH {
             return Err(format!("a predicate has at most {MAX_LENGTH} characters; this one has {}", text.len()));
@@ -45,7 +45,7 @@ impl Predicate {
         Ok(Self { program, environment, text: text.to_owned(), names })
     }
 
-    /// Whether it asks by which step a state is reached.
+    /// Returns whether the expression uses `action` or `kind`.
     pub fn asks_action(&self) -> bool {
         self.uses("action") || self.uses("kind")
     }
@@ -54,11 +54,11 @@ impl Predicate {
         self.names.variables.contains(name)
     }
 
-    /// Refuses a variable, a field or a property that no state has. Fields are those of the first state; where it lacks one, other states are
-    /// looked at, since a model may have states of several forms.
+    /// Rejects a variable, field or property that no state has. Checks the first state and then a sample of others,
+    /// since states may have different fields.
     ///
     /// # Errors
-    /// When there is such a variable. The error names it.
+    /// If there is such a variable. The error names it.
     pub fn refuse_unknown(&self, walk: &mut dyn Walk) -> Result<(), RequestError> {
         self.refuse_unknown_properties(walk)?;
         let names = &self.names;
@@ -98,10 +98,10 @@ impl Predicate {
         }
     }
 
-    /// What it says of a state that is reached by a step, if by any.
+    /// Evaluates the expression in a state. `by` is the step that reached it, if any.
     ///
     /// # Errors
-    /// When it cannot be evaluated there, as where it asks for a field that the state has not.
+    /// If it cannot be evaluated there, as where it asks for a field that the state has not.
     fn evaluate(&self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> Result<cel::Value, String> {
         let mut context = Context::with_env(Arc::clone(&self.environment));
         let value = walk.value(id);
@@ -126,10 +126,10 @@ impl Predicate {
         self.program.execute(&context).map_err(|wrong| wrong.to_string())
     }
 
-    /// Whether it is true of a state.
+    /// Returns whether the predicate holds in a state.
     ///
     /// # Errors
-    /// When it cannot be evaluated there, or is neither true nor false.
+    /// If it cannot be evaluated there, or is neither true nor false.
     pub fn holds(&self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> Result<bool, String> {
         match self.evaluate(walk, id, by)? {
             cel::Value::Bool(holds) => Ok(holds),
@@ -137,13 +137,13 @@ impl Predicate {
         }
     }
 
-    /// What it is in a state, as a text; `not defined` where it cannot be evaluated.
+    /// Returns the value in a state as text, or `not defined` if the evaluation fails.
     pub fn key(&self, walk: &dyn Walk, id: StateId) -> String {
         self.evaluate(walk, id, None).map_or_else(|_| "not defined".to_owned(), |value| shown(&value))
     }
 }
 
-/// The name by which `properties` has what a claim says of a state.
+/// Returns the key of a claim's predicate in `properties`.
 fn name_of(truth: &Truth) -> String {
     match truth.predicate {
         "state" => truth.claim.to_owned(),
@@ -195,9 +195,9 @@ fn shown(value: &cel::Value) -> String {
 
 /// The most characters of a predicate.
 const MAX_LENGTH: usize = 1_000;
-/// Variables that every state has beside its fields.
+/// Variables that are defined in addition to a state's fields.
 const BUILT_IN_VARIABLES: [&str; 4] = ["action", "kind", "properties", "state"];
-/// States in which a variable is looked for before it is refused.
+/// Number of states that are searched for a variable before it is rejected.
 const SAMPLED_STATES: usize = 5_000;
 
 #[cfg(test)]

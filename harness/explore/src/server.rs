@@ -1,8 +1,8 @@
-//! The explorer's server: a [`ExplorerState`] and the page, on the network.
+//! The HTTP server for an [`ExplorerState`] and the page.
 //!
-//! It listens on this machine alone unless it is told otherwise, and then it asks for a token. A page of another site
-//! cannot use it: `Host` must be an address that it listens on, which a rebound name is not, and `Origin`, where there is
-//! one, must be its own. Nothing that is asked names a file.
+//! It listens on loopback by default, and requires a token on any other address. Pages of other sites cannot use it:
+//! `Host` must be an address that it listens on, which prevents DNS rebinding, and `Origin`, if present, must be its
+//! own. No request names a file.
 
 mod access;
 mod assets;
@@ -27,11 +27,11 @@ use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
-/// What every request has at hand.
+/// State that all requests share.
 pub(crate) struct ServerState {
     pub(crate) explorer: ExplorerState,
     access: Access,
-    /// What waits for a turn: what only looks, what searches, and cases of threads.
+    /// Concurrency limits for look-ups, searches, and cases of concurrent code.
     looks: Arc<Semaphore>,
     searches: Arc<Semaphore>,
     cases: Arc<Semaphore>,
@@ -48,7 +48,7 @@ impl Server {
     /// Listens on an address.
     ///
     /// # Errors
-    /// When nothing can listen there.
+    /// If nothing can listen there.
     pub fn bind(address: SocketAddr) -> io::Result<Self> {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
@@ -67,10 +67,10 @@ impl Server {
         self.address
     }
 
-    /// Answers until `stop` is over; what is still being answered then is not waited for.
+    /// Serves requests until `stop` completes. Does not wait for requests in progress.
     ///
     /// # Errors
-    /// When the network fails.
+    /// If the network fails.
     pub fn run(
         self,
         explorer: ExplorerState,
@@ -96,7 +96,7 @@ impl Server {
     }
 }
 
-/// Answers on so many connections at a time, and closes those that say nothing.
+/// Accepts a limited number of connections at a time, and closes silent ones.
 async fn serve(listener: TcpListener, router: Router) -> io::Result<()> {
     let connections = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     loop {
@@ -117,7 +117,7 @@ async fn serve(listener: TcpListener, router: Router) -> io::Result<()> {
     }
 }
 
-/// All that is answered.
+/// Returns the routes of the API and of the page.
 fn router(site: Arc<ServerState>) -> Router {
     let guarded = axum::middleware::from_fn_with_state(Arc::clone(&site), access::guard);
     Router::new().nest("/api/v1", routes::api()).fallback(assets::file).layer(guarded).with_state(site)
@@ -130,7 +130,7 @@ fn refuse(status: StatusCode, why: impl Into<String>) -> Response {
     response
 }
 
-/// What every answer tells a browser.
+/// Adds the security headers to a response.
 fn secure(response: &mut Response) {
     let headers = response.headers_mut();
     let set = [
@@ -147,12 +147,12 @@ fn secure(response: &mut Response) {
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
 }
 
-/// Nothing but our own files and answers, and nothing within them is a script or a style.
+/// Allows only the server's own files and responses, and no inline scripts or styles.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: \
     blob:; font-src 'self'; connect-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; \
     frame-ancestors 'none'";
 
-/// What is answered at a time, of what only looks and of what searches; others wait.
+/// Maximum numbers of concurrent look-ups and searches. Further requests wait.
 const MAX_LOOKS: usize = 16;
 const MAX_SEARCHES: usize = 4;
 /// Cases of threads at a time, each a process.
@@ -161,12 +161,12 @@ const MAX_CASES: usize = 2;
 const MAX_CHECKS: usize = 8;
 /// Connections at a time; a page has half a dozen.
 const MAX_CONNECTIONS: usize = 256;
-/// How long a connection may say nothing.
+/// Time limit for reading the headers of a request.
 const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 /// Bytes of a thread's stack.
 const STACK: usize = 32 << 20;
 
-/// How much a search may look at where nobody says otherwise: 30 seconds' worth.
+/// Default limits of a search, in time and in states.
 const SEARCH_TIME: Duration = Duration::from_secs(30);
 const SEARCH_STATES: usize = 1_000_000;
 

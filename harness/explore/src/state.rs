@@ -1,4 +1,4 @@
-//! The cases that are open, and what is answered of them.
+//! State of the explorer: the loaded models, and the requests that concern them.
 
 #[cfg(feature = "server")]
 mod checks;
@@ -25,38 +25,38 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The cases that are open, and what can be opened.
+/// The registry, the loaded models and the known counterexamples.
 pub struct ExplorerState {
     registry: Arc<Registry>,
     store: Store,
     program: String,
     start: StartView,
-    /// The one that was asked for last is the last.
+    /// The loaded models, least recently used first.
     open: Mutex<Vec<Arc<LoadedModel>>>,
-    /// What runs the cases of concurrent code, if this program can.
+    /// Runs the cases of concurrent code, if this program can.
     runner: Option<Runner>,
-    /// Counterexamples that were found from here, whether or not they could be kept.
+    /// Counterexamples that were found or added here, whether or not they could be stored.
     found: Mutex<BTreeMap<String, Saved>>,
 }
 
 impl ExplorerState {
-    /// A desk without an open case; `start` is where a page without a link begins.
+    /// Returns a state without loaded models. `start` is the model that a page without a link shows.
     pub fn new(registry: Arc<Registry>, store: Store, program: String, start: StartView) -> Self {
         Self { registry, store, program, start, runner: None, open: Mutex::default(), found: Mutex::default() }
     }
 
-    /// The same, which can run the cases of concurrent code too.
+    /// Adds a runner for the cases of concurrent code.
     #[must_use]
     pub fn with_runner(self, runner: Runner) -> Self {
         Self { runner: Some(runner), ..self }
     }
 
-    /// Makes a counterexample one that can be opened by this name, like those that are kept.
+    /// Adds a counterexample that can be opened by its ID like a stored one.
     pub fn add_counterexample(&self, id: String, saved: Saved) {
         self.found.lock().unwrap_or_else(PoisonError::into_inner).insert(id, saved);
     }
 
-    /// What can be opened.
+    /// Lists the models and systems.
     pub fn models(&self) -> ModelsView {
         ModelsView {
             program: self.program.clone(),
@@ -70,7 +70,7 @@ impl ExplorerState {
     /// Opens a case, or finds it open.
     ///
     /// # Errors
-    /// When the registry does not have what is asked for.
+    /// If the registry does not have what is asked for.
     pub fn open(&self, request: &AskedCase) -> Result<Arc<LoadedModel>, RequestError> {
         let entry = self.registry.find(&request.model)?;
         let set: Vec<_> = request.set.iter().map(|(name, value)| (name.clone(), value.clone())).collect();
@@ -103,7 +103,7 @@ impl ExplorerState {
     /// The open case of that name.
     ///
     /// # Errors
-    /// When it is not open, or not any more.
+    /// If it is not open, or not any more.
     pub fn case(&self, name: &str) -> Result<Arc<LoadedModel>, RequestError> {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         touch(&mut open, name)
@@ -147,7 +147,7 @@ impl ExplorerState {
     /// A page that needs no server: of a counterexample, or of the states near the initial ones.
     ///
     /// # Errors
-    /// When there is no such case or counterexample, or this build has no page.
+    /// If there is no such case or counterexample, or this build has no page.
     pub fn page(&self, request: &AskedCase, counterexample: Option<&str>) -> Result<String, RequestError> {
         let shown = counterexample.map(|id| self.counterexample(id)).transpose()?;
         let open = match &shown {
@@ -162,7 +162,7 @@ impl ExplorerState {
     /// named.
     ///
     /// # Errors
-    /// When the path is none of the model's, or there is no such format or property.
+    /// If the model does not allow the path, or the format or property is unknown.
     pub fn export(&self, open: &LoadedModel, request: &AskedExport, format: &str) -> Result<String, RequestError> {
         let path = open.whole_path(request)?;
         if format != "html" {
@@ -172,10 +172,10 @@ impl ExplorerState {
         export::page(self.models(), open, shown).map_err(RequestError::Broken)
     }
 
-    /// An open case beside another variant of its model.
+    /// Compares a loaded model with another variant of it.
     ///
     /// # Errors
-    /// When there is no such mutant, or they share no initial state.
+    /// If there is no such mutant, or they share no initial state.
     pub fn compare(
         &self,
         open: &LoadedModel,
@@ -216,12 +216,12 @@ impl From<InputError> for RequestError {
     }
 }
 
-/// How a check from a page is done.
+/// Returns the options for a check that a page starts.
 pub fn options() -> Options {
     Options { memory: memory::safe_share(), ..Options::default() }
 }
 
-/// The open case of that name. What is in use is the last to be put away.
+/// Returns the loaded model with this name, and marks it as most recently used.
 fn touch(open: &mut Vec<Arc<LoadedModel>>, name: &str) -> Option<Arc<LoadedModel>> {
     let at = open.iter().position(|known| known.view.case == name)?;
     let known = open.remove(at);
@@ -229,7 +229,7 @@ fn touch(open: &mut Vec<Arc<LoadedModel>>, name: &str) -> Option<Arc<LoadedModel
     Some(known)
 }
 
-/// The name of a case: the model's, and a hash of all that tells it from another.
+/// Returns the name of a case: the model's name, and a hash of its bound, constants and mutant.
 fn case_name(case: &Case) -> String {
     let constants: BTreeMap<_, _> = case.constants.iter().collect();
     let identity = serde_json::json!([case.bound.name, constants, case.mutant]).to_string();
@@ -245,7 +245,7 @@ fn words(case: &Case) -> String {
     words.join(" ")
 }
 
-/// Cases that are open at a time. Each keeps the states that were met.
+/// Maximum number of loaded models. Each keeps its explored states.
 const MAX_OPEN: usize = 8;
 
 // Former names, which released programs use.

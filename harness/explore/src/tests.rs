@@ -1,4 +1,4 @@
-//! Answers of a desk, as the JSON that the server sends.
+//! Tests the explorer's responses as the JSON that the server sends.
 
 use super::view::{AskedCase, AskedExport, AskedFind, AskedPath, AskedStep, Goal, StartView};
 use super::{Budget, ExplorerState};
@@ -85,7 +85,7 @@ impl Catalogued for Clock {
     }
 }
 
-/// A desk that begins with that case and stores its counterexamples in `directory`.
+/// Returns an explorer that starts with this case and stores its counterexamples in `directory`.
 fn explorer(asked: &AskedCase, directory: &Path) -> ExplorerState {
     let AskedCase { model, bound, set, mutant } = asked.clone();
     let start = StartView { model, bound, set, mutant, counterexample: None };

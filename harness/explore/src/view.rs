@@ -1,4 +1,4 @@
-//! What the explorer's server says and is asked, as JSON: version 1 of its API.
+//! Requests and responses of the explorer's JSON API, version 1. The names of these types are those of its schemas.
 //!
 //! A state is named by its fingerprint, 16 hexadecimal digits that are the same on every run of the same model.
 //! Unequal states with the same hash get different names too; links to them work on every run.
@@ -29,15 +29,15 @@ pub fn name_of(fingerprint: u64) -> StateName {
     format!("{fingerprint:016x}")
 }
 
-/// The fingerprint in a state's name; `None` when it is no such name.
+/// Parses the name of a state into its fingerprint.
 pub fn fingerprint_in(name: &str) -> Option<u64> {
     (name.len() == 16).then(|| u64::from_str_radix(name, 16).ok()).flatten()
 }
 
-/// Why something is refused.
+/// An error response.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct RefusalView {
-    /// What, where and what to do.
+    /// The error message.
     pub error: String,
 }

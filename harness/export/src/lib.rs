@@ -20,7 +20,7 @@ use sha2::{Digest, Sha256};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-/// Returns a page that shows the latest events of a trace beside its model. `file` is the name of the trace.
+/// Returns a page that shows the latest events of a trace, aligned with its model. `file` is the name of the trace.
 ///
 /// # Errors
 /// If the events cannot be written as JSON.

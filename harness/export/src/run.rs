@@ -1,4 +1,4 @@
-//! Runs of the code beside its model.
+//! Views of a run of the code that is aligned with its model.
 
 use crate::SceneView;
 use proofmark_conform::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdict};
@@ -25,26 +25,26 @@ pub struct RunView {
     pub instances: Vec<RunInstanceView>,
     /// The events, in the order of the run.
     pub events: Vec<RunEventView>,
-    /// `explained`: every event is; `diverges`: the model does not allow an event; `undecided`: not all that is possible
-    /// was looked at; `ordered`: no model steps through it, but its calls have an order; `wrong`: something is that no
-    /// one event tells.
+    /// `explained`: the model allows every event; `diverges`: it does not allow one; `undecided`: the check reached a
+    /// limit; `ordered`: the history is linearizable, and was not aligned with a model; `wrong`: the run fails for a
+    /// reason that belongs to no single event.
     pub verdict: &'static str,
     /// The index of the event that is not explained, if it is one.
     pub diverges_at: Option<usize>,
-    /// Why it is not, or what is wrong.
+    /// Explanation of the verdict.
     pub why: Option<String>,
-    /// Of a case that is the same each time, which history this is.
+    /// Position of this history, if its case is deterministic.
     pub history: Option<HistoryView>,
 }
 
-/// Which of a case's histories is shown.
+/// Position of a history among those of its case.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HistoryView {
-    /// Its number among the distinct histories, from 1, in the order in which they are met; null of one in which
-    /// something goes wrong before it is judged.
+    /// Number of the history among the distinct ones, from 1, in the order of exploration; null if the case fails
+    /// before the history is checked.
     pub number: Option<u64>,
-    /// How many distinct ones were judged until it was told.
+    /// Number of distinct histories that were checked up to this one.
     pub met: u64,
 }
 
@@ -63,7 +63,7 @@ pub struct RunInstanceView {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct RunEventView {
-    /// It in words.
+    /// Description of the event.
     pub event: String,
     /// The node that acts, and its messages. Processes are the nodes.
     pub scene: SceneView,
@@ -71,7 +71,7 @@ pub struct RunEventView {
     pub instances: Vec<RunExplainedView>,
 }
 
-/// An event of the code, as one instance of the model.
+/// The effect of an event on one instance of the model.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct RunExplainedView {
@@ -80,7 +80,7 @@ pub struct RunExplainedView {
     /// The fields of the model's state that the node determines afterwards, by name.
     #[cfg_attr(feature = "openapi", schema(value_type = Object))]
     pub code: BTreeMap<String, Value>,
-    /// The actions that explain it; none where it is a stutter, or not explained.
+    /// The actions that explain the event; empty for a stuttering step or an unexplained event.
     pub explained_by: Vec<String>,
     /// The model's state afterwards; null where it is not explained.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Object>))]
@@ -93,20 +93,20 @@ pub struct RunExplainedView {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AllowedView {
-    /// The actions that lead there; none where nothing happened.
+    /// The actions that lead to the state; empty for a stuttering step.
     pub actions: Vec<String>,
     /// The state.
     #[cfg_attr(feature = "openapi", schema(value_type = Object))]
     pub value: Value,
-    /// Where the code differs from it, the first field first.
+    /// The code's differences from this state, in the order of the fields.
     pub differs: Vec<DifferenceView>,
 }
 
-/// Where code and model differ.
+/// A difference between the code and the model.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DifferenceView {
-    /// The field; of a message, what it says.
+    /// Name of the field, or the text of a message.
     pub field: String,
     /// The value in the code; null if a message differs.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Object>))]
@@ -114,7 +114,7 @@ pub struct DifferenceView {
     /// The value in the model; null if a message differs.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Object>))]
     pub model: Option<Value>,
-    /// It as a sentence.
+    /// Description of the difference.
     pub words: String,
 }
 

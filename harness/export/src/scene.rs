@@ -7,27 +7,27 @@ use serde::Serialize;
 #[derive(Clone, Debug, Default, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SceneView {
-    /// Where it happens; null where that is nowhere in particular.
+    /// The acting process; null if the step belongs to none.
     pub process: Option<usize>,
-    /// What is sent.
+    /// The messages sent.
     pub sent: Vec<MessageView>,
-    /// What is received.
+    /// The messages received.
     pub received: Vec<MessageView>,
-    /// What the network loses.
+    /// The messages lost.
     pub lost: Vec<MessageView>,
     /// The fault that it is, if it is one.
     pub fault: Option<&'static str>,
 }
 
-/// A message. It is received where an equal one was sent.
+/// A message. Its receipt is matched with the sending of an equal message.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MessageView {
-    /// Who sends it.
+    /// The sender.
     pub from: usize,
-    /// To whom; null where it is for everybody.
+    /// The receiver; null for a broadcast.
     pub to: Option<usize>,
-    /// What it says.
+    /// The content as text.
     pub text: String,
 }
 

@@ -14,7 +14,7 @@ impl Hosts {
     /// addresses, and `#` starts a comment.
     ///
     /// # Errors
-    /// When a word is not an address or occurs twice, and when there are none or too many.
+    /// If a word is not an address or occurs twice, and when there are none or too many.
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut addresses = Vec::new();
         for (line, number) in text.lines().zip(1..) {
@@ -55,7 +55,7 @@ impl Hosts {
     /// `go_on` fails.
     ///
     /// # Errors
-    /// When the address is not available, or a process is missing or has another list.
+    /// If the address is not available, or a process is missing or has another list.
     pub fn connect(&self, rank: usize, go_on: &mut dyn FnMut() -> Result<(), String>) -> Result<Dataflow, String> {
         let size = self.0.len();
         let own = self.0.get(rank).ok_or_else(|| format!("there is no rank {rank}: the last one is {}", size - 1))?;

@@ -22,7 +22,7 @@ pub struct Invitation {
 /// Starts `size - 1` processes with `command`, and connects to them. Each must accept its [`Invitation`].
 ///
 /// # Errors
-/// When a process cannot be started or ends early.
+/// If a process cannot be started or ends early.
 pub fn start(size: usize, mut command: Command) -> Result<(Dataflow, Children), String> {
     let listener = listen()?;
     let port = listener.local_addr().map_err(|error| broken(&error))?.port();
@@ -60,7 +60,7 @@ impl Invitation {
     /// Connects to the other processes. From now on, this process exits as soon as process 0 is gone.
     ///
     /// # Errors
-    /// When another process does not answer.
+    /// If another process does not answer.
     pub fn accept(self) -> Result<Dataflow, String> {
         std::thread::spawn(|| {
             let _ = io::copy(&mut io::stdin(), &mut io::sink());

@@ -29,7 +29,7 @@ pub enum PinnedResult {
 /// Directory of pinned counterexamples, below the one in which the program runs.
 pub const CORPUS: &str = "corpus";
 
-/// The files of a corpus, in order; none where there is no such directory.
+/// Returns the files of a corpus in order, or none if the directory does not exist.
 pub fn files(directory: &Path) -> Vec<PathBuf> {
     let Ok(entries) = std::fs::read_dir(directory) else { return Vec::new() };
     let paths = entries.flatten().map(|entry| entry.path());
@@ -42,7 +42,7 @@ pub fn files(directory: &Path) -> Vec<PathBuf> {
 /// Judges a pinned counterexample.
 ///
 /// # Errors
-/// When the file is damaged, or names what the registry does not have.
+/// If the file is damaged, or names what the registry does not have.
 pub fn judge(registry: &Registry, path: &Path) -> Result<PinnedResult, FileError> {
     let (saved, case) = load(registry, path)?;
     let refused = |error: InputError| FileError::new(format!("{}: {error}", path.display()));

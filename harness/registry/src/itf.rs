@@ -72,7 +72,7 @@ pub fn trace(saved: &Saved) -> Json {
     trace
 }
 
-/// What the trace is of, as texts.
+/// Returns the fields of `#meta`, all as strings.
 fn meta(saved: &Saved) -> BTreeMap<&'static str, String> {
     let constants = serde_json::to_string(&saved.constants).unwrap_or_default();
     let mut meta = BTreeMap::from([
@@ -97,8 +97,7 @@ fn meta(saved: &Saved) -> BTreeMap<&'static str, String> {
     meta
 }
 
-/// The fields that every state has, where every state is a record of the same fields and no field's name is
-/// one of the format's own.
+/// Returns the fields of the states, if all are records with the same fields and none has a reserved name.
 fn shared_fields(saved: &Saved) -> Option<BTreeSet<&str>> {
     let mut shared: Option<BTreeSet<&str>> = None;
     for step in &saved.steps {
@@ -131,7 +130,7 @@ fn expression(value: &Value) -> Json {
     }
 }
 
-/// A record, or a map from texts where readers could not take it for one.
+/// Returns a record, or a map with string keys if readers would misread the record.
 fn record(fields: &BTreeMap<String, Value>) -> Json {
     if is_plain(fields) {
         return Json::Object(fields.iter().map(|(name, value)| (name.clone(), expression(value))).collect());
@@ -160,7 +159,7 @@ fn reserved(name: &str) -> bool {
 /// The variable that holds a state without fields.
 const WHOLE: &str = "state";
 
-/// The version of what is in `#meta` and of how values are written.
+/// Version of the content of `#meta` and of the encoding of values.
 const VERSION: &str = "2";
 
 /// Python's keywords.

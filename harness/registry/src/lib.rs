@@ -1,5 +1,5 @@
-//! The models and systems that a program offers, and everything that is done with one of them by its name: a check, a
-//! replay, a mutant, a pinned counterexample.
+//! The models and systems that a program offers, and the operations on them by name: checks, replays, mutants and
+//! pinned counterexamples.
 
 #![forbid(unsafe_code)]
 

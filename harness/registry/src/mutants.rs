@@ -19,8 +19,8 @@ pub struct MutantResult {
     pub mutant: String,
     /// The link that had to notice it; `model` is a mutated model's own check.
     pub link: Link,
-    /// The evidence by which it must report it: a property, a field of the model's state, an action; empty where the
-    /// link must miss it.
+    /// The evidence by which the link must report the bug: a property, a field of the model's state, or an action.
+    /// Empty if the link must miss it.
     pub property: String,
     /// Description of the bug.
     pub lesson: String,
@@ -50,7 +50,7 @@ pub struct MutantResult {
 /// Result of stress tests alone. It is only measured: they need not detect the mutant.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct StressResult {
-    /// The evidence, if they have.
+    /// The evidence, if they detected the bug.
     pub by: Option<String>,
     /// The case that noticed it.
     pub case: Option<&'static str>,
@@ -75,7 +75,7 @@ pub enum MutantVerdict {
 /// Returns the model with the planted bug, at the mutant's bound.
 ///
 /// # Errors
-/// When the bound or the property does not exist, or the property fails there even without the mutant.
+/// If the bound or the property does not exist, or the property fails there even without the mutant.
 pub fn case(entry: &ModelEntry, mutant: &MutantEntry) -> Result<Case, InputError> {
     let case = entry.case(Some(mutant.bound), &[], Some(mutant.name))?;
     let MutantEntry { name, bound, .. } = mutant;
@@ -99,7 +99,7 @@ pub fn case(entry: &ModelEntry, mutant: &MutantEntry) -> Result<Case, InputError
 /// Searches a case of [`case`] until the verdict on the mutant is known. Returns `None` if the user stopped the search.
 ///
 /// # Errors
-/// When the options do not fit the model.
+/// If the options do not fit the model.
 pub fn judge(
     entry: &ModelEntry,
     mutant: &MutantEntry,
@@ -166,18 +166,19 @@ fn search(case: &Case, evidence: &[&str], options: &Options, watch: &dyn Watch) 
     case.subject.check(&selected, options, watch)
 }
 
-/// A link must kill what it names evidence for, and miss all else.
+/// Returns whether a verdict is the expected one: killed if the mutant names evidence for the link, and survived
+/// otherwise.
 fn is_expected(verdict: MutantVerdict, evidence: &[&str]) -> bool {
     verdict == if evidence.is_empty() { MutantVerdict::Survived } else { MutantVerdict::Killed }
 }
 
 /// Judges a mutant of a system's code by L2, L3 and L5. Returns `None` if the user stopped them.
 ///
-/// Links that judge runs are repeated, each time with other seeds: how many it takes to the first kill tells how
-/// strong they are. What they must say is asked of the first repetition.
+/// Links that check simulated runs are repeated with different seeds. The number of seeds up to the first kill measures
+/// their strength. The verdict is that of the first repetition.
 ///
 /// # Errors
-/// When the mutant is not one.
+/// If the mutant is unknown.
 pub fn judge_by_links(
     system: &SystemEntry,
     mutant: &MutantEntry,
@@ -191,7 +192,7 @@ pub fn judge_by_links(
 /// their length is not known.
 ///
 /// # Errors
-/// When the mutant is not one.
+/// If the mutant is unknown.
 pub fn judge_by_links_with(
     system: &SystemEntry,
     mutant: &MutantEntry,
@@ -205,7 +206,7 @@ pub fn judge_by_links_with(
 /// Judges a mutant as [`judge_by_links_with`] does, by those of these links that are L2, L3 or L5.
 ///
 /// # Errors
-/// When the mutant is not one.
+/// If the mutant is unknown.
 #[doc(hidden)]
 pub fn judge_by_some_links(
     links: &[Link],
@@ -268,7 +269,7 @@ fn judge_by_runs<'a>(
 /// if there are no cases, or the user stopped them. With `stress`, also runs the cases for real threads.
 ///
 /// # Errors
-/// When no child process can be started.
+/// If no child process can be started.
 pub fn judge_by_cases(
     system: &SystemEntry,
     mutant: &MutantEntry,
@@ -306,7 +307,7 @@ pub fn judge_by_cases(
 /// properties must notice (`noticed` says that one does), or else L3, which finds what the code never does.
 ///
 /// # Errors
-/// When the system cannot be built.
+/// If the system cannot be built.
 pub fn judge_guard(
     system: &SystemEntry,
     guard: (usize, &'static str),
@@ -328,7 +329,7 @@ pub fn detecting_link(wrong: GuardMutation) -> Link {
 /// Judges a wrong guard as [`judge_guard`] does, by some of the links L1, L2 and L3.
 ///
 /// # Errors
-/// When the system cannot be built.
+/// If the system cannot be built.
 pub fn judge_guard_by(
     links: &[Link],
     system: &SystemEntry,
@@ -407,9 +408,9 @@ pub(crate) fn of_link(mutant: &MutantEntry, found: &Conformance, place: String) 
     }
 }
 
-/// How many seeds a repetition runs at most.
+/// Maximum number of seeds in a repetition.
 const SEEDS: u64 = 200;
-/// How far the seeds of one repetition are from those of the next.
+/// Distance between the first seeds of consecutive repetitions.
 const SEED_STRIDE: u64 = 1_000_000;
 
 /// Whether anything else notices a mutant whose own property does not.

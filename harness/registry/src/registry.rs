@@ -1,4 +1,4 @@
-//! The models and systems that a command line offers, one row each.
+//! The registry of the models and systems that a command line offers.
 
 use crate::InputError;
 use crate::service::ServiceEntry;
@@ -29,7 +29,7 @@ pub struct SystemEntry {
     pub name: &'static str,
     /// Description of the code.
     pub about: &'static str,
-    /// The cluster of its nodes as a model, named like the system with `.cluster` behind it.
+    /// The cluster of its nodes as a model. Its name is the system's with the suffix `.cluster`.
     pub cluster: ModelEntry,
     /// The links that judge runs.
     pub links: Box<dyn Links>,
@@ -50,7 +50,7 @@ impl Registry {
         self.model_entry(ModelEntry::of::<M>())
     }
 
-    /// Adds the row of a model. Where a crate makes the row, the checker for its model is compiled there.
+    /// Adds the entry of a model. The checker for the model is compiled in the crate that creates the entry.
     #[must_use]
     pub fn model_entry(mut self, entry: ModelEntry) -> Self {
         self.models.push(entry);
@@ -64,7 +64,7 @@ impl Registry {
         self.system_entry(SystemEntry::of::<S>())
     }
 
-    /// Adds the row of a system, as [`Registry::model_entry`] does for a model.
+    /// Adds the entry of a system, as [`Registry::model_entry`] does for a model.
     #[must_use]
     pub fn system_entry(mut self, entry: SystemEntry) -> Self {
         self.systems.push(entry);
@@ -183,7 +183,7 @@ impl Registry {
     /// The model or the cluster of that name.
     ///
     /// # Errors
-    /// When there is none; the text lists those that there are.
+    /// If there is no such model. The message lists the valid names.
     pub fn find(&self, name: &str) -> Result<&ModelEntry, InputError> {
         let names = self.models_and_clusters().map(|entry| entry.name);
         self.models_and_clusters()
@@ -194,7 +194,7 @@ impl Registry {
     /// The system of that name.
     ///
     /// # Errors
-    /// When there is none; the text lists those that there are.
+    /// If there is no such system. The message lists the valid names.
     pub fn find_system(&self, name: &str) -> Result<&SystemEntry, InputError> {
         let names =
             self.systems.iter().map(|system| system.name).chain(self.services.iter().map(|service| service.name));
@@ -204,7 +204,7 @@ impl Registry {
     /// Checks that there are models, and that each has a bound and a unique name that can be a file name.
     ///
     /// # Errors
-    /// What is wrong with which row: a mistake of whoever wrote the registry.
+    /// The first invalid entry, which is a mistake in the program.
     pub fn validate(&self) -> Result<(), InputError> {
         if self.models.is_empty() {
             return Err(InputError::new("registry: there are no models; add one".to_owned()));
@@ -237,7 +237,7 @@ impl Registry {
 }
 
 impl SystemEntry {
-    /// Returns the row of code that is tied to its model by links.
+    /// Returns the entry of code that is linked to its model.
     #[track_caller]
     pub fn of<S: Linked>() -> Self {
         let cluster = cluster_entry(S::NAME, S::ABOUT, (S::constants(), S::bounds()), S::MUTANTS, |constants, bug| {
@@ -246,7 +246,7 @@ impl SystemEntry {
         Self { name: S::NAME, about: S::ABOUT, cluster, links: links_of::<S>(), interleavings: S::interleavings() }
     }
 
-    /// Returns the row of a protocol's code that is checked step by step.
+    /// Returns the entry of a protocol's code that is checked step by step.
     #[track_caller]
     pub fn of_protocol<P: Protocol>() -> Self {
         let cluster = cluster_entry(P::NAME, P::ABOUT, (P::constants(), P::bounds()), P::MUTANTS, |constants, bug| {
@@ -266,7 +266,7 @@ impl SystemEntry {
         self.interleavings.map(Interleavings::cases).unwrap_or_default()
     }
 
-    /// A case is run and told by its name.
+    /// Checks that the names of the cases are valid and unique, since cases are run and reported by name.
     fn validate_cases(&self) -> Result<(), InputError> {
         let cases = self.cases();
         let mut seen = BTreeSet::new();
@@ -281,7 +281,7 @@ impl SystemEntry {
     }
 }
 
-/// Returns the row of a system's cluster, whose own check is L1. It is named like the system with `.cluster` behind it.
+/// Returns the entry of a system's cluster, whose own check is L1. Its name is the system's with the suffix `.cluster`.
 #[track_caller]
 fn cluster_entry<B: Copy + Send + Sync + 'static>(
     system: &'static str,

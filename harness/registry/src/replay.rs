@@ -16,8 +16,7 @@ use std::path::Path;
 /// Reads the script and steps it through the model that it names.
 ///
 /// # Errors
-/// When the file cannot be read, is no script, names what the registry does not have, or when some step is not as it
-/// says.
+/// If the file cannot be read, is not a script, names something that the registry lacks, or does not match the model.
 pub fn run(registry: &Registry, path: &Path) -> Result<ReplayedScript, FileError> {
     run_text(registry, &path.display().to_string(), &proofmark_input::read(path)?)
 }
@@ -25,7 +24,7 @@ pub fn run(registry: &Registry, path: &Path) -> Result<ReplayedScript, FileError
 /// Steps the script in the text of a file, which errors call `shown`.
 ///
 /// # Errors
-/// As [`run`] has them, but for what reading the file may give.
+/// The same as [`run`], except for reading the file.
 pub fn run_text(registry: &Registry, shown: &str, text: &str) -> Result<ReplayedScript, FileError> {
     proofmark_row::replay::run_script(&|name| registry.find(name), shown, text)
 }

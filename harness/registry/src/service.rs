@@ -66,7 +66,7 @@ pub struct Plan<'a> {
 }
 
 impl ServiceEntry {
-    /// Returns the row of a service.
+    /// Returns the entry of a service.
     pub fn new(name: &'static str, about: &'static str, suites: Vec<Box<dyn Suite>>) -> Self {
         Self { name, about, suites }
     }

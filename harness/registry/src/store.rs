@@ -20,7 +20,7 @@ impl Store {
         Self { directory: directory.join(".proofmark").join("counterexamples") }
     }
 
-    /// Keeps every counterexample of a judgement, and its ITF form also in `itf` where that is given.
+    /// Stores every counterexample of a judgement, also in ITF.
     ///
     /// # Errors
     /// The first file that could not be written.
@@ -28,7 +28,7 @@ impl Store {
         counterexamples(judgement).try_for_each(|(id, saved)| self.keep_one(&id, &saved))
     }
 
-    /// Keeps one counterexample.
+    /// Stores one counterexample, also in ITF.
     ///
     /// # Errors
     /// The first file that could not be written.
@@ -43,7 +43,7 @@ impl Store {
         self.directory.join(format!("{id}.json"))
     }
 
-    /// The IDs that are kept, in order.
+    /// Returns the stored IDs in order.
     pub fn ids(&self) -> Vec<String> {
         let Ok(files) = std::fs::read_dir(&self.directory) else { return Vec::new() };
         let names = files.flatten().filter_map(|file| file.file_name().into_string().ok());
@@ -67,7 +67,7 @@ pub fn write_itfs(directory: &Path, judgement: &Judgement) -> Result<(), WriteEr
 /// Writes one counterexample as ITF into `directory`.
 ///
 /// # Errors
-/// When the file could not be written.
+/// If the file could not be written.
 pub fn write_itf(directory: &Path, id: &str, saved: &Saved) -> Result<(), WriteError> {
     let text = serde_json::to_string_pretty(&itf::trace(saved)).unwrap_or_default() + "\n";
     write_atomically(&directory.join(format!("{id}.itf.json")), text.as_bytes())

@@ -33,12 +33,12 @@ impl std::error::Error for WriteError {
     }
 }
 
-/// Writes a file by way of a temporary one beside it, so that a reader finds the old content or the new and
-/// never a part. Missing directories are made. A link stays one: what it leads to is replaced. What is no file, such
-/// as a pipe or a terminal, is written to.
+/// Writes a file through a temporary one in the same directory, so a reader sees either the old or the new content.
+/// Creates missing directories. For a symbolic link, replaces its target. Writes directly to a special file, such as a
+/// pipe or a terminal.
 ///
 /// # Errors
-/// When the directory or the file cannot be written; nothing is left behind.
+/// If the directory or the file cannot be written; nothing is left behind.
 pub fn write_atomically(path: &Path, content: impl AsRef<[u8]>) -> Result<(), WriteError> {
     if std::fs::metadata(path).is_ok_and(|there| !there.is_file() && !there.is_dir()) {
         let opened = std::fs::OpenOptions::new().write(true).open(path);
@@ -62,7 +62,7 @@ pub fn write_atomically(path: &Path, content: impl AsRef<[u8]>) -> Result<(), Wr
     Ok(())
 }
 
-/// Where a link leads, and whatever it leads to: a file that need not be there yet.
+/// Resolves a chain of symbolic links. The final target need not exist.
 fn target(path: &Path) -> io::Result<PathBuf> {
     let mut path = path.to_owned();
     for _ in 0..MAX_LINKS {
@@ -75,7 +75,7 @@ fn target(path: &Path) -> io::Result<PathBuf> {
     Err(io::Error::other("too many symbolic links"))
 }
 
-/// As many as Linux follows.
+/// Maximum length of a chain of links, as in Linux.
 const MAX_LINKS: usize = 40;
 
 #[cfg(test)]

@@ -38,7 +38,7 @@ impl Case {
     /// Checks the model and judges what was found at this bound.
     ///
     /// # Errors
-    /// When the options do not fit the model: nothing was explored.
+    /// If the options do not fit the model: nothing was explored.
     pub fn check(&self, options: &Options, watch: &dyn Watch) -> Result<Judgement, String> {
         self.check_with(&options.clone().into(), watch).map(|(judgement, _)| judgement)
     }
@@ -46,7 +46,7 @@ impl Case {
     /// Checks the model with all settings, and also returns how states were told apart.
     ///
     /// # Errors
-    /// When the settings do not fit the model: nothing was explored.
+    /// If the settings do not fit the model: nothing was explored.
     pub fn check_with(&self, settings: &Settings, watch: &dyn Watch) -> Result<(Judgement, Comparison), String> {
         let selected = |name: &str| self.bound.properties.includes(name);
         let mut at_bound = settings.clone();
@@ -88,7 +88,7 @@ impl Case {
         }
     }
 
-    /// Everything that is told of a property is told by its name.
+    /// Checks that the names of the properties are unique, since results refer to properties by name.
     pub(crate) fn validate_unique_names(&self) -> Result<(), InputError> {
         let claims = self.subject.claims();
         match twin(claims.iter().map(|claim| claim.name)) {
@@ -97,7 +97,7 @@ impl Case {
         }
     }
 
-    /// An expected failure of a property that is not checked would never be missed.
+    /// Checks that each expected failure names a property that the bound checks.
     pub(crate) fn validate_expected_failures(&self) -> Result<(), InputError> {
         let claims = self.claims();
         let stray = self.bound.expected.iter().find(|&&name| claims.iter().all(|claim| claim.name != name));

@@ -14,7 +14,7 @@ use std::sync::Arc;
 pub struct ModelEntry {
     /// The name on the command line.
     pub name: &'static str,
-    /// The source, and what the model is about.
+    /// Description of the model, with its source.
     pub about: &'static str,
     /// The constants that it has.
     pub constants: Vec<Constant>,
@@ -24,7 +24,7 @@ pub struct ModelEntry {
     pub mutants: Vec<MutantEntry>,
     /// The model or system that is checked, and the link; `model` stands for the check of a model itself.
     pub target: (&'static str, Link),
-    /// The source file that adds the row.
+    /// The source file that creates the entry.
     added_in: &'static str,
     build: Box<Build>,
 }
@@ -47,8 +47,8 @@ pub struct MutantEntry {
 }
 
 impl ModelEntry {
-    /// Returns a row without constants, bounds and mutants, for the caller to fill in. `build` makes the model from its
-    /// constants and the name of a mutant.
+    /// Returns an entry without constants, bounds and mutants, for the caller to fill in. `build` makes the model from
+    /// its constants and the name of a mutant.
     #[track_caller]
     pub fn new(
         name: &'static str,
@@ -67,7 +67,7 @@ impl ModelEntry {
         }
     }
 
-    /// Returns the row of a model that names its constants, bounds and mutants.
+    /// Returns the entry of a model that names its constants, bounds and mutants.
     #[track_caller]
     pub fn of<M: Catalogued>() -> Self {
         let planted = M::MUTANTS.iter().map(|mutant| MutantEntry {
@@ -83,10 +83,10 @@ impl ModelEntry {
         Self { constants: M::constants(), bounds: M::bounds(), mutants: planted.collect(), ..entry }
     }
 
-    /// The bound of that name, or the first where none is named.
+    /// Returns the bound with this name, or by default the first.
     ///
     /// # Errors
-    /// When there is none; the text lists those that there are.
+    /// If there is no such bound. The message lists the valid names.
     pub fn bound(&self, name: Option<&str>) -> Result<&Bound, InputError> {
         let Some(name) = name else { return Ok(&self.bounds[0]) };
         let what = format!("bound of {}", self.name);
@@ -97,18 +97,18 @@ impl ModelEntry {
     /// The mutant of that name.
     ///
     /// # Errors
-    /// When there is none; the text lists those that there are.
+    /// If there is no such mutant. The message lists the valid names.
     pub fn mutant(&self, name: &str) -> Result<&MutantEntry, InputError> {
         let what = format!("mutant of {}", self.name);
         let names = self.mutants.iter().map(|mutant| mutant.name);
         self.mutants.iter().find(|mutant| mutant.name == name).ok_or_else(|| InputError::unknown(&what, name, names))
     }
 
-    /// The model at a bound, with the constants of `set` changed and perhaps a bug planted. Without a bound's
-    /// name it is the mutant's, or the first.
+    /// Builds the model at a bound, with the changed constants of `set` and optionally a mutant. The default bound is
+    /// the mutant's, or else the first.
     ///
     /// # Errors
-    /// When a name does not exist, a constant is refused or the bound does not fit the model.
+    /// If a name does not exist, a constant is refused or the bound does not fit the model.
     pub fn case(
         &self,
         bound: Option<&str>,
@@ -130,8 +130,8 @@ impl ModelEntry {
         made.unwrap_or_else(|panic| self.pass_on(panic.as_ref()))
     }
 
-    /// Passes on a panic of the model while it is made or tells its properties, with the model's name: nothing else
-    /// would tell which of them it was.
+    /// Resumes a panic that occurred while a model was built or listed its properties. Adds the model's name to the
+    /// message.
     fn pass_on(&self, panic: &(dyn Any + Send)) -> ! {
         let text = panic.downcast_ref::<&str>().copied().or(panic.downcast_ref::<String>().map(String::as_str));
         let text = text.unwrap_or("panic without a message");
@@ -140,7 +140,7 @@ impl ModelEntry {
 }
 
 impl MutantEntry {
-    /// The evidence by which a link must report it; none where the link must miss it.
+    /// Returns the evidence by which a link must report the mutant; empty if the link must miss it.
     pub fn evidence(&self, link: Link) -> Vec<&'static str> {
         self.expected.iter().filter(|(of, _)| *of == link).map(|(_, evidence)| *evidence).collect()
     }

@@ -1,7 +1,8 @@
 //! A model with its type erased: its [`ModelEntry`] in a registry, which makes a [`Case`] for a bound.
 //!
-//! Commands, reports and tests use rows alone. The crate of a model makes its own row, so the checker for that model is
-//! compiled there. This crate does not depend on the conformance checks, so a change to those rebuilds no model.
+//! Commands, reports and tests use only these entries. The crate of a model makes its own entry, so the checker for
+//! that model is compiled there. This crate does not depend on the conformance checks, so a change to those rebuilds no
+//! model.
 
 mod case;
 mod entry;

@@ -1,7 +1,7 @@
-//! Steps a behaviour through its model: a kept counterexample, or a script written by hand.
+//! Replays a behaviour on its model: a stored counterexample, or a handwritten script.
 //!
-//! Of a counterexample it is judged anew whether it violates its property. The model may have changed since: then the
-//! replay says at which step the behaviour stopped being one of the model's, rather than reproduce something else.
+//! A counterexample is judged again. If the model has changed since it was stored, the replay names the first step that
+//! the model no longer allows.
 
 mod play;
 mod script;
@@ -19,28 +19,28 @@ use proofmark_check::state_text::alike;
 use proofmark_vocabulary::{Change, Describe};
 use std::collections::BTreeSet;
 
-/// How many states a replay sees at the most.
+/// Maximum number of states that a replay searches.
 const MAX_SEARCHED: usize = 1_000_000;
 
-/// How many behaviours that look alike a replay follows at the most.
+/// Maximum number of indistinguishable behaviours that a replay follows.
 const MAX_BRANCHES: usize = 256;
 
-/// How many steps a behaviour may have to be judged anew after each of them, by a property that needs all of them.
+/// Maximum length of a behaviour that is judged again after each step, for a property that needs all of its steps.
 const MAX_REJUDGED_STEPS: usize = 1_000;
 
 /// The kinds of property that the last step of a behaviour is enough to judge.
 const SAFETY_KINDS: [&str; 4] = ["always", "step", "refinement", "deadlock"];
 
-/// One of the states that a step may stand for: what is kept is what was shown, and that need not tell all.
+/// A state that matches a stored step. There may be several, since only the displayed value of a state is stored.
 struct Branch<D: Describe> {
-    /// Its place among the branches of the step before, and the action that leads here.
+    /// Index of the preceding branch, and the action that leads here.
     before: usize,
     action: Option<D::Action>,
     state: D::State,
 }
 
-/// Steps `saved` through `model`, which has the constants and the mutant that it names. It fails as long as some
-/// behaviour that looks like it does.
+/// Replays `saved` on `model`, which must have its constants and mutant. It is reproduced if any matching behaviour
+/// violates the property.
 pub(crate) fn replay<D: Describe>(model: &D, saved: &Saved) -> Replay {
     let levels = match retrace(model, saved) {
         Ok(levels) => levels,
@@ -60,8 +60,8 @@ pub(crate) fn replay<D: Describe>(model: &D, saved: &Saved) -> Replay {
     best
 }
 
-/// Takes the actions of `saved` again, whatever states they lead to and without those that are not enabled, and judges
-/// the behaviour that this gives: what a regression test asks of code that has changed since.
+/// Repeats the enabled actions of `saved`, whatever states they lead to, and judges the resulting behaviour. This
+/// serves as a regression test for changed code.
 pub(crate) fn rerun<D: Describe>(model: &D, saved: &Saved) -> Replay {
     let Some(start) = model.init_states().into_iter().next() else {
         return Replay::Harmless("the model has no initial state".into());
@@ -90,7 +90,7 @@ pub(crate) fn rerun<D: Describe>(model: &D, saved: &Saved) -> Replay {
     judge_among(&claims, model, claim, &path, MAX_SEARCHED)
 }
 
-/// For each step the states that it may stand for.
+/// Returns the states that match each stored step.
 fn retrace<D: Describe>(model: &D, saved: &Saved) -> Result<Vec<Vec<Branch<D>>>, Replay> {
     let changed = |step: usize| move |departure| Replay::Changed { step, departure };
     let Some((first, rest)) = saved.steps.split_first() else {
@@ -114,7 +114,7 @@ fn retrace<D: Describe>(model: &D, saved: &Saved) -> Result<Vec<Vec<Branch<D>>>,
 }
 
 impl<D: Describe> Branch<D> {
-    /// Whether nothing tells the two apart; by what way they were reached may not count.
+    /// Returns whether two branches are equivalent. If `merges`, the steps that reached them are ignored.
     fn is_like(&self, other: &Self, merges: bool) -> bool {
         same(&self.state, &other.state) && (merges || (self.before == other.before && self.action == other.action))
     }
@@ -157,16 +157,15 @@ fn initial<D: Describe>(model: &D, saved: &Saved, step: &Step) -> Result<Vec<Bra
     Ok(found)
 }
 
-/// Why no state is left that a step may stand for.
+/// The reason why a replay cannot continue.
 enum DeadEnd {
-    /// The step is none of the model's.
+    /// The model does not allow the step.
     Departed(Departure),
-    /// More states look alike than are followed.
+    /// The number of matching states exceeds the limit.
     TooMany,
 }
 
-/// The branches that an action in words that are meant leads to, in a state that looks as it should, and otherwise
-/// differs in something.
+/// Returns the next level of branches: the steps whose action satisfies `is_named`, and whose state `compare` accepts.
 fn successors<D: Describe>(
     model: &D,
     level: &[Branch<D>],
@@ -200,7 +199,7 @@ fn too_many() -> String {
     format!("more than {MAX_BRANCHES} behaviours match this one")
 }
 
-/// The steps from the branch of the place `before`, in the state `at`, that are meant and look as they should.
+/// Returns the matching steps from the branch with the index `before` and the state `at`.
 fn follow<D: Describe>(
     model: &D,
     (before, at): (usize, &D::State),
@@ -233,7 +232,8 @@ fn enabled_in<D: Describe>(model: &D, state: &D::State) -> Vec<String> {
     actions.into_iter().filter(is_enabled).map(|action| model.action_in_words(&action)).collect()
 }
 
-/// The state, or its orbit's representative where orbits were searched, if it looks as the step says.
+/// Returns the state if it matches the step, or else its representative if symmetry reduction was used and that
+/// matches.
 fn matching<D: Describe>(model: &D, saved: &Saved, state: &D::State, step: &Step) -> Option<D::State> {
     if alike(&model.value(state), &step.state) {
         return Some(state.clone());

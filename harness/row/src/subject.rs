@@ -26,7 +26,7 @@ pub trait Subject: Send + Sync {
     /// Explores the model: see [`check::check`].
     ///
     /// # Errors
-    /// When the options do not fit the model: nothing was explored.
+    /// If the options do not fit the model: nothing was explored.
     fn check(&self, selected: &dyn Fn(&str) -> bool, options: &Options, watch: &dyn Watch) -> Result<Outcome, String>;
 
     /// Returns the model for everything that need not be as fast as the search.
@@ -40,7 +40,7 @@ pub trait Subject: Send + Sync {
     /// Explores the model with all settings: see [`check::check_with`].
     ///
     /// # Errors
-    /// When the settings do not fit the model: nothing was explored.
+    /// If the settings do not fit the model: nothing was explored.
     fn check_with(
         &self,
         selected: &dyn Fn(&str) -> bool,
@@ -56,7 +56,7 @@ pub trait Subject: Send + Sync {
     /// Explores the model with a disk or with other processes: see [`large::search`].
     ///
     /// # Errors
-    /// When the options, the checkpoint or the other processes do not fit the model.
+    /// If the options, the checkpoint or the other processes do not fit the model.
     fn search(
         &self,
         selected: &dyn Fn(&str) -> bool,
@@ -95,7 +95,7 @@ pub trait Subject: Send + Sync {
     /// Replays a script, with the bug that it names if `planted`: see [`replay::run_script`].
     ///
     /// # Errors
-    /// The first line that is not as it says.
+    /// The first line that does not match the model.
     fn play(
         &self,
         script: &Script,

@@ -24,7 +24,7 @@ pub(super) struct Rounds<'r, 'a, 'f> {
     epoch_end: Instant,
     /// The number of pieces per worker in the next round.
     pieces: usize,
-    /// Whether the user has told any process to stop.
+    /// Whether the user has interrupted any process.
     is_interrupted: bool,
 }
 

@@ -248,8 +248,8 @@ impl Watch for Grace<'_> {
 /// The time that a round may still take.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// With more bytes per state, a piece's paths share so little that its states are kept for the next level.
+/// Bytes of paths per state above which the paths share so little that a piece's states are kept for the next level.
 const LONG_PATHS: usize = 20;
 
-/// Bytes of a pending piece beside its paths and children, including its report.
+/// Bytes of a pending piece in addition to its paths and children, including its report.
 const PIECE_OVERHEAD: usize = 1024;

@@ -1,15 +1,15 @@
-//! A history as a picture: a lane for each client, a bar for each operation.
+//! Draws a history as SVG, with a lane for each client and a bar for each operation.
 
 use super::{History, Linearizability, Obstacle, OperationId};
 use askama::Template;
 use std::collections::BTreeMap;
 use std::fmt::{Debug, Write as _};
 
-/// A history, drawn with what its judge said of it.
+/// A drawing of a history and its verdict.
 ///
-/// A bar reaches from the invocation of an operation to its response, and a pending one has an open end. The numbers
-/// are the order that was found or, where there is none, the longest that there is; what cannot come next is hatched,
-/// crossed and red, so colour is not needed to see it.
+/// A bar extends from an operation's invocation to its response; a pending operation has an open end. Numbers show the
+/// order that was found, or else the longest valid one. Operations that cannot come next are red, hatched and crossed,
+/// so they are recognisable without colour.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Drawing {
     width: usize,
@@ -18,12 +18,12 @@ pub struct Drawing {
     in_words: String,
     lanes: Vec<Lane>,
     bars: Vec<Bar>,
-    /// Where the response is that no order explains, and whether there is room for words before it.
+    /// The x coordinate of the unexplained response, and whether its caption fits to the left of it.
     overdue: Option<(usize, bool)>,
     legend: Vec<Entry>,
-    /// What did not fit into its bar.
+    /// Full text of the labels that were truncated.
     in_full: Vec<Row>,
-    /// Where the lanes end.
+    /// The y coordinate of the bottom of the lanes.
     floor: usize,
 }
 
@@ -44,22 +44,22 @@ struct Bar {
     mark: Mark,
     asked: String,
     answered: String,
-    /// Whether one of these did not fit.
+    /// Whether a label was truncated.
     is_cut: bool,
-    /// All of it in words, to be read aloud or shown where it is pointed at.
+    /// Full description, for screen readers and tooltips.
     in_words: String,
 }
 
-/// What the judge said of an operation.
+/// Role of an operation in the verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mark {
-    /// Its place in the order, from 1.
+    /// Position in the order, from 1.
     Ordered(usize),
-    /// It cannot come next.
+    /// The operation cannot come next.
     Refused,
-    /// It could come next, but is a dead end.
+    /// The operation could come next, but leads to a dead end.
     Fruitless,
-    /// It is in no order, and comes too late to be to blame, or never took effect.
+    /// The operation is not in the order: it was invoked after the failure, or never took effect.
     Unmarked,
 }
 
@@ -79,20 +79,20 @@ struct Row {
     text: String,
 }
 
-/// What is known of an operation before it has a place.
+/// Content of an operation's bar, before layout.
 struct Label {
     mark: Mark,
     client: Option<usize>,
     from: usize,
-    /// `None` of a pending one.
+    /// Time of the response; `None` if the operation is pending.
     to: Option<usize>,
     asked: String,
     answered: String,
 }
 
 impl Drawing {
-    /// Draws a history, with operations and responses as their `Debug` tells them. Nobody can read a picture of
-    /// thousands of operations: a violation is [minimised](super::minimise) first.
+    /// Draws a history, with the `Debug` text of operations and responses. A picture of thousands of operations is
+    /// unreadable, so [minimise](super::minimise) a violation first.
     pub fn of<O: Debug, R: Debug>(history: &History<O, R>, judged: &Linearizability) -> Self {
         let (verdict, order) = match judged {
             Linearizability::Linearizable(_) => ("Linearizable: this order explains every response", "the order"),
@@ -127,7 +127,7 @@ impl Drawing {
         self.render("history", true)
     }
 
-    /// The picture as a part of a page, where `name` is no other element's.
+    /// Returns the picture for embedding in an HTML page. `name` must be unique in the page.
     pub fn inline(&self, name: &str) -> String {
         self.render(name, false)
     }
@@ -148,7 +148,7 @@ impl Drawing {
 struct Picture<'a> {
     drawing: &'a Drawing,
     name: &'a str,
-    /// Whether it is a file, which must say what it is.
+    /// Whether the picture is a file of its own.
     alone: bool,
     not_explained: &'static str,
 }
@@ -206,7 +206,7 @@ impl Bar {
         )
     }
 
-    /// Lines across the bar. They are drawn one by one, since a pattern needs a name, and a page has many pictures.
+    /// Returns the hatching of the bar as separate lines. An SVG pattern would need an ID that is unique in the page.
     fn hatch(&self) -> String {
         let Self { x, y, width, .. } = *self;
         let lines = (HATCH..width + BAR).step_by(HATCH).map(|at| {
@@ -299,8 +299,8 @@ fn labels<O: Debug, R: Debug>(history: &History<O, R>, judged: &Linearizability)
     labels.collect()
 }
 
-/// The lanes from top to bottom, and where the bar of each operation is. A client that asks again before it is answered
-/// has several bars one above another; operations of clients that nobody told apart fill as few rows as they can.
+/// Returns the lanes from top to bottom, and the y coordinate of each bar. Overlapping operations of a client are
+/// stacked. Operations without a client share as few rows as possible.
 fn lanes(labels: &[Label]) -> (Vec<Lane>, Vec<usize>) {
     let mut rows_of: BTreeMap<Option<usize>, Vec<Option<usize>>> = BTreeMap::new();
     let mut row = Vec::new();
@@ -325,8 +325,8 @@ fn lanes(labels: &[Label]) -> (Vec<Lane>, Vec<usize>) {
     (lanes, y.collect())
 }
 
-/// Where each invocation and each response is, from left to right, and the end: so far apart that what is said of an
-/// operation fits into its bar.
+/// Returns the x coordinate of each invocation and response, and of the right edge. They are spaced so that each label
+/// fits into its bar.
 fn marks(labels: &[Label], events: usize, left: usize, most: usize) -> Vec<usize> {
     let mut gaps = vec![MIN_GAP; events];
     let last = events.saturating_sub(1);
@@ -349,7 +349,7 @@ fn marks(labels: &[Label], events: usize, left: usize, most: usize) -> Vec<usize
     std::iter::once(left).chain(ends).collect()
 }
 
-/// The marks that are used, with what they mean, and where the next line of text may be.
+/// Returns the legend for the marks that occur, and the y coordinate below it.
 fn legend(labels: &[Label], order: &'static str, top: usize, width: usize) -> (Vec<Entry>, usize) {
     let known = [
         (Mark::Ordered(1), order),
@@ -371,7 +371,7 @@ fn legend(labels: &[Label], order: &'static str, top: usize, width: usize) -> (V
     (entries, y + 12)
 }
 
-/// What did not fit into its bar, in lines that fit into the picture.
+/// Returns the full text of truncated labels, wrapped to the width of the picture.
 fn in_full<'a>(cut: impl Iterator<Item = (&'a Label, &'a Bar)>, top: usize, width: usize) -> Vec<Row> {
     let columns = (width - 2 * MARGIN - 28) * 10 / CHARACTER;
     let mut rows = Vec::new();
@@ -385,7 +385,7 @@ fn in_full<'a>(cut: impl Iterator<Item = (&'a Label, &'a Bar)>, top: usize, widt
     rows
 }
 
-/// The text in lines of so many characters, broken at spaces where there are any.
+/// Wraps a text at this number of columns, at spaces if possible.
 fn wrapped(text: &str, columns: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     let mut used = 0;
@@ -433,14 +433,14 @@ const NOT_EXPLAINED: &str = "no order of the operations explains this response";
 const TOP: usize = 56;
 const MARGIN: usize = 20;
 const MIN_WIDTH: usize = 560;
-/// How high a bar is, its row with the space below, and the space above the first.
+/// Height of a bar, height of its row including the space below, and the space above the first row.
 const BAR: usize = 42;
 const ROW: usize = 52;
 const GAP: usize = 10;
 /// The room in front of a text for its mark.
 const BADGE: usize = 30;
 const HATCH: usize = 9;
-/// How near two events may be.
+/// Minimum distance between two events.
 const MIN_GAP: usize = 22;
-/// How many characters of labels a picture has room for, about.
+/// Approximate number of label characters that fit into a picture.
 const LABELS: usize = 260;

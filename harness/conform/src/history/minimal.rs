@@ -1,34 +1,34 @@
-//! Fewer operations that cannot be ordered either.
+//! Reduces a non-linearizable history to the operations that show the violation.
 
 use super::search::{Search, SearchOp};
 use super::{Event, History, Linearizability, OperationId, Sequential, Stuck, linearize, parts};
 use proofmark_check::shrink::{Schedule, shrink};
 use std::collections::BTreeSet;
 
-/// A history that is not linearizable, made of operations of a longer one.
+/// A non-linearizable subset of a longer history.
 #[derive(Clone, Debug)]
 pub struct Violation<O, R> {
     /// The operations that are left, in the order of their invocation and each with its answer.
     pub history: History<O, R>,
-    /// Which operations of the longer history they are.
+    /// IDs of these operations in the original history.
     pub operations: Vec<OperationId>,
-    /// Why there is no order of them, in operations of the shorter history.
+    /// Evidence of the violation, with the IDs of the reduced history.
     pub stuck: Stuck,
 }
 
-/// Leaves out operations of a history that is not linearizable, as long as what is left shows why it is not. `None`
-/// when it is linearizable, or when the budget does not suffice to know that it is not; from there on less budget only
-/// leaves more operations. The same question has the same answer.
+/// Removes operations from a non-linearizable history as long as the rest shows the cause. Returns `None` if the
+/// history is linearizable, or if the budget does not suffice to show that it is not. Beyond that, a smaller budget
+/// only leaves more operations. The result is deterministic.
 ///
-/// That the rest is not linearizable would not be enough: of a read without the write that it saw, that is true and
-/// says nothing. So there is a *culprit*, the operation whose answer first made the history one that cannot be
-/// ordered, and three things are kept:
+/// It is not enough that the rest is not linearizable: that is trivially true of a read without the write that it saw.
+/// So the *culprit* is the operation whose response first makes the history non-linearizable, and three properties are
+/// preserved:
 ///
-/// - *It is no accident of the choice.* The rest cannot be ordered, even if each operation that is left out may take
-///   effect as it was answered, or never have happened.
-/// - *All else is explained.* Without the culprit's answer, the rest is linearizable.
-/// - *What the culprit saw is there*, as far as one operation more explains its answer, were it not for its time: a
-///   stale value is shown with whoever wrote it.
+/// - *The removal does not cause it.* The rest is not linearizable, even if each removed operation may either take
+///   effect with its response or be omitted.
+/// - *All else is explained.* Without the culprit's response, the rest is linearizable.
+/// - *The source of the response is shown*, if one more operation would explain it apart from its time. For example, a
+///   stale value is shown with its write.
 pub fn minimise<S: Sequential>(
     spec: &S,
     history: &History<S::Operation, S::Response>,
@@ -61,7 +61,7 @@ fn minimal_operations(mut checker: Checker<'_>, ops: &[SearchOp]) -> Vec<Operati
     }
 }
 
-/// Judges pieces of a history, within a budget for all of them.
+/// Checks subsets of a history with one shared budget.
 struct Checker<'a> {
     search: &'a dyn Fn(Vec<SearchOp>, &mut u64) -> Option<bool>,
     budget: u64,
@@ -74,7 +74,7 @@ impl Checker<'_> {
     }
 }
 
-/// The history up to the first response with which it is not linearizable, and the operation that was answered so.
+/// Returns the shortest non-linearizable prefix of the history, and the operation whose response ends it.
 fn shortest_failing_prefix(checker: &mut Checker<'_>, ops: &[SearchOp]) -> Option<(Vec<SearchOp>, usize)> {
     let until = |end: usize| -> Vec<SearchOp> {
         let begun = ops.iter().filter(|op| op.invoked <= end);
@@ -93,7 +93,7 @@ fn shortest_failing_prefix(checker: &mut Checker<'_>, ops: &[SearchOp]) -> Optio
     Some((until(end), culprit))
 }
 
-/// A history that just became one that cannot be ordered.
+/// A history whose last response makes it non-linearizable.
 struct FailingHistory<'a> {
     checker: Checker<'a>,
     ops: Vec<SearchOp>,
@@ -101,7 +101,7 @@ struct FailingHistory<'a> {
 }
 
 impl FailingHistory<'_> {
-    /// The culprit and what shows why there is no order.
+    /// Returns the culprit and the operations that show the violation.
     fn minimal_operations(&mut self) -> BTreeSet<usize> {
         let all = self.ops.iter().map(|op| op.operation);
         let others: Vec<_> = all.filter(|&operation| operation != self.culprit).collect();
@@ -129,14 +129,15 @@ impl FailingHistory<'_> {
         operations
     }
 
-    /// Whether they are linearizable without the culprit's answer; `None` when it is not known.
+    /// Returns whether these operations are linearizable without the culprit's response, or `None` if the budget is
+    /// spent.
     fn is_explained(&mut self, kept: &BTreeSet<usize>) -> Option<bool> {
         let culprit = self.culprit;
         self.check_subset(kept, |op| SearchOp { answered: op.answered.filter(|_| op.operation != culprit), ..op })
     }
 
-    /// Whether some of them would explain the culprit's answer, whenever they were asked and whatever they were
-    /// answered.
+    /// Returns whether some of these operations explain the culprit's response if their times and responses are
+    /// ignored.
     fn explains_response(&mut self, kept: &BTreeSet<usize>) -> Option<bool> {
         let culprit = self.culprit;
         self.check_subset(kept, |op| SearchOp {
@@ -160,7 +161,7 @@ impl FailingHistory<'_> {
 }
 
 impl<O: Clone, R: Clone> History<O, R> {
-    /// What these operations make alone.
+    /// Returns the history that consists of only these operations.
     pub(super) fn only(&self, operations: &[OperationId]) -> Self {
         let mut is_kept = vec![false; self.len()];
         for id in operations {

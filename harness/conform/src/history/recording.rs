@@ -1,25 +1,24 @@
-//! Histories of real threads.
+//! Records histories of real threads.
 
 use super::{History, OperationId};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// A history in the making, which real threads record at the same time.
+/// A history that real threads record concurrently.
 ///
-/// Each thread has a [`Client`] with a buffer of its own. What they share is one counter, which every invocation and
-/// every response takes a number from: the invocation before the call, the response after it. So an operation lies
-/// within the time that the history tells, and one that the history puts before another was over when that began.
+/// Each thread has a [`Client`] with its own buffer. The clients share one counter, from which an invocation takes a
+/// number before the call, and a response after it. So the recorded interval contains the operation, and an operation
+/// that precedes another in the history had finished before the other began.
 ///
-/// The counter orders what it numbers, and the calls between (acquire and release). That is what *before* means here,
-/// and it hides what shows only between threads that have no other order: a wrong memory ordering is a matter for a
-/// checker of interleavings, such as loom.
+/// The counter also synchronises the threads (acquire and release), which defines *before* here. That can hide bugs
+/// that occur only between unsynchronised threads, so check memory orderings with a tool such as loom.
 ///
 /// ```
 /// use proofmark_conform::history::{Linearizability, Recording, Sequential, linearize};
 /// use std::sync::Mutex;
 /// use std::thread;
 ///
-/// /// What the threads should believe they talk to: a number that is read or written.
+/// /// The sequential specification: a number that is read or written.
 /// struct Register;
 ///
 /// #[derive(Clone, Copy, Debug)]
@@ -31,7 +30,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// impl Sequential for Register {
 ///     type State = u32;
 ///     type Operation = Access;
-///     /// What was there before.
+///     /// The previous value.
 ///     type Response = u32;
 ///
 ///     fn initial(&self) -> u32 {
@@ -84,7 +83,7 @@ pub struct Client<O, R> {
 /// A client's buffer, which the recording empties in the end.
 type Shared<O, R> = Arc<Mutex<Buffer<O, R>>>;
 
-/// What a client has recorded, in its order.
+/// The calls of one client, in order.
 #[derive(Debug)]
 struct Buffer<O, R> {
     calls: Vec<Call<O, R>>,
@@ -105,20 +104,20 @@ enum Event<O, R> {
 }
 
 impl<O, R> Recording<O, R> {
-    /// A recording of nothing yet.
+    /// Returns an empty recording.
     pub fn new() -> Self {
         Self { clock: Arc::default(), buffers: Mutex::default() }
     }
 
-    /// A client more; they are numbered from 0.
+    /// Adds a client. Clients are numbered from 0.
     pub fn client(&self) -> Client<O, R> {
         let buffer = Arc::new(Mutex::new(Buffer { calls: Vec::new(), is_closed: false }));
         lock(&self.buffers).push(Arc::clone(&buffer));
         Client { clock: Arc::clone(&self.clock), buffer }
     }
 
-    /// What was recorded until now. Whoever is not answered by now is pending, also if its thread waits for ever, has
-    /// panicked or goes on: what it does from here on is no part of the history.
+    /// Ends the recording, and returns the history. A call without a response so far is pending, whether its thread is
+    /// blocked, has panicked or is still running. Later events are not recorded.
     pub fn finish(self) -> History<O, R> {
         // A client takes a number only with its buffer locked. So what has a lower number than this is in its buffer
         // once that can be locked, and what comes later is left out everywhere.
@@ -163,8 +162,7 @@ impl<O, R> Default for Recording<O, R> {
 }
 
 impl<O, R> Client<O, R> {
-    /// Makes a call and records it: the operation before, what it returns after. A call that does not return, or
-    /// panics, stays pending.
+    /// Makes a call, and records its invocation and its response. A call that panics or never returns stays pending.
     pub fn call(&mut self, operation: O, call: impl FnOnce() -> R) -> R
     where
         R: Clone,
@@ -198,7 +196,7 @@ impl<O, R> Client<O, R> {
     }
 }
 
-/// A buffer is whole whenever it is unlocked, so that another thread has panicked is no harm to it.
+/// Locks a mutex, and ignores poisoning: a buffer is consistent whenever it is unlocked.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,16 +1,16 @@
-//! The search for an order of some operations of a history.
+//! Searches for a linearization of some operations of a history.
 
 use super::visited::{Flags, Visit, Visited};
 use super::{History, Obstacle, OperationId, Sequential, Stuck};
 use std::collections::BTreeSet;
 
-/// An operation as the search takes it: that of the history, or one of which less is asked.
+/// An operation as the search sees it. Minimisation may relax its times or make it optional.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SearchOp {
     /// Its index in the history.
     pub(super) operation: usize,
     pub(super) invoked: usize,
-    /// When it was answered; `None` makes it pending.
+    /// Time of the response; `None` makes the operation pending.
     pub(super) answered: Option<usize>,
     /// Whether it may as well never have happened.
     pub(super) optional: bool,
@@ -30,20 +30,19 @@ impl SearchOp {
     }
 }
 
-/// A depth-first search with its own stack, so that a long history overflows none. It can be stopped and taken up
-/// again.
+/// A resumable depth-first search. It has its own stack, so a long history cannot overflow the thread's.
 ///
-/// A read that the object allows is taken at once and for good: whatever else can be ordered can be ordered behind it
-/// just as well.
+/// An allowed read is taken at once and without alternatives, since any order of the other operations is also valid
+/// after it.
 ///
-/// Pending operations are tried only where no answered one leads on, since most never took effect. There they are
-/// tried one alone before two together, so that of two ways to the same state the one with fewer of them comes first:
-/// the other then counts as visited.
+/// Pending operations are tried only if no completed one leads further, since most never took effect. Shorter sequences
+/// of them are tried first. So a state is first reached with the fewest pending operations, and counts as visited for
+/// more.
 pub(super) struct Search<'a, S: Sequential> {
     spec: &'a S,
     history: &'a History<S::Operation, S::Response>,
     ops: Vec<SearchOp>,
-    /// By piece: whether it reads, and nothing else.
+    /// Whether each operation is read-only.
     reads: Vec<bool>,
     plan: Plan,
     remaining: Remaining,
@@ -51,15 +50,15 @@ pub(super) struct Search<'a, S: Sequential> {
     state: S::State,
     visited: Visited<S::State>,
     order: Vec<Step<S::State>>,
-    /// The answered piece to try next; none where pending ones are to be tried.
+    /// The completed operation to try next; `None` if pending ones are being tried.
     candidate: Option<Choice>,
-    /// Where pending pieces are tried, the last one being where the search is.
+    /// Stack of the searches among pending operations. The last one is current.
     pending_searches: Vec<PendingSearch>,
-    /// The order with the most answered operations that was met, and how many these are.
+    /// The greatest number of completed operations in any order so far, and that order.
     longest: (usize, Vec<usize>),
 }
 
-/// What is tried next: a piece, or that it never happened.
+/// A branch of the search: an operation takes effect, or is skipped.
 #[derive(Clone, Copy)]
 struct Choice {
     op: usize,
@@ -72,50 +71,50 @@ impl Choice {
     }
 }
 
-/// A choice that was made, and what it changed.
+/// A choice, with the data to undo it.
 struct Step<T> {
     choice: Choice,
     why: Reason,
-    /// The state before, if it is another one.
+    /// The previous state, if it was replaced.
     before: Option<T>,
     explained: usize,
     flags: Flags,
 }
 
-/// Why a choice was made.
+/// The reason for a choice.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reason {
-    /// To see where it leads. Others are tried after it.
+    /// One of several alternatives. The others are tried on backtracking.
     Tried,
-    /// It is a read, and nothing else needs to be tried in its place.
+    /// An allowed read, which needs no alternative.
     Read,
-    /// It is pending, and no answered one leads on.
+    /// A pending operation, tried because no completed one leads further.
     Pending,
 }
 
-/// Where no answered piece leads on, with the orders of pending ones that lead to different states from there.
+/// A breadth-first search among pending operations, from a configuration in which no completed one leads further.
 struct PendingSearch {
     /// The length of the order there.
     base: usize,
     /// Shorter ones before longer ones.
     orders: Vec<Vec<usize>>,
-    /// The one behind which others are tried, and the last that was.
+    /// Index of the order that is being extended, and the last operation that was tried after it.
     at: usize,
     tried: Option<usize>,
 }
 
-/// Where the search is after a further step.
+/// Result of one step of the search.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum StepResult {
-    /// Where every answer is explained.
+    /// Every response is explained.
     Explained,
-    /// In a new configuration.
+    /// A new configuration was reached.
     New,
-    /// Where it was, or where it was before that.
+    /// The search stayed in its configuration, or backtracked.
     Known,
-    /// Where it was: a new configuration is next, but the budget is used up.
+    /// The next configuration is new, but the budget is spent. The search did not move.
     OutOfBudget,
-    /// Nowhere: all was tried.
+    /// All alternatives were tried.
     Exhausted,
 }
 
@@ -150,8 +149,8 @@ impl<'a, S: Sequential> Search<'a, S> {
         search
     }
 
-    /// Goes on until it is known whether there is an order, or as many further configurations were visited as the
-    /// budget allows; what it uses up is taken from the budget.
+    /// Continues the search, and returns whether there is an order. Subtracts the new configurations from the budget,
+    /// and returns `None` if that is spent.
     pub(super) fn run(&mut self, budget: &mut u64) -> Option<bool> {
         if self.deadline().is_none() {
             return Some(true);
@@ -179,7 +178,8 @@ impl<'a, S: Sequential> Search<'a, S> {
         result
     }
 
-    /// No answered piece leads on. Tries the next pending one, or goes back when there is none.
+    /// Tries the next pending operation, or backtracks if there is none. Called when no completed operation leads
+    /// further.
     fn try_pending(&mut self, budget: &mut u64) -> StepResult {
         self.record_longest();
         if !self.is_in_pending_search() {
@@ -224,14 +224,14 @@ impl<'a, S: Sequential> Search<'a, S> {
         result
     }
 
-    /// Whether the configuration is the one from which pending pieces are being tried.
+    /// Returns whether the current configuration is the one that the last pending search extends.
     fn is_in_pending_search(&self) -> bool {
         self.pending_searches.last().is_some_and(|pending_search| {
             self.order.len() == pending_search.base + pending_search.orders[pending_search.at].len()
         })
     }
 
-    /// Goes back to where something else can be tried.
+    /// Backtracks to the latest choice with an alternative.
     fn backtrack(&mut self) -> StepResult {
         while let Some((choice, why)) = self.undo() {
             match why {
@@ -246,7 +246,7 @@ impl<'a, S: Sequential> Search<'a, S> {
         StepResult::Exhausted
     }
 
-    /// Takes a piece and whatever can be read then, if that is allowed and leads to a new configuration.
+    /// Takes an operation and the reads that it enables, if it is allowed and leads to a new configuration.
     fn step(&mut self, choice: Choice, why: Reason, budget: &mut u64) -> StepResult {
         let Some(next) = self.outcome(choice) else { return StepResult::Known };
         let length = self.order.len();
@@ -275,10 +275,10 @@ impl<'a, S: Sequential> Search<'a, S> {
         self.order.iter().filter(|step| !step.choice.skips).map(|step| self.id(step.choice.op)).collect()
     }
 
-    /// Why there is no order, once that is known. Pieces may not be optional.
+    /// Returns the evidence after the search has found no order. No operation may be optional.
     ///
-    /// After a prefix with the most answered operations no answered one is allowed: it would have been visited, now or
-    /// before, with one more answered operation. So whatever is allowed there is pending.
+    /// No completed operation is allowed after a longest prefix, or the search would have found a longer one. So every
+    /// allowed operation there is pending.
     pub(super) fn stuck(mut self) -> Stuck {
         let prefix = std::mem::take(&mut self.longest.1);
         self.undo_to(0);
@@ -301,14 +301,14 @@ impl<'a, S: Sequential> Search<'a, S> {
         OperationId(self.ops[op].operation)
     }
 
-    /// The state after a piece, if the object allows it now.
+    /// Returns the state after an operation, if the specification allows it now.
     fn after(&self, op: usize) -> Option<S::State> {
         let SearchOp { operation, answered, .. } = self.ops[op];
         let operation = &self.history.operations[operation];
         self.spec.after(&self.state, &operation.input, answered.and_then(|_| operation.response()))
     }
 
-    /// Where a choice leads; `None` where it is not allowed, or is of no use.
+    /// Returns the state after a choice, or `None` if the choice is not allowed or is useless.
     fn outcome(&self, Choice { op, skips }: Choice) -> Option<S::State> {
         // A read that is allowed was taken before.
         if skips || self.reads[op] {
@@ -319,8 +319,8 @@ impl<'a, S: Sequential> Search<'a, S> {
         (self.ops[op].is_required() || next != self.state).then_some(next)
     }
 
-    /// Takes all reads that are allowed. What was not allowed before is not allowed now, so one look at each is enough,
-    /// although further ones come within reach.
+    /// Takes all allowed reads. Reads do not change the state, so one pass suffices, even though it may bring later
+    /// ones within reach.
     fn read(&mut self) {
         let mut next = self.first_of(ANSWERED);
         while let Some(op) = next {
@@ -340,7 +340,7 @@ impl<'a, S: Sequential> Search<'a, S> {
         self.order.push(Step { choice, why, before, explained, flags });
     }
 
-    /// Takes a piece as it was taken before.
+    /// Repeats an operation that was allowed here before.
     fn take_again(&mut self, op: usize, why: Reason) {
         let next = self.after(op).expect("the search has taken this step before, and the object is deterministic");
         self.take(Choice::takes(op), Some(next), why);
@@ -364,8 +364,8 @@ impl<'a, S: Sequential> Search<'a, S> {
         }
     }
 
-    /// Orders are compared where they end, not at every step, so that a long one is not copied again and again.
-    /// Pending operations at the end explain no response, so they are no part of it.
+    /// Records the current order if it is the longest so far. This is called only at dead ends, to avoid copying at
+    /// every step. Trailing pending operations explain no response, and are omitted.
     fn record_longest(&mut self) {
         if self.linearized.answered > self.longest.0 {
             let answered = |step: &Step<S::State>| self.ops[step.choice.op].answered.is_some();
@@ -375,12 +375,12 @@ impl<'a, S: Sequential> Search<'a, S> {
         }
     }
 
-    /// When the first response that is not explained happened. What was invoked after it cannot take effect before it.
+    /// Returns the time of the first unexplained response. Operations invoked later cannot take effect before it.
     fn deadline(&self) -> Option<usize> {
         self.ops[*self.plan.responders.get(self.linearized.explained)?].answered
     }
 
-    /// The answered piece to try after this one, which is left.
+    /// Returns the next choice among the completed operations.
     fn following(&self, Choice { op, skips }: Choice) -> Option<Choice> {
         if self.ops[op].optional && !skips {
             return Some(Choice { op, skips: true });
@@ -392,29 +392,29 @@ impl<'a, S: Sequential> Search<'a, S> {
         self.candidate(self.remaining.next[self.ops.len() + list])
     }
 
-    /// The piece, if it can come next by its time. The head of a list is none.
+    /// Returns the operation if it was invoked early enough to come next. Returns `None` for the head of a list.
     fn candidate(&self, op: usize) -> Option<usize> {
         let deadline = self.deadline()?;
         (self.ops.get(op)?.invoked < deadline).then_some(op)
     }
 }
 
-/// A function without type parameters, so that the sort is compiled once.
+/// Sorts operations by invocation. It has no type parameters, so the sort is compiled once.
 fn sort_by_invocation(ops: &mut [SearchOp]) {
     ops.sort_by_key(|op| op.invoked);
 }
 
-/// What is known of the pieces before the search.
+/// Tables that are computed from the operations before the search.
 struct Plan {
-    /// The answered pieces in the order of their responses.
+    /// The completed operations in the order of their responses.
     responders: Vec<usize>,
-    /// By piece: a number that it shares with none that overlaps with it; `None` of a pending one.
+    /// Slot of each operation, which no overlapping operation shares; `None` for a pending one.
     slot: Vec<Option<usize>>,
     slots: usize,
 }
 
 impl Plan {
-    /// The pieces are in the order of their invocations.
+    /// Computes the tables for operations that are sorted by invocation.
     fn of(ops: &[SearchOp]) -> Self {
         let mut responders: Vec<usize> = (0..ops.len()).filter(|&op| ops[op].answered.is_some()).collect();
         responders.sort_by_key(|&op| ops[op].answered);
@@ -433,16 +433,16 @@ impl Plan {
     }
 }
 
-/// The pieces that are in the order.
+/// The set of operations in the current order.
 ///
-/// Up to the first response that is not explained, all that were answered are in it. So which answered ones are is
-/// told by the number of the responses before that one, and by a flag for each that is under way at it.
+/// It contains all operations that returned before the first unexplained response. So the completed ones are encoded by
+/// the number of those responses, and by a flag for each operation in progress at that time.
 struct Linearized {
     explained: usize,
     flags: Flags,
-    /// Those without an answer, in ascending order.
+    /// The pending operations, in ascending order.
     pending: Vec<usize>,
-    /// How many have an answer.
+    /// Number of completed operations.
     answered: usize,
 }
 
@@ -463,7 +463,7 @@ impl Linearized {
         }
     }
 
-    /// All but what a step keeps of its own.
+    /// Removes an operation. The caller restores `explained` and `flags` from its step.
     fn remove(&mut self, op: usize, plan: &Plan) {
         if plan.slot[op].is_some() {
             self.answered -= 1;
@@ -473,12 +473,13 @@ impl Linearized {
     }
 }
 
-/// The pieces that are not in the order yet, each in one of two lists by the time of its invocation.
+/// The operations that are not yet in the order: a list of completed and a list of pending ones, each sorted by
+/// invocation.
 ///
-/// The lists are doubly linked over arrays. A piece that is unlinked keeps its own links, so to put pieces back in the
-/// reverse order restores everything (Knuth's dancing links).
+/// The lists are doubly linked over arrays. An unlinked operation keeps its own links, so relinking in reverse order
+/// restores the lists (Knuth's dancing links).
 struct Remaining {
-    /// By piece, and after the pieces one head for each list. A list is a ring through its head.
+    /// Successor of each operation, followed by the head of each list. The lists are circular.
     next: Vec<usize>,
     previous: Vec<usize>,
 }

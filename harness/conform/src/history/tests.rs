@@ -1,4 +1,4 @@
-//! Histories from the literature, and the search held to a judge that tries everything.
+//! Tests the search with histories from the literature, and against a brute-force checker.
 
 mod drawing;
 mod minimal;
@@ -61,7 +61,7 @@ struct Transaction {
 
 #[derive(Clone, Debug)]
 enum Outcome {
-    /// What it has read.
+    /// The transaction committed, and read these values.
     Committed(Vec<u8>),
     Aborted,
 }
@@ -98,7 +98,7 @@ fn transaction(reads: &str, writes: &[(char, u8)]) -> Transaction {
 }
 
 impl<O, R> History<O, R> {
-    /// Nothing else happens between invocation and response.
+    /// Appends an operation that overlaps no other.
     fn at_once(&mut self, operation: O, response: R) -> OperationId {
         let id = self.invoke(operation);
         assert!(self.respond(id, response));
@@ -251,7 +251,7 @@ fn two_snapshots_that_disagree_on_the_order_of_two_writes_are_not_linearizable()
     assert_eq!(refused(&Store, &history).overdue, other);
 }
 
-/// What is serializable need not be so in real time: the second transaction reads what was before the first.
+/// A serializable history need not respect real time: the second transaction reads the state before the first.
 #[test]
 fn serializable_is_not_strictly_serializable() {
     let mut history = History::new();
@@ -290,8 +290,8 @@ fn nothing_needs_no_budget_and_a_budget_that_is_too_small_is_no_success() {
     assert!(matches!(linearize(&Register, &history, 2), Linearizability::Linearizable(_)));
 }
 
-/// A history of a store that does what it should, with so many clients at a time: each transaction takes effect where
-/// it is answered, and one of `never` is not answered although it took effect.
+/// Returns a history of a correct store with this number of concurrent clients. Each transaction takes effect at its
+/// response. One in `never` takes effect but gets no response.
 fn recorded(transactions: usize, clients: usize, never: usize) -> History<Transaction, Outcome> {
     let (mut history, mut state) = (History::new(), Store.initial());
     let mut waiting = Vec::new();
@@ -432,8 +432,7 @@ fn agrees<S: Sequential>(spec: &S, history: &History<S::Operation, S::Response>)
     Ok(())
 }
 
-/// Up to so many operations, each with the response that it will have, told in any order: a step invokes one, or
-/// answers one of those that wait.
+/// Generates histories up to a number of operations. Each step invokes an operation or completes a pending one.
 fn histories<O: Clone + Debug, R: Clone + Debug>(
     operation: impl Strategy<Value = (O, R)>,
     most: usize,

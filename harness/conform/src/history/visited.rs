@@ -1,4 +1,4 @@
-//! Which configurations a search has visited.
+//! The visited set of the linearizability search.
 
 use foldhash::fast::FixedState;
 use std::collections::{HashMap, HashSet};
@@ -6,8 +6,8 @@ use std::hash::Hash;
 
 /// The configurations that were visited: each a set of operations that took effect, with the state that they led to.
 ///
-/// One that differs from another only in that more pending operations have taken effect leads nowhere else: whatever
-/// can be ordered after it can be ordered after the other. So it counts as visited with it.
+/// A configuration counts as visited if one was visited that differs only in having fewer pending operations. Any order
+/// that can follow the former can also follow the latter.
 pub(super) struct Visited<T>(HashMap<Configuration<T>, Reached, FixedState>);
 
 /// A configuration but for its pending operations.
@@ -18,25 +18,26 @@ struct Configuration<T> {
     state: T,
 }
 
-/// With which sets of pending operations a configuration was reached; `None` is without any, which is less than all.
+/// The sets of pending operations with which a configuration was reached. `None` is the empty set, which subsumes all
+/// others.
 struct Reached(Option<Box<Sets>>);
 
 #[derive(Default)]
 struct Sets {
-    /// Of these none contains another, and no set that contains one is visited.
+    /// Minimal sets. Their supersets count as visited.
     least: Vec<Box<[usize]>>,
-    /// Those that came when there were many: of these only the very same are told.
+    /// Sets that were added after `least` was full. Only equal sets count as visited.
     others: HashSet<Box<[usize]>, FixedState>,
 }
 
-/// What a visit is.
+/// Result of visiting a configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Visit {
-    /// The first of this configuration, which is remembered.
+    /// The configuration is new, and is now recorded.
     First,
-    /// One more.
+    /// The configuration was visited before.
     Another,
-    /// It would be the first, but none was allowed.
+    /// The configuration is new, but no new one was allowed.
     Refused,
 }
 
@@ -111,7 +112,7 @@ fn contains(set: &[usize], other: &[usize]) -> bool {
     other.iter().all(|member| members.any(|candidate| candidate == member))
 }
 
-/// A flag for each of some slots. Few operations overlap, so mostly they are one word.
+/// A bit set of slots. Few operations overlap, so it usually fits into one word.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Flags {
     first: u64,
@@ -143,6 +144,5 @@ impl Flags {
     }
 }
 
-/// How many sets a configuration compares a new one with, lest the comparisons take longer than the search that they
-/// save.
+/// Maximum number of sets with which a new one is compared. More comparisons would cost more than they save.
 const MANY: usize = 64;

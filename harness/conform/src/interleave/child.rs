@@ -1,4 +1,4 @@
-//! The child's side: one case, and one line on standard output that tells what came of it.
+//! The child process: runs one case, and reports the result as one line on standard output.
 
 use super::{ASSERTIONS, Counter, HistorySelector, Interleavings, NewHistory, PanicKind, evidence_of};
 use serde::{Deserialize, Serialize};
@@ -11,11 +11,11 @@ use std::process;
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
 
-/// What a child tells.
+/// The report of a child process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ChildReport {
-    /// The case. It is the first field, by which the line is found among whatever else is printed.
+    /// Name of the case. It must be the first field, by which the parent finds the report among other output.
     pub case: String,
     pub interleavings: u64,
     pub(super) histories: u64,
@@ -23,35 +23,35 @@ pub(crate) struct ChildReport {
     /// The public functions that the case has called.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) called: BTreeSet<String>,
-    /// The history that was asked for, if one was and it was met.
+    /// The selected history, if the case reached it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) history: Option<serde_json::Value>,
 }
 
-/// How a case ended.
+/// Result of a case.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum End {
-    /// It was explored as it asks for, and nothing is wrong.
+    /// The exploration finished without a failure.
     Explored,
     /// A limit was reached.
     Limit(String),
-    /// Something is wrong.
+    /// The case failed.
     Wrong { evidence: String, why: String },
 }
 
-/// What the thread that tells hears of.
+/// A message to the thread that writes the report.
 enum Notification {
     End(End),
-    /// A history that may be the one that was asked for.
+    /// A history that may be the selected one.
     NewHistory(NewHistory),
 }
 
-/// Runs a case in this process, tells what came of it, and ends the process with the code that `code` gives: `Some`
-/// of whether something is wrong, or `None` where a limit was reached. Where a history is wanted, it is told, and the
-/// case is run no further than to it.
+/// Runs a case in this process, reports the result, and exits with the code that `code` returns. Its argument is
+/// whether the case failed, or `None` if a limit was reached. If a history is selected, the case stops there and
+/// reports it.
 ///
-/// It also ends when standard input does: then whoever started it wants no more, or is gone.
+/// The process also exits when standard input closes, which means that its parent has stopped it or has died.
 pub fn run(
     interleavings: &dyn Interleavings,
     case: &str,
@@ -96,7 +96,7 @@ pub fn run(
     park_forever()
 }
 
-/// How the case ends, how many histories were met by then, and the one that was asked for.
+/// Waits for the end of the case. Returns its result, the number of distinct histories, and the selected history.
 fn await_result(
     notifications: &Receiver<Notification>,
     count: &Counter,
@@ -146,5 +146,6 @@ fn end_of(panic: &PanicHookInfo<'_>) -> End {
     }
 }
 
-/// Characters of a panic that are told: less than whoever reads the line keeps of it.
+/// Maximum number of characters of a panic message in a report. The report must fit into the output that the parent
+/// keeps.
 const MAX_PANIC_CHARS: usize = 4_000;

@@ -1,4 +1,4 @@
-//! What a panic means, by its words: loom 0.7 and shuttle 0.8 have no other way to tell.
+//! Classifies panics by their message, which is the only way in which loom 0.7 and shuttle 0.8 report failures.
 
 /// The evidence of a history that the judge refuses.
 pub const HISTORIES: &str = "the model explains every history";
@@ -6,9 +6,9 @@ pub const HISTORIES: &str = "the model explains every history";
 pub const NO_DEADLOCK: &str = "no thread sleeps for ever";
 /// The evidence of two accesses of which neither happens before the other.
 pub const RACES: &str = "there is no data race";
-/// The evidence of memory that nobody frees, or of a message that nobody takes.
+/// The evidence of leaked memory, or of a message that is never received.
 pub const LEAKS: &str = "nothing is left behind";
-/// The evidence of a process that dies without a word.
+/// The evidence of a process that dies without a report.
 pub const NO_ABORT: &str = "the process lives";
 /// The evidence of any other panic.
 pub const ASSERTIONS: &str = "the case's own assertions hold";
@@ -16,32 +16,32 @@ pub const ASSERTIONS: &str = "the case's own assertions hold";
 /// All evidence that L6 knows.
 pub const EVIDENCE: [&str; 6] = [HISTORIES, NO_DEADLOCK, RACES, LEAKS, NO_ABORT, ASSERTIONS];
 
-/// What a panic tells.
+/// Meaning of a panic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PanicKind {
-    /// Something is wrong, by this evidence.
+    /// The code failed, with this evidence.
     Wrong(&'static str),
-    /// A limit of the explorer was reached, or the case is not one that it can run: nothing is known of the rest.
+    /// The explorer reached a limit or cannot run the case, so the result is inconclusive.
     Limit,
 }
 
-/// Tells that the judge refuses a history, and why.
+/// Reports that the model does not explain a history, for this reason.
 ///
 /// # Panics
-/// Always: that is how a case says what it finds.
+/// Always, since cases report by panicking.
 pub fn unexplained(why: &str) -> ! {
     panic!("{UNEXPLAINED}{why}")
 }
 
-/// Tells that the judge does not know whether a history is wrong, and why not.
+/// Reports that the check of a history was inconclusive, for this reason.
 ///
 /// # Panics
-/// Always: that is how a case says what it finds.
+/// Always, since cases report by panicking.
 pub fn undecided(why: &str) -> ! {
     panic!("{UNDECIDED}{why}")
 }
 
-/// What the words of a panic tell.
+/// Classifies a panic by its message.
 pub fn evidence_of(panic: &str) -> PanicKind {
     let panic = panic.trim_start();
     let begins = |words: &[&str]| words.iter().any(|words| panic.starts_with(words));
@@ -63,7 +63,7 @@ pub fn evidence_of(panic: &str) -> PanicKind {
 const UNEXPLAINED: &str = "the model does not explain this history: ";
 const UNDECIDED: &str = "it is not known whether this history is explained: ";
 
-/// What explorers say when they come to the end of what they can do, not of what there is.
+/// Prefixes of the messages with which explorers report their own limits.
 const LIMITS: &[&str] = &[
     "Model exceeded maximum number of branches.",
     // More threads than loom was told to expect.

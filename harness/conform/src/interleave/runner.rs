@@ -1,4 +1,4 @@
-//! The parent's side: cases as child processes, and what came of each.
+//! The parent process: runs cases as child processes, and collects their results.
 
 use super::child::{ChildReport, End};
 use super::{ASSERTIONS, Case, Explorer, HISTORIES, HistorySelector, NO_ABORT, NO_DEADLOCK};
@@ -23,31 +23,30 @@ pub struct Runner {
     program: PathBuf,
 }
 
-/// What came of a case.
+/// Result of a case.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct CaseResult {
     /// Its name.
     pub case: &'static str,
-    /// Who chose the interleavings: `loom`, `shuttle` or `stress`.
+    /// Name of the explorer: `loom`, `shuttle` or `stress`.
     pub explorer: &'static str,
-    /// How many threads it has.
+    /// Number of threads.
     pub threads: usize,
-    /// How often a thread was preempted at most; absent where that is not bounded.
+    /// Bound on preemptions; absent if there is none.
     pub preemptions: Option<usize>,
-    /// How many interleavings there were, the one that shows what is wrong included; 0 where the process died, and
-    /// nobody knows.
+    /// Number of interleavings, including a failing one; 0 if the process died without a report.
     pub interleavings: u64,
-    /// How many there were when it was recorded; absent with a bug planted.
+    /// Recorded number of interleavings; absent if a bug is planted.
     pub recorded: Option<u64>,
-    /// How many of the histories were unlike every other: so many were judged.
+    /// Number of distinct histories, each of which was checked.
     pub histories: u64,
-    /// The verdict; what is wrong is *diverged*.
+    /// The verdict. A failure is *diverged*.
     pub verdict: ConformVerdict,
-    /// The evidence of what is wrong, by name.
+    /// Name of the evidence of a failure.
     pub evidence: Option<String>,
-    /// What exactly is wrong, or why it is not known whether anything is.
+    /// Description of the failure, or the reason why the result is inconclusive.
     pub why: Option<String>,
-    /// How long it took.
+    /// Duration in seconds.
     pub seconds: f64,
 }
 
@@ -58,7 +57,7 @@ impl CaseResult {
     }
 }
 
-/// What came of the cases of a system's concurrent code.
+/// Results of the cases of a system's concurrent code.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct CaseResults {
@@ -68,50 +67,51 @@ pub struct CaseResults {
     pub called: BTreeSet<String>,
 }
 
-/// A history of a case, as it told it.
+/// A history that a case has reported.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RecordedHistory {
-    /// What [`Counter::watch`](super::Counter::watch) was told to read.
+    /// The history, as read by the function given to [`Counter::watch`](super::Counter::watch).
     pub history: serde_json::Value,
-    /// Its number among the distinct histories, from 1; `None` where something goes wrong before it is judged.
+    /// Number of the history among the distinct ones, from 1; `None` if the case fails before the history is checked.
     pub number: Option<u64>,
-    /// How many distinct ones were judged until it was told.
+    /// Number of distinct histories that were checked up to this one.
     pub met: u64,
-    /// What is wrong besides, that the history does not tell.
+    /// A failure that the history itself does not show.
     pub wrong: Option<String>,
-    /// Why it is not known whether another one is wrong, where that was asked.
+    /// The limit that ended the search for a failing history, if any.
     pub cut: Option<String>,
 }
 
-/// Why there is no history to be shown.
+/// The reason why no history can be shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HistoryError {
-    /// The case has none such.
+    /// The case has no such history.
     None(String),
-    /// The case came to no history, or its process was lost.
+    /// The case stopped before it had a history, or its process failed.
     Lost(String),
 }
 
-/// How a child ended, and what it said.
+/// Termination and output of a child process.
 struct Run {
     report: Option<ChildReport>,
     ended: Termination,
-    /// The last of what it wrote to standard error.
+    /// The end of its standard error.
     err: String,
 }
 
-/// How a child ended.
+/// The way in which a child process ended.
 enum Termination {
-    /// By itself.
+    /// The process exited by itself.
     Exited(ExitStatus),
-    /// It was stopped at its limit.
+    /// The process was stopped at its time limit.
     Limit,
-    /// It was stopped because the user wants that.
+    /// The user interrupted the process.
     Interrupted,
 }
 
 impl Runner {
-    /// Cases are run by this program, which must be one call of `proofmark_harness::cli::main` with the same registry.
+    /// Returns a runner that starts this program, which must call `proofmark_harness::cli::main` with the same
+    /// registry.
     pub const fn new(program: PathBuf) -> Self {
         Self { program }
     }
@@ -120,7 +120,7 @@ impl Runner {
     /// a bug planted, the first that finds something is the last; cases that the user stopped are left out.
     ///
     /// # Errors
-    /// When no child can be started.
+    /// If no child can be started.
     pub fn run(
         &self,
         system: &str,
@@ -131,10 +131,10 @@ impl Runner {
         self.run_all(system, cases, mutant, watch).map(|found| found.results)
     }
 
-    /// As [`Self::run`], and returns which public functions the cases called.
+    /// Runs cases like [`Self::run`], and also returns the public functions that they called.
     ///
     /// # Errors
-    /// When no child can be started.
+    /// If no child can be started.
     pub fn run_all(
         &self,
         system: &str,
@@ -225,10 +225,10 @@ impl Runner {
         Ok(Some((result, report.map(|report| report.called).unwrap_or_default())))
     }
 
-    /// Runs a case up to a history, and tells that.
+    /// Runs a case up to the selected history, and returns that history.
     ///
     /// # Errors
-    /// When it has no such history, does not come to it, or the user stopped it.
+    /// If the case has no such history, does not reach it, or is interrupted.
     pub fn history(
         &self,
         system: &str,
@@ -289,7 +289,7 @@ impl Runner {
     }
 }
 
-/// The history that a case has told, and what is known of it.
+/// Extracts the selected history from a child's report.
 fn recorded_history(name: &str, report: ChildReport, wanted: HistorySelector) -> Result<RecordedHistory, HistoryError> {
     let ChildReport { history, histories: met, end, .. } = report;
     let recorded_history = |history, number| RecordedHistory { history, number, met, wrong: None, cut: None };
@@ -317,7 +317,7 @@ fn recorded_history(name: &str, report: ChildReport, wanted: HistorySelector) ->
     }
 }
 
-/// The verdict, the evidence of what is wrong, and why.
+/// A verdict, with the evidence and the description of a failure.
 type Verdict = (ConformVerdict, Option<String>, Option<String>);
 
 fn verdict_of_report(case: &Case, report: &ChildReport) -> Verdict {
@@ -342,8 +342,8 @@ fn vacuous(why: &str) -> Verdict {
     (ConformVerdict::Vacuous, None, Some(why.to_owned()))
 }
 
-/// A stress case that does not end is all that such a test can show of a thread that sleeps for ever; a machine that
-/// is too slow shows the same. So it is evidence, and no verdict.
+/// Returns whether the evidence is a timeout of a stress test. That may be a deadlock or a slow machine, so it counts
+/// as evidence but not as a divergence.
 fn is_stress_timeout(case: &Case, evidence: &str) -> bool {
     evidence == NO_DEADLOCK && matches!(case.explorer, Explorer::Stress { .. })
 }
@@ -354,7 +354,7 @@ fn verdict_of_timeout(case: &Case) -> Verdict {
     (ConformVerdict::Incomplete, evidence, Some(why))
 }
 
-/// A child that dies without a word, by its own doing or by another's.
+/// Returns the verdict on a child that ended without a report.
 fn verdict_of_exit(status: ExitStatus, err: &str) -> Verdict {
     let last = err.lines().rev().map(str::trim).find(|line| !line.is_empty());
     let last = last.map_or_else(String::new, |line| format!("; last output: {line}"));
@@ -366,7 +366,7 @@ fn verdict_of_exit(status: ExitStatus, err: &str) -> Verdict {
     (ConformVerdict::Diverged, Some(NO_ABORT.to_owned()), Some(why))
 }
 
-/// Whether somebody else ended a process: the user, or a system that is short of memory.
+/// Returns whether a process was killed from outside, by the user or for lack of memory.
 #[cfg(unix)]
 fn is_killed(status: ExitStatus) -> bool {
     use rustix::process::Signal;
@@ -433,7 +433,7 @@ fn read_tail(stream: Option<impl Read + Send + 'static>) -> Receiver<String> {
     receiver
 }
 
-/// The line that a child tells, among whatever its case has printed.
+/// Finds the child's report among the other output of its case.
 fn find_report(out: &str, case: &str) -> Option<ChildReport> {
     let report = out
         .lines()
@@ -442,26 +442,26 @@ fn find_report(out: &str, case: &str) -> Option<ChildReport> {
     report.filter(|report| report.case == case)
 }
 
-/// The command by which a child is told its case. It is in no help text, being no command for people.
+/// The internal command that runs a case in a child process. The help text omits it.
 pub const RUN_CASE: &str = "run-case";
-/// How the line begins that a child tells.
+/// Prefix of the line with a child's report.
 const REPORT_PREFIX: &str = "{\"case\":";
-/// Bytes of a child's output that are kept, from the end: much more than the line that it tells.
+/// Number of bytes kept from the end of a child's output. A report is much shorter.
 const MAX_TAIL_BYTES: usize = 1 << 20;
-/// How often it is seen whether a child has ended.
+/// Interval between checks whether a child has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
-/// How long a child that is stopped may take to speak: its case may keep it from that.
+/// Time that a stopped child gets to write its report. Its case may prevent that.
 const STOP_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long its words may take to be read when it has ended: a process that it has left behind may hold its streams. A
-/// busy machine needs more than a moment, and a verdict that is not read is taken for a death without a word.
+/// Time to wait for the output of a child that has ended, since a process that it left behind may hold its streams
+/// open. It is generous for busy machines, because an unread report counts as an abort.
 const OUTPUT_TIMEOUT: Duration = Duration::from_secs(20);
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// What is said of a case that has met two histories, and ends so.
+    /// Returns the result for a case that has seen two histories and ends in this way.
     fn said(end: End, history: Option<u8>, wanted: HistorySelector) -> Result<RecordedHistory, HistoryError> {
         let history = history.map(serde_json::Value::from);
         recorded_history(

@@ -1,4 +1,4 @@
-//! The recorded lines of a run beside the model.
+//! Aligns a recorded trace with the model.
 
 use super::Linked;
 use crate::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdict};
@@ -9,7 +9,7 @@ use proofmark_core::NodeId;
 use proofmark_vocabulary::{Describe, Fault, Message, Scene, Value};
 use std::collections::BTreeMap;
 
-/// The lines of a run beside the model.
+/// Aligns the lines of a trace with the model.
 pub(super) fn align<S: Linked>(
     cluster: &Cluster<S>,
     mapping: &S::Mapping,

@@ -1,9 +1,9 @@
-//! The paths of the model, driven on the code (L3): whatever the model can do, the code can be brought to do.
+//! Model-driven tests (L3): checks that the code can be driven through every step of the model.
 //!
-//! Paths cover every step of the model at a bound. Along each, events of the real cluster are looked for that the
-//! mapping explains by the path's next action, with events in between that leave the model where it is. What no state of
-//! the code that was reached can do is refused: it is one of the steps that the mapping leaves out or open, with its
-//! reason, or a divergence. A step that is left out, and that the code takes all the same, is one too.
+//! A set of paths covers every step of the model at a bound. For each step, the driver searches for an event of the
+//! real cluster that the mapping explains by that action, possibly after some stuttering events. A step that no reached
+//! state of the code can take is a divergence, unless the mapping declares it omitted or optional. An omitted step that
+//! the code does take is a divergence too.
 
 use super::runs::{LinkResult, Plan, build};
 use super::{Link, Linked, SpecOf};
@@ -65,15 +65,15 @@ pub(super) fn drive<S: Linked>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<Lin
     Ok((found, None))
 }
 
-/// The states of the model and the steps between them, without stutters and without what is left out.
+/// The state graph of the model, without stuttering steps and omitted steps.
 struct Graph<S: Linked> {
     states: Vec<SpecState<S::Mapping>>,
     steps: Vec<Vec<Step<S>>>,
-    /// The steps that the mapping leaves out: where, and which.
+    /// The steps that the mapping omits, each with the index of its state.
     not_driven: Vec<(usize, SpecAction<S::Mapping>)>,
-    /// How many steps are left out, by the reason.
+    /// Number of omitted steps for each reason.
     left_out: BTreeMap<&'static str, u64>,
-    /// Whether there are more states than are looked at.
+    /// Whether the model has more states than the limit.
     cut: bool,
 }
 
@@ -81,7 +81,7 @@ struct Graph<S: Linked> {
 struct Step<S: Linked> {
     action: SpecAction<S::Mapping>,
     to: u32,
-    /// Why the code need not take it.
+    /// The reason why the code need not take the step, if any.
     open: Option<&'static str>,
 }
 
@@ -126,7 +126,7 @@ impl<S: Linked> Graph<S> {
 /// The actions that explain an event, and the state of the code after it.
 type Advance<S> = (Vec<SpecAction<<S as Linked>::Mapping>>, State<<S as System>::Core>);
 
-/// Says whether the actions that explain an event are the ones that a search looks for.
+/// A predicate on the actions that explain an event, which selects the goal of a search.
 type IsWanted<'a, S> = dyn Fn(&[SpecAction<<S as Linked>::Mapping>]) -> bool + 'a;
 
 struct Driver<'a, S: Linked> {
@@ -135,7 +135,7 @@ struct Driver<'a, S: Linked> {
     graph: Graph<S>,
     /// States of the code that stand for each state of the model, a few of each.
     reached: Vec<Vec<State<S::Core>>>,
-    /// How often each step was driven.
+    /// Number of times that each step was driven.
     driven: Vec<Vec<u64>>,
     events: u64,
 }
@@ -157,7 +157,7 @@ impl<S: Linked> Driver<'_, S> {
         }
     }
 
-    /// How many of a path's further edges are the further actions of an event.
+    /// Returns the number of the path's next edges that match the remaining actions of an event.
     fn agreeing(&self, at: usize, edge: u32, actions: &[SpecAction<S::Mapping>], rest: &[u32]) -> usize {
         let mut at = self.graph.steps[at][edge as usize].to as usize;
         let mut agreed = 0;
@@ -171,8 +171,7 @@ impl<S: Linked> Driver<'_, S> {
         agreed
     }
 
-    /// Tries every step that was not driven yet from every state of the code that is known; tells whether one more
-    /// was.
+    /// Tries each undriven step from every known state of the code. Returns whether any succeeded.
     fn retry_undriven(&mut self) -> bool {
         let mut more = false;
         for at in 0..self.graph.states.len() {
@@ -194,8 +193,7 @@ impl<S: Linked> Driver<'_, S> {
         more
     }
 
-    /// Tries what is left from other states of the code that stand for the model's first one: there something else may
-    /// be going on.
+    /// Retries the undriven steps from other states of the code that map to the model's initial state.
     fn retry_from_other_starts(&mut self, start: &State<S::Core>, watch: &dyn Watch) {
         let mut starts = Vec::new();
         self.search(start, &mut |state| starts.push(state.clone()), &|_| false);
@@ -214,7 +212,7 @@ impl<S: Linked> Driver<'_, S> {
         }
     }
 
-    /// The first step of the model that was not driven, and rather one from where the code was brought.
+    /// Returns the first required step that was not driven. Prefers one from a state that the code has reached.
     fn first_refused(&self) -> Option<(usize, usize)> {
         let is_required =
             |at: usize, edge: &usize| self.driven[at][*edge] == 0 && self.graph.steps[at][*edge].open.is_none();
@@ -224,7 +222,7 @@ impl<S: Linked> Driver<'_, S> {
         refused.min_by_key(|&(at, _)| (self.reached[at].is_empty(), at))
     }
 
-    /// A shortest way through the model that ends with this step.
+    /// Returns a shortest path through the model that ends with this step.
     fn shortest_path(&self, at: usize, edge: u32) -> Vec<u32> {
         let mut back: Vec<Option<(usize, u32)>> = vec![None; self.graph.states.len()];
         let mut queue = VecDeque::from([0]);
@@ -253,8 +251,8 @@ impl<S: Linked> Driver<'_, S> {
         self.search(state, &mut |_| (), &|actions| actions.first() == Some(&wanted))
     }
 
-    /// Looks for an event whose explanation is wanted, behind events that leave the model where it is: breadth first,
-    /// and not far. Each state that is passed on the way is shown.
+    /// Searches breadth first, through a limited number of stuttering events, for an event whose explanation is wanted.
+    /// Passes each intermediate state to `passed`.
     fn search(
         &mut self,
         state: &State<S::Core>,
@@ -296,7 +294,7 @@ impl<S: Linked> Driver<'_, S> {
         follow(&self.refines, before, event, after).ok()
     }
 
-    /// Marks the steps that actions take; `None` when the graph leaves one out.
+    /// Marks the steps of these actions as driven, and returns the last state. Returns `None` if the graph omits one.
     fn take(&mut self, mut at: usize, actions: &[SpecAction<S::Mapping>]) -> Option<usize> {
         for action in actions {
             let edge = self.graph.steps[at].iter().position(|step| step.action == *action)?;
@@ -314,7 +312,7 @@ impl<S: Linked> Driver<'_, S> {
         }
     }
 
-    /// How many steps of each kind of action were driven.
+    /// Returns the number of driven steps of each kind of action.
     fn witnessed(&self) -> BTreeMap<&'static str, u64> {
         let spec = self.refines.mapping().spec();
         let off = spec.switched_off();
@@ -328,7 +326,7 @@ impl<S: Linked> Driver<'_, S> {
         witnessed.0
     }
 
-    /// How many steps are left out, and how many were left open and not driven, by the reason.
+    /// Returns, for each reason, the number of steps that are omitted, or optional and not driven.
     fn left_out(&self) -> BTreeMap<&'static str, u64> {
         let mut left_out = self.graph.left_out.clone();
         for (steps, driven) in self.graph.steps.iter().zip(&self.driven) {
@@ -386,13 +384,13 @@ impl<S: Linked> Driver<'_, S> {
     }
 }
 
-/// How many states of the model are looked at.
+/// Maximum number of states of the model.
 const MAX_STATES: usize = 50_000;
-/// How long a path is.
+/// Maximum length of a path.
 const MAX_PATH_LENGTH: usize = 60;
-/// How many events that leave the model where it is are tried one behind the other.
+/// Maximum number of consecutive stuttering events that are tried.
 const MAX_STUTTERS: usize = 4;
-/// How many states of the code one search sees.
+/// Maximum number of states of the code in one search.
 const MAX_SEEN: usize = 400;
-/// How many states of the code are remembered that stand for the same state of the model.
+/// Maximum number of states of the code that are kept for one state of the model.
 const MAX_CODE_STATES: usize = 4;

@@ -1,4 +1,4 @@
-//! Runs of the simulator, judged as traces (L2) and as histories (L5).
+//! Checks simulated runs by trace validation (L2) and by their client histories (L5).
 
 use super::alignment::align;
 use super::shrink::TargetFailure;
@@ -25,18 +25,18 @@ use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// What is planted, and how much is run.
+/// Settings of a conformance check: planted bugs, constants and seeds.
 #[derive(Clone, Debug, Default)]
 pub struct Plan<'a> {
     /// The bug in the code, by its mutant's name.
     pub mutant: Option<&'a str>,
-    /// The guard of the model that is wrong, by its place, and how.
+    /// Index of the model's guard that is made wrong, and the change.
     pub guard: Option<(usize, GuardMutation)>,
     /// Changes to the constants, as `--set` takes them.
     pub set: &'a [(String, String)],
     /// The seeds of the runs.
     pub seeds: Range<u64>,
-    /// Whether what strays is made as small as it gets.
+    /// Whether a diverging run is shrunk.
     pub shrink: bool,
 }
 
@@ -55,20 +55,21 @@ impl Plan<'_> {
     }
 }
 
-/// What a link found, and the counterexample that shows it, with its ID.
+/// Result of a link, with its counterexample and that counterexample's ID, if there is one.
 pub type LinkResult = (Conformance, Option<(String, Saved)>);
 
-/// The links of a system, its type forgotten.
+/// The links of a system, with its type erased.
 pub trait Links: Send + Sync {
-    /// The links that there are, in order, without L6.
+    /// Returns the available links in order, without L6.
     fn offered(&self) -> Vec<Link> {
         vec![Link::L1, Link::L2, Link::L3, Link::L5]
     }
 
-    /// Judges the runs of some seeds by these links, L2 and L5 among them; `watch` is told how far it is, and may stop it.
+    /// Checks the simulated runs of the plan's seeds by these links (L2, L5). `watch` receives the progress, and may
+    /// stop it.
     ///
     /// # Errors
-    /// When a mutant is not one.
+    /// If the mutant is unknown.
     fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<LinkResult>, InputError>;
 
     /// The name of the model.
@@ -77,16 +78,16 @@ pub trait Links: Send + Sync {
     /// The names of the model's guards.
     fn guards(&self) -> Vec<&'static str>;
 
-    /// Explores the clusters of the `ci` profile up to the first step that strays (L1), with the bugs of a plan.
+    /// Explores the clusters of the `ci` profile up to the first divergence (L1), with the bugs of a plan.
     ///
     /// # Errors
-    /// When a mutant is not one.
+    /// If the mutant is unknown.
     fn explore(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Conformance, InputError>;
 
     /// Drives the paths of the model on the code (L3).
     ///
     /// # Errors
-    /// When a mutant is not one.
+    /// If the mutant is unknown.
     fn drive(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<LinkResult, InputError>;
 
     /// The version of the format of its traces.
@@ -97,44 +98,44 @@ pub trait Links: Send + Sync {
     /// The trace of the run of a seed.
     ///
     /// # Errors
-    /// When a mutant is not one.
+    /// If the mutant is unknown.
     fn record(&self, plan: &Plan<'_>, seed: u64) -> Result<String, InputError>;
 
-    /// The events of a recorded trace in words, each with the fields of the model's state that its node then decides.
+    /// Describes the events of a recorded trace, each with the fields of the model's state that its node determines.
     ///
     /// # Errors
-    /// When it is damaged, or not of this system.
+    /// If it is damaged, or not of this system.
     fn tell(&self, shown: &str, text: &str) -> Result<Vec<(String, Vec<String>)>, FileError>;
 
     /// Judges a recorded trace, `shown` being the name of its file.
     ///
     /// # Errors
-    /// When it is damaged, or not of this system.
+    /// If it is damaged, or not of this system.
     fn validate(&self, shown: &str, text: &str) -> Result<Conformance, FileError>;
 
-    /// A run of the code beside the model: the run of a seed.
+    /// Aligns the simulated run of a seed with the model.
     ///
     /// # Errors
-    /// When a mutant is not one.
+    /// If the mutant is unknown.
     fn beside_run(&self, plan: &Plan<'_>, seed: u64) -> Result<AlignedRun, InputError>;
 
-    /// A run of the code beside the model: a recorded trace, `shown` being the name of its file.
+    /// Aligns a recorded trace with the model. `shown` is the name of its file.
     ///
     /// # Errors
-    /// When it is damaged, or not of this system.
+    /// If it is damaged, or not of this system.
     fn beside_trace(&self, shown: &str, text: &str) -> Result<AlignedRun, FileError>;
 
-    /// A run of the code beside the model: the events of a kept divergence, as far as they still can happen.
+    /// Aligns a stored counterexample with the model, as far as its events can still happen.
     ///
     /// # Errors
-    /// When it does not fit the system.
+    /// If it does not fit the system.
     fn beside_kept(&self, saved: &Saved) -> Result<AlignedRun, InputError>;
 }
 
 /// The links of `S`.
 struct LinksOf<S>(PhantomData<fn() -> S>);
 
-/// Returns the links of a system, its type forgotten.
+/// Returns the links of a system, with its type erased.
 pub fn links_of<S: Linked>() -> Box<dyn Links> {
     Box::new(LinksOf::<S>(PhantomData))
 }
@@ -146,7 +147,7 @@ pub(super) struct Built<S: Linked> {
     pub(super) constants: Constants,
 }
 
-/// A run and what was seen of it.
+/// A simulated run, with its trace and history.
 pub(super) struct Run<S: Linked> {
     pub(super) built: Built<S>,
     pub(super) events: Vec<Event<S::Core>>,
@@ -191,7 +192,7 @@ fn watch_run<S: Linked>(built: Built<S>, seed: u64, on_event: &mut dyn FnMut(&Si
     Run { built, events, observation: watched, fired: summary.fired, cut: summary.end == sim::End::Limit }
 }
 
-/// Every fault there is, seconds of work, and time to recover.
+/// Returns the options of a simulated run: all faults, a few seconds of requests, and time to recover.
 pub(crate) fn options(seed: u64, requests: usize) -> sim::Options {
     let millis = |least, most| Wait { least: Duration::from_millis(least), most: Duration::from_millis(most) };
     sim::Options {
@@ -207,7 +208,7 @@ pub(crate) fn options(seed: u64, requests: usize) -> sim::Options {
 }
 
 impl<S: Linked> Run<S> {
-    /// What each of the links says of it, and what was witnessed.
+    /// Returns the failures that these links find in the run, and the coverage of its trace.
     pub(super) fn judge(&self, links: &[Link]) -> (Vec<Failure>, TraceCoverage) {
         let mut faults = Vec::new();
         let mut found = TraceCoverage::default();
@@ -428,7 +429,7 @@ pub(super) fn kinds<S: Linked>(plan: &Plan<'_>) -> Result<Vec<&'static str>, Inp
     Ok(spec.action_kinds().iter().copied().filter(|kind| !off.contains(kind)).collect())
 }
 
-/// How many requests clients make in a run, where they ask at any time.
+/// Number of requests in a run, if clients make them at any time.
 const REQUESTS_PER_RUN: usize = 100;
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The simulated runs of many seeds, on all threads.
+//! Checks the simulated runs of many seeds in parallel.
 
 use proofmark_check::panics::isolate;
 use proofmark_check::{Progress, Watch, memory};

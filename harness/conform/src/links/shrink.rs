@@ -1,5 +1,5 @@
-//! What strays, made as small as it gets (L4): fewer nodes and requests by looking for a smaller system that strays
-//! alike, then fewer events by leaving out what is not needed.
+//! Shrinks a diverging run (L4). It first looks for a system with fewer nodes and requests that diverges in the same
+//! way, and then deletes events.
 
 use super::runs::{Built, Plan, build, run};
 use super::{
@@ -38,8 +38,8 @@ pub(super) fn shrink<S: Linked>(plan: &Plan<'_>, seed: u64, target: TargetFailur
     Some(to_counterexample(&built, plan, &events, target))
 }
 
-/// A smaller system that strays alike, with the events of its run: the constants that tell its size are tried from
-/// their least values up.
+/// Returns a smaller system that diverges in the same way, with the events of its run. Tries the smallest values of the
+/// size constants first.
 fn smaller_system<S: Linked>(plan: &Plan<'_>, target: TargetFailure<'_>) -> Option<(Built<S>, Events<S>)> {
     sizes(&S::constants(), S::sizes()).into_iter().find_map(|sizes| {
         (0..SEEDS_PER_SIZE).find_map(|seed| {
@@ -73,7 +73,7 @@ pub(crate) fn shrink_events<E: Clone>(events: Vec<E>, still_diverges: impl Fn(&[
     events
 }
 
-/// Those of the events that can happen, up to the one that strays; `None` when none does, or not alike.
+/// Returns the possible events up to the one that diverges, or `None` if none diverges in the same way.
 fn still_diverges<S: Linked>(
     built: &Built<S>,
     events: &[Event<S::Core>],
@@ -105,7 +105,7 @@ fn follow<S: Linked>(built: &Built<S>, events: &[Event<S::Core>]) -> (Vec<State<
     (states, happened)
 }
 
-/// Where an event leads, if the model has it: what never was on the network cannot arrive.
+/// Returns the state after an event, if it is enabled. A message that was never sent cannot arrive.
 fn possible<S: Linked>(built: &Built<S>, state: &State<S::Core>, event: &Event<S::Core>) -> Option<State<S::Core>> {
     is_enabled::<S::Core>(state, event).then(|| built.cluster.next_state(state, event.clone())).flatten()
 }
@@ -159,7 +159,7 @@ fn to_counterexample<S: Linked>(
     Shrunk { kept, drawing: drawing.flatten() }
 }
 
-/// How many seeds of each smaller system are tried.
+/// Number of seeds that are tried for each smaller system.
 const SEEDS_PER_SIZE: u64 = 40;
-/// By how much each constant grows, at most, in search of a smaller system.
+/// Maximum amount by which a size constant exceeds its minimum in the search for a smaller system.
 const MAX_GROWTH: i64 = 3;

@@ -34,7 +34,7 @@ type ShrinkRun<'a> = dyn Fn(u64, Link, &FoundDivergence) -> Result<Option<Shrunk
 pub(crate) struct Shrunk {
     /// The counterexample with its ID.
     pub(crate) kept: (String, Saved),
-    /// The clients' history, if that is what is wrong.
+    /// Drawing of the client history, if it is not linearizable.
     pub(crate) drawing: Option<Drawing>,
 }
 

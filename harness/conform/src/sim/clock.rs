@@ -1,4 +1,4 @@
-//! A node's clock: it runs faster or slower than the others, jumps forward now and then, and never goes back.
+//! A node's simulated clock. It drifts and sometimes jumps forward, but never goes back.
 
 use super::SimRng;
 use proofmark_core::Time;
@@ -6,15 +6,16 @@ use proofmark_core::Time;
 /// A clock, as it has been since its node started.
 #[derive(Clone, Debug)]
 pub(super) struct Clock {
-    /// How many millionths of a second it is ahead after a second, or behind.
+    /// Drift in parts per million; negative if the clock is slow.
     drift: i64,
-    /// A moment of the simulation, in nanoseconds, and what the clock showed then.
+    /// A simulated time in nanoseconds, and the clock's reading at that time.
     since: u64,
     shown: u64,
 }
 
 impl Clock {
-    /// A clock that drifts by so many millionths at most, one way or the other, and never by half or more.
+    /// Returns a clock with a random drift of at most `most` parts per million in either direction, and less than a
+    /// half.
     pub(super) fn drawn(most: u32, rng: &mut SimRng) -> Self {
         let most = most.min(499_999);
         let drift = rng.below(u64::from(most) * 2 + 1).cast_signed() - i64::from(most);
@@ -26,12 +27,12 @@ impl Clock {
         self.drift != 0
     }
 
-    /// Its node starts: what it shows has nothing in common with what it, or any other, has shown.
+    /// Restarts the clock at a random reading, unrelated to earlier readings and to other clocks.
     pub(super) fn start(&mut self, now: u64, rng: &mut SimRng) {
         (self.since, self.shown) = (now, rng.below(1 << 50));
     }
 
-    /// What it shows.
+    /// Returns the clock's reading at the simulated time `now`.
     pub(super) fn show(&self, now: u64) -> Time {
         let passed = u128::from(now.saturating_sub(self.since)) * self.rate() / MILLION;
         Time::from_nanos(clamp(u128::from(self.shown) + passed))
@@ -42,7 +43,7 @@ impl Clock {
         (self.shown, self.since) = (self.show(now).as_nanos().saturating_add(by), now);
     }
 
-    /// The first moment at which it shows so much.
+    /// Returns the first simulated time at which the clock shows this reading.
     pub(super) fn when(&self, shown: Time) -> u64 {
         let to_pass = u128::from(shown.as_nanos().saturating_sub(self.shown)) * MILLION;
         clamp(u128::from(self.since) + to_pass.div_ceil(self.rate()))

@@ -1,36 +1,36 @@
-//! A node's disk: it may be full for a while, or fail, or stop while records are written to it.
+//! A node's simulated disk, which can be full, fail, or tear a write.
 
 use super::{Fault, FaultCounts, SimRng};
 use proofmark_core::Log;
 use std::io;
 
-/// What is wrong with a disk, and until when.
+/// The current faults of a disk.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Disk {
-    /// Until then there is no space on it.
+    /// Time until which the disk is full.
     pub(super) full_until: u64,
-    /// Until then it syncs nothing.
+    /// Time until which syncs fail.
     pub(super) failing_until: u64,
 }
 
-/// One write to a disk, and what comes of it: what is in `durable` has reached it, whether the write fails or not.
+/// One write to a disk. `durable` holds the records that reached the disk, even if the write failed.
 pub(super) struct Write<'a, R> {
     pub(super) durable: Vec<R>,
     full: bool,
     failing: bool,
-    /// How often of a thousand times the node stops before its records are synced.
+    /// Probability, per mille, that the node crashes before its records are synced.
     torn: u16,
     rng: &'a mut SimRng,
     fired: &'a mut FaultCounts,
 }
 
 impl Disk {
-    /// Nothing is wrong with it any more.
+    /// Ends all faults of the disk.
     pub(super) fn repair(&mut self) {
         *self = Self::default();
     }
 
-    /// A write now.
+    /// Starts a write at the time `now`.
     pub(super) fn write<'a, R>(
         &self,
         now: u64,
@@ -44,8 +44,8 @@ impl Disk {
 }
 
 impl<R> Write<'_, R> {
-    /// Of what was not synced, some is on the disk: nobody knows how much. It is a beginning, since whoever reads a
-    /// log stops at the first record that is damaged.
+    /// Fails the write, and keeps a random prefix of the unsynced records. A prefix suffices, since recovery stops at
+    /// the first damaged record.
     fn stop(&mut self, fault: Fault) -> io::Error {
         let kept = self.rng.below(self.durable.len() as u64 + 1);
         self.durable.truncate(kept as usize);

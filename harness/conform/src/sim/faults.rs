@@ -1,4 +1,4 @@
-//! What can go wrong, how often, and how often it did.
+//! Kinds of faults, their rates, and counts of those that fired.
 
 use super::SimRng;
 use crate::cluster::is_never;
@@ -20,7 +20,7 @@ pub enum Fault {
     Delay,
     /// A message between two sets of nodes is lost, as all are for a while.
     Partition,
-    /// A message from one set of nodes to another is lost, as all are for a while, and not those the other way.
+    /// A partition drops a message. Messages in the other direction still pass.
     OneWayPartition,
     /// A node starts whose clock runs faster or slower than others.
     Drift,
@@ -28,61 +28,62 @@ pub enum Fault {
     Jump,
     /// A node stops between two events.
     Crash,
-    /// A node stops while it writes: some of the records are lost, or all of them, or none.
+    /// A node crashes during a write. Any prefix of the records may survive.
     TornWrite,
     /// A node finds no space on its disk, and stops.
     FullDisk,
-    /// A node's disk reports an error, and nobody knows what is on it; the node stops.
+    /// A node's disk reports an error, which leaves the write in an unknown state. The node stops.
     FailingDisk,
 }
 
-/// How often things go wrong, and how much. What comes over all nodes at drawn moments is a [`RecurringFault`].
+/// Rates and sizes of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Faults {
-    /// How many messages of a thousand are lost.
+    /// Probability, per mille, that a message is lost.
     pub loss: u16,
-    /// How many messages of a thousand arrive twice.
+    /// Probability, per mille, that a message is duplicated.
     pub duplication: u16,
-    /// How many messages of a thousand take longer than others.
+    /// Probability, per mille, that a message is delayed.
     pub delay: u16,
-    /// How much longer at most.
+    /// Maximum additional delay.
     pub longest_delay: Duration,
-    /// Partitions both ways.
+    /// Symmetric partitions.
     pub partition: RecurringFault,
-    /// Partitions one way.
+    /// One-way partitions.
     pub one_way_partition: RecurringFault,
-    /// By how many millionths a clock runs faster or slower than time passes, at most; never by half.
+    /// Maximum clock drift in parts per million. It is always less than a half.
     pub drift: u32,
     /// Jumps of a clock, and how far.
     pub jump: RecurringFault,
     /// Crashes between two events.
     pub crash: RecurringFault,
-    /// How many writes of a thousand are torn.
+    /// Probability, per mille, that a write is torn.
     pub torn_write: u16,
     /// Disks without space.
     pub full_disk: RecurringFault,
     /// Disks that report errors.
     pub failing_disk: RecurringFault,
-    /// How long a node is down that has stopped for whatever reason, on average.
+    /// Mean downtime of a node that has stopped for any reason.
     pub down: Duration,
 }
 
-/// Something that comes over a node, or the network, at drawn moments.
+/// A fault of a node or of the network that recurs at random times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecurringFault {
-    /// How much time is between two, on average; none for never.
+    /// Mean time between two occurrences; zero for never.
     pub every: Duration,
-    /// How long one is, on average. It is of no account to a crash.
+    /// Mean duration. Crashes ignore it.
     pub length: Duration,
 }
 
-/// How often faults have fired. A fault fires when it makes a difference: a partition that no message meets has not.
+/// Number of times that each fault fired. A fault is counted only if it changed the run: a partition that drops no
+/// message does not count.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub struct FaultCounts(BTreeMap<Fault, u64>);
 
 impl Fault {
-    /// All of them.
+    /// All kinds of fault.
     pub const ALL: [Self; 11] = [
         Self::Loss,
         Self::Duplication,
@@ -97,8 +98,8 @@ impl Fault {
         Self::FailingDisk,
     ];
 
-    /// Those that make a difference to a core, as its types tell: it sends, it writes, it waits. One that neither sends
-    /// nor writes has nothing to recover or to miss: it crashes together with whoever asks it.
+    /// Returns the faults that can affect a core, judged by whether its types allow it to send, write and set timers. A
+    /// core that neither sends nor writes is not crashed, since it runs in the process of its callers.
     pub fn of<C: Core>() -> impl Iterator<Item = Self> {
         let (sends, writes) = (!is_never::<C::Message>(), !is_never::<C::Record>());
         let waits = !is_never::<C::Timer>();
@@ -130,17 +131,17 @@ impl fmt::Display for Fault {
 }
 
 impl RecurringFault {
-    /// Never.
+    /// A fault that never occurs.
     pub const NEVER: Self = Self { every: Duration::ZERO, length: Duration::ZERO };
 
-    /// One so long every so often, in milliseconds.
+    /// Returns a fault with this mean interval and mean duration, in milliseconds.
     pub const fn millis(every: u64, length: u64) -> Self {
         Self { every: Duration::from_millis(every), length: Duration::from_millis(length) }
     }
 }
 
 impl Faults {
-    /// Nothing goes wrong.
+    /// Returns settings without faults.
     pub const fn none() -> Self {
         Self {
             loss: 0,
@@ -159,8 +160,7 @@ impl Faults {
         }
     }
 
-    /// Everything goes wrong, often enough that a run of some seconds sees most of it, and seldom enough that nodes
-    /// get something done in between.
+    /// Returns settings with all faults. A run of a few seconds sees most of them, and nodes can still make progress.
     pub const fn all() -> Self {
         Self {
             loss: 50,
@@ -179,7 +179,7 @@ impl Faults {
         }
     }
 
-    /// The same without one.
+    /// Returns these settings with one fault disabled.
     #[must_use]
     pub const fn without(mut self, fault: Fault) -> Self {
         match fault {
@@ -198,16 +198,16 @@ impl Faults {
         self
     }
 
-    /// Those of one run: each kind that the core can have is in it or not, and one run of eight is calm. A fault that is
-    /// always there hides what only happens without it: where every other message is lost, nothing long ever comes to
-    /// its end.
+    /// Draws the faults of one run. Each kind that can affect the core is enabled with probability one half, and one
+    /// run in eight has none. A fault that is always enabled hides bugs: with heavy message loss, for example, no long
+    /// exchange ever completes.
     pub(super) fn drawn<C: Core>(self, rng: &mut SimRng) -> Self {
         let calm = rng.below(8) == 0;
         let left_out = |fault: &Fault| rng.per_mille(500) || calm || Fault::of::<C>().all(|other| other != *fault);
         Fault::ALL.into_iter().filter(left_out).fold(self, Self::without)
     }
 
-    /// What comes at drawn moments.
+    /// Returns the faults that recur at random times.
     pub(super) fn recurring_faults(&self) -> [(Fault, RecurringFault); 6] {
         [
             (Fault::Partition, self.partition),
@@ -228,12 +228,12 @@ impl FaultCounts {
         }
     }
 
-    /// How often one has.
+    /// Returns the number of times that a fault fired.
     pub fn of(&self, fault: Fault) -> u64 {
         self.0.get(&fault).copied().unwrap_or_default()
     }
 
-    /// Those that have not: nothing is known of what the code does when they do.
+    /// Returns the faults that never fired, and whose handling is therefore untested.
     pub fn never_fired(&self) -> Vec<Fault> {
         Fault::ALL.into_iter().filter(|&fault| self.of(fault) == 0).collect()
     }

@@ -1,4 +1,4 @@
-//! The network: it loses, repeats and delays messages, and is cut in two for a while.
+//! The simulated network, which loses, duplicates and delays messages, and can be partitioned.
 
 use super::rng::nanos;
 use super::{Fault, FaultCounts, Faults, SimRng};
@@ -22,7 +22,7 @@ struct Cut {
 }
 
 impl Network {
-    /// How long each copy of a message is on its way: no copy of one that is lost, two of one that is repeated.
+    /// Returns the latency of each copy of a message: none if it is lost, and two if it is duplicated.
     pub fn copies(latency: Wait, faults: &Faults, rng: &mut SimRng, fired: &mut FaultCounts) -> Vec<u64> {
         if rng.per_mille(faults.loss) {
             fired.count(Fault::Loss);
@@ -42,8 +42,8 @@ impl Network {
         copies
     }
 
-    /// Cuts the network between two sets of nodes, none of them empty, and names the cut; with fewer than two nodes
-    /// there is none.
+    /// Partitions the nodes into two non-empty sets, and returns the ID of the partition. Returns `None` for fewer than
+    /// two nodes.
     pub fn cut(&mut self, nodes: usize, one_way: bool, rng: &mut SimRng) -> Option<u64> {
         let alone = rng.index(nodes).filter(|_| nodes > 1)?;
         let mut sides: Vec<_> = (0..nodes).map(|_| rng.per_mille(500)).collect();

@@ -1,4 +1,4 @@
-//! The queue of a simulated run.
+//! The event queue of a simulated run.
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,6 @@
 //! Checks that recovery from a checkpoint equals recovery from the full log.
 //!
-//! The check keeps two logs for each node beside the run: all of its records, and a copy that checkpoints and
+//! The check keeps two logs for each node outside the run: all of its records, and a copy that checkpoints and
 //! [`Core::compact`] shorten. No node ever reads them, and the check has its own random stream, so it changes no run.
 
 use super::SimRng;

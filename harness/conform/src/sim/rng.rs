@@ -1,4 +1,4 @@
-//! What a seed decides.
+//! The simulator's random number generator.
 
 use proofmark_core::Wait;
 use rand_chacha::ChaCha8Rng;
@@ -13,8 +13,8 @@ use std::time::Duration;
 pub struct SimRng(ChaCha8Rng);
 
 impl SimRng {
-    /// The draws of a seed for a purpose, of which the first 24 bytes count. Those for another purpose have nothing to
-    /// do with them: otherwise runs of many nodes, say, would be the runs of many faults.
+    /// Returns the generator for a seed and a purpose, of which the first 24 bytes count. Different purposes give
+    /// independent streams, so that, for example, the number of nodes does not correlate with the number of faults.
     pub fn of(seed: u64, purpose: &str) -> Self {
         // The key is seed and purpose, nothing else: how a generator stretches a short seed is its own affair, and
         // may change.
@@ -24,24 +24,24 @@ impl SimRng {
         Self(ChaCha8Rng::from_seed(key))
     }
 
-    /// A number below `end`; 0 when there is none.
+    /// Returns a number below `end`, or 0 if `end` is 0.
     pub fn below(&mut self, end: u64) -> u64 {
         // The high word of the product. What this favours of 2^64 draws is less than anybody could notice.
         ((u128::from(self.0.next_u64()) * u128::from(end)) >> 64) as u64
     }
 
-    /// Whether something happens that happens so many times of a thousand.
+    /// Returns true with a probability of `times` per mille.
     pub fn per_mille(&mut self, times: u16) -> bool {
         self.below(1_000) < times.into()
     }
 
-    /// One of the places of a list of that length; nothing when it is empty.
+    /// Returns a random index into a list of this length, or `None` if it is empty.
     pub fn index(&mut self, length: usize) -> Option<usize> {
         let drawn = self.below(length as u64) as usize;
         (length > 0).then_some(drawn)
     }
 
-    /// A number of nanoseconds within the bounds, both included; the least when they are the wrong way round.
+    /// Returns a number of nanoseconds within the inclusive bounds, or `least` if they are reversed.
     pub fn wait(&mut self, wait: Wait) -> u64 {
         let (least, most) = (nanos(wait.least), nanos(wait.most));
         least.saturating_add(self.below(most.saturating_sub(least).saturating_add(1)))
@@ -53,7 +53,7 @@ impl SimRng {
     }
 }
 
-/// As nanoseconds; 584 years are forever.
+/// Converts to nanoseconds, and saturates at about 584 years.
 pub(super) fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }

@@ -1,4 +1,4 @@
-//! What is due, and what comes of it.
+//! Schedules and executes the events and faults of a run.
 
 use super::clock::Clock;
 use super::disk::Disk;
@@ -13,7 +13,7 @@ use std::time::Duration;
 pub(super) struct Schedule<'a, S: System> {
     cluster: &'a Cluster<S>,
     options: &'a Options,
-    /// Those that are on in this run, until they cease.
+    /// The faults that are currently enabled.
     faults: Faults,
     rng: SimRng,
     fired: FaultCounts,
@@ -24,12 +24,12 @@ pub(super) struct Schedule<'a, S: System> {
     crashes: u32,
 }
 
-/// A node and what is around it.
+/// A node with its clock, disk and timers.
 struct Machine<C: Core> {
     member: Member<C>,
     clock: Clock,
     disk: Disk,
-    /// The armed timers in order, each with what the clock must show and its place in the queue.
+    /// The armed timers in order, each with its deadline on the node's clock and its key in the queue.
     alarms: Vec<(C::Timer, Time, QueueKey)>,
 }
 
@@ -38,15 +38,15 @@ pub(super) enum Pending<C: Core> {
     Arrival(Envelope<C::Message>),
     /// A timer fires.
     Alarm(NodeId, C::Timer),
-    /// A client makes its request, the how-manieth of the run.
+    /// A client makes the request with this index.
     Request(usize),
     /// A node that is down recovers.
     Recovery(NodeId),
-    /// A fault that comes at drawn moments, once in so much time.
+    /// An occurrence of a recurring fault, with its mean interval and mean duration.
     RecurringFault(Fault, Duration, Duration),
     /// A cut of the network heals.
     Heal(u64),
-    /// Nothing goes wrong any more.
+    /// All faults end.
     EndOfFaults,
 }
 
@@ -59,7 +59,7 @@ pub(super) struct Completed<C: Core> {
 }
 
 impl<'a, S: System> Schedule<'a, S> {
-    /// The nodes have started, faults and clients are about to.
+    /// Starts the nodes, and schedules the first faults and the first request.
     pub(super) fn new(cluster: &'a Cluster<S>, options: &'a Options) -> Self {
         let mut rng = SimRng::of(options.seed, "schedule");
         let faults = options.faults.drawn::<S::Core>(&mut rng);
@@ -98,19 +98,19 @@ impl<'a, S: System> Schedule<'a, S> {
         schedule
     }
 
-    /// When something is due next.
+    /// Returns the time of the next entry in the queue.
     pub(super) fn next_at(&self) -> Option<Duration> {
         self.queue.first().map(|(at, _)| Duration::from_nanos(at))
     }
 
-    /// What is due next; then it is that moment.
+    /// Removes the next entry from the queue, and advances the time to it.
     pub(super) fn next(&mut self) -> Option<Pending<S::Core>> {
         let (at, due) = self.queue.pop()?;
         self.now = at;
         Some(due)
     }
 
-    /// Does what is due: an event of the cluster, or something around it.
+    /// Executes an entry of the queue. Returns the event of the cluster, if it causes one.
     pub(super) fn execute(&mut self, due: Pending<S::Core>) -> Option<Completed<S::Core>> {
         match due {
             Pending::Arrival(envelope) => {
@@ -144,7 +144,7 @@ impl<'a, S: System> Schedule<'a, S> {
         }
     }
 
-    /// An event as others see it.
+    /// Returns the public view of a completed event.
     pub(super) fn sim_event<'b>(&'b self, done: &'b Completed<S::Core>) -> SimEvent<'b, S::Core> {
         let Completed { event, clock, sent, replies } = done;
         let (at, node) = (Duration::from_nanos(self.now), event.node());
@@ -152,18 +152,18 @@ impl<'a, S: System> Schedule<'a, S> {
         SimEvent { at, clock: *clock, event, node, after, sent, replies }
     }
 
-    /// How often each fault has fired.
+    /// Returns the number of times that each fault fired.
     pub(super) fn fired(&self) -> &FaultCounts {
         &self.fired
     }
 
-    /// Enters what is due after so much time.
+    /// Schedules an entry after `wait` nanoseconds.
     fn after(&mut self, wait: u64, due: Pending<S::Core>) -> QueueKey {
         self.queue.enter(self.now.saturating_add(wait), due)
     }
 
-    /// What a client asks for next: what the system lists there or, if clients ask at any time, one of those that can be
-    /// asked for now.
+    /// Returns the next request: the system's request with this index or, if clients make them at any time, a random
+    /// possible one.
     fn request(&mut self, index: usize) -> Option<(NodeId, <S::Core as Core>::Request)> {
         let Some(possible) = self.cluster.at_any_time else { return self.cluster.requests.get(index).cloned() };
         let core = |node: NodeId| self.machines.get(node.index())?.member.core.as_ref();
@@ -172,7 +172,7 @@ impl<'a, S: System> Schedule<'a, S> {
         Some(offered[index].clone())
     }
 
-    /// The request of that index is made after a while; when there is none, faults cease after another.
+    /// Schedules the request with this index or, after the last one, the end of faults.
     fn client(&mut self, index: usize) {
         let all = if self.cluster.at_any_time.is_some() { self.options.requests } else { self.cluster.requests.len() };
         let (wait, due) = if index < all {
@@ -184,8 +184,8 @@ impl<'a, S: System> Schedule<'a, S> {
         self.after(wait, due);
     }
 
-    /// Hands an event to its node and carries out what that asks for, if the disk lets it. Nothing when the node is
-    /// down, or there is none.
+    /// Delivers an event to its node, and applies the effects unless the write fails. Returns `None` if the node is
+    /// down or does not exist.
     fn input(&mut self, event: Event<S::Core>) -> Option<Completed<S::Core>> {
         let node = event.node();
         let spare = self.crashes < self.cluster.crashes;
@@ -242,7 +242,7 @@ impl<'a, S: System> Schedule<'a, S> {
         }
     }
 
-    /// A fault comes over the network, or over a node.
+    /// Injects a fault into the network or a random node.
     fn inject(&mut self, fault: Fault, length: Duration) -> Option<Completed<S::Core>> {
         let length = self.rng.about(length);
         let until = self.now.saturating_add(length);
@@ -287,7 +287,7 @@ impl<'a, S: System> Schedule<'a, S> {
         self.after(down, Pending::Recovery(node));
     }
 
-    /// Nothing goes wrong any more. Clocks go on to drift, and nodes that are down recover when they are due.
+    /// Ends all faults. Clocks keep drifting, and nodes that are down restart as scheduled.
     fn end_faults(&mut self) {
         self.faults = Faults { down: self.faults.down, ..Faults::none() };
         self.network.heal_all();

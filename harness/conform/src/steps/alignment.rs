@@ -1,4 +1,4 @@
-//! Steps of the code beside the model, as the explorer shows them.
+//! Aligns steps of the code with the model, for display in the explorer.
 
 use super::judge::{Compared, Judge};
 use super::node::Step;
@@ -7,7 +7,7 @@ use crate::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdi
 use crate::trace::{AllowedState, Difference};
 use proofmark_vocabulary::{Change, Describe, Divergence, Value};
 
-/// A run of the code beside the model. Each node is an instance of its own, since each step is judged by itself.
+/// Builds an aligned run. Each node is an instance of its own, since each step is judged by itself.
 pub(super) struct Aligner<'a, P: Protocol> {
     judge: &'a Judge<P>,
     initial: Value,
@@ -49,8 +49,8 @@ impl<'a, P: Protocol> Aligner<'a, P> {
         true
     }
 
-    /// Returns the run up to the step that strays, without its first events if there are too many. Of a run in which
-    /// none strays, returns the beginning.
+    /// Returns the run up to the diverging step, without its first events if there are too many. If no step diverges,
+    /// returns the start of the run.
     pub(super) fn finish(mut self) -> AlignedRun {
         if let AlignmentVerdict::Diverges(at, _) = &mut self.run.verdict {
             let omitted = self.run.events.len().saturating_sub(MAX_EVENTS);
@@ -62,7 +62,7 @@ impl<'a, P: Protocol> Aligner<'a, P> {
     }
 }
 
-/// Where the code differs from the nearest state that the model allows.
+/// Returns the differences between the code and the nearest state that the model allows.
 fn differences(why: &Divergence) -> Vec<Difference> {
     let Divergence::WrongState { changes } = why else { return Vec::new() };
     let differs = |Change { path, before, after }: Change| Some(Difference::of_field(&path, after?, before?));

@@ -34,7 +34,7 @@ struct Renaming {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct State<C: Core> {
     nodes: Vec<SharedNode<C>>,
-    /// In order, each once.
+    /// The messages in flight, sorted and without duplicates.
     network: Vec<Shared<Envelope<C::Message>>>,
     crashes: u32,
 }

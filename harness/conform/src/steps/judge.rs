@@ -101,7 +101,7 @@ impl<P: Protocol> Judge<P> {
         }
     }
 
-    /// Takes some actions in a row.
+    /// Applies a sequence of actions.
     pub(super) fn take(&self, from: &ModelState<P>, actions: &[ModelAction<P>]) -> Applied<ModelState<P>> {
         let (mut state, mut enabled) = (from.clone(), Vec::new());
         for (taken, action) in actions.iter().enumerate() {

@@ -17,7 +17,7 @@ use proofmark_vocabulary::{Catalogued, Change, Constants, Describe, Model, Value
 use std::marker::PhantomData;
 use std::ops::ControlFlow;
 
-/// Returns the links of a protocol, its type forgotten.
+/// Returns the links of a protocol, with its type erased.
 pub fn links_of<P: Protocol>() -> Box<dyn Links> {
     Box::new(StepLinks::<P>(PhantomData))
 }
@@ -67,8 +67,7 @@ fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Opti
         steps.push(Step { action, kind, state: cluster.value(&state) });
     }
     let found = why.map(|why| Counterexample { steps, back_to: None, explanation: Some(why) });
-    let kept = found
-        .map(|found| saved::keep(&check_request::<P>(plan, constants), REFINES, "refinement", found));
+    let kept = found.map(|found| saved::keep(&check_request::<P>(plan, constants), REFINES, "refinement", found));
     Ok(kept.map(|kept| Shrunk { kept, drawing: None }))
 }
 

@@ -149,7 +149,7 @@ fn events<C: Core>(event: &ClusterEvent<Framed<C>>) -> Vec<Event<C>> {
     }
 }
 
-/// A step of a run: when it was by the clock of its node, the node before, the event, and what came of it.
+/// A step of a run: the time on the node's clock, the node before the step, the event, and its effects.
 pub(super) type RunStep<'a, C> = (Time, &'a Node<C>, Event<C>, &'a Step<C>);
 
 /// Runs the simulator. `see` gets each step, and says whether the run goes on. Returns the nodes at the end.

@@ -29,7 +29,7 @@ pub(super) struct Rename<C: Core> {
 }
 
 impl<C: Core> Scenario<C> {
-    /// A cluster with a node for each of these configurations. Nothing fails, and nobody asks for anything.
+    /// Returns a scenario with a node for each configuration, without faults or requests.
     pub fn new(configs: Vec<C::Config>) -> Self {
         Self {
             configs,
@@ -67,7 +67,7 @@ impl<C: Core> Scenario<C> {
         self
     }
 
-    /// There are up to this number of crashes.
+    /// Allows up to this number of crashes.
     #[must_use]
     pub fn crashes(mut self, most: u32) -> Self {
         self.crashes = most;
@@ -90,15 +90,15 @@ impl<C: Core> Scenario<C> {
         self
     }
 
-    /// Nodes take further steps while their disks sync.
+    /// Sets whether nodes take further steps while their disks sync.
     #[must_use]
     pub fn syncs_later(mut self, later: bool) -> Self {
         self.syncs_later = later;
         self
     }
 
-    /// The protocol relies on clocks, as leases do. In simulated runs, they drift but never jump, and the check of each
-    /// step is told the time.
+    /// Declares that the protocol relies on clocks, as leases do. In simulated runs, clocks then drift but never jump,
+    /// and the check of each step gets the time.
     #[must_use]
     pub fn relies_on_clocks(mut self) -> Self {
         self.relies_on_clocks = true;

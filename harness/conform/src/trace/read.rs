@@ -1,4 +1,4 @@
-//! Reads a trace. Whatever the file holds, it is read or refused at the line and field that are wrong.
+//! Parses a trace. An error names the line and the field that are wrong.
 
 use super::{Footer, Header, LineOf, Trace, TraceOf, VERSIONS, checksum};
 use crate::mapping::{Field, Mapping};
@@ -17,7 +17,7 @@ use std::ops::Range;
 /// Returns the first line of a trace, before its system is known.
 ///
 /// # Errors
-/// When the first line is no header of this version.
+/// If the first line is no header of this version.
 pub fn header(text: &str) -> Result<Header, Wrong> {
     let first = first(text);
     let parsed = part::<Header>(text, first, "this is not a trace: its first line is not a header");
@@ -35,7 +35,7 @@ pub fn header(text: &str) -> Result<Header, Wrong> {
 /// Returns the constants in the header of a system's trace, as `--set` takes them.
 ///
 /// # Errors
-/// When the first line is no header of the version that the system writes.
+/// If the first line is no header of the version that the system writes.
 pub(crate) fn settings(text: &str, system: &str, version: u32) -> Result<Vec<(String, String)>, Wrong> {
     let header = header(text)?;
     if header.trace != version {
@@ -44,7 +44,7 @@ pub(crate) fn settings(text: &str, system: &str, version: u32) -> Result<Vec<(St
     Ok(header.constants.into_iter().map(|(name, value)| (name, value.to_string())).collect())
 }
 
-/// Says what is wrong with a field of a header.
+/// Returns the error for an invalid field of a header.
 pub fn in_header(text: &str, field: &str, why: &str) -> Wrong {
     Wrong::new("this trace does not fit the system", format!("field `{field}`: {why}"), offset(text, first(text)))
 }
@@ -58,7 +58,7 @@ fn first(text: &str) -> &str {
     lines(text).next().unwrap_or_default()
 }
 
-/// Says what a text is whose first line has none of a header's fields, if it can be told.
+/// Returns an error that names the format of a text without a header, if the format is recognised.
 fn foreign(text: &str, first: &str) -> Option<Wrong> {
     let start = offset(text, first).start;
     let refuse = |what: &str, label: String| Some(Wrong::new(what, label, first_of(text, start)));
@@ -106,7 +106,7 @@ fn is_of_etcd(line: &str) -> bool {
 /// Returns the events of a trace whose header was read.
 ///
 /// # Errors
-/// When a line is damaged or lost, or names what the mapping does not have.
+/// If a line is damaged or lost, or names what the mapping does not have.
 pub fn read<M: Mapping>(mapping: &M, text: &str) -> Result<TraceOf<M>, Wrong> {
     let fits = |line: &LineOf<M>| names_fields(mapping, line);
     let (lines, nodes) = read_lines(text, fits, |line| (line.node, line.seq))?;
@@ -164,7 +164,7 @@ fn check_lines(text: &str, read: &mut ReadEvent<'_>) -> Result<BTreeMap<NodeId, 
     Ok(end.nodes)
 }
 
-/// Parses a line, or says at which field it is wrong.
+/// Parses a line. An error names the invalid field.
 fn part<'a, T: Deserialize<'a>>(text: &str, line: &'a str, what: &str) -> Result<T, Wrong> {
     let mut parser = serde_json::Deserializer::from_str(line);
     let parsed = serde_path_to_error::deserialize(&mut parser);
@@ -189,7 +189,7 @@ fn truncated(text: &str) -> Wrong {
     Wrong::new("this trace is truncated", "its last line should have the field `end`", last)
 }
 
-/// Whether a line has exactly the fields that its node decides.
+/// Checks that a line has exactly the fields that its node determines.
 fn names_fields<M: Mapping>(mapping: &M, line: &LineOf<M>) -> Result<(), String> {
     let fields = mapping.fields(line.node).iter().map(Field::name).collect();
     for of in &line.instances {

@@ -1,9 +1,9 @@
-//! Whether a trace is a behaviour of the model.
+//! Checks whether a trace is a behaviour of the model.
 //!
-//! Every instance is followed apart, by the set of the model's states that it may be in: one, unless something was not
-//! recorded. An event is a stutter or has one of the mapping's explanations; afterwards the fields that its node decides
-//! must be what the line says, and whatever was sent must be sent in the model too. Where a node's lines have a gap,
-//! any of its own actions may have happened, in any number.
+//! Each instance is tracked separately, as the set of the model's states that it may be in. The set has one member
+//! unless something was not recorded. An event must be a stuttering step or match one of the mapping's explanations.
+//! Afterwards, the fields that its node determines must equal those in the line, and the model must have sent the same
+//! messages. In a gap in a node's lines, that node may have taken any number of its own actions.
 
 use super::{LineOf, named};
 use crate::cluster::{Envelope, Event};
@@ -15,14 +15,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::RangeInclusive;
 
-/// What a trace shows, when the model explains it.
+/// Coverage of a trace that the model explains.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TraceCoverage {
-    /// How often an action of each of the model's kinds has explained an event.
+    /// Number of events that each kind of the model's actions explained.
     pub witnessed: BTreeMap<&'static str, u64>,
     /// The fields of the model's state that were compared, and how often each.
     pub compared: BTreeMap<&'static str, u64>,
-    /// How many instances there were.
+    /// Number of instances.
     pub instances: usize,
 }
 
@@ -41,26 +41,26 @@ impl TraceCoverage {
 /// The first event that no behaviour of the model explains.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TraceMismatch {
-    /// Whether that is certain: where lost lines leave too many states possible, not all were looked at.
+    /// Whether the mismatch is certain. It is not if lost lines left too many possible states to check.
     pub certain: bool,
-    /// The event's place in the trace, from 0.
+    /// Index of the event in the trace.
     pub at: usize,
     /// The event in words.
     pub event: String,
-    /// The instance that it strays in, where it is one.
+    /// The instance that diverges, if the mismatch concerns one.
     pub instance: Option<String>,
     /// The evidence by name: the field that differs, or `sent`, `received` or `order`.
     pub evidence: String,
-    /// What the nearest states that the model allows are, and how the code's differ.
+    /// Descriptions of the nearest states that the model allows, with the code's differences from each.
     pub nearest: Vec<String>,
-    /// The same, field by field.
+    /// The nearest allowed states, field by field.
     pub allowed: Vec<AllowedState>,
 }
 
-/// A state that the model allows after an event, and where the code differs from it.
+/// A state that the model allows after an event, with the code's differences from it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AllowedState {
-    /// The actions that lead there; none where nothing happened.
+    /// The actions that lead to the state; empty for a stuttering step.
     pub actions: Vec<String>,
     /// The state.
     pub value: Value,
@@ -71,15 +71,15 @@ pub struct AllowedState {
 /// A field in which the code differs from its model.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// The variable of the model's state that it is, or is a part of; `sent` of a message.
+    /// The model's variable that contains the field; `sent` for a message.
     pub variable: String,
     /// The field, or the message.
     pub field: String,
-    /// What the code has; none of a message, which it has sent.
+    /// The value in the code; `None` for a message that only the code sent.
     pub code: Option<Value>,
-    /// What the model has; none of a message, which is not sent there.
+    /// The value in the model; `None` for a message that only the code sent.
     pub model: Option<Value>,
-    /// Who is to receive the message.
+    /// The receiver of the message.
     to: Option<NodeId>,
 }
 
@@ -104,25 +104,26 @@ impl fmt::Display for Difference {
 /// An event of one instance that the model explains.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExplainedEvent {
-    /// The event's place in the trace, from 0.
+    /// Index of the event in the trace.
     pub at: usize,
     /// The instance.
     pub instance: String,
-    /// The actions that explain it; none where it is a stutter.
+    /// The actions that explain the event; empty for a stuttering step.
     pub actions: Vec<String>,
     /// A state that the model may be in afterwards: the only one, unless something was not recorded.
     pub value: Value,
 }
 
 impl TraceMismatch {
-    /// What the model says to the event.
+    /// Explains why the model does not allow the event.
     pub fn why(&self) -> String {
         let of = self.instance.as_ref().map_or_else(String::new, |instance| format!("in {instance}, "));
         format!("{of}{}", self.nearest.join(", or "))
     }
 }
 
-/// Follows the events of a trace; `nodes` says how many each node has recorded, where that is known.
+/// Checks that the model explains every event of a trace. `nodes` has the number of events that each node recorded, if
+/// known.
 ///
 /// # Errors
 /// The first event that no behaviour explains.
@@ -134,7 +135,7 @@ pub fn validate<M: Mapping>(
     follow(mapping, lines, nodes, None)
 }
 
-/// The same, and what explains each event, as far as the model goes along.
+/// Validates like [`validate`], and appends the explanation of each event up to the first mismatch to `explained`.
 ///
 /// # Errors
 /// The first event that no behaviour explains.
@@ -179,7 +180,7 @@ struct Validator<'a, M: Mapping> {
     gaps: Gaps,
     seqs: BTreeMap<NodeId, u64>,
     found: TraceCoverage,
-    /// Whether some states that lost lines may have led to were not looked at.
+    /// Whether the states that lost lines may have led to exceeded the limit.
     cut: bool,
     explained: Option<&'a mut Vec<ExplainedEvent>>,
 }
@@ -192,8 +193,8 @@ struct InstanceStates<M: Mapping> {
     since: usize,
 }
 
-/// Lines that are lost: for each node the events of others among which they stood, in order. A trace may have as many
-/// gaps as lines, so they are searched and not gone through.
+/// The gaps of each node, as sorted ranges of indices between which its lost lines belong. They are looked up by binary
+/// search, since there may be as many gaps as lines.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Gaps(BTreeMap<NodeId, Vec<RangeInclusive<usize>>>);
 
@@ -354,8 +355,8 @@ impl<M: Mapping> Validator<'_, M> {
         Ok(())
     }
 
-    /// An instance of which nothing was heard; who is down at that moment has crashed. Who was, and has lost lines
-    /// since, may be up again.
+    /// Returns the possible states of a new instance. Nodes that are down have crashed in it, but one with lost lines
+    /// may be up again.
     fn new_instance(&self, at: usize) -> InstanceStates<M> {
         let mut states = vec![initial(self.mapping)];
         for &node in &self.down {
@@ -387,7 +388,7 @@ impl<M: Mapping> Validator<'_, M> {
         states.into_vec()
     }
 
-    /// Where a line differs from a state of the model.
+    /// Returns the differences between a line and a state of the model.
     fn differences(
         &self,
         state: &SpecState<M>,
@@ -469,11 +470,11 @@ fn mismatch(
     })
 }
 
-/// How many of the nearest states are told.
+/// Maximum number of nearest states that are described in text.
 const MAX_SHOWN: usize = 3;
 
-/// How many of them are kept.
+/// Maximum number of nearest states that are kept field by field.
 const MAX_ALLOWED: usize = 24;
 
-/// How many states that lost lines may have led to are looked at.
+/// Maximum number of states that are explored for lost lines.
 const MAX_CLOSURE: usize = 20_000;

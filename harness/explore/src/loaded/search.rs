@@ -1,4 +1,4 @@
-//! Searches in the state graph of an open case.
+//! Searches in the state graph of a loaded model.
 
 use super::{LoadedModel, path_view};
 use crate::find::find;
@@ -11,7 +11,7 @@ impl LoadedModel {
     /// The shortest path to a goal.
     ///
     /// # Errors
-    /// When the state was not met, or the goal is none of the model's.
+    /// If the state has not been visited, or the goal does not fit the model.
     pub fn find(&self, request: &AskedFind, budget: &Budget) -> Result<FoundView, RequestError> {
         let begun = Instant::now();
         let mut walk = self.walk();
@@ -27,10 +27,10 @@ impl LoadedModel {
         })
     }
 
-    /// The states near one.
+    /// Returns the neighbourhood of a state.
     ///
     /// # Errors
-    /// When it was not met.
+    /// If the state has not been visited.
     pub fn neighbourhood(&self, around: &str, layers: u8, nodes: usize) -> Result<NeighbourhoodView, RequestError> {
         let mut walk = self.walk();
         let around = known(&**walk, around)?;
@@ -40,7 +40,7 @@ impl LoadedModel {
     /// The whole graph, states that are alike taken together.
     ///
     /// # Errors
-    /// When `by` says nothing by which states are alike.
+    /// If `by` says nothing by which states are alike.
     pub fn clusters(&self, by: &str, budget: &Budget) -> Result<ClustersView, RequestError> {
         let by = Abstraction::read(by)?;
         let mut walk = self.walk();
@@ -56,5 +56,5 @@ impl LoadedModel {
     }
 }
 
-/// Nodes of a neighbourhood.
+/// Maximum number of states in a neighbourhood.
 const MAX_NODES: usize = 1_000;

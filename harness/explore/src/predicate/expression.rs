@@ -6,18 +6,18 @@ use proofmark_registry::InputError;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// An expression by its shape.
+/// The names and loops that an expression uses.
 #[derive(Default)]
 pub(super) struct Expression {
-    /// The variables that it asks for, without those of its own macros.
+    /// The free variables.
     pub(super) variables: BTreeSet<String>,
-    /// Those that are names of types too.
+    /// The variables that are also names of types.
     pub(super) types: BTreeSet<String>,
-    /// The fields that it asks for by `state.name` or `state["name"]`, other than whether there is one.
+    /// The fields accessed as `state.name` or `state["name"]`, except in tests for their presence.
     pub(super) fields: BTreeSet<String>,
-    /// The properties that it asks for.
+    /// The properties that are accessed.
     pub(super) properties: BTreeSet<String>,
-    /// The variables of the macros around the part that is looked at.
+    /// The variables that the enclosing macros bind.
     bound: Vec<String>,
     /// Number of macros that loop over a list (`all`, `exists`, `map`, …), and the depth of their nesting.
     loops: usize,
@@ -30,7 +30,7 @@ impl Expression {
     /// Reads an expression.
     ///
     /// # Errors
-    /// When it calls a function that `environment` does not have, or can take all time or memory: nothing stops an
+    /// If it calls a function that `environment` does not have, or can take all time or memory: nothing stops an
     /// evaluation that has begun.
     pub(super) fn of(expression: &IdedExpr, environment: &Arc<Env>) -> Result<Self, String> {
         let mut read = Self::default();
@@ -88,7 +88,7 @@ impl Expression {
         }
     }
 
-    /// Notes which field or property is asked for, where the name is written out.
+    /// Records the field or property that an expression accesses by a literal name.
     fn add_member(&mut self, part: &IdedExpr) {
         let (of, name) = match &part.expr {
             Expr::Select(select) if !select.test => (&*select.operand, select.field.as_str()),
@@ -145,7 +145,7 @@ impl Expression {
     }
 }
 
-/// `a.b.c` as a text; `None` for what is no name.
+/// Returns a qualified name such as `a.b.c`, or `None` for any other expression.
 fn path(part: &IdedExpr) -> Option<String> {
     match &part.expr {
         Expr::Ident(name) => Some(name.clone()),
@@ -159,8 +159,8 @@ fn path(part: &IdedExpr) -> Option<String> {
 struct Library<'a>(&'a Arc<Env>);
 
 impl Library<'_> {
-    /// Whether an expression without variables names only what there is. Its value does not matter, nor that functions
-    /// miss their arguments.
+    /// Returns whether all names in an expression without variables are defined. Other errors, such as missing
+    /// arguments, are ignored.
     fn has(&self, expression: &str) -> bool {
         let Ok(program) = self.0.compile(expression) else { return false };
         let value = program.execute(&Context::with_env(Arc::clone(self.0)));
@@ -172,7 +172,7 @@ impl Library<'_> {
         path(target).is_some_and(|path| self.has(&format!("{path}.{name}()")))
     }
 
-    /// Refuses a call of a function that there is not, or that is not called in this way.
+    /// Rejects a call of an unknown function, or a call in the wrong form.
     fn check(&self, target: Option<&IdedExpr>, name: &str) -> Result<(), String> {
         // Operators are functions whose names nobody can write.
         let is_operator = !name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');

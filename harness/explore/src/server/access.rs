@@ -1,4 +1,4 @@
-//! Who may ask.
+//! Access control.
 
 use super::routes::MAX_BODY_BYTES;
 use super::{ServerState, refuse, secure};
@@ -11,7 +11,7 @@ use proofmark_check::saved::hex;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-/// Who may ask: by the names under which the server is reached and, beyond this machine, by a token.
+/// Access rules: the allowed host names and, unless the server listens on loopback, a token.
 #[derive(Clone, Debug)]
 pub struct Access {
     address: SocketAddr,
@@ -19,17 +19,17 @@ pub struct Access {
 }
 
 impl Access {
-    /// To a server on that address; with a token where others than this machine can reach it.
+    /// Returns the rules for a server on this address. Generates a token if other machines can reach it.
     ///
     /// # Errors
-    /// When the system has no random numbers for a token.
+    /// If the system has no random numbers for a token.
     pub fn to(address: SocketAddr) -> Result<Self, String> {
         let token = (!address.ip().is_loopback()).then(token).transpose();
         let token = token.map_err(|cause| format!("cannot generate a random token: {cause}"))?;
         Ok(Self { address, token })
     }
 
-    /// The address of the page, the token included where there is one: in the fragment, which is sent to nobody.
+    /// Returns the URL of the page. The token, if any, is in the fragment, which browsers do not send.
     pub fn url(&self) -> String {
         let host = match self.address.ip() {
             ip if ip.is_unspecified() => "localhost".to_owned(),
@@ -40,7 +40,7 @@ impl Access {
         format!("http://{host}:{}/{fragment}", self.address.port())
     }
 
-    /// Whether a `Host` is one under which this server is meant.
+    /// Returns whether a `Host` header names this server.
     fn is_host(&self, host: &str) -> bool {
         let Ok(uri) = format!("http://{host}/").parse::<Uri>() else { return false };
         let Some(authority) = uri.authority().filter(|of| of.as_str() == host && !host.contains('@')) else {
@@ -59,7 +59,7 @@ impl Access {
         }
     }
 
-    /// Whether what a page of `origin` asks is our own page's question.
+    /// Returns whether an `Origin` header names this server's own page.
     fn is_origin(&self, origin: &str, host: &str) -> bool {
         origin.strip_prefix("http://").is_some_and(|of| of.eq_ignore_ascii_case(host) && self.is_host(of))
     }
@@ -74,7 +74,7 @@ impl Access {
     }
 }
 
-/// Lets through who may ask.
+/// Middleware that rejects requests without access.
 pub(super) async fn guard(State(site): State<Arc<ServerState>>, request: Request<Body>, next: Next) -> Response {
     let access = &site.access;
     let headers = request.headers();
@@ -117,7 +117,7 @@ pub(super) async fn guard(State(site): State<Arc<ServerState>>, request: Request
     response
 }
 
-/// 128 bits that nobody can guess, in hexadecimal.
+/// Returns 128 random bits in hexadecimal.
 fn token() -> Result<String, getrandom::Error> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes)?;

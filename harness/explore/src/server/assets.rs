@@ -1,11 +1,11 @@
-//! The page: files that are part of the program.
+//! Serves the files of the page, which are embedded in the program.
 
 use super::refuse;
 use axum::http::{HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use rust_embed::RustEmbed;
 
-/// What `npm run build` has made of the page.
+/// The output of `npm run build`.
 #[derive(RustEmbed)]
 #[folder = "page/dist"]
 struct Page;

@@ -1,4 +1,4 @@
-//! The API, version 1.
+//! Routes and handlers of the HTTP API, version 1.
 
 use super::{SEARCH_STATES, SEARCH_TIME, ServerState, has_room, refuse};
 use crate::loaded::LoadedModel;
@@ -26,7 +26,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use utoipa::{IntoParams, OpenApi};
 
-/// What the API is, as `OpenAPI` 3.1.
+/// The `OpenAPI` 3.1 description of the API.
 #[derive(OpenApi)]
 #[openapi(
     info(
@@ -162,7 +162,7 @@ async fn find(
     .await
 }
 
-/// What a neighbourhood is asked by.
+/// Query parameters for a neighbourhood.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct Near {
@@ -198,7 +198,7 @@ async fn neighbourhood(
     .await
 }
 
-/// What clusters are asked by.
+/// Query parameters for clusters.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct Whole {
@@ -227,7 +227,7 @@ async fn clusters(
     .await
 }
 
-/// How many points are asked for.
+/// Query parameters for points.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct Many {
@@ -374,7 +374,7 @@ async fn run(State(site): State<Arc<ServerState>>, JsonBody(request): JsonBody<A
     respond(site, turn, move |explorer, cancelled| explorer.run(&request, &cancelled)).await
 }
 
-/// In which format a path is asked for.
+/// Query parameters for an export.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct Format {
@@ -401,7 +401,7 @@ async fn export(
     })
 }
 
-/// Answers with what a case's check is after it was told something.
+/// Applies a command to a case's check, and responds with its status.
 fn control_check(site: &ServerState, case: &str, command: impl FnOnce(&LoadedModel)) -> Response {
     match site.explorer.case(case) {
         Ok(open) => {
@@ -412,7 +412,7 @@ fn control_check(site: &ServerState, case: &str, command: impl FnOnce(&LoadedMod
     }
 }
 
-/// How long something may take: what only looks never waits for what searches.
+/// The queue in which a request waits. Look-ups have their own, so they never wait for searches.
 #[derive(Clone, Copy)]
 enum Queue {
     Look,
@@ -430,7 +430,7 @@ async fn respond_for_case<T: serde::Serialize + Send + 'static>(
     respond(site, turn, move |explorer, cancelled| handler(explorer, explorer.case(&case)?, cancelled)).await
 }
 
-/// Does what may take long on a thread of its own, and answers with it as JSON.
+/// Runs a handler on a blocking thread, and responds with its result as JSON.
 async fn respond<T: serde::Serialize + Send + 'static>(
     site: Arc<ServerState>,
     turn: Queue,
@@ -446,7 +446,8 @@ async fn respond<T: serde::Serialize + Send + 'static>(
     })
 }
 
-/// Does what may take long on a thread of its own, once it is its turn. It is told when nobody waits for it any more.
+/// Waits for a turn in the queue, and runs a handler on a blocking thread. The handler's flag is set if the client
+/// disconnects.
 async fn run_blocking<T: Send + 'static>(
     site: Arc<ServerState>,
     turn: Queue,
@@ -479,7 +480,7 @@ async fn run_blocking<T: Send + 'static>(
     }
 }
 
-/// Tells a search that whoever asked has gone.
+/// Cancels a search when its request is dropped.
 struct CancelOnDrop(Arc<AtomicBool>);
 
 impl Drop for CancelOnDrop {
@@ -504,7 +505,7 @@ impl IntoResponse for RequestError {
     }
 }
 
-/// A body in JSON. What is wrong with one is told as every refusal is.
+/// Extracts a JSON body, and reports errors in the API's format.
 struct JsonBody<T>(T);
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
@@ -519,7 +520,7 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
     }
 }
 
-/// Refuses a body; one that is too large is told the limit.
+/// Rejects a body. If it is too large, the message names the limit.
 fn refuse_body(status: StatusCode, why: String) -> Response {
     let is_too_large = status == StatusCode::PAYLOAD_TOO_LARGE;
     refuse(status, if is_too_large { format!("cannot read the request: {}", input::too_large()) } else { why })
@@ -529,7 +530,7 @@ fn too_slow() -> Response {
     refuse(StatusCode::REQUEST_TIMEOUT, "timeout while reading the request")
 }
 
-/// A query. What is wrong with one is told as every refusal is.
+/// Extracts query parameters, and reports errors in the API's format.
 struct QueryParameters<T>(T);
 
 impl<T: DeserializeOwned, S: Send + Sync> axum::extract::FromRequestParts<S> for QueryParameters<T> {
@@ -543,11 +544,11 @@ impl<T: DeserializeOwned, S: Send + Sync> axum::extract::FromRequestParts<S> for
     }
 }
 
-/// How long a body may take.
+/// Time limit for reading a body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Bytes of a request: as large as a counterexample's file may be.
 pub(super) const MAX_BODY_BYTES: usize = input::LARGEST as usize;
-/// Points that are asked for at once.
+/// Maximum number of points in a response.
 const MAX_POINTS: usize = 100_000;
-/// How long a search waits for its turn.
+/// Maximum time that a request waits for its turn.
 const QUEUE_TIMEOUT: Duration = Duration::from_mins(1);

@@ -32,7 +32,7 @@ impl ExplorerState {
         let _ = self.store.keep(judgement);
     }
 
-    /// Stops all checks: what they know by then is their verdict.
+    /// Stops all checks. Their verdicts cover the states explored so far.
     pub fn stop_checks(&self) {
         self.open.lock().unwrap_or_else(PoisonError::into_inner).iter().for_each(|open| open.live.stop());
     }

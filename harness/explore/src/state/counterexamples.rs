@@ -1,4 +1,4 @@
-//! The counterexamples that can be opened: those that are kept, and those that were found from here.
+//! Lists and opens counterexamples, both stored ones and those that the explorer's checks found.
 
 use super::ExplorerState;
 use crate::RequestError;
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::PoisonError;
 
 impl ExplorerState {
-    /// The counterexamples that are kept; those that cannot be read are left out.
+    /// Lists the stored counterexamples, without those that cannot be read.
     pub fn stored_counterexamples(&self) -> KeptView {
         let mut rows: BTreeMap<String, KeptRow> = BTreeMap::new();
         for id in self.store.ids() {
@@ -39,16 +39,16 @@ impl ExplorerState {
         }
     }
 
-    /// A counterexample that is kept under an ID.
+    /// Returns the counterexample with this ID.
     ///
     /// # Errors
-    /// When there is none, or it does not fit the registry.
+    /// If there is no such counterexample, or it does not fit the registry.
     pub fn counterexample(&self, id: &str) -> Result<CounterexampleView, RequestError> {
         let (saved, case) = self.saved(id)?;
         self.show(saved, &case)
     }
 
-    /// What is kept under an ID, with its model.
+    /// Returns the counterexample with this ID, and its model.
     pub(super) fn saved(&self, id: &str) -> Result<(Saved, Case), RequestError> {
         let found = self.found.lock().unwrap_or_else(PoisonError::into_inner).get(id).cloned();
         let text = match found {
@@ -69,7 +69,7 @@ impl ExplorerState {
     /// The counterexample or script in the text of a file, which errors call `shown`.
     ///
     /// # Errors
-    /// When it is neither, does not fit the registry, or is a script with a step that its model does not allow.
+    /// If it is neither, does not fit the registry, or is a script with a step that its model does not allow.
     pub fn read_counterexample(&self, shown: &str, text: &str) -> Result<CounterexampleView, RequestError> {
         if Kind::of(text) == Kind::Script {
             let stepped = replay::run_text(&self.registry, shown, text);

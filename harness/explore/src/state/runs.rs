@@ -1,4 +1,4 @@
-//! Runs of the code beside its model.
+//! Aligns runs of the code with its model.
 
 use super::ExplorerState;
 use crate::RequestError;
@@ -14,10 +14,10 @@ use proofmark_vocabulary::Profile;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 impl ExplorerState {
-    /// A run of the code beside its model.
+    /// Returns the requested run of the code, aligned with its model.
     ///
     /// # Errors
-    /// When there is no such system, mutant or divergence, or the trace is damaged.
+    /// If there is no such system, mutant or divergence, or the trace is damaged.
     pub fn run(&self, request: &AskedRun, cancelled: &AtomicBool) -> Result<RunView, RequestError> {
         let program = &self.program;
         match request {
@@ -67,7 +67,7 @@ impl ExplorerState {
         }
     }
 
-    /// Returns the trace of any program beside a model.
+    /// Aligns an external program's trace with a model.
     fn external_trace(&self, case: &Case, text: &str) -> Result<RunView, RequestError> {
         let (model, sources) = (case.model, [Source { name: "the file", text }]);
         let followed = trace::follow(&self.registry, case, &sources, MAX_STATES);
@@ -78,7 +78,7 @@ impl ExplorerState {
         Ok(RunView::new(model, model, "recorded trace".to_owned(), None, aligned))
     }
 
-    /// A history of the threads of a case beside the model.
+    /// Aligns a history of a case's threads with the model.
     fn run_case(
         &self,
         system: &str,

@@ -1,9 +1,9 @@
-//! A check, and the counterexamples that were found.
+//! Views of a check and of counterexamples.
 
 use super::{CaseView, PathView};
 use serde::{Deserialize, Serialize};
 
-/// Asks for a check: limits on it, none where they are absent.
+/// Requests a check, with optional limits.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -19,27 +19,27 @@ pub struct AskedCheck {
     pub seconds: Option<u64>,
 }
 
-/// How far a check is, and what it found.
+/// Progress and results of a check.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct CheckView {
     /// `none`, `running`, `paused`, `done` or `failed`.
     pub state: &'static str,
-    /// Why there is no verdict, where it failed.
+    /// The error, if the check failed.
     pub error: Option<String>,
-    /// How far it is.
+    /// The progress.
     pub progress: Option<ProgressView>,
-    /// How often actions of each kind were taken.
+    /// Coverage of each kind of action.
     pub actions: Vec<CoverageView>,
-    /// What is known of each property.
+    /// Status of each property.
     pub properties: Vec<PropertyView>,
     /// The verdict; null until the check has ended.
     pub verdict: Option<String>,
-    /// The verdict in words, with the bound that it is of.
+    /// Description of the verdict, with its bound.
     pub words: Option<String>,
 }
 
-/// How far a check is.
+/// Progress of a check.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ProgressView {
@@ -49,19 +49,19 @@ pub struct ProgressView {
     pub generated: u64,
     /// Distinct states found.
     pub distinct: u64,
-    /// States found and not yet explored, where the engine tells.
+    /// Number of states found but not yet explored, if the engine reports it.
     pub queue: Option<u64>,
     /// The level that is being explored, the initial states being 1.
     pub depth: u64,
     /// Bytes that the process occupies.
     pub memory: u64,
-    /// Since the check began, pauses included.
+    /// Seconds since the check began, including pauses.
     pub seconds: f64,
     /// Distinct states a second, lately.
     pub rate: f64,
 }
 
-/// How often actions of one kind were taken.
+/// Coverage of one kind of action.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct CoverageView {
@@ -69,11 +69,11 @@ pub struct CoverageView {
     pub name: String,
     /// Steps of the kind.
     pub generated: u64,
-    /// Those that led to a state not seen before, where the engine tells.
+    /// Number of steps that led to a new state, if the engine counts them.
     pub distinct: Option<u64>,
 }
 
-/// What is known of a property.
+/// Status of a property.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct PropertyView {
@@ -85,19 +85,19 @@ pub struct PropertyView {
     pub verdict: &'static str,
     /// Whether the bound expects it to fail.
     pub expected: bool,
-    /// The counterexample that is kept, if there is one.
+    /// ID of the stored counterexample, if there is one.
     pub counterexample: Option<String>,
 }
 
-/// The counterexamples that are kept.
+/// The stored counterexamples.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct KeptView {
-    /// They, by their IDs.
+    /// The counterexamples, sorted by ID.
     pub counterexamples: Vec<KeptRow>,
 }
 
-/// A counterexample that is kept.
+/// A stored counterexample.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct KeptRow {
@@ -113,9 +113,9 @@ pub struct KeptRow {
     pub property: String,
     /// The property's kind.
     pub kind: String,
-    /// How many steps it has.
+    /// Number of steps.
     pub steps: usize,
-    /// Whether it is a behaviour of code, which stands beside its model too.
+    /// Whether it is a behaviour of code, which can also be aligned with its model.
     pub code: bool,
 }
 
@@ -123,18 +123,18 @@ pub struct KeptRow {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct CounterexampleView {
-    /// The model that it is of.
+    /// The model.
     pub case: CaseView,
     /// The violated property; empty for a script that violates none.
     pub property: String,
     /// The property's kind.
     pub kind: String,
-    /// The path, as far as the model goes along.
+    /// The path, as far as the model allows it.
     pub path: PathView,
     /// The index of the state to which a lasso returns.
     #[serde(rename = "loop")]
     pub back_to: Option<usize>,
-    /// What exactly went wrong, where more can be said than that the property is false.
+    /// Explanation of the violation, if more is known than that the property is false.
     pub explanation: Option<String>,
     /// `reproduced`, `harmless`, `undecided` or `changed`; `allowed` for a script that violates no property.
     pub verdict: &'static str,

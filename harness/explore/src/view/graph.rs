@@ -1,17 +1,17 @@
-//! The graph of states.
+//! Views of the state graph.
 
 use super::StateName;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// The states near one.
+/// The neighbourhood of a state.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct NeighbourhoodView {
     /// The states.
     pub nodes: Vec<NodeView>,
     /// The steps between them.
     pub edges: Vec<EdgeView>,
-    /// How many states of the layers asked for are left out, since there are too many, and of the next layer.
+    /// Number of states that are omitted because of the limit, or because they are in the next layer.
     pub left_out: usize,
 }
 
@@ -20,7 +20,7 @@ pub struct NeighbourhoodView {
 pub struct NodeView {
     /// Its name.
     pub id: StateName,
-    /// How many steps it is away; -1 of those that are one step before.
+    /// Distance in steps; -1 for a predecessor.
     pub layer: i64,
     /// Whether it is an initial one.
     pub initial: bool,
@@ -28,16 +28,16 @@ pub struct NodeView {
     pub deadlock: bool,
     /// The claims of states that it violates.
     pub violates: Vec<&'static str>,
-    /// What the step that led to it first has changed.
+    /// The action by which the state was first reached.
     pub label: String,
 }
 
 /// A step of a graph.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct EdgeView {
-    /// Where from.
+    /// The source state.
     pub from: StateName,
-    /// Where to.
+    /// The target state.
     pub to: StateName,
     /// The action in words.
     pub action: String,
@@ -52,11 +52,11 @@ pub struct EdgeView {
 pub struct ClustersView {
     /// The clusters, the largest that are shown, in the order of their keys.
     pub clusters: Vec<ClusterView>,
-    /// Which steps lead from one to another, or stay: indices among the clusters.
+    /// The steps between and within clusters.
     pub edges: Vec<ClusterEdgeView>,
-    /// How many clusters are shown as one, the last, since there are too many.
+    /// Number of clusters that are merged into the last one because of the limit.
     pub merged: usize,
-    /// How many states there are in all.
+    /// Total number of states.
     pub states: usize,
     /// Whether those are all states of the model.
     pub exhaustive: bool,
@@ -65,17 +65,17 @@ pub struct ClustersView {
 /// States that are alike.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ClusterView {
-    /// What they have in common.
+    /// The value that the states have in common.
     pub key: String,
-    /// How many there are.
+    /// Number of states.
     pub states: usize,
     /// The first of them.
     pub sample: StateName,
     /// Whether an initial one is among them.
     pub initial: bool,
-    /// How many of them violate a claim of states.
+    /// Number of states that violate a state property.
     pub violating: usize,
-    /// How many of them are deadlocks.
+    /// Number of deadlocked states.
     pub deadlocks: usize,
 }
 
@@ -86,7 +86,7 @@ pub struct ClusterEdgeView {
     pub from: usize,
     /// The index of the cluster that they reach.
     pub to: usize,
-    /// How many there are.
+    /// Number of steps.
     pub steps: usize,
 }
 
@@ -95,7 +95,7 @@ pub struct ClusterEdgeView {
 pub struct PointsView {
     /// The names of the states.
     pub ids: Vec<StateName>,
-    /// How many steps they are away from an initial one.
+    /// Distance of each state from an initial state.
     pub depth: Vec<u32>,
     /// Positions among the states of the same depth, from -1 to 1.
     pub x: Vec<f32>,
@@ -107,7 +107,7 @@ pub struct PointsView {
     pub deadlocks: Vec<u32>,
     /// Steps, each as the two indices between which it leads.
     pub edges: Vec<u32>,
-    /// How many steps are left out, since there are too many.
+    /// Number of steps that are omitted because of the limit.
     pub left_out_edges: usize,
     /// Whether those are all states of the model.
     pub exhaustive: bool,

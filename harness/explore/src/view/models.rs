@@ -1,4 +1,4 @@
-//! What can be opened.
+//! Views of models and systems.
 
 use super::StateName;
 use proofmark_conform::interleave;
@@ -8,7 +8,7 @@ use proofmark_vocabulary::{Profile, Value};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What can be opened.
+/// The models and systems that can be opened.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ModelsView {
@@ -20,11 +20,11 @@ pub struct ModelsView {
     pub models: Vec<ModelView>,
     /// The systems.
     pub systems: Vec<SystemView>,
-    /// What the program was started with: where a page without a link begins.
+    /// The model that the program was started with, which a page without a link shows.
     pub start: StartView,
 }
 
-/// Where a page without a link begins.
+/// The model that a page without a link shows.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct StartView {
@@ -46,7 +46,7 @@ pub struct StartView {
 pub struct ModelView {
     /// Its name.
     pub name: &'static str,
-    /// What it is about.
+    /// Description of the model.
     pub about: &'static str,
     /// Whether it is the cluster of a system: real code, explored as a model.
     pub cluster: bool,
@@ -64,7 +64,7 @@ pub struct ModelView {
 pub struct ConstantView {
     /// Its name.
     pub name: &'static str,
-    /// What it is.
+    /// Description of the constant.
     pub about: &'static str,
     /// The values that it may have, in words.
     pub domain: String,
@@ -76,14 +76,14 @@ pub struct ConstantView {
 pub struct BoundView {
     /// Its name.
     pub name: &'static str,
-    /// What it is for.
+    /// Purpose of the bound.
     pub about: &'static str,
     /// `ci` or `deep`.
     pub profile: &'static str,
     /// The constants.
     #[cfg_attr(feature = "server", schema(value_type = Object))]
     pub constants: BTreeMap<&'static str, Value>,
-    /// Distinct states, where they are recorded.
+    /// Recorded number of distinct states, if any.
     pub distinct: Option<u64>,
 }
 
@@ -95,7 +95,7 @@ pub struct MutantView {
     pub name: &'static str,
     /// The smallest bound that shows it.
     pub bound: &'static str,
-    /// What it teaches.
+    /// Description of the bug.
     pub lesson: &'static str,
 }
 
@@ -105,7 +105,7 @@ pub struct MutantView {
 pub struct SystemView {
     /// Its name.
     pub name: &'static str,
-    /// What it implements.
+    /// Description of the code.
     pub about: &'static str,
     /// Its links.
     pub links: Vec<String>,
@@ -121,11 +121,11 @@ pub struct SystemView {
 pub struct RunCaseView {
     /// Its name.
     pub name: &'static str,
-    /// What it is about.
+    /// Description of the case.
     pub about: &'static str,
-    /// Who chooses the interleavings: `loom`, `shuttle` or `stress`.
+    /// Name of the explorer: `loom`, `shuttle` or `stress`.
     pub explorer: &'static str,
-    /// How many threads it has.
+    /// Number of threads.
     pub threads: usize,
 }
 
@@ -174,7 +174,7 @@ fn mutants(entry: &ModelEntry) -> Vec<MutantView> {
 }
 
 impl RunCaseView {
-    /// A case as people see it.
+    /// Returns the view of a case.
     pub fn of(case: &interleave::Case) -> Self {
         Self { name: case.name, about: case.about, explorer: case.explorer.name(), threads: case.threads }
     }
@@ -187,7 +187,7 @@ impl RunCaseView {
 pub struct AskedCase {
     /// The model.
     pub model: String,
-    /// The bound; the mutant's or the first where none is named.
+    /// The bound. The default is the mutant's, or else the first.
     #[serde(default)]
     pub bound: Option<String>,
     /// Changes of constants, as `--set KEY=VALUE` takes them.
@@ -202,30 +202,30 @@ pub struct AskedCase {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct CaseView {
-    /// Its name in paths; the same for whoever asks for the same.
+    /// Name of the case in URL paths. Equal requests get the same name.
     pub case: String,
     /// The model.
     pub model: String,
-    /// What the model is about.
+    /// Description of the model.
     pub about: String,
     /// The bound.
     pub bound: String,
-    /// What the bound is for.
+    /// Purpose of the bound.
     pub bound_about: String,
     /// The constants.
     #[cfg_attr(feature = "server", schema(value_type = Object))]
     pub constants: BTreeMap<String, Value>,
     /// The planted bug.
     pub mutant: Option<String>,
-    /// What the planted bug teaches.
+    /// Description of the planted bug.
     pub lesson: Option<String>,
-    /// The lines of a diagram; none where the model tells none.
+    /// The processes of a diagram; empty if the model names none.
     pub processes: Vec<String>,
     /// The kinds of action, where the model names them.
     pub kinds: Vec<&'static str>,
     /// The guards, where the model names them.
     pub guards: Vec<&'static str>,
-    /// What the model claims.
+    /// The model's properties.
     pub claims: Vec<ClaimView>,
     /// The initial states.
     pub initial: Vec<StateName>,
@@ -233,13 +233,13 @@ pub struct CaseView {
     pub commands: CommandsView,
 }
 
-/// The commands that lead to what is shown.
+/// The commands for this case.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct CommandsView {
-    /// Checks it.
+    /// The command that checks the case.
     pub check: String,
-    /// Opens it in the explorer.
+    /// The command that opens the case in the explorer.
     pub explore: String,
 }
 
@@ -255,7 +255,7 @@ pub struct ClaimView {
     pub checked: bool,
     /// Whether this bound expects it to fail.
     pub expected_to_fail: bool,
-    /// Where it is stated.
+    /// Source location of the property.
     pub stated: Option<String>,
 }
 
@@ -271,7 +271,7 @@ impl StartView {
         }
     }
 
-    /// The case that it asks for.
+    /// Returns the request that opens this model.
     pub fn asked(&self) -> AskedCase {
         let Self { model, bound, set, mutant, counterexample: _ } = self.clone();
         AskedCase { model, bound, set, mutant }

@@ -1,14 +1,14 @@
-//! Paths: followed, sought, compared, exported.
+//! Requests and responses for following, finding, comparing and exporting paths.
 
 use super::{CaseView, StateName, StepView};
 use serde::{Deserialize, Serialize};
 
-/// A behaviour by its actions, as a link tells it.
+/// A behaviour given by its actions, as in a link.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedPath {
-    /// The initial state; the first where it is absent.
+    /// The initial state. The default is the first.
     #[serde(default)]
     pub start: Option<StateName>,
     /// The steps.
@@ -22,7 +22,7 @@ pub struct AskedPath {
 pub struct AskedStep {
     /// The action in words.
     pub action: String,
-    /// The state that it led to, or the first digits of its name: tells when the model has changed.
+    /// Name of the target state, or a prefix of it. It detects changes of the model.
     #[serde(default)]
     pub to: Option<StateName>,
 }
@@ -35,17 +35,17 @@ pub struct PathView {
     pub states: Vec<StateName>,
     /// Its steps.
     pub steps: Vec<StepView>,
-    /// Where the model no longer goes along; the path ends before it.
+    /// The first step that the model no longer allows. The path ends before it.
     pub changed: Option<ChangedView>,
 }
 
-/// Where the model no longer goes along with a link.
+/// The first step of a link that the model no longer allows.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ChangedView {
     /// The step, the first being 1; 0 is the initial state.
     pub at: usize,
-    /// What is different.
+    /// Description of the difference.
     pub why: String,
 }
 
@@ -54,9 +54,9 @@ pub struct ChangedView {
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedWalk {
-    /// Where it begins.
+    /// The start state.
     pub from: StateName,
-    /// How many steps it has, unless nothing can happen before.
+    /// Number of steps. The walk ends sooner if no action is enabled.
     pub steps: usize,
     /// The walk of a seed is always the same.
     pub seed: u64,
@@ -67,16 +67,16 @@ pub struct AskedWalk {
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedFind {
-    /// Where it begins.
+    /// The start state.
     pub from: StateName,
-    /// What is sought.
+    /// The goal.
     pub goal: Goal,
-    /// How many states to look at, at the most.
+    /// Maximum number of states to explore.
     #[serde(default)]
     pub states: Option<usize>,
 }
 
-/// What is sought.
+/// The goal of a search.
 #[derive(Clone, Debug, Deserialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
@@ -86,17 +86,17 @@ pub enum Goal {
         /// The predicate.
         text: String,
     },
-    /// A state where a claim's predicate has a truth.
+    /// A state in which a claim's predicate has the given value.
     Claim {
         /// The claim.
         claim: String,
         /// `state`, `from` or `to`.
         #[serde(default = "of_state")]
         predicate: String,
-        /// The truth.
+        /// The value that the predicate must have.
         holds: bool,
     },
-    /// The next state where a claim's predicate has another truth than at the beginning.
+    /// The nearest state in which a claim's predicate has another value than in the start state.
     Change {
         /// The claim.
         claim: String,
@@ -111,7 +111,7 @@ pub enum Goal {
     },
     /// A deadlock.
     Deadlock,
-    /// That state.
+    /// A given state.
     State {
         /// Its name.
         id: StateName,
@@ -122,32 +122,32 @@ fn of_state() -> String {
     "state".to_owned()
 }
 
-/// What a search found.
+/// Result of a search.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct FoundView {
-    /// The shortest path; null where there is none among the states that were looked at.
+    /// The shortest path; null if the explored states have none.
     pub path: Option<PathView>,
-    /// How many states were looked at.
+    /// Number of explored states.
     pub looked_at: usize,
-    /// Whether nothing was left to look at: only then is there none.
+    /// Whether all reachable states were explored. Only then does a missing path prove that there is none.
     pub exhaustive: bool,
-    /// How often a predicate could not be evaluated, and so counted as false.
+    /// Number of failed evaluations of the predicate. They count as false.
     pub failed: usize,
-    /// Why not the first time.
+    /// Error of the first failed evaluation.
     pub why: Option<String>,
-    /// How long it took, in seconds.
+    /// Duration in seconds.
     pub seconds: f64,
 }
 
-/// Asks for a mutant beside the model, or the model beside a mutant.
+/// Requests a comparison with a mutant, or with the model without a mutant.
 #[derive(Clone, Debug, Deserialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AskedCompare {
     /// The mutant; null for the model itself.
     pub mutant: Option<String>,
-    /// How many states to look at, at the most.
+    /// Maximum number of states to explore.
     #[serde(default)]
     pub states: Option<usize>,
 }
@@ -156,19 +156,19 @@ pub struct AskedCompare {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ComparedView {
-    /// The other one.
+    /// The other variant.
     pub other: CaseView,
-    /// The shortest way there, which both go; null where they do not differ in what was looked at.
+    /// The shortest common path to that state; null if no explored state differs.
     pub path: Option<PathView>,
-    /// What only this one can do there.
+    /// Steps that only this variant can take there.
     pub only_here: Vec<StepView>,
-    /// What only the other can do there.
+    /// Steps that only the other variant can take there.
     pub only_there: Vec<StepView>,
-    /// What both can do and leads elsewhere.
+    /// Actions that both can take, but with different results.
     pub differ: Vec<DifferView>,
-    /// How many states were looked at.
+    /// Number of explored states.
     pub looked_at: usize,
-    /// Whether nothing was left to look at: only then do they not differ at all.
+    /// Whether all reachable states were explored. Only then does a missing path prove that the variants are equal.
     pub exhaustive: bool,
 }
 
@@ -176,9 +176,9 @@ pub struct ComparedView {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct DifferView {
-    /// Where it leads here.
+    /// The step in this variant.
     pub here: StepView,
-    /// Where it leads in the other.
+    /// The step in the other variant.
     pub there: StepView,
 }
 

@@ -1,4 +1,4 @@
-//! Runs of the code beside its model.
+//! Requests and views for runs of the code that are aligned with its model.
 
 pub use proofmark_export::{
     AllowedView, DifferenceView, HistoryView, MessageView, RunEventView, RunExplainedView, RunInstanceView, RunView,
@@ -8,7 +8,7 @@ pub use proofmark_export::{
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// Asks for code beside its model.
+/// Requests a run of the code, aligned with its model.
 #[derive(Clone, Debug, Deserialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
@@ -40,12 +40,12 @@ pub enum AskedRun {
         /// The bug in the code, by its mutant's name.
         #[serde(default)]
         mutant: Option<String>,
-        /// Which of its distinct histories, from 1, in the order in which they are met. Without it: the one that is
-        /// wrong, or the first where none is.
+        /// Number of the distinct history, from 1, in the order of exploration. The default is the failing history, or
+        /// else the first.
         #[serde(default)]
         history: Option<u64>,
     },
-    /// A kept divergence: a counterexample of a system's cluster.
+    /// A stored counterexample of a system's cluster.
     Counterexample {
         /// Its ID.
         id: String,

@@ -1,4 +1,4 @@
-//! A state, and what can happen in it.
+//! Views of a state and its steps.
 
 use super::StateName;
 use proofmark_check::walk;
@@ -6,7 +6,7 @@ use proofmark_export::{SceneView, fault_name};
 use proofmark_vocabulary::{Change, Value};
 use serde::Serialize;
 
-/// A state as people see it.
+/// A state, with its properties and enabled steps.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct StateView {
@@ -15,17 +15,17 @@ pub struct StateView {
     /// Its fields.
     #[cfg_attr(feature = "server", schema(value_type = Object))]
     pub value: Value,
-    /// What the claims say of it alone.
+    /// Values of the state predicates in this state.
     pub truths: Vec<TruthView>,
-    /// Whether it is one of the initial ones.
+    /// Whether it is an initial state.
     pub initial: bool,
     /// Whether no step leaves it, and the model forbids that.
     pub deadlock: bool,
-    /// What can happen, in the model's order.
+    /// The enabled steps, in the model's order.
     pub steps: Vec<StepView>,
 }
 
-/// What a claim says of one state.
+/// Value of a property's predicate in one state.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct TruthView {
@@ -45,13 +45,13 @@ pub struct TruthView {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ClauseView {
-    /// What it says.
+    /// Description of the clause.
     pub name: String,
     /// Whether it is true.
     pub holds: bool,
 }
 
-/// Something that can happen in a state.
+/// An enabled step.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct StepView {
@@ -61,28 +61,28 @@ pub struct StepView {
     pub kind: Option<&'static str>,
     /// The state that it leads to; null where that is beyond the model's boundary.
     pub to: Option<StateName>,
-    /// What it changes.
+    /// The changes to the state.
     pub changes: Vec<ChangeView>,
     /// The claims of steps that it violates.
     pub violates: Vec<ViolationView>,
-    /// Who does what.
+    /// The acting process and its messages.
     pub scene: SceneView,
     /// An explanation, such as why an answer says no; absent where there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
 }
 
-/// One place in which two values differ.
+/// A part in which two values differ.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ChangeView {
-    /// Where, such as `outcome[2]`; empty when the whole value differs.
+    /// Path of the part, such as `outcome[2]`; empty if the whole value differs.
     pub path: String,
-    /// What stood there before; absent where nothing did.
+    /// The old value; absent if the part was added.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "server", schema(value_type = Option<Object>))]
     pub before: Option<Value>,
-    /// What stands there now; absent where nothing does.
+    /// The new value; absent if the part was removed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "server", schema(value_type = Option<Object>))]
     pub after: Option<Value>,
@@ -94,17 +94,17 @@ pub struct ChangeView {
 pub struct ViolationView {
     /// The claim.
     pub claim: &'static str,
-    /// Why, where more can be said than that it is false.
+    /// Explanation, if more is known than that the property is false.
     pub why: Option<String>,
 }
 
-/// What happens elsewhere and cannot happen in a state.
+/// The actions that are enabled in other states but not in this one.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct DisabledView {
-    /// The actions, by their words.
+    /// The disabled actions, sorted by description.
     pub disabled: Vec<DisabledStepView>,
-    /// How many states were looked at to know which actions there are.
+    /// Number of states from which the actions were collected.
     pub looked_at: usize,
     /// Whether those are all.
     pub exhaustive: bool,
@@ -118,13 +118,13 @@ pub struct DisabledStepView {
     pub action: String,
     /// Its kind, where the model names kinds.
     pub kind: Option<&'static str>,
-    /// Where it would happen.
+    /// The process that would act.
     pub process: Option<usize>,
     /// The fault that it would be, if it is one.
     pub fault: Option<&'static str>,
     /// The guard that is false, where the model names its guards.
     pub guard: Option<&'static str>,
-    /// What the guard says, where the model tells; backticks quote a formula.
+    /// Description of the guard, if the model has one. Backticks quote a formula.
     pub guard_says: Option<&'static str>,
 }
 

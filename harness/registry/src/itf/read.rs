@@ -1,8 +1,8 @@
 //! Reads counterexamples in ITF.
 //!
-//! Files of the first version, which commit f218c26 wrote, differ in this: there is no `version` in `#meta`, `constants`
-//! and `mutant` are JSON there (an object; a text or null), whether orbits were searched is not said, integers below
-//! 2^53 are JSON numbers, and the value of a variant stands for itself. All else is the same.
+//! Files of the first version, which commit f218c26 wrote, differ as follows. `#meta` has no `version` and does not
+//! record symmetry reduction; its `constants` is a JSON object, and its `mutant` a string or null. Integers below 2^53
+//! are JSON numbers. The value of a variant is not wrapped in a record.
 
 use super::WHOLE;
 use crate::replay::Spans;
@@ -33,7 +33,7 @@ type Meta<'a> = BTreeMap<String, &'a RawValue>;
 /// Returns the counterexample in a text, and where it names what may not exist.
 ///
 /// # Errors
-/// When it is no ITF, or was not written by this program and lacks what ITF has no field for.
+/// If it is no ITF, or was not written by this program and lacks what ITF has no field for.
 pub(crate) fn read(text: &str) -> Result<(Saved, Spans), Wrong> {
     let document: Document<'_> = parse(text, text)?;
     let meta: Meta<'_> = document.meta.map(|meta| parse(text, meta.get())).transpose()?.unwrap_or_default();
@@ -170,7 +170,7 @@ fn parse<'a, T: Deserialize<'a>>(text: &str, part: &'a str) -> Result<T, Wrong> 
     })
 }
 
-/// Says what a trace of another program lacks, and what can be done with it.
+/// Returns the error for another program's trace, with the missing fields and advice.
 fn foreign(text: &str, meta: Option<&RawValue>, missing: &[String]) -> Wrong {
     let place = meta.map_or(0..0, |meta| offset(text, meta.get()));
     let label = format!("`#meta` has no {}", missing.join(", "));
@@ -187,7 +187,7 @@ fn foreign(text: &str, meta: Option<&RawValue>, missing: &[String]) -> Wrong {
     )
 }
 
-/// What `#meta` must have.
+/// The required fields of `#meta`.
 const NEEDED: [&str; 4] = ["model", "bound", "property", "kind"];
 const NOT_ITF: &str = "invalid ITF trace";
 const NO_INTEGER: &str = "is not a 64-bit integer";

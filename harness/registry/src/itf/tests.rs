@@ -194,7 +194,7 @@ fn any_value() -> impl Strategy<Value = Value> {
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(15), ..ProptestConfig::with_cases(300) })]
 
-    /// Nothing is lost on the way to a file and back.
+    /// A counterexample survives a round trip through ITF.
     #[test]
     fn what_is_written_is_read_back(first in any_value(), second in any_value(), symmetry in any::<bool>()) {
         for states in [vec![first.clone()], vec![first, second]] {

@@ -13,7 +13,7 @@ use std::path::Path;
 /// Reads the file and makes the model that it names, with its constants and its mutant.
 ///
 /// # Errors
-/// When the file cannot be read, is no kept counterexample, or names what the registry does not have.
+/// If the file cannot be read, is no kept counterexample, or names what the registry does not have.
 pub fn load(registry: &Registry, path: &Path) -> Result<(Saved, Case), FileError> {
     let text = input::read(path)?;
     parse_named(registry, &path.display().to_string(), &text)
@@ -22,12 +22,12 @@ pub fn load(registry: &Registry, path: &Path) -> Result<(Saved, Case), FileError
 /// Reads the text of a file that errors call `shown`, and makes the model that it names.
 ///
 /// # Errors
-/// When it is no kept counterexample, or names what the registry does not have.
+/// If it is no kept counterexample, or names what the registry does not have.
 pub fn parse_named(registry: &Registry, shown: &str, text: &str) -> Result<(Saved, Case), FileError> {
     parse(registry, text).map_err(|wrong| wrong.show(shown, text))
 }
 
-/// Where a file names what may not exist.
+/// Byte ranges of a file's fields, for error messages.
 pub(crate) struct Spans {
     pub(crate) model: Range<usize>,
     pub(crate) bound: Range<usize>,

@@ -120,7 +120,7 @@ fn a_kept_file_is_read_back() {
     assert!(load(&registry(), directory.path()).is_err());
 }
 
-/// Why a script of that text is refused; nothing if it is not.
+/// Returns the error for a script with this text, or an empty string if it is accepted.
 fn refused(text: &str) -> String {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("x.behaviour");
@@ -128,7 +128,7 @@ fn refused(text: &str) -> String {
     run(&registry(), &path).err().map(|error| error.to_string()).unwrap_or_default()
 }
 
-/// How a script of that text ends.
+/// Returns the verdict on a script with this text.
 fn ended(text: &str) -> ScriptVerdict {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("x.behaviour");
@@ -136,7 +136,7 @@ fn ended(text: &str) -> ScriptVerdict {
     run(&registry(), &path).unwrap().played.ending
 }
 
-/// Of what goes round for ever, all that it violates is told by the script, or it is not as the script says.
+/// A script with a loop must declare every property that the loop violates.
 #[test]
 fn what_is_violated_for_ever_is_told_and_once() {
     let for_ever = "model: clock\nset: stuck=2\n\n\"tick\"\n\"tick\"\nfor ever:\n\"turn back\"\n\"tick\"\n";
@@ -154,7 +154,7 @@ fn what_is_violated_for_ever_is_told_and_once() {
     assert_eq!(untold(for_ever), "reaches three");
 }
 
-/// What is nearly an expectation is no action: it is refused with the form that it should have.
+/// A malformed expectation is not taken for an action. The error shows the correct form.
 #[test]
 fn an_expectation_without_a_part_is_refused_with_its_form() {
     for (line, form) in [
@@ -179,7 +179,7 @@ fn an_expectation_without_a_part_is_refused_with_its_form() {
     assert_eq!(refused(full), "");
 }
 
-/// What goes round for ever is the end, so there is one; and what an editor puts before the first line is no step.
+/// A script has at most one loop, and may start with a byte order mark.
 #[test]
 fn a_script_goes_round_once_and_may_begin_with_a_mark() {
     let said = refused("model: clock\nfor ever:\n\"tick\"\nfor ever:\n");
@@ -187,7 +187,7 @@ fn a_script_goes_round_once_and_may_begin_with_a_mark() {
     assert_eq!(refused("\u{feff}model: clock\n\"tick\"\n"), "");
 }
 
-/// A value that a constant cannot have, and constants that do not fit together, are each told by what is wrong.
+/// The error for an invalid value or for inconsistent constants names the cause.
 #[test]
 fn what_a_script_sets_wrongly_is_labelled_with_what_is_wrong() {
     let said = refused("model: clock\nset: stuck=13\n\"tick\"\n");
@@ -269,7 +269,7 @@ fn two_models_of_one_name_are_refused() {
     assert!(registry().validate().is_ok());
 }
 
-/// Whoever writes a script needs no words beforehand: where it ends, the actions are listed that can follow.
+/// The error for an unfinished script lists the enabled actions, so its author need not know their wording.
 #[test]
 fn an_unfinished_script_is_told_what_is_enabled() {
     let said = refused("model: clock\n\n# nothing yet\n");
@@ -315,7 +315,7 @@ impl Model for Endless {
     }
 }
 
-/// What is done for a step does not depend on how many there were.
+/// The work per step does not depend on the number of earlier steps.
 #[test]
 fn the_work_grows_with_the_steps_and_no_faster() {
     let registry = Registry::new().plain("endless", "", || Endless);
@@ -362,7 +362,7 @@ fn every_sample_is_sound() {
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(7), ..ProptestConfig::with_cases(1_000) })]
 
-    /// Whatever is in a file, it is stepped or refused, soon and with the place and the cause.
+    /// Any file is quickly either replayed or rejected, with the location and the cause.
     #[test]
     fn a_damaged_file_is_refused_with_its_place(
         which in any::<prop::sample::Index>(),

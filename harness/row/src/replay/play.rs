@@ -63,21 +63,21 @@ pub struct ScriptMismatch {
 struct Play<'a, D: Describe> {
     model: &'a D,
     script: &'a Script,
-    /// What the model claims. A model makes its claims anew whenever it is asked.
+    /// The model's claims, cached because the model rebuilds them on each call.
     claims: Vec<Temporal<D>>,
     levels: Vec<Vec<Branch<D>>>,
     back_to: Option<usize>,
     refused: usize,
-    /// Whether what is said of a violation is said of this model.
+    /// Whether the violations that the script declares apply to this variant of the model.
     expects_violations: bool,
     /// The properties that no step may violate, each with its kind.
     invariants: Vec<(&'static str, &'static str)>,
-    /// What is violated, as the script says.
+    /// The violations that the script declared and that occurred.
     found: Vec<Violation>,
 }
 
-/// Steps `script` through `model`, which has the bug that it names if it is `planted`. Where it is not, no step may
-/// violate a property that is `selected`.
+/// Replays `script` on `model`, which has the script's bug if `planted`. Without the bug, no step may violate a
+/// `selected` property.
 pub(crate) fn play<D: Describe>(
     model: &D,
     script: &Script,
@@ -138,8 +138,8 @@ impl<D: Describe> Play<'_, D> {
         Ok(self.ended(ending))
     }
 
-    /// What the behaviour must not violate before it says so: with a bug the properties that it is about, without one
-    /// all that can be judged of each step.
+    /// Returns the properties that no step may violate unless the script declares it. With a bug, these are the
+    /// properties that the script is about; without one, all selected safety properties.
     fn invariants_for(&self, planted: bool, selected: &dyn Fn(&str) -> bool) -> Vec<(&'static str, &'static str)> {
         let violated = self.script.lines.iter().filter_map(|line| match &line.statement {
             Statement::Violated(property) => Some(property.as_str()),
@@ -192,7 +192,7 @@ impl<D: Describe> Play<'_, D> {
         Ok(())
     }
 
-    /// That the script has a step, and with a bug a violation. Whoever is still writing it is told how it can go on.
+    /// Checks that the script has a step and, with a bug, declares a violation. The error lists the enabled actions.
     fn is_finished(&self, planted: bool) -> Result<(), ScriptMismatch> {
         let lines = &self.script.lines;
         let violates = lines.iter().any(Line::is_violation);
@@ -213,7 +213,7 @@ impl<D: Describe> Play<'_, D> {
         Err(ScriptMismatch { line: lines.len(), what: what.into(), label, more: enabled_there(&enabled) })
     }
 
-    /// That no state that may be meant has the action enabled, and that the guard is what refuses it.
+    /// Checks that the action is disabled in every matching state, and that this guard refuses it.
     fn refuses(&self, line: usize, guard: Option<&str>, words: &ActionPattern) -> Result<(), ScriptMismatch> {
         let (mut refused_by, mut actions) = (Vec::new(), Vec::new());
         let mismatch = |what: &str, label: String, more| Err(ScriptMismatch { line, what: what.into(), label, more });
@@ -245,7 +245,7 @@ impl<D: Describe> Play<'_, D> {
         }
     }
 
-    /// The actions that are refused, each as a script says it. Those that the guard refuses come first.
+    /// Lists the refused actions as lines of a script, starting with those that this guard refuses.
     fn refused_there(&self, guard: &str) -> Vec<String> {
         let (mut refused, mut actions) = (BTreeSet::new(), Vec::new());
         for branch in &self.levels[self.levels.len() - 1] {
@@ -265,7 +265,7 @@ impl<D: Describe> Play<'_, D> {
         first.chain(refused.into_iter().map(|(_, by, action)| format!("  refused by {by}: {action}"))).collect()
     }
 
-    /// That the behaviour returns to where it is said to.
+    /// Checks that the behaviour returns to the start of its loop.
     fn is_closed(&self, line: usize) -> Result<(), ScriptMismatch> {
         let Some(start) = self.back_to else { return Ok(()) };
         if self.paths(self.back_to).any(|path| path.is_closed()) {
@@ -279,7 +279,7 @@ impl<D: Describe> Play<'_, D> {
         Err(ScriptMismatch { line, what, label: "the last step".into(), more: changes.collect() })
     }
 
-    /// What the last step violates that it must not. What the lines say before the next action is judged there.
+    /// Returns a violation by the last step that the script does not declare before its next action.
     fn broken(&self, rest: &[Line]) -> Option<Violation> {
         let next = || rest.iter().take_while(|line| line.is_violation() || line.statement == Statement::ForEver);
         let is_next = |name: &str| {
@@ -288,8 +288,8 @@ impl<D: Describe> Play<'_, D> {
         self.invariants.iter().filter(|(name, _)| !is_next(name)).find_map(|claim| self.judged(*claim).ok())
     }
 
-    /// Judges the claims of behaviours that go on for ever, but those that were told. One that is violated counts for
-    /// more than one that would take too long.
+    /// Judges the liveness properties that the script did not declare violated. A violation takes precedence over an
+    /// undecided property.
     fn judged_of_all(&self) -> ScriptVerdict {
         let is_declared = |name: &str| self.found.iter().any(|found| found.property == name);
         let for_ever = self.claims().into_iter().filter(|(_, kind)| !SAFETY_KINDS.contains(kind) && *kind != "can");

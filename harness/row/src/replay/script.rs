@@ -10,13 +10,13 @@
 //! client 0 finds no key, creates it ...
 //! ```
 //!
-//! First comes what is stepped: `model`, and if need be `bound`, `set` (constants, as `--set` takes them) and `mutant`.
-//! Each line behind is an action in the words of the model, or their beginning and `...`. Other lines say what is
-//! expected there: `refused by GUARD: ACTION`, `not enabled: ACTION`, `violated: PROPERTY`, and `for ever:` before the
-//! part to whose beginning the last state returns. No action begins with the words that these begin with.
+//! The header has `model`, and optionally `bound`, `set` (constants, as `--set` takes them) and `mutant`. Each further
+//! line is the description of an action, or a prefix of it followed by `...`. Other lines state expectations: `refused
+//! by GUARD: ACTION`, `not enabled: ACTION`, `violated: PROPERTY`, and `for ever:` before the steps of a loop. No
+//! action may begin with these keywords.
 //!
-//! A script that names a mutant is stepped twice. Without the bug what is said to be refused or not enabled is so, and
-//! no claim is violated; with the bug those steps are taken too, and the behaviour ends with the last violation.
+//! A script that names a mutant is replayed twice. Without the bug, the refused actions must be disabled, and no claim
+//! may be violated. With the bug, those actions are taken too, and the behaviour ends with the last violation.
 
 use super::play::{ScriptMismatch, ScriptOutcome, ScriptVerdict};
 use crate::{Case, ModelEntry};
@@ -29,7 +29,7 @@ use std::ops::Range;
 pub struct Script {
     /// The model's name.
     pub model: String,
-    /// The bound's, if it is not the usual one.
+    /// Name of the bound, if it is not the default.
     pub bound: Option<String>,
     /// The constants that differ from the bound's.
     pub set: Vec<(String, String)>,
@@ -41,27 +41,27 @@ pub struct Script {
     pub(crate) evidence: Vec<&'static str>,
 }
 
-/// A line of the behaviour, and where it stands.
+/// A line of the behaviour, with its byte range.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Line {
     pub(crate) statement: Statement,
     pub(crate) place: Range<usize>,
 }
 
-/// What a line says.
+/// Content of a line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Statement {
-    /// This is done.
+    /// The action is taken.
     Step(ActionPattern),
-    /// This is refused, by that guard if one is named.
+    /// The action is disabled, by this guard if one is named.
     Refused(Option<String>, ActionPattern),
     /// The behaviour up to here violates that property.
     Violated(String),
-    /// From here on it goes round for ever.
+    /// The remaining steps repeat forever.
     ForEver,
 }
 
-/// An action in words, or how they begin.
+/// The description of an action, or a prefix of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ActionPattern {
     pub(crate) text: String,
@@ -76,7 +76,7 @@ pub struct ReplayedScript {
     pub sound: Case,
     /// The result without the bug.
     pub played: ScriptOutcome,
-    /// The model with the bug, and what became of the behaviour there, if a mutant is named.
+    /// The model with the bug and the result there, if the script names a mutant.
     pub planted: Option<(Case, ScriptOutcome)>,
 }
 
@@ -103,7 +103,7 @@ impl ActionPattern {
 }
 
 impl ReplayedScript {
-    /// The behaviour that the script is about: the one with its bug, if it names one.
+    /// Returns the run with the script's bug if it names one, and else the run without.
     pub fn main_run(&self) -> (&Case, &ScriptOutcome) {
         self.planted.as_ref().map_or((&self.sound, &self.played), |(case, played)| (case, played))
     }
@@ -124,7 +124,7 @@ pub fn is_script(text: &str) -> bool {
 /// Replays the script in the text of a file, which errors call `shown`. `find` returns the model that it names.
 ///
 /// # Errors
-/// When the text is no script, names what does not exist, or when some step is not as it says.
+/// If the text is no script, names what does not exist, or when some step is not as it says.
 pub fn run_script(find: &Find<'_>, shown: &str, text: &str) -> Result<ReplayedScript, FileError> {
     let (script, sound, planted) = parse(find, text).map_err(|wrong| wrong.show(shown, text))?;
     let mismatch_error = |mismatch: ScriptMismatch| {
@@ -141,7 +141,7 @@ pub fn run_script(find: &Find<'_>, shown: &str, text: &str) -> Result<ReplayedSc
 }
 
 impl Script {
-    /// Where a line stands in the text; the end of the behaviour is where the last one does.
+    /// Returns the byte range of a line. An index past the end gives the last line.
     fn place(&self, line: usize, text: &str) -> Range<usize> {
         let last = || offset(text, text.trim_end().lines().next_back().unwrap_or_default());
         self.lines.get(line).or(self.lines.last()).map_or_else(last, |line| line.place.clone())
@@ -151,14 +151,14 @@ impl Script {
 /// Looks up a model by its name.
 type Find<'a> = dyn Fn(&str) -> Result<&'a ModelEntry, InputError> + 'a;
 
-/// What a script says of the model before its first step, each with its key; `set` may be said several times.
+/// The keys and values before a script's first step. `set` may occur several times.
 type Header<'a> = Vec<(&'a str, &'a str)>;
 
 fn wrong(text: &str, what: String, label: &str, part: &str) -> Wrong {
     Wrong::new(what, label, offset(text, part))
 }
 
-/// Tells what is stepped from the behaviour.
+/// Splits a script into its header and its behaviour.
 fn split(text: &str) -> Result<(Header<'_>, Vec<Line>), Wrong> {
     let (mut header, mut lines) = (Header::new(), Vec::new());
     // Some editors begin a file with a mark of its byte order.
@@ -243,7 +243,7 @@ fn parse(find: &Find<'_>, text: &str) -> Result<(Script, Case, Option<Case>), Wr
     Ok((script, sound, planted))
 }
 
-/// What a line says; an error is the form that it should have.
+/// Parses a line. The error is the form that it should have.
 fn statement(line: &str) -> Result<Statement, &'static str> {
     let said = FORMS.iter().find_map(|(key, form)| Some((*key, *form, after_keyword(line, key)?)));
     let Some((key, form, rest)) = said else { return Ok(Statement::Step(ActionPattern::of(line))) };
@@ -259,12 +259,12 @@ fn statement(line: &str) -> Result<Statement, &'static str> {
     }
 }
 
-/// What stands behind a key, if the line begins with it and not with a longer word.
+/// Returns the rest of a line that starts with this keyword as a whole word.
 fn after_keyword<'a>(line: &'a str, key: &str) -> Option<&'a str> {
     line.strip_prefix(key).filter(|rest| rest.is_empty() || rest.starts_with([' ', ':']))
 }
 
-/// How lines begin that are no actions, and their forms.
+/// The keywords of lines that are not actions, each with the form of its line.
 const FORMS: [(&str, &str); 4] = [
     ("refused by", "refused by GUARD: ACTION"),
     ("not enabled", "not enabled: ACTION"),
@@ -272,6 +272,6 @@ const FORMS: [(&str, &str); 4] = [
     ("for ever", "for ever:"),
 ];
 
-/// What the lines before the first step may say.
+/// The keys of the header.
 const KEYS: [&str; 4] = ["model", "bound", "set", "mutant"];
 const NO_MODEL: &str = "a script needs `model: NAME` before its first step";

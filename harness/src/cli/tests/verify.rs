@@ -18,7 +18,7 @@ fn verify(registry: Registry, options: &[&str]) -> (u8, String) {
 fn with_bounds(bounds: &[(&'static str, [u64; 3])]) -> Registry {
     let mut row = ModelEntry::new("counts", "", |_, _| Ok(Box::new(Arc::new(Plain(Counter { breaks: false })))));
     row.bounds = Bound::table(&[], &bounds.iter().map(|&(name, counts)| (name, "", "", counts)).collect::<Vec<_>>());
-    Registry::new().row(row)
+    Registry::new().model_entry(row)
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! What is drawn is held by golden samples: `SNAPSHOTS=overwrite cargo test -p proofmark-harness history` rewrites them,
-//! and whoever does looks at them.
+//! Compares drawings with golden samples. `SNAPSHOTS=overwrite cargo test -p proofmark-conform history` rewrites them;
+//! inspect the new files afterwards.
 
 use super::*;
 use snapbox::{assert_data_eq, file};
@@ -36,8 +36,7 @@ fn what_cannot_be_ordered_is_marked() {
     assert_data_eq!(drawing.svg(), file!["../samples/violation.svg"].raw());
 }
 
-/// Transactions have long names, one of their clients asks again before it is answered, and the others are not told
-/// apart.
+/// The transactions have long labels, one client has overlapping calls, and the other clients are anonymous.
 #[test]
 fn what_does_not_fit_is_told_below() {
     let mut history = History::new();

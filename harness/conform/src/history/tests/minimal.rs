@@ -1,8 +1,8 @@
-//! What is left of a violation is one, and shows why.
+//! Tests that a minimised violation is still a violation, and shows the cause.
 
 use super::*;
 
-/// For many judgements.
+/// A budget that suffices for many searches.
 const MUCH: u64 = 10_000_000;
 
 fn asked(violation: &Violation<Access, Reply>) -> Vec<String> {
@@ -10,7 +10,7 @@ fn asked(violation: &Violation<Access, Reply>) -> Vec<String> {
     ids.map(|id| format!("{:?}", violation.history.operation(id).unwrap())).collect()
 }
 
-/// Of a thousand operations those are left that show it: who wrote the value, who wrote over it, and who read it then.
+/// Three of a thousand operations remain: the write of the value, the write that replaces it, and the stale read.
 #[test]
 fn a_stale_read_is_shown_with_the_writes_that_it_is_late_for() {
     let mut history = History::new();
@@ -33,7 +33,7 @@ fn a_stale_read_is_shown_with_the_writes_that_it_is_late_for() {
     assert_eq!((again.operations, again.stuck), (violation.operations, violation.stuck));
 }
 
-/// That the new value was there is told by its writer, although the old one is no less impossible without it.
+/// The write that explains the new value is kept, although the read of the old value is impossible without it too.
 #[test]
 fn all_but_the_culprit_is_explained() {
     let mut history = History::new();
@@ -58,7 +58,7 @@ fn what_is_left_out_would_be_no_help() {
     assert_eq!(minimise(&Register, &history, BUDGET).unwrap().operations, [again, over, stale]);
 }
 
-/// It reads what the second wrote before what the first did, although the first came first.
+/// A transaction sees the write of the second one, but not that of the first, which preceded it.
 #[test]
 fn a_transaction_that_sees_half_is_shown_with_both_halves() {
     let mut history = History::new();

@@ -1,4 +1,4 @@
-//! Objects of independent parts: judged part by part they are judged as they are as a whole.
+//! Tests that checking independent parts separately gives the same verdict as checking the whole object.
 
 use super::*;
 
@@ -50,7 +50,7 @@ enum Ask {
 }
 use Ask::{Acquire, Release};
 
-/// That it was done.
+/// An acknowledgement.
 #[derive(Clone, Copy, Debug)]
 struct Done;
 
@@ -86,7 +86,7 @@ impl Sequential for Locks {
     }
 }
 
-/// The same object, as if it had no parts.
+/// Hides the parts of a specification.
 struct Whole<S>(S);
 
 impl<S: Sequential> Sequential for Whole<S> {
@@ -164,7 +164,7 @@ fn two_exclusive_holders_are_not_linearizable_whoever_else_waits() {
     assert_eq!(refused(&Locks, &history).next, next);
 }
 
-/// Whoever holds a lock alone may take it in another mode; whoever shares it waits.
+/// The sole holder of a lock may change its mode. One that shares the lock must wait.
 #[test]
 fn an_upgrade_waits_for_those_who_share() {
     let mut history = History::new();
@@ -197,7 +197,7 @@ fn asks() -> impl Strategy<Value = (Ask, Done)> {
     })
 }
 
-/// By parts it is what it is as a whole; and what more is said of the parts is true of the whole.
+/// Checks that the verdict by parts equals that on the whole, and that its evidence is valid for the whole.
 fn agrees_in_parts<S: Sequential>(spec: S, history: &History<S::Operation, S::Response>) -> Result<(), TestCaseError> {
     let by_parts = linearize(&spec, history, BUDGET);
     match (&by_parts, linearize(&Whole(&spec), history, BUDGET)) {

@@ -1,4 +1,4 @@
-//! Histories of real threads.
+//! Tests the recording of histories of real threads.
 
 use super::*;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Barrier, Mutex, mpsc};
 use std::thread;
 
-/// A register behind a mutex. With a bug, whoever has written a value goes on to read that one.
+/// A register behind a mutex. With the bug, a thread keeps reading the value that it wrote.
 struct Shared {
     held: Mutex<u8>,
     is_stale: bool,
@@ -30,7 +30,7 @@ impl Shared {
     }
 }
 
-/// Four threads at work until they are told to stop, or have done so much.
+/// Runs four threads until `stop` is set or they reach the limit `most`.
 fn work(register: &Shared, recording: &Recording<Access, Reply>, stop: &AtomicBool, most: usize) {
     let at_once = Barrier::new(4);
     thread::scope(|scope| {
@@ -84,7 +84,7 @@ fn a_register_with_stale_reads_is_not() {
     assert!(matches!(minimise(&Register, &history, BUDGET).unwrap().history.len(), 3 | 4));
 }
 
-/// What is recorded when threads go on is a history: nothing is seen in it whose invocation is missing.
+/// A recording that ends while threads still run is well-formed: it has no effect without its invocation.
 #[test]
 fn a_recording_can_end_while_threads_go_on() {
     let (register, recording) = (Shared::new(false), Recording::new());
