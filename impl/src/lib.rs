@@ -3,6 +3,10 @@
 //! This crate knows no model. What it must do is stated in the models, and that it does so is checked from
 //! outside, by links that neither side can bend.
 
+// It comes first, so that all other modules see `mutate!`.
+#[macro_use]
+mod planted;
+
 #[cfg(feature = "drive")]
 pub mod drive;
 pub mod failure_detector;
@@ -10,7 +14,6 @@ pub mod failure_detector;
 pub mod kv;
 pub mod locks;
 pub mod paxos;
-mod planted;
 pub mod raft;
 pub mod replicated;
 pub mod sharding;

@@ -3,6 +3,32 @@
 use std::fmt;
 use std::marker::PhantomData;
 
+/// Plants a bug in production code: runs a statement if that bug is planted and an optional condition holds.
+///
+/// ```text
+/// let mut can_vote = self.voted_for.is_none_or(|candidate| candidate == from);
+/// mutate!(self.config, VotesAgain => can_vote = true);
+/// mutate!(self.config, LearnerRefuses if !self.members().is_voter(self.config.id) => can_vote = false);
+/// ```
+///
+/// The first argument is a value with a field `planted`, or `in` and a [`Planted`]. The bugs, separated by `|`, are
+/// variants of the `Bug` in scope.
+///
+/// Deleting all lines with this macro must leave the correct program. So state the rule first, and change its result on
+/// the next line. A bug that omits a step returns before it. Code that does not fit on the line goes into a function.
+///
+/// Without the feature `mutants`, the test is the constant `false`: the statement is type-checked and optimised away.
+macro_rules! mutate {
+    (in $planted:expr, $($bug:ident)|+ $(if $condition:expr)? => $change:expr) => {
+        if cfg!(feature = "mutants") && ($($planted.is(Bug::$bug))||+) $(&& $condition)? {
+            $change;
+        }
+    };
+    ($owner:expr, $($rest:tt)+) => {
+        mutate!(in $owner.planted, $($rest)+)
+    };
+}
+
 /// The bug that is planted in a core, if any. Without the feature `mutants` there is none, and it takes no
 /// space.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -13,7 +39,7 @@ pub struct Planted<B> {
 }
 
 impl<B> Planted<B> {
-    /// None.
+    /// Returns the absence of a bug.
     pub const fn none() -> Self {
         Self {
             #[cfg(feature = "mutants")]
@@ -22,7 +48,7 @@ impl<B> Planted<B> {
         }
     }
 
-    /// This one.
+    /// Plants a bug.
     #[cfg(feature = "mutants")]
     pub const fn some(bug: B) -> Self {
         Self { bug: Some(bug), of: PhantomData }
@@ -30,7 +56,7 @@ impl<B> Planted<B> {
 }
 
 impl<B: Copy + PartialEq> Planted<B> {
-    /// Whether it is this one.
+    /// Returns whether this bug is planted.
     #[inline]
     pub fn is(&self, bug: B) -> bool {
         #[cfg(feature = "mutants")]

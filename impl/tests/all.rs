@@ -7,6 +7,7 @@ mod clusters;
 mod lock_service;
 mod lock_table;
 mod paxos;
+mod planted;
 mod raft;
 mod two_phase;
 #[cfg(all(feature = "wal", feature = "mutants"))]

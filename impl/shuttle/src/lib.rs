@@ -9,6 +9,7 @@ pub(crate) use shuttle as explorer;
 #[cfg_attr(not(packaged), path = "../../cases/mod.rs")]
 pub mod cases;
 #[cfg_attr(not(packaged), path = "../../src/planted.rs")]
+#[macro_use]
 pub mod planted;
 #[cfg_attr(not(packaged), path = "../../src/sync.rs")]
 mod sync;

@@ -147,9 +147,7 @@ impl<S: Service> Writer<S> {
     }
 
     fn begin_checkpoint(&mut self, mut records: Vec<S::Record>) -> io::Result<()> {
-        if self.options.planted.is(Bug::CheckpointWithoutVote) {
-            records.remove(0);
-        }
+        mutate!(self.options, CheckpointWithoutVote => records.remove(0));
         let (file, identity, frames) = (self.wal.begin_snapshot(), self.identity.clone(), self.sizes.frames);
         self.ask_from = None;
         self.checkpoint = Some(thread::Builder::new().name("checkpoint".to_owned()).spawn(move || {
@@ -203,9 +201,7 @@ impl<S: Service> Writer<S> {
 impl<S: Service> Log<S::Record> for Writer<S> {
     /// Appends one frame, so that a crash keeps all records of a step or none. It waits while the disk is full.
     fn append(&mut self, records: &[S::Record]) -> io::Result<()> {
-        if self.options.planted.is(Bug::LateSync) {
-            self.sync_up_to(self.number - 1)?;
-        }
+        mutate!(self.options, LateSync => self.sync_up_to(self.number - 1)?);
         encode(&records, &mut self.frame);
         while let Err(error) = self.wal.append(&self.frame) {
             if !error.is_full() || self.reports.is_closed() {
@@ -222,7 +218,8 @@ impl<S: Service> Log<S::Record> for Writer<S> {
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        if self.options.planted.is(Bug::LateSync) { Ok(()) } else { self.sync_up_to(self.number) }
+        mutate!(self.options, LateSync => return Ok(()));
+        self.sync_up_to(self.number)
     }
 }
 

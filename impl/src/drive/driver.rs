@@ -108,9 +108,7 @@ impl<S: Service> Driver<S> {
     ) -> Result<Self, Error> {
         let mut records = storage.take_records()?;
         let Storage { identity, wal, sizes, .. } = storage;
-        if options.planted.is(Bug::LastFrameIgnored) && records.len() > 1 {
-            records.pop();
-        }
+        mutate!(options, LastFrameIgnored if records.len() > 1 => records.pop());
         let (node, effects) = S::recover(config, &records.into_iter().flatten().collect::<Vec<_>>());
         let probes = mpsc::channel(MESSAGES);
         let (handle, inbox) = Handle::new(options.queue_bytes, probes.0);

@@ -181,10 +181,9 @@ async fn keep_connected<M: Part>(
             Ok((wire, _)) => {
                 tracing::info!("connected");
                 (backoff, logged) = Default::default();
-                match send_frames(wire, &mut frames).await {
-                    Err(error) if !shared.options.planted.is(Bug::NoReconnect) => error,
-                    _ => return,
-                }
+                let Err(error) = send_frames(wire, &mut frames).await else { return };
+                mutate!(shared.options, NoReconnect => return);
+                error
             }
         };
         if logged != error.to_string() {

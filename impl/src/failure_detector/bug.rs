@@ -1,5 +1,7 @@
 //! The bugs that can be planted in a detector.
 
+use super::{Member, Status};
+
 /// A bug that can be planted where the feature `mutants` is on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
@@ -32,4 +34,9 @@ pub enum Bug {
     NeverRemoves,
     /// A node never contacts members that it holds dead.
     NeverReconnects,
+}
+
+/// Returns whether *alive* would refute a suspicion of the same incarnation, for [`Bug::EqualAliveRefutes`].
+pub(super) fn is_equal_refutation(held: Member, said: Member) -> bool {
+    (held.status, said.status) == (Status::Suspect, Status::Alive) && said.incarnation == held.incarnation
 }

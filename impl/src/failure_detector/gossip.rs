@@ -1,7 +1,7 @@
 //! The spread of news (SWIM, section 4.1), and the exchange of all members, which repairs what gossip has missed.
 
 use super::node::sample;
-use super::{Bug, Claim, Detector, Kind, Message, Outbox, Rumour, Status, Timer};
+use super::{Bug, Claim, Detector, Kind, Message, Outbox, Status, Timer};
 use proofmark_core::{NodeId, Wait};
 
 /// The members about which a node has news, each with the number of times that it was sent. The least sent are first.
@@ -59,11 +59,9 @@ impl Detector {
     /// that it must refute (Lifeguard, section IV.C), and so does a dead or restarted member at the next answer.
     fn message(&self, to: NodeId, kind: Kind, others: impl Iterator<Item = NodeId>) -> Message {
         let about = [self.id, to].into_iter().chain(others.filter(|&node| node != self.id && node != to));
-        let is_withheld = |rumour: &Rumour| {
-            self.settings.planted.is(Bug::DeadNotTold) && rumour.about == to && rumour.claim == Claim::Dead
-        };
-        let rumours = about.filter_map(|node| self.rumour(node)).filter(|rumour| !is_withheld(rumour));
-        Message { kind, rumours: rumours.collect() }
+        let mut rumours: Vec<_> = about.filter_map(|node| self.rumour(node)).collect();
+        mutate!(self.settings, DeadNotTold => rumours.retain(|it| (it.about, it.claim) != (to, Claim::Dead)));
+        Message { kind, rumours }
     }
 
     pub(super) fn gossip(&mut self, out: &mut Outbox) {
@@ -81,10 +79,11 @@ impl Detector {
     pub(super) fn sync(&mut self, out: &mut Outbox) {
         let Some(interval) = self.settings.sync_interval else { return };
         out.arm(Timer::Sync, Wait { least: interval / 2, most: interval * 3 / 2 });
-        let reconnects = !self.settings.planted.is(Bug::NeverReconnects);
-        let dead = self.members.iter().filter(|(_, member)| !member.status.is_live() && reconnects);
+        let not_live = self.members.iter().filter(|(_, member)| !member.status.is_live());
         let live = sample(self.random(out.now), self.live.iter().copied(), 1);
-        for to in live.into_iter().chain(sample(self.random(out.now), dead.map(|(&node, _)| node), 1)) {
+        let mut dead = sample(self.random(out.now), not_live.map(|(&node, _)| node), 1);
+        mutate!(self.settings, NeverReconnects => dead.clear());
+        for to in live.into_iter().chain(dead) {
             self.send_members(to, Kind::Sync, out);
         }
     }

@@ -43,25 +43,21 @@ impl Detector {
 
     /// A later incarnation wins, and within one the worse status. Only *alive* can add a member.
     fn is_news(&self, held: Option<Member>, said: Member) -> bool {
-        let planted = self.settings.planted;
         let Some(held) = held else { return said.status == Status::Alive };
-        match (held.status, said.status) {
-            (Status::Suspect, Status::Alive) if planted.is(Bug::EqualAliveRefutes) => {
-                said.incarnation >= held.incarnation
-            }
-            (Status::Removed, Status::Suspect) => planted.is(Bug::SuspicionAdds),
-            (Status::Removed, Status::Dead) => false,
-            (Status::Alive, Status::Dead) if planted.is(Bug::OldDeathApplies) => true,
-            _ => said > held,
-        }
+        let change = (held.status, said.status);
+        let mut is_news = said > held && !matches!(change, (Status::Removed, Status::Suspect | Status::Dead));
+        mutate!(self.settings, SuspicionAdds if change == (Status::Removed, Status::Suspect) => is_news = true);
+        mutate!(self.settings, OldDeathApplies if change == (Status::Alive, Status::Dead) => is_news = true);
+        mutate!(self.settings, EqualAliveRefutes if super::bug::is_equal_refutation(held, said) => is_news = true);
+        is_news
     }
 
     /// Refutes an accusation, or an incarnation from before a restart, with the incarnation after it.
     fn refute(&mut self, said: Member, out: &mut Outbox) {
-        let planted = self.settings.planted;
-        let is_ignored = planted.is(Bug::EarlierLifeIgnored) && said.incarnation > self.incarnation;
-        if said > (Member { incarnation: self.incarnation, status: Status::Alive }) && !is_ignored {
-            self.incarnation = said.incarnation.saturating_add((!planted.is(Bug::RefutesInPlace)).into());
+        mutate!(self.settings, EarlierLifeIgnored if said.incarnation > self.incarnation => return);
+        if said > (Member { incarnation: self.incarnation, status: Status::Alive }) {
+            self.incarnation = said.incarnation.saturating_add(1);
+            mutate!(self.settings, RefutesInPlace => self.incarnation = said.incarnation);
             self.slow_down(1);
             self.spread(self.id, out);
         }
@@ -76,16 +72,16 @@ impl Detector {
         }
         let timeout = self.settings.suspicion_timeout(self.live.len() + 1, accusers.len());
         accusers.push(accuser);
-        if accuser == self.id || !self.settings.planted.is(Bug::HeardSuspicionUntimed) {
-            out.arm(Timer::Suspicion(node), Wait::of(*since + timeout - out.now));
-        }
+        mutate!(self.settings, HeardSuspicionUntimed if accuser != self.id => return self.spread(node, out));
+        out.arm(Timer::Suspicion(node), Wait::of(*since + timeout - out.now));
         self.spread(node, out);
     }
 
     pub(super) fn declare_dead(&mut self, node: NodeId, out: &mut Outbox) {
         let Some(&member) = self.members.get(&node) else { return };
-        let is_stale = self.settings.planted.is(Bug::TimerOutlivesSuspicion) && member.status == Status::Alive;
-        if member.status == Status::Suspect || is_stale {
+        let mut is_suspect = member.status == Status::Suspect;
+        mutate!(self.settings, TimerOutlivesSuspicion if member.status == Status::Alive => is_suspect = true);
+        if is_suspect {
             self.set(node, Member { status: Status::Dead, ..member }, out);
         }
     }
@@ -93,22 +89,24 @@ impl Detector {
     pub(super) fn remove(&mut self, node: NodeId, out: &mut Outbox) {
         let Some(&member) = self.members.get(&node).filter(|member| member.status == Status::Dead) else { return };
         self.set(node, Member { status: Status::Removed, ..member }, out);
-        if self.settings.planted.is(Bug::NoTombstone) {
-            self.members.remove(&node);
-        }
+        mutate!(self.settings, NoTombstone => self.members.remove(&node));
     }
 
     /// Changes a member. Its probe, its suspicion and its timers were about its old state, so they end.
     fn set(&mut self, node: NodeId, member: Member, out: &mut Outbox) {
-        let (planted, status) = (self.settings.planted, member.status);
+        let status = member.status;
         let before = self.members.insert(node, member).map(|member| member.status);
         if self.probe.as_ref().is_some_and(|probe| probe.id().target == node) {
             self.end_probe(out);
         }
-        if self.suspicions.remove(&node).is_some() && !planted.is(Bug::TimerOutlivesSuspicion) {
+        let mut was_suspect = self.suspicions.remove(&node).is_some();
+        mutate!(self.settings, TimerOutlivesSuspicion => was_suspect = false);
+        if was_suspect {
             out.disarm(Timer::Suspicion(node));
         }
-        if status == Status::Dead && !planted.is(Bug::NeverRemoves) {
+        let mut is_dead = status == Status::Dead;
+        mutate!(self.settings, NeverRemoves => is_dead = false);
+        if is_dead {
             out.arm(Timer::Removal(node), Wait::of(self.settings.removal));
         } else if before == Some(Status::Dead) {
             out.disarm(Timer::Removal(node));

@@ -34,13 +34,10 @@ impl Probe {
 
 impl Detector {
     pub(super) fn continue_probe(&mut self, out: &mut Outbox) {
-        match self.probe.clone() {
-            None => self.begin_probe(out),
-            Some(probe) if probe.helpers.is_some() || self.settings.planted.is(Bug::SuspectsBeforeIndirect) => {
-                self.fail_probe(&probe, out);
-            }
-            Some(probe) => self.ask_helpers(&probe, out),
-        }
+        let Some(probe) = self.probe.clone() else { return self.begin_probe(out) };
+        let mut has_asked_helpers = probe.helpers.is_some();
+        mutate!(self.settings, SuspectsBeforeIndirect => has_asked_helpers = true);
+        if has_asked_helpers { self.fail_probe(&probe, out) } else { self.ask_helpers(&probe, out) }
     }
 
     /// Members are probed in turn, and shuffled after each round. So each is probed within two rounds.
@@ -70,7 +67,8 @@ impl Detector {
     /// helpers.
     fn ask_helpers(&mut self, probe: &Probe, out: &mut Outbox) {
         let can_help = |&node: &NodeId| node != probe.id.target && self.status(node) == Some(Status::Alive);
-        let count = if self.settings.planted.is(Bug::AsksNobody) { 0 } else { self.settings.helpers };
+        let mut count = self.settings.helpers;
+        mutate!(self.settings, AsksNobody => count = 0);
         let helpers = sample(self.random(out.now), self.live.iter().copied().filter(can_help), count);
         for &helper in &helpers {
             self.send(helper, Kind::PingRequest(probe.id, probe.timeout), out);
@@ -91,8 +89,12 @@ impl Detector {
     }
 
     pub(super) fn handle_ack(&mut self, id: ProbeId, stage: Stage, out: &mut Outbox) {
-        let counts = |probe: &&Probe| probe.id == id || self.settings.planted.is(Bug::OldAckCounts);
-        let Some(probe) = self.probe.as_ref().filter(counts) else { return };
+        let Some(probe) = &self.probe else { return };
+        let mut is_current = probe.id == id;
+        mutate!(self.settings, OldAckCounts => is_current = true);
+        if !is_current {
+            return;
+        }
         if stage == Stage::Direct && self.settings.phi.is_some() {
             self.round_trips.record(out.now - probe.begun);
         }

@@ -1,5 +1,6 @@
 //! A node of the store, without I/O: a replicated [`Store`], and all that needs a clock or belongs to one node.
 
+mod bug;
 mod locks;
 
 use super::backup::Downloads;
@@ -7,7 +8,8 @@ use super::expiry::Expiry;
 use super::validate::validate;
 use super::watches::Watches;
 use super::{
-    Bug, Call, Command, Limits, Outcome, Rejection, Request, Response, StatusResponse, Store, TxnRequest, WatchRequest,
+    Bug, Call, Command, Limits, Outcome, RangeRequest, Rejection, Request, Response, StatusResponse, Store,
+    WatchRequest,
 };
 use crate::Planted;
 use crate::drive::VERSIONS;
@@ -200,16 +202,14 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     fn route(
         &mut self,
         now: Time,
-        Operation { id, command: call }: Operation<Call>,
+        Operation { mut id, command: call }: Operation<Call>,
         effects: &mut Effects<Self>,
     ) -> Option<Operation<SessionCommand<Command>>> {
-        let done = |output| Reply::Done { id, output };
+        let done = move |output| Reply::Done { id, output };
         let reply = match &*call.request {
             Request::Status => done(Ok(self.describe())),
             _ if !self.leads && self.store().members.is_removed(self.id) => self.not_leader(id),
-            Request::Range(range) if range.serializable || self.planted.is(Bug::ReadsLocally) => {
-                done(self.store().read(&call.request))
-            }
+            Request::Range(range) if self.reads_locally(range) => done(self.store().read(&call.request)),
             _ if !self.leads && self.is_disk_full => self.not_leader(id),
             Request::Watch(watch) => self.watch(now, id, watch.clone())?,
             Request::SnapshotPart { id, offset } => done(self.downloads.part(*id, *offset, now)),
@@ -217,33 +217,36 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             Request::MoveLeader(to) => done(self.move_leader(now, *to, effects)),
             // Multi-Paxos may choose this command and lose the `Configure` before it. The founders would then be lost.
             Request::MemberAdd { .. } if self.leads && self.store().members.0.is_empty() => Reply::Busy { id },
-            Request::Put(_) if self.leads && self.planted.is(Bug::AckBeforeQuorum) => {
-                effects.push_early_reply(done(Ok(Response::Put { revision: self.revision + 1 })));
-                return Some(Operation { id: NO_CLIENT, command: self.command(call) });
-            }
             Request::Lock(request) if self.leads && self.is_too_early_for(request) => {
                 let problem = "a member runs a version without locks; upgrade all members first";
                 done(Err(Rejection::Members(problem.to_owned())))
             }
-            Request::Lock(request) if self.planted.is(Bug::GrantsBeforeQuorum) => {
-                return Some(Operation { id: self.grant_early(id, request, effects), command: self.command(call) });
+            _ => {
+                mutate!(self, AckBeforeQuorum => id = self.acknowledge_early(id, &call.request, effects));
+                mutate!(self, GrantsBeforeQuorum => id = self.grant_early(id, &call.request, effects));
+                return Some(Operation { id, command: self.command(call) });
             }
-            _ => return Some(Operation { id, command: self.command(call) }),
         };
         effects.push_early_reply(reply);
         None
     }
 
-    fn command(&self, Call { session, request }: Call) -> SessionCommand<Command> {
-        let command = Command::Client(match &*request {
+    /// Returns whether a read is served from this node's store, without the log.
+    fn reads_locally(&self, range: &RangeRequest) -> bool {
+        let mut is_local = range.serializable;
+        mutate!(self, ReadsLocally => is_local = true);
+        is_local
+    }
+
+    fn command(&self, Call { mut session, mut request }: Call) -> SessionCommand<Command> {
+        mutate!(self, ComparesEarly => request = self.compare_early(request));
+        let command = match &*request {
             Request::SessionOpen => return SessionCommand::Open { most: SESSIONS },
             Request::SessionClose(session) => return SessionCommand::Close { session: *session },
-            Request::Txn(txn) if self.planted.is(Bug::ComparesEarly) && self.store().choose(txn).0 => {
-                Arc::new(Request::Txn(TxnRequest { compare: Vec::new(), ..txn.clone() }))
-            }
-            _ => request,
-        });
-        match session.filter(|_| !self.planted.is(Bug::SessionIgnored)) {
+            _ => Command::Client(request),
+        };
+        mutate!(self, SessionIgnored => session = None);
+        match session {
             Some((session, number)) => SessionCommand::Apply { session, number, command },
             None => SessionCommand::Idempotent(command),
         }
@@ -253,9 +256,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         if self.watches.is_full() {
             return Some(Reply::Busy { id });
         }
-        if self.planted.is(Bug::WatchIgnoresCompaction) {
-            watch.start_revision = watch.start_revision.max(self.store().history.oldest());
-        }
+        mutate!(self, WatchIgnoresCompaction => self.skip_compacted(&mut watch));
         self.watches.start(id, watch, now, self.server.machine().machine()).map(|output| Reply::Done { id, output })
     }
 
@@ -291,18 +292,12 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         self.run_master(now, effects);
         let leases = &self.server.machine().machine().leases;
         self.expiry.update(now, leases);
+        mutate!(self, ExpiredLeaseServed if !self.leads => self.expiry.take(now, leases));
         if self.leads {
-            let expire = |renewal| match leases.renewed_by(renewal) {
-                Some(id) if self.planted.is(Bug::RevokesRenewedLease) => {
-                    Command::Client(Request::LeaseRevoke(id).into())
-                }
-                _ => Command::Expire(renewal),
-            };
-            let commands = self.expiry.expired(now, leases).into_iter().map(expire).collect();
+            let mut commands: Vec<_> = self.expiry.expired(now, leases).into_iter().map(Command::Expire).collect();
+            mutate!(self, RevokesRenewedLease => self.revoke_instead(&mut commands));
             self.propose(now, commands, effects);
             self.change_members(now, effects);
-        } else if self.planted.is(Bug::ExpiredLeaseServed) {
-            self.expiry.take(now, leases);
         }
     }
 

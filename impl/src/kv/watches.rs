@@ -41,9 +41,7 @@ impl Watches {
     /// Answers the watches that have events.
     pub(super) fn poll(&mut self, store: &Store, planted: Planted<Bug>, mut answer: impl FnMut(u64, Outcome)) {
         self.waiting.retain_mut(|watch| {
-            if planted.is(Bug::WatchSkipsEvents) {
-                watch.request.start_revision = watch.request.start_revision.max(store.revision());
-            }
+            mutate!(in planted, WatchSkipsEvents => watch.skip_to(store.revision()));
             watch.poll(store).map(|outcome| answer(watch.id, outcome)).is_none()
         });
     }
@@ -58,6 +56,13 @@ impl Watch {
             }
             result => Some(result.map(Response::Watch)),
         }
+    }
+}
+
+/// Code that only planted bugs call.
+impl Watch {
+    fn skip_to(&mut self, revision: u64) {
+        self.request.start_revision = self.request.start_revision.max(revision);
     }
 }
 

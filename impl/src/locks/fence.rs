@@ -135,7 +135,9 @@ impl Mark {
     /// # Errors
     /// If a greater one was admitted.
     pub fn admit(&mut self, sequencer: u64) -> Result<(), Stale> {
-        if sequencer < self.greatest && !self.planted.is(Bug::FenceAdmitsAll) {
+        let mut is_stale = sequencer < self.greatest;
+        mutate!(self, FenceAdmitsAll => is_stale = false);
+        if is_stale {
             return Err(Stale { sequencer, greatest: self.greatest });
         }
         self.greatest = self.greatest.max(sequencer);

@@ -9,8 +9,10 @@ impl<C: Part> Paxos<C> {
             return out.send(from, Message::Rejected(self.log.promised()));
         }
         let is_new = ballot > self.log.promised();
-        self.follow(ballot, out);
-        if after < self.log.start() && !self.config.planted.is(Bug::PromisesTrimmed) {
+        self.become_follower(ballot, out);
+        let mut is_trimmed = after < self.log.start();
+        mutate!(self.config, PromisesTrimmed => is_trimmed = false);
+        if is_trimmed {
             // The candidate may be unable to win. If this server waited for its timeout, the candidate's next ballots
             // could defeat each of its own.
             if is_new {
@@ -22,13 +24,13 @@ impl<C: Part> Paxos<C> {
             // The candidate needs time if the votes take many messages.
             out.arm(Timer::Election, self.config.election);
         }
-        let first = if self.config.planted.is(Bug::MergeOffset) { self.log.start() } else { after };
-        let votes = self.log.page(first, &self.config.limits);
+        let mut votes = self.log.page(after, &self.config.limits);
+        mutate!(self.config, MergeOffset => votes = self.log.page(self.log.start(), &self.config.limits));
         out.send(from, Message::Promise { ballot, after, votes, last: self.log.last() });
     }
 
     /// Promises another server's ballot, if it is higher than the promised one.
-    pub(super) fn follow(&mut self, ballot: Ballot, out: &mut Outbox<C>) {
+    pub(super) fn become_follower(&mut self, ballot: Ballot, out: &mut Outbox<C>) {
         if ballot > self.log.promised() {
             self.step_down(out);
             self.promise(ballot);
@@ -41,11 +43,8 @@ impl<C: Part> Paxos<C> {
     ///
     /// [`Log::accepted`]: super::Log::accepted
     pub(super) fn promise(&mut self, ballot: Ballot) {
-        let keep = if self.config.planted.is(Bug::OldVotesCount) && ballot.proposer() != self.config.id {
-            self.log.accepted()
-        } else {
-            self.log.chosen()
-        };
+        let mut keep = self.log.chosen();
+        mutate!(self.config, OldVotesCount if ballot.proposer() != self.config.id => keep = self.log.accepted());
         self.log.promise(ballot, keep);
         // The snapshots of two leaders may differ, although they have the same slot.
         self.incoming = None;
@@ -53,16 +52,16 @@ impl<C: Part> Paxos<C> {
 
     /// Follows the sender of a leader's message and returns true, or rejects the message.
     #[inline]
-    pub(super) fn admit(&mut self, from: NodeId, ballot: Ballot, out: &mut Outbox<C>) -> bool {
-        if ballot < self.log.promised() && !self.config.planted.is(Bug::AcceptsBelowPromise) {
+    pub(super) fn follow_leader(&mut self, from: NodeId, ballot: Ballot, out: &mut Outbox<C>) -> bool {
+        let mut is_stale = ballot < self.log.promised();
+        mutate!(self.config, AcceptsBelowPromise => is_stale = false);
+        if is_stale {
             out.send(from, Message::Rejected(self.log.promised()));
             return false;
         }
         if ballot > self.log.promised() {
-            if self.config.planted.is(Bug::AcceptNeedsEqualBallot) {
-                return false;
-            }
-            self.follow(ballot, out);
+            mutate!(self.config, AcceptNeedsEqualBallot => return false);
+            self.become_follower(ballot, out);
         } else if !matches!(self.role, Role::Follower) {
             self.step_down(out);
         }
@@ -91,11 +90,10 @@ impl<C: Part> Paxos<C> {
             self.vote(after.max(had), values, out);
         }
         self.learn(chosen.min(self.log.accepted()), out);
-        let accepted = if self.config.planted.is(Bug::AcknowledgesPastGap) { last } else { self.log.accepted() };
+        let mut accepted = self.log.accepted();
+        mutate!(self.config, AcknowledgesPastGap => accepted = last);
         let answer = Message::Accepted { ballot: self.log.promised(), accepted, gap: after > had, round };
-        if self.config.planted.is(Bug::AcknowledgesBeforeSync) {
-            return out.send_early(from, answer);
-        }
+        mutate!(self.config, AcknowledgesBeforeSync => return out.send_early(from, answer));
         out.send(from, answer);
     }
 

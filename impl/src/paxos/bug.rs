@@ -1,5 +1,8 @@
 //! The bugs that can be planted in a server.
 
+use super::{Ballot, Log};
+use proofmark_core::Part;
+
 /// A bug that can be planted where the feature `mutants` is on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
@@ -56,4 +59,9 @@ pub enum Bug {
     LearnersCount,
     /// A checkpoint has the votes, but not the promise.
     CheckpointDropsPromise,
+}
+
+/// Replaces the promise by the highest ballot of a vote, for [`Bug::PromiseOverwritten`].
+pub(super) fn overwrite_promise<C: Part>(log: &mut Log<C>) {
+    log.promise(log.after(0).iter().map(|vote| vote.ballot).max().unwrap_or(Ballot::NONE), log.chosen());
 }

@@ -18,7 +18,7 @@ pub struct Report<C> {
 impl<C: Part> Paxos<C> {
     /// With pre-vote, a follower's timeout has two stages. After the shortest timeout it forgets its leader, so that
     /// it grants the pre-vote of whichever server times out first.
-    pub(super) fn election_timeout(&mut self, out: &mut Outbox<C>) {
+    pub(super) fn handle_election_timeout(&mut self, out: &mut Outbox<C>) {
         let Wait { least, most } = self.config.election;
         if matches!(self.role, Role::Leader(_)) {
             self.check_quorum(out);
@@ -30,7 +30,7 @@ impl<C: Part> Paxos<C> {
     }
 
     pub(super) fn campaign(&mut self, out: &mut Outbox<C>) {
-        if !self.may_stand() {
+        if !self.promotable() {
             return;
         }
         if !self.config.pre_vote {
@@ -73,13 +73,16 @@ impl<C: Part> Paxos<C> {
         let (ballot, after) = (self.next_ballot(), self.log.chosen());
         (self.role, self.leader) = (Role::Candidate(BTreeMap::new()), None);
         self.promise(ballot);
-        if !self.config.planted.is(Bug::BallotNotPersisted) {
-            out.write(self.log.promise_record());
-        }
+        self.persist_ballot(out);
         out.arm(Timer::Election, self.config.election);
         // Its own votes are in its log.
         out.send(self.config.id, Message::Promise { ballot, after, votes: Vec::new(), last: after });
         self.other_voters().for_each(|voter| out.send(voter, Message::Prepare { ballot, after }));
+    }
+
+    fn persist_ballot(&self, out: &mut Outbox<C>) {
+        mutate!(self.config, BallotNotPersisted => return);
+        out.write(self.log.promise_record());
     }
 
     pub(super) fn handle_promise(
@@ -90,10 +93,12 @@ impl<C: Part> Paxos<C> {
         page: Report<C>,
         out: &mut Outbox<C>,
     ) {
-        let (planted, chosen, members) = (self.config.planted, self.log.chosen(), self.members());
-        let is_current = ballot == self.log.promised() || planted.is(Bug::StalePromiseCounted);
+        let (chosen, members) = (self.log.chosen(), self.members());
+        let mut is_current = ballot == self.log.promised();
+        mutate!(self.config, StalePromiseCounted => is_current = true);
         let counts = is_current && members.voters().contains(&from);
-        let needed = members.prepare_quorum() - usize::from(planted.is(Bug::SmallPrepareQuorum));
+        let mut needed = members.prepare_quorum();
+        mutate!(self.config, SmallPrepareQuorum => needed -= 1);
         let Role::Candidate(reports) = &mut self.role else { return };
         let reached = |report: &Report<C>| chosen + report.votes.len() as u64;
         if !counts || after != reports.get(&from).map_or(chosen, reached) {
@@ -102,7 +107,11 @@ impl<C: Part> Paxos<C> {
         let report = reports.entry(from).or_insert(Report { votes: Vec::new(), last: page.last });
         let has_grown = !page.votes.is_empty();
         report.votes.extend(page.votes);
-        let is_complete = |report: &Report<C>| reached(report) >= report.last || planted.is(Bug::PartialPromiseCounted);
+        let is_complete = |report: &Report<C>| {
+            let mut has_all_votes = reached(report) >= report.last;
+            mutate!(self.config, PartialPromiseCounted => has_all_votes = true);
+            has_all_votes
+        };
         if !is_complete(report) && has_grown {
             out.arm(Timer::Election, self.config.election);
             // Voters that have reported all are asked again, or they would time out and depose this candidate.
@@ -113,20 +122,21 @@ impl<C: Part> Paxos<C> {
             }
         } else if reports.values().filter(|report| is_complete(report)).count() >= needed {
             let reports = std::mem::take(reports).into_values().filter(is_complete);
-            self.lead(self.recovered(reports), out);
+            self.become_leader(self.values_to_adopt(reports), out);
         }
     }
 
     /// Returns the values that a new leader must propose: for each slot that of the highest ballot, or a no-op for a
     /// gap. They end with the first stop sign.
-    fn recovered(&self, reports: impl Iterator<Item = Report<C>>) -> Batch<Value<C>> {
+    fn values_to_adopt(&self, reports: impl Iterator<Item = Report<C>>) -> Batch<Value<C>> {
         let mut highest = self.log.after(self.log.chosen());
         for report in reports {
             highest.resize(highest.len().max(report.votes.len()), Vote::NONE);
-            for (known, vote) in highest.iter_mut().zip(report.votes) {
-                let keeps = self.config.planted.is(Bug::AdoptsFirstReport) && known.ballot != Ballot::NONE;
-                if vote.ballot > known.ballot && !keeps {
-                    *known = vote;
+            for (adopted, vote) in highest.iter_mut().zip(report.votes) {
+                let mut is_higher = vote.ballot > adopted.ballot;
+                mutate!(self.config, AdoptsFirstReport if adopted.ballot != Ballot::NONE => is_higher = false);
+                if is_higher {
+                    *adopted = vote;
                 }
             }
         }

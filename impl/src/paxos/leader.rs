@@ -34,21 +34,25 @@ impl Leader {
     /// Whether something is true for an accept quorum.
     #[inline]
     pub(super) fn is_quorum(&self, holds: impl Fn(&Progress) -> bool) -> bool {
-        self.progress.iter().filter(|known| known.is_voter && holds(known)).count() >= self.accept_quorum
+        self.progress.iter().filter(|peer| peer.is_voter && holds(peer)).count() >= self.accept_quorum
     }
 
     #[inline]
     pub(super) fn position(&self, id: NodeId) -> Option<usize> {
-        self.progress.iter().position(|known| known.id == id)
+        self.progress.iter().position(|peer| peer.id == id)
     }
 }
 
 impl<C: Part> Paxos<C> {
     /// Becomes the leader, and proposes the values that phase 1 has found.
-    pub(super) fn lead(&mut self, mut values: Batch<Value<C>>, out: &mut Outbox<C>) {
+    pub(super) fn become_leader(&mut self, mut values: Batch<Value<C>>, out: &mut Outbox<C>) {
         let (id, members, chosen) = (self.config.id, self.members(), self.log.chosen());
         let others = members.voters().union(members.learners()).copied().filter(|&other| other != id);
-        let is_voter = |id| members.voters().contains(&id) || self.config.planted.is(Bug::LearnersCount);
+        let is_voter = |id| {
+            let mut is_voter = members.voters().contains(&id);
+            mutate!(self.config, LearnersCount => is_voter = true);
+            is_voter
+        };
         self.role = Role::Leader(Leader {
             progress: [id].into_iter().chain(others).map(|id| Progress::new(id, is_voter(id), chosen)).collect(),
             accept_quorum: members.accept_quorum(),
@@ -71,10 +75,10 @@ impl<C: Part> Paxos<C> {
             self.vote(chosen, values.into_vec().into(), out);
         }
         self.acknowledge(id, out);
-        self.replicate(true, out);
+        self.broadcast_accept(true, out);
     }
 
-    pub(super) fn submit(&mut self, commands: Batch<C>, out: &mut Outbox<C>) {
+    pub(super) fn propose_commands(&mut self, commands: Batch<C>, out: &mut Outbox<C>) {
         let Role::Leader(leader) = &self.role else {
             return out.reply(Reply::NotLeader { commands, leader: self.leader });
         };
@@ -85,9 +89,11 @@ impl<C: Part> Paxos<C> {
             return;
         }
         let (limits, chosen, last) = (&self.config.limits, self.log.chosen(), self.log.accepted());
+        let mut is_stopping = self.is_stopping();
+        mutate!(self.config, ProposesAfterStop => is_stopping = false);
         if last - chosen >= limits.uncommitted_entries
             || self.log.bytes(chosen, last) >= limits.uncommitted_bytes
-            || self.is_stopping() && !self.config.planted.is(Bug::ProposesAfterStop)
+            || is_stopping
         {
             return out.reply(Reply::Busy(commands));
         }
@@ -104,65 +110,76 @@ impl<C: Part> Paxos<C> {
     pub(super) fn propose(&mut self, values: Values<C>, out: &mut Outbox<C>) {
         self.vote(self.log.accepted(), values, out);
         self.acknowledge(self.config.id, out);
-        self.replicate(false, out);
+        self.broadcast_accept(false, out);
     }
 
-    pub(super) fn heartbeat(&mut self, out: &mut Outbox<C>) {
+    pub(super) fn broadcast_heartbeat(&mut self, out: &mut Outbox<C>) {
         let Role::Leader(leader) = &mut self.role else { return };
-        if !self.config.planted.is(Bug::HeartbeatsEnd) {
-            out.arm(Timer::Heartbeat, self.config.heartbeat);
-        }
         leader.progress[1..].iter_mut().for_each(Progress::retry);
-        self.replicate(true, out);
-        self.hand_over(out);
+        self.rearm_heartbeat(out);
+        self.broadcast_accept(true, out);
+        self.maybe_send_take_over(out);
     }
 
-    /// Calls [`Self::replicate_to`] for each other member.
+    fn rearm_heartbeat(&self, out: &mut Outbox<C>) {
+        mutate!(self.config, HeartbeatsEnd => return);
+        out.arm(Timer::Heartbeat, self.config.heartbeat);
+    }
+
+    /// Calls [`Self::send_accept`] for each other member.
     #[inline]
-    pub(super) fn replicate(&mut self, always: bool, out: &mut Outbox<C>) {
+    pub(super) fn broadcast_accept(&mut self, always: bool, out: &mut Outbox<C>) {
         let Role::Leader(leader) = &self.role else { return };
         for position in 1..leader.progress.len() {
-            self.replicate_to(position, always, out);
+            self.send_accept(position, always, out);
         }
     }
 
     /// Sends values until the window is full; if `always`, at least an empty message. They need not wait for the disk:
     /// a leader that crashes never uses its ballot again.
-    pub(super) fn replicate_to(&mut self, position: usize, mut always: bool, out: &mut Outbox<C>) {
+    pub(super) fn send_accept(&mut self, position: usize, mut always: bool, out: &mut Outbox<C>) {
         let Role::Leader(leader) = &mut self.role else { return };
-        let (known, log, limits) = (&mut leader.progress[position], &self.log, &self.config.limits);
+        let (peer, log, limits) = (&mut leader.progress[position], &self.log, &self.config.limits);
         let (ballot, chosen, round) = (log.promised(), log.chosen(), leader.reads.round());
-        if known.sent < log.start() {
-            Self::send_parts(known, log, limits, out);
+        if peer.sent < log.start() {
+            Self::send_parts(peer, log, limits, out);
         }
-        while known.sent < log.accepted() || always {
-            let (after, count) = (known.sent, known.take(log, limits));
+        while peer.sent < log.accepted() || always {
+            let (after, count) = (peer.sent, peer.take(log, limits));
             if count == 0 && !always {
                 return;
             }
             let values = log.values(after, after + count as u64);
-            out.send_early(known.id, Message::Accept { ballot, after, values, chosen, round });
+            out.send_early(peer.id, Message::Accept { ballot, after, values, chosen, round });
             always = false;
         }
     }
 
-    pub(super) fn handle_accepted(&mut self, from: NodeId, accepted: u64, gap: bool, round: u64, out: &mut Outbox<C>) {
+    pub(super) fn handle_accepted(
+        &mut self,
+        from: NodeId,
+        accepted: u64,
+        mut gap: bool,
+        round: u64,
+        out: &mut Outbox<C>,
+    ) {
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(position) = leader.position(from) else { return };
-        let (known, planted) = (&mut leader.progress[position], self.config.planted);
+        let peer = &mut leader.progress[position];
         // The sender may know chosen slots beyond this leader's stop sign.
         let accepted = accepted.min(self.log.accepted());
-        let is_new = known.acknowledge(accepted, gap && !planted.is(Bug::NeverResends));
-        (known.is_active, known.is_alive) = (self.config.pre_vote, self.target.is_some() && !known.is_voter);
-        known.round = known.round.max(round);
-        let lacks = position > 0 && known.sent < self.log.accepted();
+        mutate!(self.config, NeverResends => gap = false);
+        let is_new = peer.acknowledge(accepted, gap);
+        (peer.is_active, peer.is_alive) = (self.config.pre_vote, self.target.is_some() && !peer.is_voter);
+        peer.round = peer.round.max(round);
+        let lacks = position > 0 && peer.sent < self.log.accepted();
         let has_reads = leader.reads.round() > 0;
         let is_leaving = leader.transferee.is_some() || !leader.progress[0].is_voter;
         if is_new && accepted > self.log.chosen() && self.count_votes(out) {
             return self.end_ballot(out);
         }
         if lacks {
-            self.replicate_to(position, false, out);
+            self.send_accept(position, false, out);
         }
         if has_reads {
             self.continue_reads(out);
@@ -171,7 +188,7 @@ impl<C: Part> Paxos<C> {
             self.continue_change(out);
         }
         if is_leaving && is_new {
-            self.hand_over(out);
+            self.maybe_send_take_over(out);
         }
     }
 
@@ -179,10 +196,14 @@ impl<C: Part> Paxos<C> {
     #[inline]
     fn count_votes(&mut self, out: &mut Outbox<C>) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
-        let unsynced = self.config.planted.is(Bug::UnsyncedCounted).then_some(self.config.id);
+        let has_accepted = |peer: &Progress, slot: u64| {
+            let mut has_accepted = peer.accepted >= slot;
+            mutate!(self.config, UnsyncedCounted if peer.id == self.config.id => has_accepted = true);
+            has_accepted
+        };
         let mut chosen = self.log.chosen();
-        for slot in leader.progress.iter().map(|known| known.accepted) {
-            if slot > chosen && leader.is_quorum(|known| known.accepted >= slot || unsynced == Some(known.id)) {
+        for slot in leader.progress.iter().map(|peer| peer.accepted) {
+            if slot > chosen && leader.is_quorum(|peer| has_accepted(peer, slot)) {
                 chosen = slot;
             }
         }
@@ -192,11 +213,11 @@ impl<C: Part> Paxos<C> {
     /// Steps down unless a quorum and its own disk have answered since the last check.
     pub(super) fn check_quorum(&mut self, out: &mut Outbox<C>) {
         let Role::Leader(leader) = &mut self.role else { return };
-        if !leader.progress[0].is_active || !leader.is_quorum(|known| known.is_active) {
+        if !leader.progress[0].is_active || !leader.is_quorum(|peer| peer.is_active) {
             return self.step_down(out);
         }
-        for known in &mut leader.progress {
-            known.is_active = known.id == self.config.id && known.accepted == self.log.accepted();
+        for peer in &mut leader.progress {
+            peer.is_active = peer.id == self.config.id && peer.accepted == self.log.accepted();
         }
         out.arm(Timer::Election, self.config.election);
     }

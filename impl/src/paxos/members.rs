@@ -75,8 +75,8 @@ impl<C: Part> Paxos<C> {
             && !target.voters.is_empty()
             && self.target.as_ref() != Some(&target)
         {
-            for known in &mut leader.progress {
-                known.is_alive = false;
+            for peer in &mut leader.progress {
+                peer.is_alive = false;
             }
             self.target = Some(target);
         }
@@ -93,10 +93,10 @@ impl<C: Part> Paxos<C> {
             self.target = None;
             return;
         }
-        let mut promoted = leader.progress.iter().filter(|known| !known.is_voter && target.voters.contains(&known.id));
+        let mut promoted = leader.progress.iter().filter(|peer| !peer.is_voter && target.voters.contains(&peer.id));
         let next = if target.voters.iter().any(|&voter| !members.contains(voter)) {
             Members { learners: &(&target.voters | &target.learners) - &members.voters, ..members.clone() }
-        } else if promoted.all(|known| known.is_caught_up(&self.log, &self.config.limits)) {
+        } else if promoted.all(|peer| peer.is_caught_up(&self.log, &self.config.limits)) {
             target.clone()
         } else {
             return;
@@ -111,20 +111,18 @@ impl<C: Part> Paxos<C> {
         let Role::Leader(leader) = &self.role else { return };
         let leaves = |&position: &usize| !self.members().contains(leader.progress[position].id);
         for position in (1..leader.progress.len()).filter(leaves).collect::<Vec<_>>() {
-            self.replicate_to(position, true, out);
+            self.send_accept(position, true, out);
         }
         let target = self.target.take().filter(|target| target != self.members());
         self.step_down(out);
         self.target = target;
-        if self.config.planted.is(Bug::KeepsBallotAfterStop) {
-            return self.lead(Batch::new(), out);
-        }
+        mutate!(self.config, KeepsBallotAfterStop => return self.become_leader(Batch::new(), out));
         self.campaign(out);
     }
 
     /// Whether the server may begin a ballot. An old voter may be the only one that knows of the new members, so it
     /// may until they have chosen a value.
-    pub(super) fn may_stand(&self) -> bool {
+    pub(super) fn promotable(&self) -> bool {
         let id = &self.config.id;
         self.members().voters.contains(id) || self.unsettled().is_some_and(|stop| stop.outgoing.contains(id))
     }

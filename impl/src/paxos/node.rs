@@ -1,7 +1,7 @@
 //! A Multi-Paxos server: its state, its start and its inputs.
 
 use super::snapshots::Incoming;
-use super::{Ballot, Bug, Bytes, Config, Leader, Log, Members, Message, Outbox, Record, Reply, Report, Request, Timer};
+use super::{Bug, Bytes, Config, Leader, Log, Members, Message, Outbox, Record, Reply, Report, Request, Timer};
 use crate::replicated::{ReplicatedLog, Status};
 use proofmark_core::{Core, Effects, Input, NodeId, Part, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet};
@@ -49,11 +49,8 @@ impl<C: Part> Core for Paxos<C> {
             panic!("{error}");
         }
         let mut log = Log::replay(records);
-        if config.planted.is(Bug::LogLost) {
-            log = Log::replay(&[Record::Snapshot(Box::new(log.snapshot().clone()))]);
-        } else if config.planted.is(Bug::PromiseOverwritten) {
-            log.promise(log.after(0).iter().map(|vote| vote.ballot).max().unwrap_or(Ballot::NONE), log.chosen());
-        }
+        mutate!(config, LogLost => log = Log::replay(&[Record::Snapshot(Box::new(log.snapshot().clone()))]));
+        mutate!(config, PromiseOverwritten => super::bug::overwrite_promise(&mut log));
         let mut effects = Effects::none().arm(Timer::Election, config.election);
         if log.start() > 0 {
             effects = effects.reply(Reply::Restored { index: log.start(), snapshot: log.snapshot().bytes.clone() });
@@ -75,13 +72,13 @@ impl<C: Part> Core for Paxos<C> {
         let out = &mut Outbox::new(now, effects);
         match input {
             Input::Receive { from, message } => self.receive(from, message, out),
-            Input::Request(Request::Propose(commands)) => self.submit(commands, out),
+            Input::Request(Request::Propose(commands)) => self.propose_commands(commands, out),
             Input::Request(Request::Read(reads)) => self.read(reads, out),
-            Input::Request(Request::Transfer(to)) => self.transfer(to, out),
+            Input::Request(Request::Transfer(to)) => self.transfer_leadership(to, out),
             Input::Request(Request::SetMembers { voters, learners }) => self.set_members(voters, learners, out),
             Input::Request(Request::Compact { index, snapshot }) => self.take_snapshot(index, snapshot, out),
-            Input::Fired(Timer::Election) => self.election_timeout(out),
-            Input::Fired(Timer::Heartbeat) => self.heartbeat(out),
+            Input::Fired(Timer::Election) => self.handle_election_timeout(out),
+            Input::Fired(Timer::Heartbeat) => self.broadcast_heartbeat(out),
             Input::Fired(Timer::Transfer) => self.abort_transfer(out),
         }
     }
@@ -122,18 +119,20 @@ impl<C: Part> Paxos<C> {
                 self.handle_promise(from, ballot, after, Report { votes, last }, out);
             }
             Message::Accept { ballot, after, values, chosen, round } => {
-                if self.admit(from, ballot, out) {
+                if self.follow_leader(from, ballot, out) {
                     self.handle_accept(from, after, values, chosen, round, out);
                 }
             }
             Message::Accepted { ballot, accepted, gap, round } => {
-                if ballot == self.log.promised() || self.config.planted.is(Bug::StaleAcceptedCounted) {
+                let mut is_current = ballot == self.log.promised();
+                mutate!(self.config, StaleAcceptedCounted => is_current = true);
+                if is_current {
                     self.handle_accepted(from, accepted, gap, round, out);
                 }
             }
-            Message::Rejected(ballot) => self.follow(ballot, out),
+            Message::Rejected(ballot) => self.become_follower(ballot, out),
             Message::Snapshot { ballot, part, offset, is_last } => {
-                if self.admit(from, ballot, out) {
+                if self.follow_leader(from, ballot, out) {
                     self.handle_part(from, *part, offset, is_last, out);
                 }
             }
@@ -142,7 +141,7 @@ impl<C: Part> Paxos<C> {
                     self.handle_next_part(from, offset, gap, out);
                 }
             }
-            Message::TakeOver(ballot) => self.take_over(ballot, out),
+            Message::TakeOver(ballot) => self.handle_take_over(ballot, out),
         }
     }
 }
@@ -168,15 +167,13 @@ impl<C: Part> ReplicatedLog<C> for Paxos<C> {
             learners: self.members().learners() - &voters,
             voters,
             is_settled: self.unsettled().is_none() && !self.is_stopping(),
-            match_index: progress.iter().map(|known| (known.id, known.accepted)).collect(),
+            match_index: progress.iter().map(|peer| (peer.id, peer.accepted)).collect(),
         }
     }
 
     fn checkpoint(&self, index: u64, snapshot: Bytes) -> Vec<Record<C>> {
         let mut records = self.log.records(self.log.snapshot_at(index, snapshot));
-        if self.config.planted.is(Bug::CheckpointDropsPromise) {
-            records.retain(|record| !matches!(record, Record::Promised { .. }));
-        }
+        mutate!(self.config, CheckpointDropsPromise => records.retain(|it| !matches!(it, Record::Promised { .. })));
         records
     }
 

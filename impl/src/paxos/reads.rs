@@ -46,9 +46,7 @@ impl<C: Part> Paxos<C> {
         if (reads.confirming.len() + reads.waiting.len()) as u64 >= self.config.limits.reads {
             return out.reply(Reply::ReadsBusy(new));
         }
-        if self.config.planted.is(Bug::ReadJoinsRound) && reads.round() > 0 {
-            return reads.confirming.extend(new);
-        }
+        mutate!(self.config, ReadJoinsRound if reads.round() > 0 => return reads.confirming.extend(new));
         reads.waiting.extend(new);
         self.continue_reads(out);
     }
@@ -57,10 +55,11 @@ impl<C: Part> Paxos<C> {
     pub(super) fn continue_reads(&mut self, out: &mut Outbox<C>) {
         while let Role::Leader(leader) = &mut self.role {
             if leader.reads.round() > 0 {
-                let planted = self.config.planted;
-                let round = if planted.is(Bug::StaleRoundCounted) { 1 } else { leader.reads.round() };
-                let has_recovered = self.log.chosen() >= leader.recovered() || planted.is(Bug::ReadsPastInProgress);
-                if !has_recovered || !leader.is_quorum(|known| known.round >= round) {
+                let mut round = leader.reads.round();
+                mutate!(self.config, StaleRoundCounted => round = 1);
+                let mut has_recovered = self.log.chosen() >= leader.recovered();
+                mutate!(self.config, ReadsPastInProgress => has_recovered = true);
+                if !has_recovered || !leader.is_quorum(|peer| peer.round >= round) {
                     return;
                 }
                 out.reply(Reply::Readable(std::mem::take(&mut leader.reads.confirming)));
@@ -71,7 +70,7 @@ impl<C: Part> Paxos<C> {
             leader.reads.confirming = std::mem::take(&mut leader.reads.waiting);
             leader.reads.rounds += 1;
             leader.progress[0].round = leader.reads.rounds;
-            self.replicate(true, out);
+            self.broadcast_accept(true, out);
         }
     }
 }

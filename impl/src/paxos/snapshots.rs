@@ -21,23 +21,23 @@ impl<C: Part> Paxos<C> {
         if slot <= self.log.start() || slot > self.log.chosen() {
             return;
         }
-        if !self.is_needed(slot) {
+        if !self.is_needed_by_follower(slot) {
             return self.trim(self.log.snapshot_at(slot, bytes), out);
         }
-        if let Some((slot, bytes)) = self.deferred.clone().filter(|(slot, _)| !self.is_needed(*slot)) {
+        if let Some((slot, bytes)) = self.deferred.clone().filter(|(slot, _)| !self.is_needed_by_follower(*slot)) {
             self.trim(self.log.snapshot_at(slot, bytes), out);
         }
         self.deferred.get_or_insert((slot, bytes));
     }
 
     /// Whether a member that is not too far behind lacks a slot. Only a leader can rule that out.
-    fn is_needed(&self, slot: u64) -> bool {
+    fn is_needed_by_follower(&self, slot: u64) -> bool {
         let (limits, last) = (&self.config.limits, self.log.accepted());
         let needs = |has: u64| {
             has < slot && last - has <= limits.keep_entries && self.log.bytes(has, last) <= limits.keep_bytes
         };
         match &self.role {
-            Role::Leader(leader) => leader.progress.iter().any(|known| needs(known.accepted.max(self.log.start()))),
+            Role::Leader(leader) => leader.progress.iter().any(|peer| needs(peer.accepted.max(self.log.start()))),
             _ => needs(slot - 1),
         }
     }
@@ -46,41 +46,36 @@ impl<C: Part> Paxos<C> {
         self.deferred.take_if(|(slot, _)| *slot <= snapshot.slot);
         out.write(Record::Snapshot(Box::new(snapshot.clone())));
         self.log.trim(snapshot);
-        if self.config.planted.is(Bug::SnapshotDropsVotes) {
-            self.log.drop_later_votes();
-        }
+        mutate!(self.config, SnapshotDropsVotes => self.log.drop_later_votes());
         if let Role::Leader(leader) = &mut self.role {
-            for known in &mut leader.progress {
-                known.parts = Parts::default();
+            for peer in &mut leader.progress {
+                peer.parts = Parts::default();
             }
         }
     }
 
     /// Sends parts until the window is full. If it is full at a heartbeat, a probe finds out whether parts were lost.
-    pub(super) fn send_parts(known: &mut Progress, log: &Log<C>, limits: &Limits, out: &mut Outbox<C>) {
+    pub(super) fn send_parts(peer: &mut Progress, log: &Log<C>, limits: &Limits, out: &mut Outbox<C>) {
         let (ballot, snapshot) = (log.promised(), log.snapshot());
         let length = snapshot.bytes.len() as u64;
-        let probes = std::mem::replace(&mut known.flow, Flow::Paused) != Flow::Paused;
-        let mut next = known.parts.take(length, limits).or_else(|| probes.then(|| known.parts.probe()));
+        let probes = std::mem::replace(&mut peer.flow, Flow::Paused) != Flow::Paused;
+        let mut next = peer.parts.take(length, limits).or_else(|| probes.then(|| peer.parts.probe()));
         while let Some(Range { start: offset, end }) = next {
             let part = Snapshot { bytes: snapshot.bytes.slice(offset as usize..end as usize), ..snapshot.clone() };
-            out.send_early(
-                known.id,
-                Message::Snapshot { ballot, part: Box::new(part), offset, is_last: end == length },
-            );
-            next = known.parts.take(length, limits);
+            out.send_early(peer.id, Message::Snapshot { ballot, part: Box::new(part), offset, is_last: end == length });
+            next = peer.parts.take(length, limits);
         }
     }
 
     pub(super) fn handle_next_part(&mut self, from: NodeId, offset: u64, gap: bool, out: &mut Outbox<C>) {
         if let Role::Leader(leader) = &mut self.role
-            && let Some(known) = leader.progress.iter_mut().find(|known| known.id == from)
-            && known.sent < self.log.start()
+            && let Some(peer) = leader.progress.iter_mut().find(|peer| peer.id == from)
+            && peer.sent < self.log.start()
             && offset <= self.log.snapshot().bytes.len() as u64
         {
-            known.is_active = self.config.pre_vote;
-            known.parts.acknowledge(offset, gap);
-            Self::send_parts(known, &self.log, &self.config.limits, out);
+            peer.is_active = self.config.pre_vote;
+            peer.parts.acknowledge(offset, gap);
+            Self::send_parts(peer, &self.log, &self.config.limits, out);
         }
     }
 
@@ -99,10 +94,10 @@ impl<C: Part> Paxos<C> {
             self.learn(slot, out);
             return self.acknowledge(from, out);
         }
-        if self.incoming.as_ref().is_some_and(|known| known.slot > slot) {
+        if self.incoming.as_ref().is_some_and(|old| old.slot > slot) {
             return;
         }
-        let mut bytes = self.incoming.take().filter(|known| known.slot == slot).map_or(Vec::new(), |known| known.bytes);
+        let mut bytes = self.incoming.take().filter(|old| old.slot == slot).map_or(Vec::new(), |old| old.bytes);
         let had = bytes.len() as u64;
         if offset == had {
             bytes.extend_from_slice(&part.bytes);

@@ -1,5 +1,8 @@
 //! The bugs that can be planted in a server.
 
+use super::{IndexedMembership, Outbox, Raft, Role, Stamp};
+use proofmark_core::{NodeId, Part};
+
 /// A bug that can be planted where the feature `mutants` is on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Bug {
@@ -129,4 +132,48 @@ pub enum Bug {
     FixedElectionTimeout,
     /// A server restarts with the state of its last snapshot record, although an earlier record has a greater index.
     OlderSnapshotRestored,
+}
+
+/// Code that only planted bugs call.
+impl<C: Part> Raft<C> {
+    pub(super) fn request_votes_before_sync(&self, out: &mut Outbox<C>) {
+        self.other_voters().for_each(|other| out.send_early(other, self.vote_request()));
+    }
+
+    pub(super) fn vote_in_later_term(&mut self, candidate: NodeId, term: u64, out: &mut Outbox<C>) {
+        self.become_follower(term, out);
+        self.voted_for = Some(candidate);
+    }
+
+    /// Counts a repeated vote as that of a server that has not voted.
+    pub(super) fn count_repeated_vote(&mut self, from: NodeId) {
+        let mut others = self.other_voters();
+        if let Role::Candidate(votes) = &mut self.role
+            && votes.contains(&from)
+        {
+            votes.extend(others.find(|other| !votes.contains(other)));
+        }
+    }
+
+    pub(super) fn count_as_contact(&mut self, from: NodeId, stamp: Stamp, out: &mut Outbox<C>) {
+        self.record_response(from, self.term, stamp, out);
+    }
+
+    pub(super) fn commit_if_alone(&mut self, out: &mut Outbox<C>) {
+        if self.is_quorum(|server| server == self.config.id) {
+            self.commit_to(self.log.last(), out);
+        }
+    }
+
+    /// Returns whether the latest membership is uncommitted and follows a joint one.
+    pub(super) fn is_leaving_joint(&self) -> bool {
+        let index = self.log.membership().0;
+        index > self.commit && self.log.membership_at(index - 1).1.is_joint()
+    }
+
+    /// Returns the server's latest membership, with an index of at most `index`.
+    pub(super) fn own_members_up_to(&self, index: u64) -> IndexedMembership {
+        let (own_index, members) = self.log.membership();
+        (index.min(*own_index), members.clone())
+    }
 }

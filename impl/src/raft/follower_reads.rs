@@ -33,14 +33,14 @@ impl<C: Part> Raft<C> {
             out.reply(Reply::ReadRefused { reads, leader: self.leader });
         } else if self.follower_reads.asked.is_empty() {
             self.follower_reads.asked = reads;
-            self.ask_leader(out);
+            self.send_read_index(out);
         } else {
             self.follower_reads.waiting.extend(reads);
         }
     }
 
     /// Asks the leader to confirm reads, until it does: messages can be lost.
-    pub(super) fn ask_leader(&self, out: &mut Outbox<C>) {
+    pub(super) fn send_read_index(&self, out: &mut Outbox<C>) {
         let FollowerReads { asked, index, .. } = &self.follower_reads;
         if let Some(leader) = self.leader.filter(|_| !asked.is_empty() && index.is_none()) {
             out.send_early(leader, Message::ReadIndex { term: self.term, reads: asked.clone() });
@@ -60,12 +60,13 @@ impl<C: Part> Raft<C> {
     /// Answers the confirmed reads if enough is committed, and asks for the next ones.
     #[inline]
     pub(super) fn answer_reads(&mut self, out: &mut Outbox<C>) {
-        let is_early = self.config.planted.is(Bug::FollowerReadsEarly);
-        if self.follower_reads.index.is_some_and(|index| index <= self.commit || is_early) {
+        let mut is_committed = self.follower_reads.index.is_some_and(|index| index <= self.commit);
+        mutate!(self.config, FollowerReadsEarly => is_committed = self.follower_reads.index.is_some());
+        if is_committed {
             let FollowerReads { asked, waiting, .. } = std::mem::take(&mut self.follower_reads);
             out.reply(Reply::Readable(asked));
             self.follower_reads.asked = waiting;
-            self.ask_leader(out);
+            self.send_read_index(out);
         }
     }
 }

@@ -11,9 +11,9 @@ impl<C: Part> Raft<C> {
     /// Whether the leader can answer reads at once. Like every leader, it first commits an entry of its own term.
     pub(super) fn has_lease(&self, now: Time) -> bool {
         let Some(lease) = self.config.lease else { return false };
-        let promised = |server| self.progress(server).and_then(|known| known.promised);
+        let promised = |server| self.progress(server).and_then(|peer| peer.promised);
         let is_valid = |server| server == self.config.id || promised(server).is_some_and(|sent| now < sent + lease);
-        !self.yielded && self.is_in_own_term() && self.is_quorum(is_valid)
+        !self.yielded && self.has_committed_in_term() && self.is_quorum(is_valid)
     }
 
     /// Returns the stamp of an answer. A server without leases would not keep a promise, so it makes none.
@@ -24,11 +24,15 @@ impl<C: Part> Raft<C> {
     /// Whether a lease may depend on this server. That does not end with its term: a late answer can tell it a later
     /// term of which the leader does not know.
     pub(super) fn has_promised(&self) -> bool {
-        self.config.lease.is_some() && self.hears_leader && !self.config.planted.is(Bug::PromiseEndsWithTerm)
+        let mut has_promised = self.config.lease.is_some() && self.hears_leader;
+        mutate!(self.config, PromiseEndsWithTerm => has_promised = false);
+        has_promised
     }
 
     /// Whether a server that starts may have made a promise before. Its term was durable by then.
     pub(super) fn may_have_promised(&self) -> bool {
-        self.config.lease.is_some() && self.term > 0 && !self.config.planted.is(Bug::RestartForgetsLease)
+        let mut may_have_promised = self.config.lease.is_some() && self.term > 0;
+        mutate!(self.config, RestartForgetsLease => may_have_promised = false);
+        may_have_promised
     }
 }

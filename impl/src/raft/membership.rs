@@ -1,10 +1,10 @@
-//! How the members of a cluster change (thesis, chapter 4): by joint consensus, with learners.
+//! Membership changes (thesis, chapter 4): joint consensus, with learners.
 //!
 //! The leader appends a joint membership, in which the old and the new voters must both agree, and when that is
 //! committed, the new one. A server goes by the latest membership in its log, whether or not that is committed.
 
 use super::replication::SendIf;
-use super::{Bug, Entry, IndexedMembership, Outbox, Payload, Progress, Raft, Role};
+use super::{Bug, Entry, Outbox, Payload, Progress, Raft, Role};
 use proofmark_core::{NodeId, Part};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -88,36 +88,34 @@ impl Membership {
         let outgoing = if target.voters == self.voters { Servers::new() } else { self.voters.clone() };
         Self { outgoing, ..target }
     }
+
+    /// Returns the new membership of a joint one.
+    pub(super) fn leave_joint(&self) -> Self {
+        Self { outgoing: Servers::new(), ..self.clone() }
+    }
 }
 
 impl<C: Part> Raft<C> {
     /// The members of which a quorum is needed.
     pub(super) fn membership(&self) -> &Membership {
-        if self.config.planted.is(Bug::UncommittedIgnored) {
-            &self.log.membership_at(self.commit).1
-        } else {
-            self.members()
-        }
+        let mut members = self.members();
+        mutate!(self.config, UncommittedIgnored => members = &self.log.membership_at(self.commit).1);
+        members
     }
 
     pub(super) fn is_quorum(&self, agrees: impl Fn(NodeId) -> bool) -> bool {
         let members = self.membership();
-        if self.config.planted.is(Bug::JointQuorumOfUnion) {
-            let all = members.all_voters();
-            return 2 * all.iter().filter(|&&voter| agrees(voter)).count() > all.len();
-        }
+        mutate!(self.config, JointQuorumOfUnion => return Membership::new(members.all_voters(), []).is_quorum(agrees));
         members.is_quorum(agrees)
     }
 
-    /// Whether the server stands for election: as a voter, or as one that the latest change removes. Until that is
-    /// committed, no other server may have a log that wins (section 4.2.2).
-    pub(super) fn may_stand(&self) -> bool {
-        let (index, members) = self.log.membership();
-        let is_needed = || {
-            let is_pending = *index > self.commit && !self.config.planted.is(Bug::RemovedStandsNoMore);
-            is_pending && self.log.membership_at(index - 1).1.is_voter(self.config.id)
-        };
-        members.is_voter(self.config.id) || is_needed()
+    /// Returns whether the server may campaign: it is a voter, or an uncommitted change removes it. Until that change
+    /// is committed, no other server may have a log that wins (section 4.2.2).
+    pub(super) fn promotable(&self) -> bool {
+        let (id, (index, members)) = (self.config.id, self.log.membership());
+        let mut is_uncommitted = *index > self.commit;
+        mutate!(self.config, RemovedStandsNoMore => is_uncommitted = false);
+        members.is_voter(id) || is_uncommitted && self.log.membership_at(index - 1).1.is_voter(id)
     }
 
     /// A leader changes the members in steps. Each begins when the one before is committed.
@@ -129,8 +127,8 @@ impl<C: Part> Raft<C> {
             && target != self.target
         {
             self.target = target;
-            for known in progress {
-                known.is_alive = false;
+            for peer in progress {
+                peer.is_alive = false;
             }
         }
         self.continue_change(out);
@@ -147,19 +145,17 @@ impl<C: Part> Raft<C> {
     /// leader, steps down if it is removed, or appends the next members.
     pub(super) fn continue_change(&mut self, out: &mut Outbox<C>) {
         let (index, members) = self.log.membership();
-        let leaves_again = self.config.planted.is(Bug::JointLeftTwice)
-            && *index > self.commit
-            && self.log.membership_at(index - 1).1.is_joint();
-        let is_settled = *index <= self.commit || leaves_again;
+        let (mut is_committed, mut is_joint) = (*index <= self.commit, members.is_joint());
+        mutate!(self.config, JointLeftTwice if self.is_leaving_joint() => (is_committed, is_joint) = (true, true));
         // Until then, the leader may not know whether another change is committed (Ongaro, raft-dev, July 2015).
-        let is_in_own_term = self.is_in_own_term() || self.config.planted.is(Bug::ChangesEarly);
-        if !matches!(self.role, Role::Leader(_)) || !is_settled || !is_in_own_term {
+        let mut has_committed_in_term = self.has_committed_in_term();
+        mutate!(self.config, ChangesEarly => has_committed_in_term = true);
+        if !matches!(self.role, Role::Leader(_)) || !is_committed || !has_committed_in_term {
             return;
         }
-        if members.is_joint() || leaves_again {
-            if self.log.term(*index) == self.term || !self.config.planted.is(Bug::JointNotLeft) {
-                self.append_members(Membership { outgoing: Servers::new(), ..members.clone() }, out);
-            }
+        if is_joint {
+            mutate!(self.config, JointNotLeft if self.log.term(*index) != self.term => return);
+            self.append_members(members.leave_joint(), out);
         } else if !members.is_voter(self.config.id) {
             self.step_down(out);
         } else if let Some(next) = self.next_members() {
@@ -176,7 +172,7 @@ impl<C: Part> Raft<C> {
             self.target = None;
             return None;
         }
-        let has_log = |known: &Progress| known.is_caught_up(&self.log, self.commit, &self.config.limits);
+        let has_log = |peer: &Progress| peer.is_caught_up(&self.log, self.commit, &self.config.limits);
         let is_behind = |voter: &NodeId| !members.is_voter(*voter) && !self.progress(*voter).is_some_and(has_log);
         let behind: Servers = target.voters.iter().copied().filter(is_behind).collect();
         let next = if behind.is_empty() {
@@ -189,31 +185,19 @@ impl<C: Part> Raft<C> {
 
     /// Appends new members, by which the leader acts at once. It knows nothing yet of those that join.
     fn append_members(&mut self, members: Membership, out: &mut Outbox<C>) {
-        self.append([Entry { term: self.term, payload: Payload::Membership(Box::new(members)) }].into(), out);
-        self.lead_members(self.log.last());
-        self.replicate(SendIf::LacksEntries, out);
+        self.append_entries([Entry { term: self.term, payload: Payload::Membership(Box::new(members)) }].into(), out);
+        self.track_members(self.log.last());
+        self.broadcast_append(SendIf::LacksEntries, out);
     }
 
     /// Leads with a progress for itself and each member. Those without one are sent the entry at `next` first.
-    pub(super) fn lead_members(&mut self, next: u64) {
+    pub(super) fn track_members(&mut self, next: u64) {
         let servers = sorted(self.members().members().into_iter().chain([self.config.id]));
         let progress = |id| {
-            let mut known = self.progress(id).cloned().unwrap_or_else(|| Progress::new(id, next));
-            known.is_alive = false;
-            known
+            let mut peer = self.progress(id).cloned().unwrap_or_else(|| Progress::new(id, next));
+            peer.is_alive = false;
+            peer
         };
         self.role = Role::Leader(servers.into_iter().map(progress).collect());
-    }
-
-    /// The members that a server takes from a snapshot.
-    pub(super) fn restored_members(&self, (index, members): IndexedMembership) -> IndexedMembership {
-        let own = self.log.membership();
-        if self.config.planted.is(Bug::SnapshotWithoutMembers) {
-            (own.0.min(index), own.1.clone())
-        } else if self.config.planted.is(Bug::SnapshotDropsJoint) {
-            (index, Membership { outgoing: Servers::new(), ..members })
-        } else {
-            (index, members)
-        }
     }
 }

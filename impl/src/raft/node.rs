@@ -73,8 +73,9 @@ impl<C: Part> Core for Raft<C> {
                 Record::Vote { term: written, voted_for: vote } => (term, voted_for) = (*written, *vote),
                 Record::Entries { previous, entries } => log.replace(*previous, entries),
                 Record::Snapshot { index, term, members, snapshot: saved } => {
-                    let is_latest = log.begin_after(*index, *term, IndexedMembership::clone(members));
-                    if is_latest || config.planted.is(Bug::OlderSnapshotRestored) {
+                    let mut is_latest = log.begin_after(*index, *term, IndexedMembership::clone(members));
+                    mutate!(config, OlderSnapshotRestored => is_latest = true);
+                    if is_latest {
                         snapshot.clone_from(saved);
                     }
                 }
@@ -103,9 +104,9 @@ impl<C: Part> Core for Raft<C> {
         let mut effects = Effects::none();
         let out = &mut Outbox::new(Time::default(), &mut effects);
         if server.may_have_promised() {
-            server.keep_to_leader(out);
+            server.ignore_candidates(out);
         } else {
-            out.arm(Timer::Election, server.election_wait());
+            out.arm(Timer::Election, server.election_timeout());
         }
         if server.commit > 0 {
             out.reply(Reply::Restored { index: server.commit, snapshot: server.snapshot.clone() });
@@ -127,17 +128,17 @@ impl<C: Part> Core for Raft<C> {
             Input::Receive { from, message } => self.receive(from, message, out),
             Input::Request(Request::Propose(commands)) => self.propose(commands, out),
             Input::Request(Request::Read(reads)) => self.read(reads, out),
-            Input::Request(Request::Transfer(to)) => self.transfer(to, out),
+            Input::Request(Request::Transfer(to)) => self.transfer_leadership(to, out),
             Input::Request(Request::SetMembers { voters, learners }) => self.set_members(voters, learners, out),
             Input::Request(Request::Compact { index, snapshot }) => self.take_snapshot(index, snapshot, out),
-            Input::Fired(Timer::Election) => self.election_timeout(out),
-            Input::Fired(Timer::Silence) => self.expire(out),
-            Input::Fired(Timer::Heartbeat) => self.heartbeat(out),
+            Input::Fired(Timer::Election) => self.handle_election_timeout(out),
+            Input::Fired(Timer::Silence) => self.handle_leader_silence(out),
+            Input::Fired(Timer::Heartbeat) => self.broadcast_heartbeat(out),
             Input::Fired(Timer::Transfer) => self.abort_transfer(out),
-            Input::Fired(Timer::Read) => self.ask_leader(out),
+            Input::Fired(Timer::Read) => self.send_read_index(out),
         }
-        let is_skipped = self.config.planted.is(Bug::VoteNotPersisted) && before.0 == self.term;
-        if before != (self.term, self.voted_for) && !is_skipped {
+        if before != (self.term, self.voted_for) {
+            mutate!(self.config, VoteNotPersisted if before.0 == self.term => return);
             effects.insert_record(written, Record::Vote { term: self.term, voted_for: self.voted_for });
         }
     }
@@ -175,21 +176,21 @@ impl<C: Part> Raft<C> {
                 self.handle_request_vote(from, term, (last_term, last), transfer, out);
             }
             Message::RequestVoteResponse { term, granted } => self.handle_vote_response(from, term, granted, out),
-            Message::AppendEntries { term, previous, .. }
-                if term < self.term && !self.config.planted.is(Bug::TermLowered) =>
-            {
-                self.refuse_old_leader(from, previous, out);
-            }
             Message::AppendEntries { term, previous, previous_term, entries, commit, stamp } => {
-                self.hear(from, term, out);
-                self.handle_append(from, (previous, previous_term), entries, commit, stamp, out);
+                let mut is_stale = term < self.term;
+                mutate!(self.config, TermLowered => is_stale = false);
+                if is_stale {
+                    return self.reject_stale_leader(from, previous, out);
+                }
+                self.follow_leader(from, term, out);
+                self.handle_append_entries(from, (previous, previous_term), entries, commit, stamp, out);
             }
             Message::Match { term, index, stamp } => self.handle_match(from, term, index, stamp, out),
             Message::Mismatch { term, index, hint, hint_term, stamp } => {
                 self.handle_mismatch(from, term, index, (hint, hint_term), stamp, out);
             }
             Message::InstallSnapshot { term, index, .. } if term < self.term => {
-                self.refuse_old_leader(from, index, out);
+                self.reject_stale_leader(from, index, out);
             }
             Message::InstallSnapshot { term, index, last_term, members, offset, part, is_last } => {
                 let part = SnapshotPart { term, index, last_term, offset, bytes: part, is_last };
@@ -204,8 +205,8 @@ impl<C: Part> Raft<C> {
         }
     }
 
-    /// Asks the disk: the answer comes when the term, the vote and the log of this step are durable.
-    pub(super) fn when_durable(&self, out: &mut Outbox<C>) {
+    /// Sends the server a `Durable` message, which arrives when the term, vote and log of this step are on disk.
+    pub(super) fn notify_when_durable(&self, out: &mut Outbox<C>) {
         out.send(self.config.id, Message::Durable { term: self.term, last: self.log.last() });
     }
 
@@ -216,14 +217,16 @@ impl<C: Part> Raft<C> {
         if let Some(own) = self.role.progress_mut(self.config.id) {
             own.matched = own.matched.max(last);
             own.active = self.config.check_quorum;
-            self.advance_commit(out);
+            self.maybe_commit(out);
             // A sync can have several answers. What waits for it begins with the last one.
             if last >= self.log.last() {
-                self.begin_waiting(out);
+                self.resume_pending(out);
             }
         } else if matches!(self.role, Role::Candidate(_)) {
-            self.voters().for_each(|other| out.send(other, self.vote_request()));
-            self.lead_if_elected(out);
+            self.other_voters().for_each(|other| out.send(other, self.vote_request()));
+            if self.has_vote_quorum() {
+                self.become_leader(out);
+            }
         }
     }
 }
@@ -237,7 +240,7 @@ impl Role {
 
     #[inline]
     pub(super) fn progress_mut(&mut self, id: NodeId) -> Option<&mut Progress> {
-        if let Self::Leader(progress) = self { progress.iter_mut().find(|known| known.id == id) } else { None }
+        if let Self::Leader(progress) = self { progress.iter_mut().find(|peer| peer.id == id) } else { None }
     }
 }
 
@@ -261,7 +264,7 @@ impl<C: Part> ReplicatedLog<C> for Raft<C> {
             voters,
             learners,
             is_settled: *index <= self.commit && !members.is_joint(),
-            match_index: self.role.progress().iter().map(|known| (known.id, known.matched)).collect(),
+            match_index: self.role.progress().iter().map(|peer| (peer.id, peer.matched)).collect(),
         }
     }
 
@@ -344,7 +347,7 @@ impl<C: Part> Raft<C> {
 
     /// Returns the progress of a member, if this server leads.
     pub fn progress(&self, member: NodeId) -> Option<&Progress> {
-        self.role.progress().iter().find(|known| known.id == member)
+        self.role.progress().iter().find(|peer| peer.id == member)
     }
 
     /// Returns whether this leader has given up its lease by telling another server to stand.
@@ -380,10 +383,10 @@ impl<C: Part> Symmetric for Raft<C> {
             Role::Candidate(votes) => Role::Candidate(all(votes)),
             Role::Leader(progress) => {
                 let mut progress = progress.clone();
-                for known in &mut progress {
-                    known.id = name(known.id);
+                for peer in &mut progress {
+                    peer.id = name(peer.id);
                 }
-                progress.sort_by_key(|known| known.id);
+                progress.sort_by_key(|peer| peer.id);
                 Role::Leader(progress)
             }
         };

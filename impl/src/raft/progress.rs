@@ -84,7 +84,7 @@ impl Progress {
     }
 
     /// Records a message with this number of entries.
-    pub(super) fn sent<C: Part>(&mut self, count: u64, log: &Log<C>, config: &Config) {
+    pub(super) fn sent_entries<C: Part>(&mut self, count: u64, log: &Log<C>, config: &Config) {
         if self.state != ProgressState::Replicate {
             self.paused = count > 0;
             return;
@@ -97,12 +97,13 @@ impl Progress {
     }
 
     /// Records that the logs match up to `index`. Returns whether that is news.
-    pub(super) fn acknowledge<C: Part>(&mut self, index: u64, log: &Log<C>, config: &Config) -> bool {
+    pub(super) fn maybe_update<C: Part>(&mut self, index: u64, log: &Log<C>, config: &Config) -> bool {
         let is_new = index > self.matched;
+        let mut has_snapshot = is_new && index >= log.start();
+        mutate!(config, AwaitsPendingSnapshot => has_snapshot = index + 1 == self.next);
         let replicates = match self.state {
             ProgressState::Probe => index >= self.matched,
-            ProgressState::Snapshot if config.planted.is(Bug::AwaitsPendingSnapshot) => index + 1 == self.next,
-            ProgressState::Snapshot => is_new && index >= log.start(),
+            ProgressState::Snapshot => has_snapshot,
             ProgressState::Replicate => false,
         };
         self.matched = self.matched.max(index);
@@ -112,7 +113,8 @@ impl Progress {
             self.parts = Parts::default();
         } else if is_new && self.state == ProgressState::Replicate {
             self.paused = false;
-            while self.in_flight.front().is_some_and(|&last| last <= index) && !config.planted.is(Bug::WindowNotFreed) {
+            mutate!(config, WindowNotFreed => return is_new);
+            while self.in_flight.front().is_some_and(|&last| last <= index) {
                 self.in_flight.pop_front();
             }
         }
@@ -131,10 +133,12 @@ impl Progress {
 
     /// Whether the window is full when the entries up to `last` are in flight.
     #[inline]
-    fn is_full<C: Part>(&self, last: u64, log: &Log<C>, Config { limits, planted, .. }: &Config) -> bool {
+    fn is_full<C: Part>(&self, last: u64, log: &Log<C>, config: &Config) -> bool {
+        let Limits { window_messages, window_entries, mut window_bytes, .. } = config.limits;
+        mutate!(config, WindowBytesIgnored => window_bytes = u64::MAX);
         self.state == ProgressState::Replicate
-            && (self.in_flight.len() as u64 >= limits.window_messages
-                || last - self.matched >= limits.window_entries
-                || log.bytes(self.matched, last) >= limits.window_bytes && !planted.is(Bug::WindowBytesIgnored))
+            && (self.in_flight.len() as u64 >= window_messages
+                || last - self.matched >= window_entries
+                || log.bytes(self.matched, last) >= window_bytes)
     }
 }

@@ -86,7 +86,7 @@ impl<C: Part> Raft<C> {
             out.reply(Reply::Readable(reads));
         } else {
             self.reads.waiting.entry(self.config.id).or_default().extend(reads);
-            self.begin_waiting(out);
+            self.resume_pending(out);
         }
     }
 
@@ -96,18 +96,18 @@ impl<C: Part> Raft<C> {
             return;
         }
         if self.has_lease(out.now) {
-            self.answer(from, reads, self.commit, out);
+            self.release_reads(from, reads, self.commit, out);
             // Otherwise the follower would wait for a heartbeat to learn the commit index.
-            return self.replicate_to(from, SendIf::NotPaused, out);
+            return self.send_append(from, SendIf::NotPaused, out);
         }
         self.reads.waiting.insert(from, reads);
-        self.begin_waiting(out);
+        self.resume_pending(out);
     }
 
-    /// Begins what may have waited for a commit: a round of reads, unless one is under way, and the next step of a
-    /// change of members. Then it tells the followers.
+    /// Starts the work that may have waited for a commit: a round of reads, unless one is under way, and the next step
+    /// of a membership change. A new round is broadcast to the followers.
     #[inline]
-    pub(super) fn begin_waiting(&mut self, out: &mut Outbox<C>) {
+    pub(super) fn resume_pending(&mut self, out: &mut Outbox<C>) {
         if self.reads.waiting.is_empty() && !self.is_changing() {
             return;
         }
@@ -116,7 +116,7 @@ impl<C: Part> Raft<C> {
         self.continue_change(out);
         if self.reads.round() != before {
             // A follower that is sent nothing for now gets the number with the next heartbeat.
-            self.replicate(SendIf::NotPaused, out);
+            self.broadcast_append(SendIf::NotPaused, out);
         }
     }
 
@@ -124,42 +124,46 @@ impl<C: Part> Raft<C> {
     #[inline]
     pub(super) fn begin_round(&mut self, out: &mut Outbox<C>) {
         let is_due = self.reads.asked.is_empty() && !self.reads.waiting.is_empty();
-        if is_due && (self.is_in_own_term() || self.config.planted.is(Bug::ReadsInEarlierTerm)) {
-            self.reads.round += u64::from(!self.config.planted.is(Bug::RoundsAlike) || self.reads.round == 0);
+        let mut may_begin = is_due && self.has_committed_in_term();
+        mutate!(self.config, ReadsInEarlierTerm => may_begin = is_due);
+        if may_begin {
+            self.reads.round += 1;
+            mutate!(self.config, RoundsAlike => self.reads.round = 1);
             self.reads.index = self.commit;
             self.reads.asked = std::mem::take(&mut self.reads.waiting);
             self.confirm_round(self.config.id, self.reads.round, out);
         }
     }
 
-    /// A server has answered in a round.
+    /// Counts a server's response for a round of reads, and answers the reads when a quorum has responded.
     #[inline]
     pub(super) fn confirm_round(&mut self, from: NodeId, round: u64, out: &mut Outbox<C>) {
         if round == 0 || round != self.reads.round() {
             return;
         }
         self.reads.confirmed.insert(from);
-        let is_confirmed = self.is_quorum(|server| self.reads.confirmed.contains(&server));
-        if is_confirmed || self.config.planted.is(Bug::ReadsUnconfirmed) {
+        let mut is_confirmed = self.is_quorum(|server| self.reads.confirmed.contains(&server));
+        mutate!(self.config, ReadsUnconfirmed => is_confirmed = true);
+        if is_confirmed {
             self.reads.confirmed.clear();
             let index = std::mem::take(&mut self.reads.index);
             for (server, reads) in std::mem::take(&mut self.reads.asked) {
-                self.answer(server, reads, index, out);
+                self.release_reads(server, reads, index, out);
             }
         }
     }
 
     /// Tells a server that its reads are confirmed, and must show the entries up to `index`.
-    fn answer(&self, server: NodeId, reads: Vec<u64>, index: u64, out: &mut Outbox<C>) {
+    fn release_reads(&self, server: NodeId, reads: Vec<u64>, mut index: u64, out: &mut Outbox<C>) {
         if server == self.config.id {
             return out.reply(Reply::Readable(reads));
         }
-        let index = index - u64::from(self.config.planted.is(Bug::StaleReadIndex));
+        mutate!(self.config, StaleReadIndex => index -= 1);
         out.send_early(server, Message::ReadIndexResponse { term: self.term, reads, index });
     }
 
     /// Whether the leader has committed an entry of its own term. Until then, it may not know all that is committed.
-    pub(super) fn is_in_own_term(&self) -> bool {
+    pub(super) fn has_committed_in_term(&self) -> bool {
         self.log.term(self.commit) == self.term
     }
 

@@ -1,9 +1,9 @@
-//! How a leader replicates its log and commits entries.
+//! Log replication and commitment (thesis, section 3.5).
 
 use super::{Batch, Bug, Entry, Message, Outbox, Payload, ProgressState, Raft, Record, Reply, Role, Stamp, Timer};
 use proofmark_core::{NodeId, Part};
 
-/// When a leader sends a message to a follower.
+/// The condition under which a leader sends `AppendEntries` to a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SendIf {
     /// If the follower is not paused and lacks entries.
@@ -19,7 +19,9 @@ impl<C: Part> Raft<C> {
         if !matches!(self.role, Role::Leader(_)) {
             return out.reply(Reply::NotLeader { commands, leader: self.leader });
         }
-        if self.transferee.is_some() && !self.config.planted.is(Bug::AppendsInTransfer) {
+        let mut is_transferring = self.transferee.is_some();
+        mutate!(self.config, AppendsInTransfer => is_transferring = false);
+        if is_transferring {
             return out.reply(Reply::NotLeader { commands, leader: self.transferee });
         }
         if commands.is_empty() {
@@ -32,150 +34,157 @@ impl<C: Part> Raft<C> {
             return out.reply(Reply::Busy(commands));
         }
         let entry = |command| Entry { term: self.term, payload: Payload::Command(command) };
-        self.append(batch(commands.into_iter().map(entry)), out);
-        self.replicate(SendIf::LacksEntries, out);
-        if self.config.planted.is(Bug::AloneCommitsEarly) && self.is_quorum(|server| server == self.config.id) {
-            self.commit_up_to(self.log.last(), out);
-        }
+        self.append_entries(batch(commands.into_iter().map(entry)), out);
+        self.broadcast_append(SendIf::LacksEntries, out);
+        mutate!(self.config, AloneCommitsEarly => self.commit_if_alone(out));
     }
 
     /// Appends entries to the leader's own log.
-    pub(super) fn append(&mut self, entries: Batch<Entry<C>>, out: &mut Outbox<C>) {
-        self.replace(self.log.last(), entries, out);
-        self.when_durable(out);
+    pub(super) fn append_entries(&mut self, entries: Batch<Entry<C>>, out: &mut Outbox<C>) {
+        self.truncate_and_append(self.log.last(), entries, out);
+        self.notify_when_durable(out);
     }
 
     /// Replaces all entries after `previous`, in memory and on disk.
     #[inline]
-    pub(super) fn replace(&mut self, previous: u64, entries: Batch<Entry<C>>, out: &mut Outbox<C>) {
+    pub(super) fn truncate_and_append(&mut self, previous: u64, entries: Batch<Entry<C>>, out: &mut Outbox<C>) {
         self.log.replace(previous, &entries);
         out.write(Record::Entries { previous, entries });
     }
 
     /// Sends each other member the entries that it lacks.
-    pub(super) fn replicate(&mut self, send_if: SendIf, out: &mut Outbox<C>) {
+    pub(super) fn broadcast_append(&mut self, send_if: SendIf, out: &mut Outbox<C>) {
         for position in 0..self.role.progress().len() {
             let member = self.role.progress()[position].id;
             if member != self.config.id {
-                self.replicate_to(member, send_if, out);
+                self.send_append(member, send_if, out);
             }
         }
     }
 
     /// A heartbeat sends every follower an `AppendEntries`, even without entries and if the follower is paused.
-    pub(super) fn heartbeat(&mut self, out: &mut Outbox<C>) {
+    pub(super) fn broadcast_heartbeat(&mut self, out: &mut Outbox<C>) {
         if !matches!(self.role, Role::Leader(_)) {
             return;
         }
-        if !self.config.planted.is(Bug::HeartbeatsEnd) {
-            out.arm(Timer::Heartbeat, self.config.heartbeat);
-        }
+        self.rearm_heartbeat(out);
         // After a change of members, those that have answered may be a quorum, and no others may be left to answer.
         self.confirm_round(self.config.id, self.reads.round(), out);
         self.begin_round(out);
-        self.replicate(SendIf::Always, out);
-        self.hand_over(out);
+        self.broadcast_append(SendIf::Always, out);
+        self.maybe_send_timeout_now(out);
+    }
+
+    fn rearm_heartbeat(&self, out: &mut Outbox<C>) {
+        mutate!(self.config, HeartbeatsEnd => return);
+        out.arm(Timer::Heartbeat, self.config.heartbeat);
     }
 
     /// Sends entries until the window is full. They may leave before the leader's own disk has them, since no message
     /// says that it has.
-    pub(super) fn replicate_to(&mut self, other: NodeId, send_if: SendIf, out: &mut Outbox<C>) {
-        let retires = self.config.planted.is(Bug::RetiresEarly) && !self.members().is_voter(self.config.id);
-        let Some(known) = self.role.progress_mut(other).filter(|_| !retires) else { return };
-        if known.is_paused() && send_if != SendIf::Always {
+    pub(super) fn send_append(&mut self, other: NodeId, send_if: SendIf, out: &mut Outbox<C>) {
+        mutate!(self.config, RetiresEarly if !self.members().is_voter(self.config.id) => return);
+        let Some(peer) = self.role.progress_mut(other) else { return };
+        if peer.is_paused() && send_if != SendIf::Always {
             return;
         }
-        if known.state == ProgressState::Snapshot {
+        if peer.state == ProgressState::Snapshot {
             // A heartbeat asks whether the follower has the snapshot.
-            known.state = ProgressState::Probe;
+            peer.state = ProgressState::Probe;
         }
-        if known.next <= self.log.start() && !self.config.planted.is(Bug::SendsReplaced) {
+        let mut needs_snapshot = peer.next <= self.log.start();
+        mutate!(self.config, SendsReplaced => needs_snapshot = false);
+        if needs_snapshot {
             return self.send_snapshot(other, out);
         }
-        let mut count = known.sendable(&self.log, &self.config);
+        let mut count = peer.sendable(&self.log, &self.config);
         if count == 0 && send_if == SendIf::LacksEntries {
             return;
         }
         let (term, commit) = (self.term, self.commit);
         let stamp = Stamp { round: self.reads.round(), sent: self.config.lease.map(|_| out.now) };
         loop {
-            let (previous, previous_term) = (known.next - 1, self.log.term(known.next - 1));
+            let (previous, previous_term) = (peer.next - 1, self.log.term(peer.next - 1));
             let entries = batch(self.log.after(previous)[..count as usize].iter().cloned());
             out.send_early(other, Message::AppendEntries { term, previous, previous_term, entries, commit, stamp });
-            known.sent(count, &self.log, &self.config);
-            if count == 0 || known.paused || known.next > self.log.last() {
+            peer.sent_entries(count, &self.log, &self.config);
+            if count == 0 || peer.paused || peer.next > self.log.last() {
                 return;
             }
-            count = known.sendable(&self.log, &self.config);
+            count = peer.sendable(&self.log, &self.config);
         }
     }
 
     /// Tells the leader of an earlier term the current one.
-    pub(super) fn refuse_old_leader(&self, leader: NodeId, index: u64, out: &mut Outbox<C>) {
+    pub(super) fn reject_stale_leader(&self, leader: NodeId, index: u64, out: &mut Outbox<C>) {
         out.send(leader, Message::Mismatch { term: self.term, index, hint: 0, hint_term: 0, stamp: Stamp::default() });
     }
 
     /// Figure 2, *`AppendEntries` RPC*, receiver implementation, from step 2 on.
-    pub(super) fn handle_append(
+    pub(super) fn handle_append_entries(
         &mut self,
         from: NodeId,
-        (previous, previous_term): (u64, u64),
+        (mut previous, previous_term): (u64, u64),
         entries: Batch<Entry<C>>,
         commit: u64,
         stamp: Stamp,
         out: &mut Outbox<C>,
     ) {
         let (term, stamp) = (self.term, self.promise(stamp));
-        if previous < self.log.start() && !self.config.planted.is(Bug::ReplacedIsConflict) {
-            // What a snapshot has replaced is committed, so the leader has it too.
+        let mut is_compacted = previous < self.log.start();
+        mutate!(self.config, ReplacedIsConflict => is_compacted = false);
+        if is_compacted {
+            // The entries in a snapshot are committed, so the leader has them too.
             return out.send(from, Message::Match { term, index: self.commit, stamp });
         }
-        let matches = previous <= self.log.last() && self.log.term(previous) == previous_term;
-        if !matches && !self.config.planted.is(Bug::AppendsWithoutMatch) {
+        let mut matches = previous <= self.log.last() && self.log.term(previous) == previous_term;
+        mutate!(self.config, AppendsWithoutMatch => (matches, previous) = (true, previous.min(self.log.last())));
+        if !matches {
             let hint = self.log.last_up_to_term(previous, previous_term);
             let hint_term = self.log.term(hint);
             return out.send(from, Message::Mismatch { term, index: previous, hint, hint_term, stamp });
         }
-        let previous = previous.min(self.log.last());
         let index = previous + entries.len() as u64;
-        let is_ignored = entries.is_empty() && self.config.planted.is(Bug::HeartbeatCommitIgnored);
+        let mut commit = commit.min(index);
+        mutate!(self.config, HeartbeatCommitIgnored if entries.is_empty() => commit = 0);
         self.replace_conflicts(previous, entries, out);
-        self.commit_up_to(if is_ignored { 0 } else { commit.min(index) }, out);
+        self.commit_to(commit, out);
         out.send(from, Message::Match { term, index, stamp });
     }
 
     /// Replaces entries from the first conflict on. Without a conflict, entries after the new ones stay: the message
     /// may be an old one.
     fn replace_conflicts(&mut self, previous: u64, mut entries: Batch<Entry<C>>, out: &mut Outbox<C>) {
-        let (planted, existing) = (self.config.planted, self.log.after(previous));
+        let existing = self.log.after(previous);
         let same = existing.iter().zip(&entries).take_while(|(old, new)| old == new).count();
-        let truncates = planted.is(Bug::ReplacesAll) || planted.is(Bug::HeartbeatTruncates) && entries.is_empty();
-        if same == entries.len() && !(truncates && same < existing.len()) {
+        let mut changes_log = same < entries.len();
+        mutate!(self.config, ReplacesAll => changes_log |= same < existing.len());
+        mutate!(self.config, HeartbeatTruncates if entries.is_empty() => changes_log = !existing.is_empty());
+        if !changes_log {
             return;
         }
-        if planted.is(Bug::WrongOffset) {
-            entries.truncate(entries.len() - same);
-        } else if same > 0 {
+        mutate!(self.config, WrongOffset => entries.rotate_right(same));
+        if same > 0 {
             entries.drain(..same);
         }
-        self.replace(previous + same as u64, entries, out);
+        self.truncate_and_append(previous + same as u64, entries, out);
     }
 
     pub(super) fn handle_match(&mut self, from: NodeId, term: u64, index: u64, stamp: Stamp, out: &mut Outbox<C>) {
-        self.note_answer(from, term, stamp, out);
-        let Some(known) = self.role.progress_mut(from).filter(|_| term == self.term) else { return };
-        let is_new = known.acknowledge(index, &self.log, &self.config);
-        let next = known.next;
+        self.record_response(from, term, stamp, out);
+        let Some(peer) = self.role.progress_mut(from).filter(|_| term == self.term) else { return };
+        let is_new = peer.maybe_update(index, &self.log, &self.config);
+        let next = peer.next;
         if is_new && index > self.commit {
-            self.advance_commit(out);
+            self.maybe_commit(out);
         }
         self.confirm_round(from, stamp.round, out);
-        self.begin_waiting(out);
+        self.resume_pending(out);
         if next <= self.log.last() {
-            self.replicate_to(from, SendIf::LacksEntries, out);
+            self.send_append(from, SendIf::LacksEntries, out);
         }
         if is_new && self.transferee == Some(from) {
-            self.hand_over(out);
+            self.maybe_send_timeout_now(out);
         }
     }
 
@@ -189,60 +198,59 @@ impl<C: Part> Raft<C> {
         stamp: Stamp,
         out: &mut Outbox<C>,
     ) {
-        if term > self.term && self.config.planted.is(Bug::RefusalIsContact) {
-            return self.note_answer(from, self.term, stamp, out);
-        }
-        self.note_answer(from, term, stamp, out);
-        let Some(known) = self.role.progress_mut(from).filter(|_| term == self.term) else { return };
-        let refused = known.next;
-        if known.state == ProgressState::Replicate && index > known.matched {
-            known.enter(ProgressState::Probe, known.matched + 1);
-        } else if known.state == ProgressState::Probe && index == known.next - 1 {
-            known.enter(ProgressState::Probe, self.log.last_up_to_term(hint, hint_term).max(known.matched) + 1);
-            if self.config.planted.is(Bug::HintIsMatch) {
-                known.matched = hint;
-            }
+        mutate!(self.config, RefusalIsContact if term > self.term => return self.count_as_contact(from, stamp, out));
+        self.record_response(from, term, stamp, out);
+        let Some(peer) = self.role.progress_mut(from).filter(|_| term == self.term) else { return };
+        let refused = peer.next;
+        if peer.state == ProgressState::Replicate && index > peer.matched {
+            peer.enter(ProgressState::Probe, peer.matched + 1);
+        } else if peer.state == ProgressState::Probe && index == peer.next - 1 {
+            peer.enter(ProgressState::Probe, self.log.last_up_to_term(hint, hint_term).max(peer.matched) + 1);
+            mutate!(self.config, HintIsMatch => peer.matched = hint);
         }
         // A follower that has lost its disk refuses the same probe again and again.
-        let goes_back = known.next < refused;
+        let goes_back = peer.next < refused;
         self.confirm_round(from, stamp.round, out);
-        self.begin_waiting(out);
+        self.resume_pending(out);
         if goes_back {
-            self.replicate_to(from, SendIf::LacksEntries, out);
+            self.send_append(from, SendIf::LacksEntries, out);
         }
     }
 
     /// Follows the later term of an answer. An answer in the leader's own term counts for check-quorum and the lease.
-    fn note_answer(&mut self, from: NodeId, term: u64, stamp: Stamp, out: &mut Outbox<C>) {
+    pub(super) fn record_response(&mut self, from: NodeId, term: u64, mut stamp: Stamp, out: &mut Outbox<C>) {
         if term > self.term {
-            self.follow(term, out);
-        } else if let Some(known) = self.role.progress_mut(from).filter(|_| term == self.term) {
-            let from_answer = self.config.planted.is(Bug::LeaseFromAnswer);
-            known.is_alive = self.target.is_some() && !self.log.membership().1.is_voter(from);
-            known.active |= self.config.check_quorum;
-            known.promised = known.promised.max(stamp.sent.map(|sent| if from_answer { out.now } else { sent }));
+            self.become_follower(term, out);
+        } else if let Some(peer) = self.role.progress_mut(from).filter(|_| term == self.term) {
+            peer.is_alive = self.target.is_some() && !self.log.membership().1.is_voter(from);
+            peer.active |= self.config.check_quorum;
+            mutate!(self.config, LeaseFromAnswer => stamp.sent = stamp.sent.and(Some(out.now)));
+            peer.promised = peer.promised.max(stamp.sent);
         }
     }
 
     /// Commits the latest entry that a majority has, if it is of the leader's own term (section 3.6.2).
-    pub(super) fn advance_commit(&mut self, out: &mut Outbox<C>) {
-        let unsynced = self.config.planted.is(Bug::UnsyncedCounted);
+    pub(super) fn maybe_commit(&mut self, out: &mut Outbox<C>) {
         let has = |server: NodeId, index: u64| {
-            self.progress(server).is_some_and(|known| known.matched >= index) || unsynced && server == self.config.id
+            let mut has_entry = self.progress(server).is_some_and(|peer| peer.matched >= index);
+            mutate!(self.config, UnsyncedCounted if server == self.config.id => has_entry = true);
+            has_entry
         };
         let mut index = self.commit;
-        for known in self.role.progress() {
-            if known.matched > index && self.is_quorum(|server| has(server, known.matched)) {
-                index = known.matched;
+        for peer in self.role.progress() {
+            if peer.matched > index && self.is_quorum(|server| has(server, peer.matched)) {
+                index = peer.matched;
             }
         }
-        if index > self.commit && (self.log.term(index) == self.term || self.config.planted.is(Bug::CommitsOldTerm)) {
-            self.commit_up_to(index, out);
+        let mut commits = index > self.commit && self.log.term(index) == self.term;
+        mutate!(self.config, CommitsOldTerm => commits = index > self.commit);
+        if commits {
+            self.commit_to(index, out);
         }
     }
 
     /// Learns that entries are committed, and reports them to the application.
-    pub(super) fn commit_up_to(&mut self, index: u64, out: &mut Outbox<C>) {
+    pub(super) fn commit_to(&mut self, index: u64, out: &mut Outbox<C>) {
         if index <= self.commit {
             return;
         }

@@ -122,12 +122,13 @@ impl<S: StateMachine + Default> Shard<S> {
         versions: &BTreeMap<Key, u64>,
         out: &mut Outbox<S>,
     ) {
-        let (is_current, planted) = (self.outgoing(handoff.arc) == Some(handoff), self.settings.planted);
+        let (is_current, settings) = (self.outgoing(handoff.arc) == Some(handoff), self.settings);
         let ArcState { outgoing, entries, .. } = self.arc_mut(handoff.arc);
         let Some(outgoing) = outgoing.as_mut().filter(|_| is_current) else { return };
         let is_copied = |key: &Key| {
-            versions.get(key).copied() == entries.get(key).map(|entry| entry.version)
-                || planted.is(Bug::StaleReceiptCounts)
+            let mut is_copied = versions.get(key).copied() == entries.get(key).map(|entry| entry.version);
+            mutate!(settings, StaleReceiptCounts => is_copied = true);
+            is_copied
         };
         let cleaned = versions.keys().filter(|key| is_copied(key) && outgoing.dirty.remove(*key)).count();
         match span.filter(|span| outgoing.cursor.as_ref() == Some(&span.start)) {
@@ -167,13 +168,15 @@ impl<S: StateMachine + Default> Shard<S> {
         let (Some(handoff), newest, settings) = (self.outgoing(arc), self.newest(), self.settings) else { return };
         let ArcState { role, outgoing: slot, .. } = self.arc_mut(arc);
         let Some(outgoing) = slot else { return };
-        let is_stuck = outgoing.is_frozen() && settings.planted.is(Bug::FrozenForGood);
-        if outgoing.retries < settings.patience || handoff.view == newest || is_stuck {
+        let mut keeps_trying = outgoing.retries < settings.patience || handoff.view == newest;
+        mutate!(settings, FrozenForGood if outgoing.is_frozen() => keeps_trying = true);
+        if keeps_trying {
             outgoing.retries = settings.patience.min(outgoing.retries + 1);
             return self.send_copy(arc, out);
         }
         *slot = None;
-        role.aborts.extend((!settings.planted.is(Bug::AbortUnsaid)).then_some(handoff.view));
+        role.aborts.insert(handoff.view);
+        mutate!(settings, AbortUnsaid => role.aborts.remove(&handoff.view));
         self.set_role(handoff, Phase::Serving, out);
         self.advance_after_abort(Some(self.owner(handoff)), out);
     }

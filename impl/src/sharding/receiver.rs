@@ -17,13 +17,14 @@ impl<S: StateMachine + Default> Shard<S> {
         copies: BTreeMap<Key, Entry<S>>,
         out: &mut Outbox<S>,
     ) {
-        let (planted, ArcState { role, entries, .. }) = (self.settings.planted, self.arc(handoff.arc));
+        let (settings, ArcState { role, entries, .. }) = (self.settings, self.arc(handoff.arc));
         let is_later = role.view < handoff.view && role.phase != Phase::Serving;
         let is_expected = is_later || role.is(Phase::Receiving, handoff.view);
-        let is_overtaken =
+        let mut is_overtaken =
             copies.iter().any(|(key, copy)| entries.get(key).is_some_and(|own| own.version > copy.version))
                 || span.iter().flat_map(|span| span.of(entries)).any(|(key, _)| !copies.contains_key(key));
-        if !is_expected || handoff.view <= role.given_up || is_overtaken && !planted.is(Bug::OldCopyApplies) {
+        mutate!(settings, OldCopyApplies => is_overtaken = false);
+        if !is_expected || handoff.view <= role.given_up || is_overtaken {
             return;
         }
         if is_later {
@@ -33,7 +34,9 @@ impl<S: StateMachine + Default> Shard<S> {
         let versions = copies.iter().map(|(key, copy)| (key.clone(), copy.version)).collect();
         let entries = &mut self.arc_mut(handoff.arc).entries;
         for (key, copy) in copies {
-            if entries.get(&key).is_none_or(|own| own.version != copy.version) && !planted.is(Bug::CopiesInMemory) {
+            let mut must_write = entries.get(&key).is_none_or(|own| own.version != copy.version);
+            mutate!(settings, CopiesInMemory => must_write = false);
+            if must_write {
                 out.write(Record::Entry(handoff.arc, key.clone(), copy.clone()));
             }
             entries.insert(key, copy);

@@ -85,7 +85,8 @@ impl<S: StateMachine> Core for Router<S> {
     /// # Panics
     /// If there is no view.
     fn recover(RouterConfig { views, gone, settings }: &RouterConfig, starts: &[u64]) -> (Self, Effects<Self>) {
-        let start = starts.last().filter(|_| !settings.planted.is(Bug::TicketsReused)).map_or(1, |last| last + 1);
+        let mut start = starts.last().map_or(1, |last| last + 1);
+        mutate!(settings, TicketsReused => start = 1);
         let mut router = Self {
             settings: *settings,
             last_ticket: Ticket { start, number: 0 },
@@ -190,9 +191,9 @@ impl<S: StateMachine> Router<S> {
         let Some(queue) = self.queues.get_mut(key) else { return };
         queue.silence = 0;
         let known = &mut self.routes[usize::from(self.views[0].arc_of(key))];
-        if let Some(route) = route.filter(|route| route.view > known.view)
-            && !self.settings.planted.is(Bug::RoutesIgnored)
-        {
+        let mut later = route.filter(|route| route.view > known.view);
+        mutate!(self.settings, RoutesIgnored => later = None);
+        if let Some(route) = later {
             *known = route;
         }
         if known.view > queue.sent_in {

@@ -56,11 +56,7 @@ impl<S: StateMachine + Default> Core for Shard<S> {
             shard.load(record);
         }
         for arc in shard.arc_ids() {
-            let role = &shard.arc(arc).role;
-            let returns = role.phase == Phase::Gone && shard.id < shard.owner(Handoff { arc, view: role.view });
-            if returns && shard.settings.planted.is(Bug::OldOwnerReturns) {
-                shard.arc_mut(arc).role.phase = Phase::Serving;
-            }
+            mutate!(shard.settings, OldOwnerReturns => shard.reclaim(arc));
             shard.schedule(arc, out);
         }
         shard.advance_all(out);
@@ -169,11 +165,15 @@ impl<S: StateMachine + Default> Shard<S> {
 
     /// Executes a command if the shard serves its arc in the view that the router names.
     fn serve(&mut self, from: NodeId, key: Key, ticket: Ticket, view: u64, command: &S::Command, out: &mut Outbox<S>) {
-        let (planted, arc) = (self.settings.planted, self.views[0].arc_of(&key));
+        let arc = self.views[0].arc_of(&key);
         let ArcState { role, outgoing, entries } = self.arc(arc);
-        let is_frozen = outgoing.as_ref().is_some_and(Outgoing::is_frozen) && !planted.is(Bug::WritesWhileFrozen);
-        let serves = role.phase == Phase::Serving && !is_frozen && (role.view == view || planted.is(Bug::ViewIgnored));
-        let reads = serves || planted.is(Bug::OldOwnerReads) && matches!(role.phase, Phase::Switched | Phase::Gone);
+        let mut is_frozen = outgoing.as_ref().is_some_and(Outgoing::is_frozen);
+        mutate!(self.settings, WritesWhileFrozen => is_frozen = false);
+        let mut is_same_view = role.view == view;
+        mutate!(self.settings, ViewIgnored => is_same_view = true);
+        let serves = role.phase == Phase::Serving && !is_frozen && is_same_view;
+        let mut reads = serves;
+        mutate!(self.settings, OldOwnerReads => reads |= matches!(role.phase, Phase::Switched | Phase::Gone));
         let blank = Entry { version: 0, state: S::default(), last_writes: BTreeMap::new() };
         let entry = entries.get(&key).unwrap_or(&blank);
         let result = if reads && let Some(output) = entry.state.query(command) {
@@ -181,7 +181,9 @@ impl<S: StateMachine + Default> Shard<S> {
         } else if !serves {
             return out.send(from, Message::Refused { key, route: self.later_route(arc, view) });
         } else {
-            match entry.last_writes.get(&from).filter(|_| !planted.is(Bug::RepeatsApply)) {
+            let mut last_write = entry.last_writes.get(&from);
+            mutate!(self.settings, RepeatsApply => last_write = None);
+            match last_write {
                 // The router has moved on.
                 Some((last, _)) if *last > ticket => return,
                 Some((last, result)) if *last == ticket => result.clone(),
@@ -210,12 +212,16 @@ impl<S: StateMachine + Default> Shard<S> {
 
     fn write(&mut self, arc: ArcId, key: Key, entry: Entry<S>, out: &mut Outbox<S>) {
         out.write(Record::Entry(arc, key.clone(), entry.clone()));
-        let is_logged = !self.settings.planted.is(Bug::WritesUnlogged);
-        let state = self.arc_mut(arc);
-        if let Some(outgoing) = state.outgoing.as_mut().filter(|_| is_logged) {
-            outgoing.note_write(&key);
+        self.mark_dirty(arc, &key);
+        self.arc_mut(arc).entries.insert(key, entry);
+    }
+
+    /// Tells the arc's handoff, if there is one, that a key must be copied again.
+    fn mark_dirty(&mut self, arc: ArcId, key: &Key) {
+        mutate!(self.settings, WritesUnlogged => return);
+        if let Some(outgoing) = &mut self.arc_mut(arc).outgoing {
+            outgoing.note_write(key);
         }
-        state.entries.insert(key, entry);
     }
 
     /// Returns the latest view that the arc is known to have reached, if it is after `view`. The newest view would be a
@@ -230,18 +236,18 @@ impl<S: StateMachine + Default> Shard<S> {
 
     /// Repeats what has had no answer, and deletes what was given away.
     fn retry(&mut self, arc: ArcId, out: &mut Outbox<S>) {
-        let (planted, Role { phase, view, .. }) = (self.settings.planted, &self.arc(arc).role);
-        let handoff = Handoff { arc, view: *view };
+        let Role { mut phase, view, .. } = self.arc(arc).role;
+        let handoff = Handoff { arc, view };
+        mutate!(self.settings, SwitchNotRepeated if phase == Phase::Switched => phase = Phase::Away);
+        mutate!(self.settings, NeverCleansUp if phase == Phase::Gone => phase = Phase::Away);
+        mutate!(self.settings, CleansIncoming if phase == Phase::Receiving => self.arc_mut(arc).entries.clear());
         match phase {
             Phase::Serving => self.retry_copy(arc, out),
-            Phase::Switched if !planted.is(Bug::SwitchNotRepeated) => {
-                out.send(self.owner(handoff), Message::Switch(handoff));
-            }
-            Phase::Gone if !planted.is(Bug::NeverCleansUp) => {
+            Phase::Switched => out.send(self.owner(handoff), Message::Switch(handoff)),
+            Phase::Gone => {
                 self.arc_mut(arc).entries.clear();
                 self.set_role(handoff, Phase::Away, out);
             }
-            Phase::Receiving if planted.is(Bug::CleansIncoming) => self.arc_mut(arc).entries.clear(),
             _ => {}
         }
         for &view in &self.arc(arc).role.aborts {
@@ -258,25 +264,22 @@ impl<S: StateMachine + Default> Shard<S> {
             out.arm(arc, Wait::of(settings.retry));
         } else if !role.aborts.is_empty() {
             out.arm(arc, Wait::of(settings.retry.saturating_mul(settings.patience.max(1))));
-        } else if !settings.planted.is(Bug::CleansIncoming) {
+        } else {
+            mutate!(settings, CleansIncoming => return);
             out.disarm(arc);
         }
     }
 
     /// Changes the role for an arc, and writes it.
     pub(super) fn set_role(&mut self, Handoff { arc, view }: Handoff, phase: Phase, out: &mut Outbox<S>) {
-        let planted = self.settings.planted;
         let role = &mut self.arc_mut(arc).role;
-        let is_forgotten = match (role.phase, phase) {
-            (Phase::Receiving, Phase::Serving) => planted.is(Bug::InstallInMemory),
-            (_, Phase::Switched) => planted.is(Bug::SwitchInMemory),
-            (_, Phase::Serving) => planted.is(Bug::AbortInMemory) && !role.aborts.is_empty(),
-            _ => false,
-        };
+        let old = role.phase;
         (role.phase, role.view) = (phase, view);
-        if !is_forgotten {
-            out.write(Record::Role(arc, role.clone()));
-        }
+        let role = role.clone();
+        mutate!(self.settings, InstallInMemory if (old, phase) == (Phase::Receiving, Phase::Serving) => return);
+        mutate!(self.settings, SwitchInMemory if phase == Phase::Switched => return);
+        mutate!(self.settings, AbortInMemory if Self::serves_after_abort(old, &role) => return);
+        out.write(Record::Role(arc, role));
     }
 
     /// Returns the receiver of a handoff.
@@ -294,5 +297,20 @@ impl<S: StateMachine + Default> Shard<S> {
 
     pub(super) fn arc_mut(&mut self, arc: ArcId) -> &mut ArcState<S> {
         &mut self.arcs[usize::from(arc)]
+    }
+}
+
+/// Code that only planted bugs call.
+impl<S: StateMachine + Default> Shard<S> {
+    /// Serves an arc again that was handed to a shard with a greater identifier.
+    fn reclaim(&mut self, arc: ArcId) {
+        let role = &self.arc(arc).role;
+        if role.phase == Phase::Gone && self.id < self.owner(Handoff { arc, view: role.view }) {
+            self.arc_mut(arc).role.phase = Phase::Serving;
+        }
+    }
+
+    fn serves_after_abort(old: Phase, role: &Role) -> bool {
+        old != Phase::Receiving && role.phase == Phase::Serving && !role.aborts.is_empty()
     }
 }

@@ -93,9 +93,7 @@ impl StateMachine for Views {
     type Output = Result<(), u64>;
 
     fn apply(&mut self, Publish(Published { number, view }): &Publish) -> Self::Output {
-        if *number == self.newest() && self.planted.is(Bug::NumberTaken) {
-            self.views.pop();
-        }
+        mutate!(self, NumberTaken if *number == self.newest() => self.views.pop());
         if *number == self.newest() + 1 {
             self.views.push(view.clone());
         }

@@ -1,4 +1,4 @@
-//! The coordinator: it alone decides.
+//! The coordinator, which collects the votes and decides.
 
 use super::{Bug, Decision, Message, Node, Reads, Record, Reply, Request, Timer, TransactionId, Work};
 use crate::Planted;
@@ -6,16 +6,16 @@ use proofmark_core::{NodeId, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// What a coordinator is told when it is built.
+/// The configuration of a coordinator.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CoordinatorConfig {
-    /// Its name.
+    /// Its identifier.
     pub id: NodeId,
-    /// How long it waits for votes before it aborts.
+    /// The time for which it waits for votes before it aborts.
     pub votes: Wait,
-    /// How long it waits for an answer before it repeats itself.
+    /// The time after which it repeats an unanswered message.
     pub resend: Wait,
-    /// The bug planted in it.
+    /// The planted bug.
     pub planted: Planted<Bug>,
 }
 
@@ -24,11 +24,11 @@ pub struct CoordinatorConfig {
 pub struct Coordinator {
     config: CoordinatorConfig,
     incarnation: u64,
-    /// How many transactions it has begun in this incarnation.
+    /// Number of transactions that it has begun in this incarnation.
     begun: u64,
-    /// Those that wait for votes. They are in memory alone: a crash aborts them.
+    /// The transactions that wait for votes. They are only in memory, so a crash aborts them.
     undecided: BTreeMap<TransactionId, Undecided>,
-    /// Those that have committed, each with the participants that have not acknowledged it. Each has a record.
+    /// The committed transactions, each with the participants that have not acknowledged it. Each has a record.
     committed: BTreeMap<TransactionId, BTreeSet<NodeId>>,
 }
 
@@ -61,19 +61,13 @@ impl Coordinator {
                 Record::Prepared { .. } | Record::Finished { .. } => {}
             }
         }
-        let mut effects = Effects::none();
-        if config.planted.is(Bug::ReusedIdentifier) {
-            incarnation = incarnation.max(1);
-        } else {
-            incarnation += 1;
-            effects = effects.write(Record::Started { incarnation });
-        }
-        if config.planted.is(Bug::DecisionLostAtRecovery) {
-            committed.clear();
-        }
+        incarnation += 1;
+        let mut effects = Effects::none().write(Record::Started { incarnation });
+        mutate!(config, ReusedIdentifier => (incarnation, effects) = ((incarnation - 1).max(1), Effects::none()));
+        mutate!(config, DecisionLostAtRecovery => committed.clear());
         let coordinator = Self { config: config.clone(), incarnation, begun: 0, undecided: BTreeMap::new(), committed };
         for &transaction in coordinator.committed.keys() {
-            effects = effects.then(coordinator.tell_commit(transaction));
+            effects = effects.then(coordinator.send_commit(transaction));
         }
         (coordinator, effects)
     }
@@ -81,10 +75,10 @@ impl Coordinator {
     /// Begins a transaction: asks every participant for its vote.
     pub(super) fn begin(&mut self, request: Request) -> Effects {
         let Request { ticket, work } = request;
-        let transaction = self.name(self.begun);
+        let transaction = self.transaction_id(self.begun);
         self.begun += 1;
         self.undecided.insert(transaction, Undecided { ticket, work, votes: BTreeMap::new() });
-        let asked = self.ask_for_votes(transaction).arm(Timer::Votes(transaction), self.config.votes);
+        let asked = self.send_prepare(transaction).arm(Timer::Votes(transaction), self.config.votes);
         // A transaction without participants waits for nobody.
         asked.then(self.commit_if_unanimous(transaction))
     }
@@ -94,12 +88,12 @@ impl Coordinator {
         self.undecided.get(&transaction).map(|undecided| undecided.votes.keys().copied())
     }
 
-    /// Those that wait for votes.
+    /// Returns the transactions that wait for votes.
     pub fn undecided(&self) -> impl Iterator<Item = TransactionId> {
         self.undecided.keys().copied()
     }
 
-    /// Those that have committed, and wait for acknowledgements.
+    /// Returns the committed transactions that wait for acknowledgements.
     pub fn unacknowledged(&self) -> impl Iterator<Item = TransactionId> {
         self.committed.keys().copied()
     }
@@ -111,54 +105,50 @@ impl Coordinator {
 
     pub(super) fn receive(&mut self, from: NodeId, message: Message) -> Effects {
         match message {
-            Message::Yes { transaction, reads } => self.count(from, transaction, reads),
-            Message::No { transaction } => self.refused(from, transaction),
-            Message::Inquiry { transaction } => self.answer(from, transaction),
-            Message::Acknowledged { transaction } => self.acknowledged(from, transaction),
+            Message::Yes { transaction, reads } => self.handle_yes(from, transaction, reads),
+            Message::No { transaction } => self.handle_no(from, transaction),
+            Message::Inquiry { transaction } => self.answer_inquiry(from, transaction),
+            Message::Acknowledged { transaction } => self.handle_acknowledged(from, transaction),
             // Messages to participants: this node is none.
             Message::Prepare { .. } | Message::Outcome { .. } => Effects::none(),
         }
     }
 
-    /// Who has waited for votes long enough aborts.
-    pub(super) fn votes_are_late(&mut self, transaction: TransactionId) -> Effects {
+    /// Aborts a transaction whose votes have not all arrived in time.
+    pub(super) fn handle_vote_timeout(&mut self, transaction: TransactionId) -> Effects {
         self.abort(transaction)
     }
 
-    /// Says again what is unanswered.
+    /// Repeats the unanswered messages of a transaction.
     pub(super) fn resend(&mut self, transaction: TransactionId) -> Effects {
         if self.undecided.contains_key(&transaction) {
-            self.ask_for_votes(transaction)
+            self.send_prepare(transaction)
         } else if self.committed.contains_key(&transaction) {
-            self.tell_commit(transaction)
+            self.send_commit(transaction)
         } else {
             Effects::none()
         }
     }
 
-    fn count(&mut self, from: NodeId, transaction: TransactionId, reads: Reads) -> Effects {
+    fn handle_yes(&mut self, mut from: NodeId, transaction: TransactionId, reads: Reads) -> Effects {
         match self.undecided.get_mut(&transaction) {
             Some(undecided) if undecided.work.contains_key(&from) => {
-                let silent = undecided.work.keys().copied().find(|other| !undecided.votes.contains_key(other));
-                let repeats = undecided.votes.contains_key(&from) && self.config.planted.is(Bug::RepeatedVoteCounts);
-                undecided.votes.insert(silent.filter(|_| repeats).unwrap_or(from), reads);
+                mutate!(self.config, RepeatedVoteCounts => from = undecided.miscounted_voter(from));
+                undecided.votes.insert(from, reads);
                 self.commit_if_unanimous(transaction)
             }
-            // Not one of those that were asked: its vote counts for nothing.
+            // The sender is not a participant of this transaction.
             Some(_) => Effects::none(),
-            // Who votes does not know the outcome yet.
-            None => self.answer(from, transaction),
+            // A participant that votes does not know the outcome yet.
+            None => self.answer_inquiry(from, transaction),
         }
     }
 
     fn commit_if_unanimous(&mut self, transaction: TransactionId) -> Effects {
         let Some(undecided) = self.undecided.get(&transaction) else { return Effects::none() };
-        let quota = if self.config.planted.is(Bug::CommitOnMajority) {
-            undecided.work.len() / 2 + 1
-        } else {
-            undecided.work.len()
-        };
-        if undecided.votes.len() < quota {
+        let mut needed = undecided.work.len();
+        mutate!(self.config, CommitOnMajority => needed = needed / 2 + 1);
+        if undecided.votes.len() < needed {
             return Effects::none();
         }
         let Some(Undecided { ticket, work, votes }) = self.undecided.remove(&transaction) else {
@@ -170,24 +160,20 @@ impl Coordinator {
             .write(Record::Committed { transaction, participants })
             .disarm(Timer::Votes(transaction))
             .reply(Reply { ticket, committed: Some(votes) })
-            .then(self.tell_commit(transaction));
+            .then(self.send_commit(transaction));
         told.then(self.end_if_acknowledged(transaction))
     }
 
-    /// One no is enough, and comes too late once it is decided.
-    fn refused(&mut self, from: NodeId, transaction: TransactionId) -> Effects {
-        if self.config.planted.is(Bug::AbortOnLateNo)
-            && let Some(participants) = self.committed.remove(&transaction)
-        {
-            return tell(participants, transaction, Decision::Abort);
-        }
+    /// Aborts an undecided transaction at its first no. A no after the decision is ignored.
+    fn handle_no(&mut self, from: NodeId, transaction: TransactionId) -> Effects {
+        mutate!(self.config, AbortOnLateNo => if let Some(aborts) = self.revoke_commit(transaction) { return aborts });
         match self.undecided.get(&transaction) {
             Some(undecided) if undecided.work.contains_key(&from) => self.abort(transaction),
             _ => Effects::none(),
         }
     }
 
-    /// Aborts what is undecided, and forgets it: what nobody has a record of is aborted.
+    /// Aborts an undecided transaction and forgets it. A transaction without a record is presumed aborted.
     fn abort(&mut self, transaction: TransactionId) -> Effects {
         let Some(Undecided { ticket, work, .. }) = self.undecided.remove(&transaction) else {
             return Effects::none();
@@ -196,29 +182,28 @@ impl Coordinator {
             .disarm(Timer::Votes(transaction))
             .disarm(Timer::Resend(transaction))
             .reply(Reply { ticket, committed: None })
-            .then(tell(work.into_keys(), transaction, Decision::Abort))
+            .then(send_outcome(work.into_keys(), transaction, Decision::Abort))
     }
 
-    /// Tells who asks. Of what is undecided there is nothing to tell yet.
-    fn answer(&self, to: NodeId, transaction: TransactionId) -> Effects {
-        let is_open = self.undecided.contains_key(&transaction) && !self.config.planted.is(Bug::InquiryFromMemory);
-        if transaction.coordinator != self.config.id || is_open {
+    /// Sends a participant the outcome of a transaction, unless it is undecided.
+    fn answer_inquiry(&self, to: NodeId, transaction: TransactionId) -> Effects {
+        let mut is_undecided = self.undecided.contains_key(&transaction);
+        mutate!(self.config, InquiryFromMemory => is_undecided = false);
+        if transaction.coordinator != self.config.id || is_undecided {
             return Effects::none();
         }
         let decision = if self.committed.contains_key(&transaction) { Decision::Commit } else { Decision::Abort };
         Effects::none().send(to, Message::Outcome { transaction, decision })
     }
 
-    fn acknowledged(&mut self, from: NodeId, transaction: TransactionId) -> Effects {
+    fn handle_acknowledged(&mut self, from: NodeId, transaction: TransactionId) -> Effects {
         let Some(waited_for) = self.committed.get_mut(&transaction) else { return Effects::none() };
         waited_for.remove(&from);
-        if self.config.planted.is(Bug::ForgetsBeforeAcknowledged) {
-            waited_for.clear();
-        }
+        mutate!(self.config, ForgetsBeforeAcknowledged => waited_for.clear());
         self.end_if_acknowledged(transaction)
     }
 
-    /// Who has acknowledged never asks again; when all have, the decision may be forgotten.
+    /// Forgets a commit that all participants have acknowledged, since none of them will ask again.
     fn end_if_acknowledged(&mut self, transaction: TransactionId) -> Effects {
         if self.committed.get(&transaction).is_none_or(|waited_for| !waited_for.is_empty()) {
             return Effects::none();
@@ -227,7 +212,7 @@ impl Coordinator {
         Effects::none().write(Record::Ended { transaction }).disarm(Timer::Resend(transaction))
     }
 
-    fn ask_for_votes(&self, transaction: TransactionId) -> Effects {
+    fn send_prepare(&self, transaction: TransactionId) -> Effects {
         let Some(Undecided { work, votes, .. }) = self.undecided.get(&transaction) else { return Effects::none() };
         let ended_before = self.ended_before();
         let mut effects = Effects::none();
@@ -237,35 +222,55 @@ impl Coordinator {
         effects.arm(Timer::Resend(transaction), self.config.resend)
     }
 
-    fn tell_commit(&self, transaction: TransactionId) -> Effects {
+    fn send_commit(&self, transaction: TransactionId) -> Effects {
         let waited_for = self.committed.get(&transaction).into_iter().flatten().copied();
-        tell(waited_for, transaction, Decision::Commit).arm(Timer::Resend(transaction), self.config.resend)
+        send_outcome(waited_for, transaction, Decision::Commit).arm(Timer::Resend(transaction), self.config.resend)
     }
 
     /// The first transaction that has not ended, or the one that will begin next.
     fn ended_before(&self) -> TransactionId {
         let undecided = self.undecided.keys().next();
         let committed = self.committed.keys().next();
-        undecided.into_iter().chain(committed).min().copied().unwrap_or_else(|| self.name(self.begun))
+        undecided.into_iter().chain(committed).min().copied().unwrap_or_else(|| self.transaction_id(self.begun))
     }
 
-    fn name(&self, number: u64) -> TransactionId {
-        let number = if self.config.planted.is(Bug::NumberWraps) { number % 4 } else { number };
+    fn transaction_id(&self, mut number: u64) -> TransactionId {
+        mutate!(self.config, NumberWraps => number %= 4);
         TransactionId { coordinator: self.config.id, incarnation: self.incarnation, number }
     }
 }
 
-fn tell(participants: impl IntoIterator<Item = NodeId>, transaction: TransactionId, decision: Decision) -> Effects {
+fn send_outcome(
+    participants: impl IntoIterator<Item = NodeId>,
+    transaction: TransactionId,
+    decision: Decision,
+) -> Effects {
     let outcome = Message::Outcome { transaction, decision };
     participants.into_iter().fold(Effects::none(), |effects, to| effects.send(to, outcome.clone()))
 }
 
-/// What it was told when it was built is left out: it never changes.
+/// Omits the configuration, which never changes.
 impl fmt::Debug for Coordinator {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { config: _, incarnation, begun, undecided, committed } = self;
         let mut shown = f.debug_struct("Coordinator");
         shown.field("incarnation", incarnation).field("begun", begun);
         shown.field("undecided", undecided).field("committed", committed).finish()
+    }
+}
+
+/// Code that only planted bugs call.
+impl Coordinator {
+    fn revoke_commit(&mut self, transaction: TransactionId) -> Option<Effects> {
+        self.committed.remove(&transaction).map(|participants| send_outcome(participants, transaction, Decision::Abort))
+    }
+}
+
+/// Code that only planted bugs call.
+impl Undecided {
+    /// Takes a repeated vote for that of a participant that has not voted.
+    fn miscounted_voter(&self, from: NodeId) -> NodeId {
+        let silent = self.work.keys().copied().find(|other| !self.votes.contains_key(other));
+        silent.filter(|_| self.votes.contains_key(&from)).unwrap_or(from)
     }
 }

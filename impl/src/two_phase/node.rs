@@ -47,7 +47,7 @@ impl Core for Node {
         match (self, input) {
             (Node::Coordinator(node), Input::Receive { from, message }) => node.receive(from, message),
             (Node::Coordinator(node), Input::Request(request)) => node.begin(request),
-            (Node::Coordinator(node), Input::Fired(Timer::Votes(transaction))) => node.votes_are_late(transaction),
+            (Node::Coordinator(node), Input::Fired(Timer::Votes(transaction))) => node.handle_vote_timeout(transaction),
             (Node::Coordinator(node), Input::Fired(Timer::Resend(transaction))) => node.resend(transaction),
             (Node::Participant(node), Input::Receive { message, .. }) => node.receive(message),
             (Node::Participant(node), Input::Fired(Timer::Inquire(transaction))) => node.inquire(transaction),

@@ -6,12 +6,12 @@ use proofmark_core::{NodeId, Wait};
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// What a participant is told when it is built.
+/// The configuration of a participant.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ParticipantConfig {
-    /// How long it is in doubt before it asks, again and again.
+    /// The time between inquiries while a transaction is in doubt.
     pub inquire: Wait,
-    /// The bug planted in it.
+    /// The planted bug.
     pub planted: Planted<Bug>,
 }
 
@@ -20,11 +20,11 @@ pub struct ParticipantConfig {
 pub struct Participant {
     config: ParticipantConfig,
     store: BTreeMap<Key, Value>,
-    /// Whose every key is, if it is locked: by a transaction that is prepared.
+    /// The locked keys, each with the prepared transaction that holds it.
     locks: BTreeMap<Key, TransactionId>,
-    /// What it has promised to do, and may not undo on its own. Each has a record.
+    /// The prepared transactions, which it may not abort on its own. Each has a record.
     prepared: BTreeMap<TransactionId, Prepared>,
-    /// What became of the others, so that a late message finds it. Each has a record.
+    /// The outcomes of finished transactions, kept to answer late messages. Each has a record.
     finished: BTreeMap<TransactionId, Decision>,
     /// For each coordinator the first of its transactions that may not have ended.
     ended_before: BTreeMap<NodeId, TransactionId>,
@@ -40,7 +40,7 @@ struct Prepared {
 type Effects = proofmark_core::Effects<Node>;
 
 impl Participant {
-    /// Rebuilds a participant. What is prepared has its locks again, and is in doubt.
+    /// Rebuilds a participant. Prepared transactions get their locks back and are in doubt.
     pub(super) fn recover(config: &ParticipantConfig, records: &[Record]) -> (Self, Effects) {
         let mut participant = Self {
             config: config.clone(),
@@ -53,7 +53,8 @@ impl Participant {
         for record in records {
             match record {
                 Record::Prepared { transaction, work } => participant.lock(*transaction, work),
-                Record::Finished { transaction, decision } if !participant.planted(Bug::OrphanPrepared) => {
+                Record::Finished { transaction, decision } => {
+                    mutate!(config, OrphanPrepared => continue);
                     participant.finish(*transaction, *decision);
                 }
                 // Records of a coordinator: a log that is not this node's.
@@ -63,7 +64,7 @@ impl Participant {
         let in_doubt: Vec<_> = participant.prepared.keys().copied().collect();
         let effects = in_doubt
             .into_iter()
-            .fold(Effects::none(), |effects, transaction| effects.then(participant.ask_for_outcome(transaction)));
+            .fold(Effects::none(), |effects, transaction| effects.then(participant.send_inquiry(transaction)));
         (participant, effects)
     }
 
@@ -73,7 +74,7 @@ impl Participant {
                 self.forget(ended_before);
                 self.prepare(transaction, work)
             }
-            Message::Outcome { transaction, decision } => self.outcome(transaction, decision),
+            Message::Outcome { transaction, decision } => self.handle_outcome(transaction, decision),
             // Messages to a coordinator: this node is none.
             Message::Yes { .. } | Message::No { .. } | Message::Acknowledged { .. } | Message::Inquiry { .. } => {
                 Effects::none()
@@ -81,23 +82,18 @@ impl Participant {
         }
     }
 
-    /// Still in doubt: asks again.
+    /// Asks the coordinator again for the outcome of a transaction that is still in doubt.
     pub(super) fn inquire(&mut self, transaction: TransactionId) -> Effects {
-        let Some(Prepared { work, .. }) = self.prepared.get(&transaction) else { return Effects::none() };
-        if self.planted(Bug::VoteBeforeSync) {
-            let record = Record::Prepared { transaction, work: work.clone() };
-            return self.ask_for_outcome(transaction).write(record);
+        if !self.prepared.contains_key(&transaction) {
+            return Effects::none();
         }
-        if self.planted(Bug::HeuristicDecision) {
-            return self.finish_durably(transaction, Decision::Abort);
-        }
-        if self.planted(Bug::UnlocksInDoubt) {
-            self.unlock(transaction);
-        }
-        self.ask_for_outcome(transaction)
+        mutate!(self.config, VoteBeforeSync => return self.write_prepared_late(transaction));
+        mutate!(self.config, HeuristicDecision => return self.finish_durably(transaction, Decision::Abort));
+        mutate!(self.config, UnlocksInDoubt => self.unlock(transaction));
+        self.send_inquiry(transaction)
     }
 
-    /// What the store maps a key to, as of the last commit.
+    /// Returns the committed value of a key.
     pub fn get(&self, key: &str) -> Option<&Value> {
         self.store.get(key)
     }
@@ -115,25 +111,25 @@ impl Participant {
         self.prepared.keys().copied()
     }
 
-    /// What became of a transaction here, if it has finished and is not forgotten.
+    /// Returns the outcome of a transaction, if it has finished here and is not forgotten.
     pub fn outcome_of(&self, transaction: TransactionId) -> Option<Decision> {
         self.finished.get(&transaction).copied()
     }
 
-    /// Votes. The first vote is the only one: whoever asks again hears it again.
+    /// Votes on a transaction. A repeated request gets the same vote.
     fn prepare(&mut self, transaction: TransactionId, work: Work) -> Effects {
         let to = transaction.coordinator;
         if let Some(Prepared { reads, .. }) = self.prepared.get(&transaction) {
             return Effects::none().send(to, Message::Yes { transaction, reads: reads.clone() });
         }
-        match self.finished.get(&transaction) {
-            // Who knows of a commit has every vote.
-            Some(Decision::Commit) if self.planted(Bug::AbortOnLateNo) => {
-                return Effects::none().send(to, Message::No { transaction });
-            }
-            Some(Decision::Commit) if !self.planted(Bug::CommitTwice) => return Effects::none(),
+        let mut outcome = self.outcome_of(transaction);
+        mutate!(self.config, AbortOnLateNo if outcome == Some(Decision::Commit) => outcome = Some(Decision::Abort));
+        mutate!(self.config, CommitTwice if outcome == Some(Decision::Commit) => outcome = None);
+        match outcome {
+            // A coordinator that has committed has every vote.
+            Some(Decision::Commit) => return Effects::none(),
             Some(Decision::Abort) => return Effects::none().send(to, Message::No { transaction }),
-            _ => {}
+            None => {}
         }
         if self.ended_before.get(&to).is_some_and(|&first| transaction < first) {
             // It has ended, and nobody waits for the vote.
@@ -144,15 +140,12 @@ impl Participant {
         }
         self.lock(transaction, &work);
         let reads = self.prepared[&transaction].reads.clone();
-        let written = if self.planted(Bug::PreparedInMemory) || self.planted(Bug::VoteBeforeSync) {
-            Effects::none()
-        } else {
-            Effects::none().write(Record::Prepared { transaction, work })
-        };
+        let mut written = Effects::none().write(Record::Prepared { transaction, work });
+        mutate!(self.config, PreparedInMemory | VoteBeforeSync => written = Effects::none());
         written.send(to, Message::Yes { transaction, reads }).arm(Timer::Inquire(transaction), self.config.inquire)
     }
 
-    fn outcome(&mut self, transaction: TransactionId, decision: Decision) -> Effects {
+    fn handle_outcome(&mut self, transaction: TransactionId, decision: Decision) -> Effects {
         let known = self.finished.contains_key(&transaction);
         let ended = self.ended_before.get(&transaction.coordinator).is_some_and(|&first| transaction < first);
         let effects = if known || ended && !self.prepared.contains_key(&transaction) {
@@ -167,13 +160,12 @@ impl Participant {
         }
     }
 
-    /// Finishes, and writes it down: an abort too that comes before the work, so that the work comes too late.
+    /// Finishes a transaction and writes its outcome. An abort that overtakes its prepare is recorded too, so that
+    /// the prepare is refused.
     fn finish_durably(&mut self, transaction: TransactionId, decision: Decision) -> Effects {
         let was_prepared = self.prepared.contains_key(&transaction);
         self.finish(transaction, decision);
-        if decision == Decision::Abort && self.planted(Bug::ForgottenRollback) {
-            self.finished.remove(&transaction);
-        }
+        mutate!(self.config, ForgottenRollback if decision == Decision::Abort => self.finished.remove(&transaction));
         let effects = Effects::none().write(Record::Finished { transaction, decision });
         if was_prepared { effects.disarm(Timer::Inquire(transaction)) } else { effects }
     }
@@ -195,9 +187,6 @@ impl Participant {
     }
 
     fn finish(&mut self, transaction: TransactionId, decision: Decision) {
-        if !(decision == Decision::Abort && self.planted(Bug::RollbackLeavesLocks)) {
-            self.unlock(transaction);
-        }
         if let Some(Prepared { work, .. }) = self.prepared.remove(&transaction)
             && decision == Decision::Commit
         {
@@ -208,19 +197,21 @@ impl Participant {
             }
         }
         self.finished.insert(transaction, decision);
+        mutate!(self.config, RollbackLeavesLocks if decision == Decision::Abort => return);
+        self.unlock(transaction);
     }
 
     fn unlock(&mut self, transaction: TransactionId) {
         self.locks.retain(|_, owner| *owner != transaction);
     }
 
-    fn ask_for_outcome(&self, transaction: TransactionId) -> Effects {
+    fn send_inquiry(&self, transaction: TransactionId) -> Effects {
         Effects::none()
             .send(transaction.coordinator, Message::Inquiry { transaction })
             .arm(Timer::Inquire(transaction), self.config.inquire)
     }
 
-    /// Forgets what has ended. A message about it that still comes is late, and told by its number.
+    /// Forgets the outcomes of transactions that have ended. Late messages about them are recognized by their number.
     fn forget(&mut self, ended_before: TransactionId) {
         let first = self.ended_before.entry(ended_before.coordinator).or_insert(ended_before);
         *first = ended_before.max(*first);
@@ -228,13 +219,17 @@ impl Participant {
         let has_ended = |id: &TransactionId| id.coordinator == first.coordinator && *id < first;
         self.finished.retain(|id, _| !has_ended(id));
     }
+}
 
-    fn planted(&self, bug: Bug) -> bool {
-        self.config.planted.is(bug)
+/// Code that only planted bugs call.
+impl Participant {
+    fn write_prepared_late(&self, transaction: TransactionId) -> Effects {
+        let work = self.prepared[&transaction].work.clone();
+        self.send_inquiry(transaction).write(Record::Prepared { transaction, work })
     }
 }
 
-/// What it was told when it was built is left out: it never changes.
+/// Omits the configuration, which never changes.
 impl fmt::Debug for Participant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { config: _, store, locks, prepared, finished, ended_before } = self;

@@ -112,9 +112,8 @@ impl Directory {
             let _ = self.file_system.remove(&self.path(temporary));
             self.creation_error(name, cause)
         })?;
-        if !self.planted.is(Bug::NoDirectorySync) {
-            self.sync()?;
-        }
+        mutate!(self, NoDirectorySync => return Ok(file));
+        self.sync()?;
         Ok(file)
     }
 
@@ -137,10 +136,7 @@ impl Directory {
             written += chunk.len();
         }
         assert_eq!(written, header.file_bytes);
-        if name == Name::Snapshot && self.planted.is(Bug::SnapshotRenamedBeforeSync) {
-            self.file_system.rename(&temporary, &self.path(name))?;
-            return file.sync().map(|()| file);
-        }
+        mutate!(self, SnapshotRenamedBeforeSync if name == Name::Snapshot => return self.rename_now(file, &temporary));
         file.sync()?;
         self.file_system.rename(&temporary, &self.path(name))?;
         Ok(file)
@@ -187,6 +183,15 @@ impl Directory {
 
     pub(super) fn corrupt(&self, name: Name, offset: usize, damage: Damage) -> Error {
         Error::Corrupt { path: self.path(name), offset: offset as u64, damage }
+    }
+}
+
+/// Code that only planted bugs call.
+impl Directory {
+    /// Gives a snapshot its final name, and only then syncs it.
+    fn rename_now(&self, mut file: Box<dyn File>, temporary: &Path) -> io::Result<Box<dyn File>> {
+        self.file_system.rename(temporary, &self.path(Name::Snapshot))?;
+        file.sync().map(|()| file)
     }
 }
 

@@ -88,8 +88,9 @@ impl<'a> Reader<'a> {
     fn read_frames(&mut self, payloads: &mut Vec<Vec<u8>>) -> Option<Position> {
         loop {
             let mut frame = Frame::decode(&self.bytes, self.at)?;
-            let unchecked = self.directory.planted.is(Bug::ChecksumIgnored) && !frame.is_seal;
-            if !unchecked && !frame.is_intact() {
+            let mut is_intact = frame.is_intact();
+            mutate!(self.directory, ChecksumIgnored if !frame.is_seal => is_intact = true);
+            if !is_intact {
                 return None;
             }
             self.at.offset += frame.encoded_bytes();
@@ -116,7 +117,8 @@ impl<'a> Reader<'a> {
     /// Verifies that a crash explains the bytes after the valid frames. Returns their number without trailing zeros.
     fn verify_torn_tail(&self) -> Result<usize, Error> {
         let torn = self.remaining();
-        if torn == 0 || self.directory.planted.is(Bug::CorruptionTruncated) {
+        mutate!(self.directory, CorruptionTruncated => return Ok(torn));
+        if torn == 0 {
             Ok(torn)
         } else if self.remaining_frames().any(|frame| frame.group > self.at.offset) {
             // Frames of the same group prove nothing, as sectors reach the disk in any order. A later group does.
@@ -149,14 +151,17 @@ impl<'a> Reader<'a> {
     /// A sync alone is not enough. After a failed sync, Linux marks the pages clean and keeps serving them from the
     /// cache, so they must be written again. That includes zeros: the failed sync may have been an earlier repair.
     fn repair(mut self) -> Result<Segment, Error> {
-        let planted = self.directory.planted;
-        if !planted.is(Bug::TornTailKept) {
-            self.bytes[self.at.offset..].fill(0);
-        }
-        let from = if planted.is(Bug::RecoveryTrustsCache) { self.at.offset } else { self.durable };
+        self.erase_torn_tail();
+        let mut from = self.durable;
+        mutate!(self.directory, RecoveryTrustsCache => from = self.at.offset);
         let mut segment = self.open_for_writing()?;
         segment.rewrite(self.directory, from, &self.bytes[from..])?;
         Ok(segment)
+    }
+
+    fn erase_torn_tail(&mut self) {
+        mutate!(self.directory, TornTailKept => return);
+        self.bytes[self.at.offset..].fill(0);
     }
 
     fn open_for_writing(&self) -> Result<Segment, Error> {

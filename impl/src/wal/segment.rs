@@ -111,15 +111,19 @@ impl Segment {
         let written = self.file.write(offset as u64, &self.group);
         self.group.truncate(end.offset - offset);
         written.map_err(|cause| self.poison(directory, "write", offset, cause))?;
-        let mut result = if directory.planted.is(Bug::NoSync) { Ok(()) } else { self.file.sync() };
-        if result.is_err() && directory.planted.is(Bug::FailedSyncRetried) {
-            result = self.file.sync();
-        }
-        result.map_err(|cause| self.poison(directory, "sync", offset, cause))?;
+        self.sync_file(directory).map_err(|cause| self.poison(directory, "sync", offset, cause))?;
         self.synced = end;
         self.group.clear();
         self.group.shrink_to(directory.segment_bytes);
         Ok(())
+    }
+
+    /// Syncs once. A failed sync must not be retried, since the kernel may have dropped the pages.
+    fn sync_file(&mut self, directory: &Directory) -> std::io::Result<()> {
+        mutate!(directory, NoSync => return Ok(()));
+        let mut result = self.file.sync();
+        mutate!(directory, FailedSyncRetried if result.is_err() => result = self.file.sync());
+        result
     }
 
     /// Overwrites a part of the file durably, for recovery.

@@ -32,9 +32,7 @@ impl SnapshotWriter {
     ///
     /// [`Error::Full`] does not change the log and leaves no temporary file. Other errors poison the log.
     pub fn write(self, data: &[u8]) -> Result<(), Error> {
-        if self.directory.planted.is(Bug::DeletesBeforeSnapshot) {
-            self.directory.remove_segments_before(self.start.segment)?;
-        }
+        mutate!(self.directory, DeletesBeforeSnapshot => self.directory.remove_segments_before(self.start.segment)?);
         let file_bytes = FILE_HEADER_BYTES + data.len();
         let header = FileHeader { data_checksum: crc32fast::hash(data), file_bytes, start: self.start };
         self.directory.create(Name::Snapshot, &header, &data.chunks(BULK_SYNC_BYTES))?;

@@ -1,6 +1,6 @@
 //! Hosts the lock service. Its state is part of the store's, and its master runs while the node leads.
 
-use super::{Entry, NO_CLIENT, Node, Reply, TICK, Timer};
+use super::{Entry, Node, Reply, TICK, Timer};
 use crate::kv::{Command, LOCKS_VERSION, Response};
 use crate::locks::service::{self, Master, Request};
 use crate::replicated::ReplicatedLog;
@@ -11,15 +11,6 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     /// Returns whether a request would be the first to use locks, while a peer could not read it.
     pub(super) fn is_too_early_for(&self, request: &Request) -> bool {
         self.version < LOCKS_VERSION && self.store().locks().is_unused() && request.writes()
-    }
-
-    /// The planted bug. Returns the identifier under which the request goes to the log.
-    pub(super) fn grant_early(&self, id: u64, request: &Request, effects: &mut Effects<Self>) -> u64 {
-        match self.store().locks().clone().execute(request) {
-            granted @ service::Response::Granted { .. } if self.leads => effects.push_early_reply(reply((id, granted))),
-            _ => return id,
-        }
-        NO_CLIENT
     }
 
     /// Sends the state machine's answer, unless the master holds it back.
@@ -68,7 +59,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     }
 }
 
-fn reply((id, response): (u64, service::Response)) -> Reply {
+pub(super) fn reply((id, response): (u64, service::Response)) -> Reply {
     Reply::Done { id, output: Ok(Response::Lock(response)) }
 }
 

@@ -47,8 +47,9 @@ impl Master {
     pub fn new(now: Time, locks: &Locks, planted: Planted<Bug>) -> Self {
         let mut master = Self { position: Position(locks.journal.end()), planted, ..Self::default() };
         for (number, countdown) in locks.countdowns.after(0) {
-            let left = if planted.is(Bug::FailoverGivesNoLease) { 0 } else { countdown.left_ms };
-            master.start(now, number, Duration::from_millis(left), CHECKPOINT);
+            let mut left = Duration::from_millis(countdown.left_ms);
+            mutate!(master, FailoverGivesNoLease => left = Duration::ZERO);
+            master.start(now, number, left, CHECKPOINT);
         }
         master
     }
@@ -56,9 +57,7 @@ impl Master {
     /// Takes the state machine's answer to a call, and returns the answers to send now. One without news is held back.
     pub fn answer(&mut self, now: Time, call: u64, response: Response, locks: &Locks) -> Option<(u64, Response)> {
         let until = now + Duration::from_millis(WAIT_MS);
-        if self.planted.is(Bug::MissesWakeup) && matches!(response, Response::Queued(_)) {
-            self.position = Position(locks.journal.end());
-        }
+        mutate!(self, MissesWakeup => self.skip_journal_if_queued(&response, locks));
         match response {
             _ if self.waiters.len() + self.watchers.len() >= MOST_WAITING => Some((call, response)),
             Response::Queued(about) => {
@@ -118,13 +117,15 @@ impl Master {
             let Some(countdown) = locks.countdowns.get(number) else { continue };
             let left = self.deadlines[&number] - now;
             if left.is_zero() {
-                commands.push(self.expiry(number, &countdown.subject, locks));
+                let mut command = Command::Expire(number);
+                mutate!(self, RevokesRenewedLease => Self::close_instead(&mut command, &countdown.subject, locks));
+                commands.push(command);
                 self.agenda.insert((now + RETRY, number));
             } else {
-                let left_ms = left.as_nanos().div_ceil(1_000_000) as u64;
-                let checkpoint = Command::Checkpoint { countdown: number, left_ms };
-                commands.extend((!self.planted.is(Bug::NoCheckpoints)).then_some(checkpoint));
                 self.agenda.insert((now + left.min(CHECKPOINT), number));
+                mutate!(self, NoCheckpoints => continue);
+                let left_ms = left.as_nanos().div_ceil(1_000_000) as u64;
+                commands.push(Command::Checkpoint { countdown: number, left_ms });
             }
         }
         commands
@@ -157,16 +158,6 @@ impl Master {
         self.seen = number;
     }
 
-    fn expiry(&self, countdown: u64, subject: &Subject, locks: &Locks) -> Command {
-        if self.planted.is(Bug::RevokesRenewedLease)
-            && let Subject::Session(number) = subject
-            && let Some(session) = locks.session(*number)
-        {
-            return Command::Client(Request::Close(session));
-        }
-        Command::Expire(countdown)
-    }
-
     fn wake(&mut self, name: &Name, locks: &Locks, answers: &mut Answers) {
         let holdings = locks.by_name.get(name).into_iter().flat_map(|lock| lock.entry.holdings());
         let granted = holdings.filter_map(|holding| self.waiters.remove(&holding.owner));
@@ -174,6 +165,24 @@ impl Master {
         let (view, all) = (locks.view(name), (name.clone(), 0)..=(name.clone(), u64::MAX));
         let outdated = self.watchers.extract_if(all, |_, watcher| watcher.about != view);
         answers.extend(outdated.map(|(_, watcher)| (watcher.call, Response::View(view.clone()))));
+    }
+}
+
+/// Code that only planted bugs call.
+impl Master {
+    fn skip_journal_if_queued(&mut self, response: &Response, locks: &Locks) {
+        if matches!(response, Response::Queued(_)) {
+            self.position = Position(locks.journal.end());
+        }
+    }
+
+    /// Replaces the expiry of a session, which a renewal would cancel, by a request to close it.
+    fn close_instead(command: &mut Command, subject: &Subject, locks: &Locks) {
+        if let Subject::Session(number) = subject
+            && let Some(session) = locks.session(*number)
+        {
+            *command = Command::Client(Request::Close(session));
+        }
     }
 }
 

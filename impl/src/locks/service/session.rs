@@ -57,9 +57,11 @@ impl Session {
 
     /// Returns the state of the lease.
     pub fn status(&self, now: Time) -> Status {
+        let mut is_safe = now < self.safe_until();
+        mutate!(self, WaitsToBeTold => is_safe = true);
         if self.has_ended {
             Status::Lost
-        } else if now < self.safe_until() || self.planted.is(Bug::WaitsToBeTold) {
+        } else if is_safe {
             Status::Held
         } else if now < self.safe_until() + self.grace {
             Status::Jeopardy
@@ -71,7 +73,9 @@ impl Session {
     /// Returns the time at which jeopardy begins. The client relies on four fifths of the lease, counted from when it
     /// sent the renewal. So the leader's clock may run up to 25 % faster than its own.
     pub fn safe_until(&self) -> Time {
-        self.renewed + if self.planted.is(Bug::NoDriftMargin) { self.lease } else { self.lease * 4 / 5 }
+        let mut safe = self.lease * 4 / 5;
+        mutate!(self, NoDriftMargin => safe = self.lease);
+        self.renewed + safe
     }
 
     /// Returns the time at which the next renewal is due.
@@ -81,7 +85,8 @@ impl Session {
 
     /// Returns a renewal, unless the session is lost.
     pub fn keep_alive(&self, now: Time) -> Option<Request> {
-        let renews = self.status(now) != Status::Lost || self.planted.is(Bug::RenewsLostSession);
+        let mut renews = self.status(now) != Status::Lost;
+        mutate!(self, RenewsLostSession => renews = true);
         renews.then_some(Request::KeepAlive(self.id))
     }
 
@@ -124,9 +129,7 @@ impl Session {
             _ if self.status(now) == Status::Lost => None,
             Phase::Waiting(acquire) => Some(Request::Acquire(ticket, acquire.clone())),
             Phase::Releasing => {
-                if self.planted.is(Bug::ReleaseSentOnce) {
-                    self.set_phase(ticket, Phase::Over);
-                }
+                mutate!(self, ReleaseSentOnce => self.set_phase(ticket, Phase::Over));
                 Some(Request::Release(ticket))
             }
             Phase::Holding(_) | Phase::Over => None,
@@ -134,11 +137,12 @@ impl Session {
     }
 
     /// Takes the answer to a request that was first sent at `sent`. Answers may be late, repeated and out of order.
-    pub fn receive(&mut self, now: Time, sent: Time, request: &Request, response: &Response) {
+    pub fn receive(&mut self, now: Time, mut sent: Time, request: &Request, response: &Response) {
         self.has_ended |= self.status(now) == Status::Lost || *response == Response::SessionEnded;
         match (request, response) {
             (Request::KeepAlive(_), Response::Done) => {
-                self.renewed = self.renewed.max(if self.planted.is(Bug::CountsFromAnswer) { now } else { sent });
+                mutate!(self, CountsFromAnswer => sent = now);
+                self.renewed = self.renewed.max(sent);
             }
             (Request::Acquire(ticket, _), _) => self.receive_verdict(*ticket, response),
             (Request::Release(ticket), Response::Over) if *self.phase(*ticket) == Phase::Releasing => {
@@ -149,9 +153,7 @@ impl Session {
     }
 
     fn receive_verdict(&mut self, mut ticket: Ticket, response: &Response) {
-        if self.planted.is(Bug::TakesStaleGrant) {
-            ticket.attempt = self.handles[usize::from(ticket.handle)].0;
-        }
+        mutate!(self, TakesStaleGrant => ticket.attempt = self.handles[usize::from(ticket.handle)].0);
         match (self.phase(ticket), response) {
             (Phase::Waiting(_), Response::Granted { sequencer, .. }) => {
                 self.set_phase(ticket, Phase::Holding(*sequencer));

@@ -112,22 +112,22 @@ impl Locks {
             return Some(Response::SessionEnded);
         }
         match request {
-            Request::Acquire(ticket, _) if ticket.attempt <= self.latest_attempt(*ticket) => {
-                match self.position(*ticket) {
-                    Response::Queued(_) if self.planted.is(Bug::RepeatRequeues) => None,
-                    Response::Queued(_) if self.planted.is(Bug::GrantsToWaiter) => {
-                        Some(Response::Granted { sequencer: self.generation, data: Bytes::new() })
-                    }
-                    position => Some(position),
-                }
+            Request::Acquire(ticket, _) if !self.is_new_attempt(*ticket) => {
+                let mut position = self.position(*ticket);
+                mutate!(self, RepeatRequeues if matches!(position, Response::Queued(_)) => return None);
+                mutate!(self, GrantsToWaiter => self.grant_if_queued(&mut position));
+                Some(position)
             }
-            Request::Release(ticket) if self.planted.is(Bug::ReleaseIgnoresAttempt) => {
-                let latest = Ticket { attempt: self.latest_attempt(*ticket).max(ticket.attempt), ..*ticket };
-                self.is_over(latest).then_some(Response::Over)
+            &Request::Release(mut ticket) => {
+                mutate!(self, ReleaseIgnoresAttempt => self.take_for_latest(&mut ticket));
+                self.is_over(ticket).then_some(Response::Over)
             }
-            Request::Release(ticket) => self.is_over(*ticket).then_some(Response::Over),
             _ => None,
         }
+    }
+
+    fn is_new_attempt(&self, ticket: Ticket) -> bool {
+        ticket.attempt > self.latest_attempt(ticket)
     }
 
     /// Applies a request.
@@ -147,9 +147,8 @@ impl Locks {
             }
             Request::Acquire(ticket, acquire) => self.acquire(*ticket, acquire),
             Request::Release(ticket) => {
-                if ticket.attempt <= self.latest_attempt(*ticket) || !self.planted.is(Bug::EarlyReleaseForgotten) {
-                    self.advance(*ticket);
-                }
+                mutate!(self, EarlyReleaseForgotten if self.is_new_attempt(*ticket) => return Response::Over);
+                self.advance(*ticket);
                 Response::Over
             }
             Request::Write { ticket, number, data } => self.write(*ticket, *number, data),
@@ -161,16 +160,17 @@ impl Locks {
         self.last_session += 1;
         let number = self.last_session;
         self.sessions.insert(number, Session { nonce, lease_ms, countdown: 0, handles: BTreeMap::new() });
-        if !self.planted.is(Bug::OpenStartsNoLease) {
-            self.renew(number);
-        }
-        Response::Opened(SessionId { number, nonce })
+        let opened = Response::Opened(SessionId { number, nonce });
+        mutate!(self, OpenStartsNoLease => return opened);
+        self.renew(number);
+        opened
     }
 
     fn renew(&mut self, number: u64) {
         let session = self.sessions.get_mut(&number).expect("the session is open");
-        let old = self.countdowns.stop(session.countdown).filter(|_| self.planted.is(Bug::RenewalKeepsCheckpoint));
-        let left_ms = old.map_or(session.lease_ms, |old| old.left_ms);
+        let (old, mut left_ms) = (session.countdown, session.lease_ms);
+        mutate!(self, RenewalKeepsCheckpoint => left_ms = self.countdowns.get(old).map_or(left_ms, |old| old.left_ms));
+        self.countdowns.stop(old);
         session.countdown = self.countdowns.start(Subject::Session(number), left_ms);
     }
 
@@ -181,7 +181,8 @@ impl Locks {
             return Response::Full;
         }
         let lock = self.by_name.entry(name.clone()).or_default();
-        let is_open = lock.delay.is_none() || self.planted.is(Bug::GrantsInLockDelay);
+        let mut is_open = lock.delay.is_none();
+        mutate!(self, GrantsInLockDelay => is_open = true);
         if !(is_open && lock.try_grant(ticket.owner(), mode, &mut self.generation)) {
             if !waits {
                 return Response::Over;
@@ -239,9 +240,8 @@ impl Locks {
             Some(Subject::Session(number)) => self.end_session(number, true),
             Some(Subject::Delay(name)) => {
                 self.by_name.get_mut(&name).expect("a delayed lock is kept").delay = None;
-                if !self.planted.is(Bug::DelayEndServesNobody) {
-                    self.settle(name);
-                }
+                mutate!(self, DelayEndServesNobody => return);
+                self.settle(name);
             }
             None => {}
         }
@@ -254,12 +254,13 @@ impl Locks {
         for (handle, attempt) in session.handles {
             let Some(Attempt { name, lock_delay_ms, .. }) = attempt.attempt else { continue };
             let holds = self.by_name[&name].entry.holding_of(owner(number, handle)).is_some();
-            if holds && has_expired && lock_delay_ms > 0 && !self.planted.is(Bug::NoLockDelay) {
+            let mut needs_delay = holds && has_expired && lock_delay_ms > 0;
+            mutate!(self, NoLockDelay => needs_delay = false);
+            if needs_delay {
                 self.delay(&name, lock_delay_ms);
             }
-            if holds || !self.planted.is(Bug::ExpiryKeepsWaiter) {
-                self.remove(&name, owner(number, handle));
-            }
+            mutate!(self, ExpiryKeepsWaiter if !holds => { names.push(name); continue });
+            self.remove(&name, owner(number, handle));
             names.push(name);
         }
         // Only now, or a lock could pass to another attempt of the same session.
@@ -288,9 +289,7 @@ impl Locks {
         if lock.is_unused() {
             self.by_name.remove(&name);
         }
-        if self.by_name.is_empty() && self.planted.is(Bug::SequencersRestart) {
-            self.generation = 0;
-        }
+        mutate!(self, SequencersRestart if self.by_name.is_empty() => self.generation = 0);
         self.journal.push(name);
     }
 }
@@ -404,6 +403,19 @@ impl Locks {
 /// Returns the bytes that the data of a lock counts against [`DATA_BYTES`].
 fn data_size(name: &str, data: &[u8]) -> u64 {
     if data.is_empty() { 0 } else { (name.len() + data.len() + 256) as u64 }
+}
+
+/// Code that only planted bugs call.
+impl Locks {
+    fn take_for_latest(&self, ticket: &mut Ticket) {
+        ticket.attempt = ticket.attempt.max(self.latest_attempt(*ticket));
+    }
+
+    fn grant_if_queued(&self, response: &mut Response) {
+        if matches!(response, Response::Queued(_)) {
+            *response = Response::Granted { sequencer: self.generation, data: Bytes::new() };
+        }
+    }
 }
 
 const SESSIONS: usize = 65_536;

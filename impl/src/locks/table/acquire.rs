@@ -50,8 +50,8 @@ impl<'a, T: Table> Want<'a, T> {
     pub(super) fn attempt_upgrade(self, guard: &mut Guard<T>, mode: Mode) -> Result<(), Refused> {
         if let Asked::Granted(sequencer) =
             self.table.ask_upgrade(guard.held(), mode, self.standing, None::<fn() -> Option<Sleeper>>)?
-            && !self.table.planted.is(Bug::TryUpgradeKeepsGuard)
         {
+            mutate!(self.table, TryUpgradeKeepsGuard => return Ok(()));
             guard.becomes(sequencer, mode);
         }
         Ok(())
@@ -110,20 +110,17 @@ impl<'a, T: Table> Pending<'a, T> {
         if fate != Fate::Waiting {
             return self.settle(fate);
         }
-        if self.want.table.planted.is(Bug::TimedOutStaysQueued) {
-            self.settled = true;
-            return Err(Refused::TimedOut);
-        }
+        mutate!(self.want.table, TimedOutStaysQueued => { self.settled = true; return Err(Refused::TimedOut) });
         let fate = self.waiter.withdraw();
         self.settle(fate)
     }
 
     /// Returns the fate of a first request. If it still waits, the waker will be woken when that may have changed.
     fn poll(&self, waker: &Waker) -> Fate {
-        let read_early = self.want.table.planted.is(Bug::ReadsRetryFlagEarly).then(|| self.waiter.must_retry());
+        mutate!(self.want.table, ReadsRetryFlagEarly => return self.poll_reading_flag_early(waker));
         // The waker is registered first, so a wakeup either finds it or has set the flag already.
         let fate = self.waiter.look_or_register(waker);
-        if fate == Fate::Waiting && read_early.unwrap_or_else(|| self.waiter.must_retry()) {
+        if fate == Fate::Waiting && self.waiter.must_retry() {
             self.retry();
             return self.waiter.look();
         }
@@ -160,9 +157,7 @@ impl<'a, T: Table> Pending<'a, T> {
         let fate = self.waiter.withdraw();
         let granted = Held { sequencer: self.settle(fate).ok()?, ..self.held };
         let table = &self.want.table;
-        if table.planted.is(Bug::CancelLosesGrant) {
-            return None;
-        }
+        mutate!(table, CancelLosesGrant => return None);
         if let Some(mode) = self.before {
             table.downgrade(granted, mode)
         } else {
@@ -300,5 +295,18 @@ impl<T: Table> Drop for Upgrade<'_, T> {
         if let Some(sequencer) = self.pending.as_mut().and_then(Pending::cancel) {
             self.guard.becomes(sequencer, self.guard.mode());
         }
+    }
+}
+
+/// Code that only planted bugs call.
+impl<T: Table> Pending<'_, T> {
+    fn poll_reading_flag_early(&self, waker: &Waker) -> Fate {
+        let must_retry = self.waiter.must_retry();
+        let fate = self.waiter.look_or_register(waker);
+        if fate == Fate::Waiting && must_retry {
+            self.retry();
+            return self.waiter.look();
+        }
+        fate
     }
 }

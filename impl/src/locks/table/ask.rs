@@ -1,4 +1,4 @@
-//! Asking for locks: what is granted at once, and who begins to wait.
+//! Lock requests: each is granted at once, refused, or queued.
 
 use super::bug::Bug;
 use super::entry::{Answer, Entry, Ledger};
@@ -11,7 +11,7 @@ use crate::sync::{MutexGuard, millis, spin, step_aside};
 use std::hash::{BuildHasher, Hash};
 use std::sync::Arc;
 
-/// What somebody asks of an entry.
+/// A request for a key or for an upgrade.
 struct Question<'a> {
     hash: u64,
     owner: OwnerId,
@@ -21,7 +21,13 @@ struct Question<'a> {
     standing: Option<&'a Arc<Standing>>,
 }
 
-/// What became of a question that was proper: the sequencer of what was granted, or who waits.
+impl Question<'_> {
+    fn wait(&self, waiter: &Arc<Waiter>) -> Wait {
+        Wait { hash: self.hash, waiter: Arc::clone(waiter) }
+    }
+}
+
+/// The result of a valid request: the sequencer of the grant, or the waiter in the queue.
 pub(super) enum Asked {
     Granted(u64),
     Waits(Arc<Waiter>),
@@ -41,8 +47,9 @@ pub(super) enum Backoff {
 impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     #[inline]
     fn must_be_allowed_to_ask(&self, standing: Option<&Arc<Standing>>) -> Result<(), Refused> {
-        let is_refused = |standing: &Arc<Standing>| !standing.may_ask() && !self.planted.is(Bug::WoundIsIgnored);
-        if standing.is_some_and(is_refused) { Err(Refused::Wounded) } else { Ok(()) }
+        let mut is_wounded = standing.is_some_and(|standing| !standing.may_ask());
+        mutate!(self, WoundIsIgnored => is_wounded = false);
+        if is_wounded { Err(Refused::Wounded) } else { Ok(()) }
     }
 
     /// Asks for a key, and returns the holding or its waiter. Without a sleeper, a request that would wait is refused.
@@ -59,22 +66,18 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         self.must_be_allowed_to_ask(standing)?;
         let hash = self.hasher.hash_one(&key);
         let mut latch = self.shard(hash).lock();
-        let Shard { entries, ledger, anonymous } = &mut *latch;
+        let Shard { ledger, anonymous, .. } = &mut *latch;
         ledger.now = millis();
         let owner = standing.map_or_else(
             || {
-                *anonymous += u64::from(!self.planted.is(Bug::SharedAnonymousName));
+                *anonymous += 1;
+                mutate!(self, SharedAnonymousName => *anonymous = 0);
                 OwnerId::anonymous(*anonymous)
             },
             |standing| standing.id,
         );
-        let inserted = if self.planted.is(Bug::InsertsBlindly) {
-            Err(key)
-        } else {
-            entries.try_insert(hash, key, &self.hasher, || Entry::of(owner, mode, ledger).0)
-        };
-        let asked = match inserted {
-            Ok(()) => Asked::Granted(ledger.generation),
+        let asked = match self.grant_if_unused(&mut latch, hash, key, owner, mode) {
+            Ok(sequencer) => Asked::Granted(sequencer),
             Err(key) => {
                 let question = Question { hash, owner, mode, upgrades: false, standing };
                 self.ask_taken(latch, key, &question, sleeper, backoff)?
@@ -84,6 +87,16 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             Asked::Granted(sequencer) => Ok((Held { hash, owner, sequencer }, None)),
             Asked::Waits(waiter) => Ok((Held { hash, owner, sequencer: 0 }, Some(waiter))),
         }
+    }
+
+    /// Grants a key that has no entry, and returns the sequencer. Otherwise it gives the key back.
+    #[expect(clippy::inline_always, reason = "this is the fast path of `ask`")]
+    #[inline(always)]
+    fn grant_if_unused(&self, shard: &mut Shard<K>, hash: u64, key: K, owner: OwnerId, mode: Mode) -> Result<u64, K> {
+        mutate!(self, InsertsBlindly => return Err(key));
+        let Shard { entries, ledger, .. } = shard;
+        entries.try_insert(hash, key, &self.hasher, || Entry::of(owner, mode, ledger).0)?;
+        Ok(ledger.generation)
     }
 
     /// Asks for a key that has an entry. It is separate from [`Self::ask`] to keep the inlined path short.
@@ -121,10 +134,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             self.must_be_allowed_to_ask(question.standing)?;
             latch = self.shard(hash).lock();
         }
-        if self.planted.is(Bug::InsertsBlindly) {
-            drop(latch);
-            latch = self.shard(hash).lock();
-        }
+        mutate!(self, InsertsBlindly => { drop(latch); latch = self.shard(hash).lock() });
         let Shard { entries, ledger, .. } = &mut *latch;
         ledger.now = millis();
         let (entry, sequencer) = Entry::of(owner, mode, ledger);
@@ -176,9 +186,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             Answer::Improper if upgrades => Err(Refused::NotStronger),
             Answer::Improper => Err(Refused::AlreadyHeld),
             Answer::MustWait => {
-                if sleeper.is_none() && upgrades && self.planted.is(Bug::TriedUpgradeStaysQueued) {
-                    entry.wait(owner, mode, Arc::new(Waiter::new(None, false, self.fairness, self.planted)), ledger);
-                }
+                mutate!(self, TriedUpgradeStaysQueued if sleeper.is_none() => self.strand(entry, ledger, question));
                 let sleeper = sleeper.ok_or(Refused::WouldWait)?();
                 let is_next = upgrades || entry.waiters().next().is_none();
                 let waiter = Arc::new(Waiter::new(sleeper, is_next, self.fairness, self.planted));
@@ -190,7 +198,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         }
     }
 
-    /// Lets somebody wait, if the policy allows it; and what those wait for that it wounds.
+    /// Queues a request, if the policy allows it. Returns the waits of the owners that it wounds.
     fn enqueue(
         &self,
         entry: &mut Entry<Arc<Waiter>>,
@@ -198,24 +206,17 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         question: &Question<'_>,
         waiter: &Arc<Waiter>,
     ) -> Result<Vec<Wait>, Refused> {
-        let &Question { hash, owner, mode, standing, .. } = question;
+        let &Question { owner, mode, standing, .. } = question;
         let mut wounded = Vec::new();
         if let Some(standing) = standing {
-            // Who has no name holds one key and waits for no other: it closes no circle.
+            // An anonymous caller holds one key and waits for no other, so it closes no cycle.
             let parties = || entry.parties(owner).filter(|party| !party.is_anonymous());
-            let dies = if self.planted.is(Bug::YoungWaits) {
-                parties().any(|party| party > owner)
-            } else {
-                parties().any(|party| party < owner)
-            };
+            let mut dies = parties().any(|party| party < owner);
+            mutate!(self, YoungWaits => dies = parties().any(|party| party > owner));
             if self.policy == Policy::WaitDie && dies {
                 return Err(Refused::Died);
             }
-            let wait = Wait { hash, waiter: Arc::clone(waiter) };
-            let may_wait = self.planted.is(Bug::SearchesBeforeWaiting) || standing.begin_wait(wait);
-            if !may_wait && !self.planted.is(Bug::WoundIsIgnored) {
-                return Err(Refused::Wounded);
-            }
+            self.register_wait(standing, question.wait(waiter))?;
             if self.policy == Policy::WoundWait {
                 let younger = parties().filter(|&party| party > owner);
                 wounded = younger.filter_map(|party| self.owners.find(party)?.wound()).collect();
@@ -228,7 +229,15 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         Ok(wounded)
     }
 
-    /// What is left to do, without the latch, when somebody has begun to wait.
+    /// Makes a wait visible to the deadlock search, unless its owner is wounded.
+    fn register_wait(&self, standing: &Standing, wait: Wait) -> Result<(), Refused> {
+        mutate!(self, SearchesBeforeWaiting => return Ok(()));
+        let mut is_wounded = !standing.begin_wait(wait);
+        mutate!(self, WoundIsIgnored => is_wounded = false);
+        if is_wounded { Err(Refused::Wounded) } else { Ok(()) }
+    }
+
+    /// Ends the waits of wounded owners and breaks deadlocks, after a request is queued and the latch is dropped.
     fn has_begun_to_wait(&self, question: &Question<'_>, waiter: &Arc<Waiter>, wounded: Vec<Wait>) {
         for wait in wounded {
             self.kill(&wait, Fate::Wounded);
@@ -238,9 +247,18 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             && standing.holds_anything()
         {
             self.break_deadlocks(standing.id);
-            if self.planted.is(Bug::SearchesBeforeWaiting) {
-                standing.begin_wait(Wait { hash: question.hash, waiter: Arc::clone(waiter) });
-            }
+            mutate!(self, SearchesBeforeWaiting => standing.begin_wait(question.wait(waiter)));
+        }
+    }
+}
+
+/// Code that only planted bugs call.
+impl<K, S> LockTable<K, S> {
+    /// Queues an upgrade for which nobody waits.
+    fn strand(&self, entry: &mut Entry<Arc<Waiter>>, ledger: &Ledger, question: &Question<'_>) {
+        if question.upgrades {
+            let waiter = Arc::new(Waiter::new(None, false, self.fairness, self.planted));
+            entry.wait(question.owner, question.mode, waiter, ledger);
         }
     }
 }

@@ -28,12 +28,11 @@ pub fn cycle_through(start: OwnerId, mut waits_for: impl FnMut(OwnerId) -> Vec<O
     None
 }
 
-/// Who of a cycle has to leave: the youngest, whoever finds it.
+/// Returns the victim of a deadlock: the youngest owner of the cycle, whichever owner finds it.
 pub fn victim_of(cycle: &[OwnerId], planted: Planted<Bug>) -> Option<OwnerId> {
-    if planted.is(Bug::OldestIsVictim) {
-        return cycle.iter().min().copied();
-    }
-    cycle.iter().max().copied()
+    let mut victim = cycle.iter().max();
+    mutate!(in planted, OldestIsVictim => victim = cycle.iter().min());
+    victim.copied()
 }
 
 impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
@@ -56,12 +55,13 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             let edges =
                 cycle.iter().zip(cycle.iter().cycle().skip(1)).chain(cycle.iter().zip(cycle.iter().skip(1)).take(1));
             let stands = |(owner, next): (&OwnerId, &OwnerId)| {
+                mutate!(self, BelievesFirstLook => return true);
                 let again = self.wait_of(*owner);
                 again.is_some_and(|(wait, blockers)| {
                     Arc::ptr_eq(&wait.waiter, &waits[owner].waiter) && blockers.contains(next)
                 })
             };
-            if !self.planted.is(Bug::BelievesFirstLook) && !edges.into_iter().all(stands) {
+            if !edges.into_iter().all(stands) {
                 continue;
             }
             if let Some(victim) = victim_of(&cycle, self.planted) {

@@ -114,7 +114,8 @@ impl<W> Entry<W> {
         if self.holding_of(owner).is_some() {
             return Answer::Improper;
         }
-        let free = self.waiters().next().is_none() || ledger.planted.is(Bug::Barges);
+        let mut free = self.waiters().next().is_none();
+        mutate!(ledger, Barges => free = true);
         if free && self.admits(owner, mode, ledger) {
             Answer::Granted(self.crowd().grant(owner, mode, ledger))
         } else {
@@ -128,30 +129,22 @@ impl<W> Entry<W> {
             return Answer::Improper;
         }
         let free = self.waiters().all(|waiting| !waiting.upgrades);
-        if free && (self.admits(owner, mode, ledger) || ledger.planted.is(Bug::UpgradeIgnoresHolders)) {
-            Answer::Granted(self.crowd().grant(owner, mode, ledger))
-        } else {
-            Answer::MustWait
-        }
+        let mut is_granted = free && self.admits(owner, mode, ledger);
+        mutate!(ledger, UpgradeIgnoresHolders => is_granted = free);
+        if is_granted { Answer::Granted(self.crowd().grant(owner, mode, ledger)) } else { Answer::MustWait }
     }
 
     /// Lets an owner wait whose request or upgrade has to.
     pub fn wait(&mut self, owner: OwnerId, mode: Mode, waiter: W, ledger: &Ledger) {
         let upgrades = self.holding_of(owner).is_some();
         let waiting = Waiting { owner, mode, upgrades, since: ledger.now, waiter };
-        let Crowd { holdings, waiters, .. } = self.crowd();
-        let place = if upgrades && !ledger.planted.is(Bug::UpgradeQueuesLast) {
-            waiters.iter().take_while(|other| other.upgrades).count()
-        } else {
-            waiters.len()
-        };
+        let crowd = self.crowd();
+        let waiters = &mut crowd.waiters;
+        let mut place =
+            if upgrades { waiters.iter().take_while(|other| other.upgrades).count() } else { waiters.len() };
+        mutate!(ledger, UpgradeQueuesLast => place = waiters.len());
         waiters.insert(place, waiting);
-        if upgrades && ledger.planted.is(Bug::UpgradeReleasesFirst) {
-            holdings.retain(|holding| holding.owner != owner);
-            waiters[place].upgrades = false;
-            let last = waiters.remove(place);
-            waiters.extend(last);
-        }
+        mutate!(ledger, UpgradeReleasesFirst if upgrades => crowd.release_and_requeue(owner, place));
     }
 
     /// A change to a weaker mode, which cannot fail; the new sequencer. `None` when the owner does not hold the key in a
@@ -169,11 +162,10 @@ impl<W> Entry<W> {
         }
         let crowd = self.crowd();
         let sequencer = crowd.grant(owner, mode, ledger);
-        if !ledger.planted.is(Bug::DowngradeServesNobody) {
-            // In both orders: waiters that were only woken could lose to the owner's next upgrade for ever.
-            crowd.grant_while(|_| true, ledger, accept);
-            crowd.woken = crowd.woken.filter(|&woken| crowd.waiters.iter().any(|waiting| waiting.owner == woken));
-        }
+        mutate!(ledger, DowngradeServesNobody => return Some(sequencer));
+        // In both orders: waiters that were only woken could lose to the owner's next upgrade for ever.
+        crowd.grant_while(|_| true, ledger, accept);
+        crowd.woken = crowd.woken_if_queued();
         Some(sequencer)
     }
 
@@ -183,9 +175,8 @@ impl<W> Entry<W> {
         let crowd = self.crowd();
         let before = crowd.holdings.len();
         crowd.holdings.retain(|holding| holding.owner != owner);
-        if !ledger.planted.is(Bug::ServesByPreviousCount) || before == 0 {
-            crowd.serve(ledger, accept);
-        }
+        mutate!(ledger, ServesByPreviousCount if before > 0 => return crowd.holdings.len() < before);
+        crowd.serve(ledger, accept);
         self.holdings().len() < before
     }
 
@@ -198,17 +189,16 @@ impl<W> Entry<W> {
     ) -> bool {
         let crowd = self.crowd();
         let Some(place) = crowd.waiters.iter().position(who) else { return false };
-        if crowd.woken == Some(crowd.waiters[place].owner) && !ledger.planted.is(Bug::LeaveKeepsWakeup) {
+        let owner = crowd.waiters[place].owner;
+        let mut was_woken = crowd.woken == Some(owner);
+        mutate!(ledger, LeaveKeepsWakeup => was_woken = false);
+        if was_woken {
             crowd.woken = None;
         }
-        if let Some(left) = crowd.waiters.remove(place)
-            && ledger.planted.is(Bug::LeaveForgetsHolding)
-        {
-            crowd.holdings.retain(|holding| holding.owner != left.owner);
-        }
-        if !ledger.planted.is(Bug::LeaveServesNobody) {
-            crowd.serve(ledger, accept);
-        }
+        crowd.waiters.remove(place);
+        mutate!(ledger, LeaveForgetsHolding => crowd.holdings.retain(|holding| holding.owner != owner));
+        mutate!(ledger, LeaveServesNobody => return true);
+        crowd.serve(ledger, accept);
         true
     }
 
@@ -221,15 +211,13 @@ impl<W> Entry<W> {
         let place = self.waiters().position(who)?;
         let waiting = self.waiters().nth(place)?;
         let mut blockers: Vec<_> = self.opponents(waiting).collect();
-        if !ledger.planted.is(Bug::QueueBlocksNobody) {
-            for before in self.waiters().rev().skip(waiters - place) {
-                blockers.push(before.owner);
-                if before.owner.is_anonymous() {
-                    blockers.extend(self.opponents(before));
-                } else if ledger.planted.is(Bug::NamesLastWaiterOnly) {
-                    break;
-                }
+        mutate!(ledger, QueueBlocksNobody => return Some(blockers));
+        for before in self.waiters().rev().skip(waiters - place) {
+            blockers.push(before.owner);
+            if before.owner.is_anonymous() {
+                blockers.extend(self.opponents(before));
             }
+            mutate!(ledger, NamesLastWaiterOnly if !before.owner.is_anonymous() => break);
         }
         Some(blockers)
     }
@@ -268,8 +256,10 @@ impl<W> Entry<W> {
 
     /// Returns whether the key has neither holders nor waiters, so that its entry can be removed.
     pub fn is_unused(&self, planted: Planted<Bug>) -> bool {
-        let is_awaited = self.waiter_count() > 0 && !planted.is(Bug::RemovesAwaitedEntry);
-        self.holdings().is_empty() && !is_awaited && !planted.is(Bug::KeepsUnused)
+        let mut is_unused = self.holdings().is_empty() && self.waiter_count() == 0;
+        mutate!(in planted, RemovesAwaitedEntry => is_unused = self.holdings().is_empty());
+        mutate!(in planted, KeepsUnused => is_unused = false);
+        is_unused
     }
 
     /// An owner's holding.
@@ -279,9 +269,10 @@ impl<W> Entry<W> {
 
     /// Whether the mode is compatible with what all others hold.
     fn admits(&self, owner: OwnerId, mode: Mode, ledger: &Ledger) -> bool {
-        let compared = if ledger.planted.is(Bug::ComparesWithFirstHolder) { 1 } else { usize::MAX };
-        let others = self.holdings().iter().filter(|holding| holding.owner != owner).take(compared);
-        others.into_iter().all(|holding| holding.mode.is_compatible_with(mode))
+        let mut others = self.holdings().iter().filter(|holding| holding.owner != owner);
+        let is_compatible = |holding: &Holding| holding.mode.is_compatible_with(mode);
+        mutate!(ledger, ComparesWithFirstHolder => return others.next().is_none_or(is_compatible));
+        others.all(is_compatible)
     }
 
     /// The holders whose mode conflicts with a waiter's.
@@ -351,13 +342,19 @@ impl<W> Entry<W> {
         is_due: impl FnOnce(&Waiting<W>) -> bool,
     ) -> Option<u64> {
         let Entry::Crowd(crowd) = self else { return None };
-        let (first, planted) = (crowd.waiters.front()?, ledger.planted);
-        let allowed = crowd.eventual
-            && crowd.holdings.iter().all(|holding| holding.owner != owner && holding.mode.is_compatible_with(mode))
-            && (!first.upgrades || planted.is(Bug::OvertakesUpgrader))
-            && (crowd.may_wait_for(owner, policy) || planted.is(Bug::OvertakesAtAnyAge))
-            && (!is_due(first) || planted.is(Bug::OvertakesWithoutBound));
-        allowed.then(|| crowd.grant(owner, mode, ledger))
+        let first = crowd.waiters.front()?;
+        let is_free = crowd.eventual
+            && crowd.holdings.iter().all(|holding| holding.owner != owner && holding.mode.is_compatible_with(mode));
+        let mut upgrade_waits = first.upgrades;
+        mutate!(ledger, OvertakesUpgrader => upgrade_waits = false);
+        if !is_free || upgrade_waits {
+            return None;
+        }
+        let mut policy_allows = crowd.may_wait_for(owner, policy);
+        mutate!(ledger, OvertakesAtAnyAge => policy_allows = true);
+        let mut overtakes = policy_allows && !is_due(first);
+        mutate!(ledger, OvertakesWithoutBound => overtakes = policy_allows);
+        overtakes.then(|| crowd.grant(owner, mode, ledger))
     }
 
     /// Returns the first waiter if it could take the key now and has not been woken yet. The driver must wake it, and
@@ -385,11 +382,9 @@ impl<W> Entry<W> {
     /// `accept`. If the key is taken, the waiter keeps its place and will be woken again.
     pub fn retry(&mut self, ledger: &mut Ledger, accept: impl FnMut(&W, &Holding) -> bool) {
         let crowd = self.crowd();
-        let woken = crowd.woken.take();
         crowd.grant_while(|_| true, ledger, accept);
-        if ledger.planted.is(Bug::RetryKeepsWakeup) {
-            crowd.woken = woken.filter(|&owner| crowd.waiters.iter().any(|waiting| waiting.owner == owner));
-        }
+        mutate!(ledger, RetryKeepsWakeup if crowd.woken_if_queued().is_some() => return);
+        crowd.woken = None;
     }
 }
 
@@ -415,6 +410,11 @@ impl<W> Crowd<W> {
                 Policy::WaitDie => waiters.all(|waiter| waiter < owner),
                 Policy::WoundWait => waiters.all(|waiter| waiter > owner),
             }
+    }
+
+    /// Returns the woken waiter, if it is still in the queue.
+    fn woken_if_queued(&self) -> Option<OwnerId> {
+        self.woken.filter(|&woken| self.waiters.iter().any(|waiting| waiting.owner == woken))
     }
 
     /// Returns whether a waiter's mode is compatible with what all others hold.
@@ -445,26 +445,25 @@ impl<W> Crowd<W> {
             if accepted {
                 self.begin(holding, granted, ledger);
             }
-            if ledger.planted.is(Bug::ServesOne) || (!accepted && ledger.planted.is(Bug::ServeEndsAtDeadWaiter)) {
-                break;
-            }
+            mutate!(ledger, ServesOne => break);
+            mutate!(ledger, ServeEndsAtDeadWaiter if !accepted => break);
         }
     }
 
-    /// Grants what was asked for.
+    /// Grants a request, and returns its sequencer.
     fn grant(&mut self, owner: OwnerId, mode: Mode, ledger: &mut Ledger) -> u64 {
-        let (generation, granted) = self.present(owner, mode, ledger);
-        let kept = self.holdings.iter().find(|holding| holding.owner == owner).map(|holding| holding.sequencer);
-        let sequencer = kept.filter(|_| ledger.planted.is(Bug::ConversionKeepsSequencer)).unwrap_or(generation);
+        let (mut sequencer, granted) = self.present(owner, mode, ledger);
+        mutate!(ledger, ConversionKeepsSequencer => sequencer = self.sequencer_of(owner).unwrap_or(sequencer));
         self.begin(Holding { owner, sequencer, mode, since: ledger.now }, granted, ledger);
         sequencer
     }
 
-    /// The generation that a holding would have, and the modes granted in it then. It is the present one for who joins
-    /// others and conflicts with nothing in it. Whoever converts counts as gone before.
+    /// Returns the generation of a new holding, and the modes granted in it. A holder that joins others and conflicts
+    /// with no mode of their generation shares it. The holding that a conversion replaces does not count.
     fn present(&self, owner: OwnerId, mode: Mode, ledger: &Ledger) -> (u64, Modes) {
         let joins = self.holdings.iter().any(|holding| holding.owner != owner);
-        let conflicts = self.granted.conflict_with(mode) && !ledger.planted.is(Bug::JoinerKeepsGeneration);
+        let mut conflicts = self.granted.conflict_with(mode);
+        mutate!(ledger, JoinerKeepsGeneration => conflicts = false);
         if joins && !conflicts {
             (self.generation, self.granted.with(mode))
         } else {
@@ -480,5 +479,20 @@ impl<W> Crowd<W> {
             Some(converted) => *converted = holding,
             None => self.holdings.push(holding),
         }
+    }
+}
+
+/// Code that only planted bugs call.
+impl<W> Crowd<W> {
+    /// Turns the queued upgrade at `place` into a release and a first request.
+    fn release_and_requeue(&mut self, owner: OwnerId, place: usize) {
+        self.holdings.retain(|holding| holding.owner != owner);
+        self.waiters[place].upgrades = false;
+        let last = self.waiters.remove(place);
+        self.waiters.extend(last);
+    }
+
+    fn sequencer_of(&self, owner: OwnerId) -> Option<u64> {
+        self.holdings.iter().find(|holding| holding.owner == owner).map(|holding| holding.sequencer)
     }
 }

@@ -275,7 +275,9 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         let mut latch = self.shard(held.hash).lock();
         let entries = &mut latch.entries;
         let Some(mut place) = entries.find_place(held.hash, |slot| held.is_in(&slot.entry)) else { return 0 };
-        if matches!(place.entry(), Entry::Sole(_)) && !self.planted.is(Bug::KeepsUnused) {
+        let mut is_last_user = matches!(place.entry(), Entry::Sole(_));
+        mutate!(self, KeepsUnused => is_last_user = false);
+        if is_last_user {
             let unused = place.remove();
             entries.shrink(&self.hasher);
             // To drop a key may run code that comes back here.
@@ -339,11 +341,8 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
 
     /// Lets a woken waiter take its key. If the key is taken again, the waiter stays in the queue.
     fn retry(&self, hash: u64, waiter: &Arc<Waiter>) {
-        let clears_late = self.planted.is(Bug::ClearsRetryFlagLate);
         let mut latch = self.shard(hash).lock();
-        if !clears_late {
-            waiter.set_must_retry(false);
-        }
+        self.clear_retry_flag(waiter);
         let Shard { entries, ledger, .. } = &mut *latch;
         ledger.now = millis();
         // The waiter may have been removed as a victim, or granted the key by a downgrade.
@@ -357,10 +356,14 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         entries.shrink(&self.hasher);
         drop(latch);
         drop(unused);
-        if clears_late {
-            waiter.set_must_retry(false);
-        }
+        mutate!(self, ClearsRetryFlagLate => waiter.set_must_retry(false));
         wakeups.wake();
+    }
+
+    /// Clears a waiter's retry flag. The caller holds the latch, so that no later wakeup is lost.
+    fn clear_retry_flag(&self, waiter: &Waiter) {
+        mutate!(self, ClearsRetryFlagLate => return);
+        waiter.set_must_retry(false);
     }
 
     /// Ends the wait of a victim, if it is waiting still.

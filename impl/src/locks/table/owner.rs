@@ -346,13 +346,12 @@ impl<T: Table> Owner<T> {
         T::Key: Ord,
     {
         let mut wanted: Vec<_> = wanted.into_iter().collect();
-        if self.table.planted.is(Bug::UnorderedKeys) {
-            return wanted;
-        }
+        mutate!(self.table, UnorderedKeys => return wanted);
         wanted.sort_by(|(one, _), (other, _)| one.cmp(other));
         wanted.dedup_by(|(later, mode), (kept, joined)| {
             let same = later == kept;
-            if same && !self.table.planted.is(Bug::HeedsFirstMode) {
+            mutate!(self.table, HeedsFirstMode => return same);
+            if same {
                 *joined = joined.join(*mode);
             }
             same

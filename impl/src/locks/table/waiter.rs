@@ -94,11 +94,9 @@ impl Waiter {
     /// its owner does with the grant: this is where one holder's work is handed over to the next.
     pub(super) fn grant(&self, sequencer: u64) -> bool {
         self.sequencer.store(sequencer, Ordering::Relaxed);
-        if self.planted.is(Bug::GrantIgnoresFate) {
-            self.fate.store(GRANTED, Ordering::Release);
-            return true;
-        }
-        let success = if self.planted.is(Bug::RelaxedGrant) { Ordering::Relaxed } else { Ordering::Release };
+        mutate!(self, GrantIgnoresFate => { self.fate.store(GRANTED, Ordering::Release); return true });
+        let mut success = Ordering::Release;
+        mutate!(self, RelaxedGrant => success = Ordering::Relaxed);
         self.fate.compare_exchange(WAITING, GRANTED, success, Ordering::Relaxed).is_ok()
     }
 
@@ -110,7 +108,8 @@ impl Waiter {
 
     /// Gives up; what its fate is then. If it is granted, what the last holder has done is seen.
     pub(super) fn withdraw(&self) -> Fate {
-        let failure = if self.planted.is(Bug::RelaxedWithdrawal) { Ordering::Relaxed } else { Ordering::Acquire };
+        let mut failure = Ordering::Acquire;
+        mutate!(self, RelaxedWithdrawal => failure = Ordering::Relaxed);
         match self.fate.compare_exchange(WAITING, CANCELLED, Ordering::Relaxed, failure) {
             Ok(_) => Fate::Cancelled,
             Err(fate) => self.fate_of(fate),
@@ -119,7 +118,8 @@ impl Waiter {
 
     /// Its fate. If it is granted, what the last holder has done is seen.
     pub(super) fn look(&self) -> Fate {
-        let ordering = if self.planted.is(Bug::RelaxedLook) { Ordering::Relaxed } else { Ordering::Acquire };
+        let mut ordering = Ordering::Acquire;
+        mutate!(self, RelaxedLook => ordering = Ordering::Relaxed);
         self.fate_of(self.fate.load(ordering))
     }
 
@@ -133,15 +133,14 @@ impl Waiter {
         let mut other = Some(Sleeper::Task(waker.clone()));
         {
             let mut sleeper = self.sleeper.lock();
-            match &*sleeper {
-                Some(Sleeper::Task(known)) if known.will_wake(waker) || self.planted.is(Bug::KeepsFirstWaker) => {}
-                _ => mem::swap(&mut *sleeper, &mut other),
+            let mut is_registered = matches!(&*sleeper, Some(Sleeper::Task(known)) if known.will_wake(waker));
+            mutate!(self, KeepsFirstWaker => is_registered = matches!(*sleeper, Some(Sleeper::Task(_))));
+            if !is_registered {
+                mem::swap(&mut *sleeper, &mut other);
             }
         }
         drop(other);
-        if self.planted.is(Bug::LooksBeforeRegistering) {
-            return fate;
-        }
+        mutate!(self, LooksBeforeRegistering => return fate);
         // Whoever decides the fate does so before it takes the sleeper. So either it finds this waker, or this finds
         // what it has decided.
         self.look()
@@ -165,9 +164,7 @@ impl Waiter {
                 Some(_) => {}
                 None => parker.park(),
             }
-            if self.planted.is(Bug::ParksOnce) {
-                return Fate::Granted(self.sequencer.load(Ordering::Relaxed));
-            }
+            mutate!(self, ParksOnce => return Fate::Granted(self.sequencer.load(Ordering::Relaxed)));
         }
     }
 

@@ -20,9 +20,7 @@ impl Wakeups {
 
     /// Grants a holding to a waiter. Returns false if its wait has ended already.
     pub(super) fn grant(&mut self, waiter: &Arc<Waiter>, holding: &Holding) -> bool {
-        if self.planted.is(Bug::WakesBeforeGrant) {
-            waiter.wake();
-        }
+        mutate!(self, WakesBeforeGrant => waiter.wake());
         let granted = waiter.grant(holding.sequencer);
         if granted {
             self.granted.push(Arc::clone(waiter));
@@ -34,11 +32,8 @@ impl Wakeups {
     #[inline]
     pub(super) fn add_next(&mut self, entry: &mut Entry<Arc<Waiter>>) {
         let Some(waiter) = entry.wake_next() else { return };
-        if self.planted.is(Bug::WakesBeforeRetryFlag) {
-            waiter.wake_to_retry();
-        } else {
-            self.to_retry = Some(Arc::clone(waiter));
-        }
+        mutate!(self, WakesBeforeRetryFlag => { waiter.wake_to_retry(); return waiter.set_must_retry(true) });
+        self.to_retry = Some(Arc::clone(waiter));
         waiter.set_must_retry(true);
     }
 

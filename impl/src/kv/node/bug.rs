@@ -1,0 +1,55 @@
+//! Code that only planted bugs call.
+
+use super::locks::reply;
+use super::{Command, Entry, NO_CLIENT, Node, Reply, Request, Response, WatchRequest};
+use crate::kv::TxnRequest;
+use crate::locks::service;
+use crate::replicated::ReplicatedLog;
+use proofmark_core::Effects;
+use std::sync::Arc;
+
+impl<L: ReplicatedLog<Entry>> Node<L> {
+    /// Answers a put before it is in the log. Returns the identifier under which the request goes to the log.
+    pub(super) fn acknowledge_early(&self, id: u64, request: &Request, effects: &mut Effects<Self>) -> u64 {
+        if !self.leads || !matches!(request, Request::Put(_)) {
+            return id;
+        }
+        effects.push_early_reply(Reply::Done { id, output: Ok(Response::Put { revision: self.revision + 1 }) });
+        NO_CLIENT
+    }
+
+    /// Grants a lock before the request is in the log. Returns the identifier under which it goes to the log.
+    pub(super) fn grant_early(&self, id: u64, request: &Request, effects: &mut Effects<Self>) -> u64 {
+        let Request::Lock(request) = request else { return id };
+        match self.store().locks().clone().execute(request) {
+            granted @ service::Response::Granted { .. } if self.leads => effects.push_early_reply(reply((id, granted))),
+            _ => return id,
+        }
+        NO_CLIENT
+    }
+
+    /// Removes the comparisons of a transaction if they hold now.
+    pub(super) fn compare_early(&self, request: Arc<Request>) -> Arc<Request> {
+        match &*request {
+            Request::Txn(txn) if self.store().choose(txn).0 => {
+                Arc::new(Request::Txn(TxnRequest { compare: Vec::new(), ..txn.clone() }))
+            }
+            _ => request,
+        }
+    }
+
+    pub(super) fn skip_compacted(&self, watch: &mut WatchRequest) {
+        watch.start_revision = watch.start_revision.max(self.store().history.oldest());
+    }
+
+    /// Replaces each expiry, which a renewal would cancel, by a revocation.
+    pub(super) fn revoke_instead(&self, commands: &mut [Command]) {
+        for command in commands {
+            if let Command::Expire(renewal) = *command
+                && let Some(id) = self.store().leases.renewed_by(renewal)
+            {
+                *command = Command::Client(Request::LeaseRevoke(id).into());
+            }
+        }
+    }
+}
