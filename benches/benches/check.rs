@@ -1,5 +1,5 @@
-//! What a check costs at small sizes, beside Stateright's. The numbers are discussed in docs/reference/benchmarks.md;
-//! the sizes that matter take a process each and are measured by this package's binary.
+//! Benchmarks of small checks, compared with Stateright. docs/reference/benchmarks.md discusses the results.
+//! This package's binary measures the larger sizes, each in its own process.
 
 use clap::ValueEnum;
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};

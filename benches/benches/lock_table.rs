@@ -1,5 +1,5 @@
-//! What a cycle of lock and unlock costs one thread that is alone, beside the peers. The numbers are discussed in
-//! docs/reference/benchmarks.md; crowds are measured by this package's binary.
+//! Benchmarks of an uncontended lock and unlock, compared with other tables. docs/reference/benchmarks.md discusses
+//! the results. This package's binary measures contention.
 
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 use proofmark_benches::locks::contender::{Calls, Contender};

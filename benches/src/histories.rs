@@ -1,4 +1,4 @@
-//! What is measured of histories: one of a register, judged by one checker, in one process.
+//! The benchmark of linearizability checkers: one checker checks one history of a register, in one process.
 //!
 //! The runner makes a history once and hands it to every checker, an event a line.
 
@@ -45,16 +45,16 @@ pub enum Checked {
     Stateright,
 }
 
-/// What is asked of the register, and what it answers; a number stands for what was written or read.
+/// An invocation or a response of the register. A number stands for the value that was written or read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Told {
     /// A client asks to read.
     Read,
     /// A client asks to write.
     Write(u32),
-    /// It was read.
+    /// The response to a read.
     Value(u32),
-    /// It was written.
+    /// The response to a write.
     Written,
 }
 
@@ -67,12 +67,12 @@ pub struct Judge {
     /// The checker.
     #[arg(long)]
     pub by: Checked,
-    /// How many seconds it may take before it is stopped.
+    /// Time limit in seconds.
     #[arg(long, default_value_t = 120, value_parser = clap::value_parser!(u64).range(1..))]
     pub limit: u64,
 }
 
-/// What one process measured of itself.
+/// The measurements of one process that has checked a history.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Judged {
     /// The verdict; none if it was stopped before.
@@ -114,7 +114,7 @@ impl Subject {
         crate::name(&self)
     }
 
-    /// Who judges it beside us. What Stateright comes to is shown once.
+    /// Returns the other checkers that are measured on this history. Stateright is measured on only one.
     pub fn peers(self) -> &'static [Checked] {
         match self {
             Subject::Overlapping => &[Checked::Todc, Checked::Stateright],
@@ -122,7 +122,7 @@ impl Subject {
         }
     }
 
-    /// Makes the history: so many operations of each client.
+    /// Generates the history, with `each` operations of each client.
     pub fn record(self, clients: usize, each: usize) -> Vec<Line> {
         match self {
             Subject::Threads => of_threads(clients, each),
@@ -156,7 +156,7 @@ impl Judge {
     /// Judges, and prints the sample.
     ///
     /// # Panics
-    /// When standard input is no history.
+    /// If standard input is not a history.
     pub fn run(self) -> ExitCode {
         let lines: Vec<Line> = std::io::stdin()
             .lock()
@@ -280,8 +280,8 @@ fn stateright_tester(
     tester
 }
 
-/// A register that does what it should, with so many of its clients under way at once. Some writes, as many as are
-/// pending, are of clients that then are heard of no more.
+/// Generates a linearizable history in which `at_once` clients have operations under way. `pending` writes never get a
+/// response, and their clients stop.
 fn by_seed(clients: usize, each: usize, at_once: usize, pending: usize) -> Vec<Line> {
     enum Doing {
         Asked(Told),
@@ -369,7 +369,7 @@ fn of_threads(clients: usize, each: usize) -> Vec<Line> {
 
 /// This and the next are values that no client of a seed writes.
 const NEVER: u32 = 1_000_000;
-/// How many writes are never answered.
+/// Number of writes that never get a response.
 const PENDING: usize = 20;
-/// What a checker may occupy before it is stopped.
+/// Memory limit of a checker, in bytes.
 const MOST_MEMORY: u64 = 6 << 30;

@@ -1,4 +1,5 @@
-//! What is measured: one model or one history, checked by one checker, in one process; and lock tables under crowds.
+//! Benchmarks of model checkers and history checkers, one process for each measurement, and of lock tables under
+//! contention.
 
 use clap::{Parser, ValueEnum};
 use std::io::Write;
@@ -10,12 +11,12 @@ pub mod replication;
 pub mod sample;
 pub mod subjects;
 
-/// What a process measures of itself.
+/// A measurement that runs in its own process.
 #[derive(Clone, Copy, Debug, Parser)]
 pub enum Task {
-    /// What it costs to check a model.
+    /// Measures the check of a model.
     Check(sample::Measure),
-    /// What it costs to judge a history.
+    /// Measures the check of a history.
     History(histories::Judge),
 }
 
@@ -37,7 +38,7 @@ pub(crate) fn name(value: &impl ValueEnum) -> String {
 /// Prints a line of JSON.
 ///
 /// # Errors
-/// When standard output takes no more.
+/// If standard output cannot be written.
 pub fn print(line: &impl serde::Serialize) -> Result<(), String> {
     let line = serde_json::to_string(line).map_err(|error| error.to_string())?;
     writeln!(std::io::stdout(), "{line}").map_err(|error| format!("cannot print: {error}"))

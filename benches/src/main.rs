@@ -33,14 +33,14 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 struct Arguments {
     /// Suites to run, or the beginnings of their names; all by default.
     names: Vec<String>,
-    /// How many participants the models have.
+    /// Number of participants in the models.
     #[arg(long, default_value_t = 9, value_parser = clap::value_parser!(u16).range(2..=12))]
     participants: u16,
-    /// How often each is measured; the lines give the median, the lowest and the highest. By default, lock
-    /// tables are measured 7 times and all else 3 times.
+    /// Number of runs of each measurement; the output has the median, minimum and maximum. The default is 7 for lock
+    /// tables and 3 for all else.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=99))]
     runs: Option<u16>,
-    /// How long a crowd locks keys in each run.
+    /// Duration of each run of a lock table under contention.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=10_000))]
     milliseconds: u16,
     /// Leave out criterion's suites of small sizes and single threads.
@@ -54,7 +54,7 @@ struct Arguments {
     markdown: Option<PathBuf>,
 }
 
-/// What can be run.
+/// A suite of benchmarks.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Suite {
     /// Checks of a model.

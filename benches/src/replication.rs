@@ -10,11 +10,11 @@ use std::time::Instant;
 pub struct Load {
     /// The size of a command in bytes.
     pub bytes: usize,
-    /// How many commands are proposed at once. The next ones follow when these are committed.
+    /// Number of commands that are proposed at once. The next batch follows when this one is committed.
     pub batch: usize,
 }
 
-/// How often a load is committed to the end of a run.
+/// Number of commands that a run commits.
 const COMMANDS: usize = 400_000;
 
 impl Load {
@@ -131,7 +131,7 @@ pub mod raft_rs {
     use raft::storage::MemStorage;
     use raft::{Config, RawNode};
 
-    /// Its servers.
+    /// A cluster of servers in one thread.
     pub struct Cluster(Vec<RawNode<MemStorage>>);
 
     impl Cluster {
@@ -209,7 +209,7 @@ pub mod omnipaxos {
     /// A command.
     #[derive(Clone, Debug)]
     pub struct Command {
-        /// Its content.
+        /// The payload.
         pub bytes: Arc<[u8]>,
     }
 
@@ -217,7 +217,7 @@ pub mod omnipaxos {
         type Snapshot = NoSnapshot;
     }
 
-    /// Its servers.
+    /// A cluster of servers in one thread.
     pub struct Cluster {
         servers: Vec<OmniPaxos<Command, MemoryStorage<Command>>>,
         leader: usize,

@@ -1,4 +1,4 @@
-//! What a process measures of itself when it checks one model once.
+//! The measurement of one check of one model, in its own process.
 
 use crate::subjects::{Checked, Explored, Subject};
 use serde::{Deserialize, Serialize};
@@ -14,15 +14,15 @@ pub struct Measure {
     /// The checker.
     #[arg(long)]
     pub by: Checked,
-    /// How many threads check.
+    /// Number of threads of the checker.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=64))]
     pub threads: u16,
-    /// How many participants the model has.
+    /// Number of participants in the model.
     #[arg(long, value_parser = clap::value_parser!(u16).range(2..=12))]
     pub participants: u16,
 }
 
-/// What one process measured of itself.
+/// The measurements of one process that has checked a model.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Sample {
     /// Initial states and successors.

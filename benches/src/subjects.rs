@@ -33,12 +33,12 @@ pub enum Checked {
     Dfs,
 }
 
-/// Whose memory a process works with.
+/// The memory allocator of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Allocator {
-    /// That of our shipped binary.
+    /// The allocator of the `proofmark` program.
     Mimalloc,
-    /// What a program has that chooses none, as Stateright and its examples.
+    /// The default allocator, which Stateright and its examples use.
     System,
 }
 
@@ -57,12 +57,12 @@ impl Allocator {
 pub struct Contender {
     /// The checker.
     pub by: Checked,
-    /// Its memory.
+    /// The allocator.
     pub allocator: Allocator,
 }
 
 impl Contender {
-    /// All of them: as their users find them, and each with the other's allocator.
+    /// All checkers, each with its default allocator and with the other one.
     pub const ALL: [Self; 6] = {
         use Allocator::{Mimalloc, System};
         use Checked::{Bfs, Dfs, Proofmark};
@@ -109,11 +109,10 @@ impl Subject {
         crate::name(&self)
     }
 
-    /// Explores the whole state space for so many participants, judging the properties of states that the
-    /// model has: the same for every checker.
+    /// Explores the whole state space for a number of participants. Every checker checks the same properties of states.
     ///
     /// # Panics
-    /// When the model refuses the number of participants.
+    /// If the model refuses the number of participants.
     pub fn explore(self, by: Checked, participants: usize, threads: usize) -> Explored {
         match self {
             Subject::Shipped => explore(shipped(participants), by, threads),

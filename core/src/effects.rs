@@ -166,7 +166,7 @@ impl<C: Core> Effects<C> {
     /// Makes the records durable and only then hands over the outputs.
     ///
     /// # Errors
-    /// When the log fails. That is a crash: the outputs are gone, what is on disk is unknown, and the node must
+    /// If the log fails. That is a crash: the outputs are gone, what is on disk is unknown, and the node must
     /// [`Core::recover`] from its log.
     #[inline]
     pub fn release(mut self, log: &mut impl Log<C::Record>) -> io::Result<Vec<Output<C>>> {

@@ -4,8 +4,8 @@
 //! [`Input`] and answers with one value of [`Effects`]; whoever drives it (a server, the simulator, the model
 //! checker) carries the effects out. So the code that is checked is the code that is shipped.
 //!
-//! What must be on disk before anything is sent is a matter of types: the outputs of a step are private, and
-//! leave by [`Effects::release`] or [`Effects::drain`], after its records have been synced.
+//! The types enforce that records are on disk before anything is sent: the outputs of a step are private, and leave by
+//! [`Effects::release`] or [`Effects::drain`], after its records have been synced.
 
 mod effects;
 mod log;

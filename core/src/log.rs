@@ -7,13 +7,13 @@ pub trait Log<R> {
     /// Adds records behind all others. They may be lost, or torn, until [`Self::sync`] has returned.
     ///
     /// # Errors
-    /// When the medium fails or is full.
+    /// If the medium fails or is full.
     fn append(&mut self, records: &[R]) -> io::Result<()>;
 
     /// Makes everything that was appended durable.
     ///
     /// # Errors
-    /// When the medium fails. What of the appended records is on it is unknown.
+    /// If the medium fails. It is then unknown which of the appended records are on it.
     fn sync(&mut self) -> io::Result<()>;
 }
 

@@ -1,4 +1,4 @@
-//! That a record is durable before anything is sent is a matter of types.
+//! Tests that the types make a record durable before anything is sent.
 
 use proofmark_core::{Core, Effects, Input, Log, NodeId, Output, Time};
 use std::path::{Path, PathBuf};
@@ -60,7 +60,7 @@ impl Core for Echo {
     }
 }
 
-/// What a log was asked to do; it fails from that request on.
+/// A log that records its calls, and fails from a chosen call on.
 #[derive(Default)]
 struct Observed {
     asked: Vec<String>,

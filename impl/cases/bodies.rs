@@ -81,7 +81,7 @@ fn acquire_release(stage: &Stage) {
     other.join().unwrap();
 }
 
-/// Somebody who locks the key once.
+/// Starts a thread that locks the key once.
 pub(super) fn once(actor: Actor, mode: Mode) -> thread::JoinHandle<()> {
     actor.spawn(move |mut actor| {
         let lock = actor.acquire(0, mode);

@@ -128,5 +128,5 @@ impl Draw {
 /// The modes in which keys are locked.
 const MODES: [Mode; 6] = [IS, IX, S, U, X, X];
 const THREADS: usize = 8;
-/// What each thread does in a row.
+/// Number of rounds of each thread.
 const ROUNDS: u64 = 10;

@@ -1,4 +1,4 @@
-//! What the threads of a case did, as a history: who asked for what, what it was told, and in which order.
+//! The history of a test case: the calls of its threads and their results, in order.
 
 use super::table::{Mode, Refused};
 use std::collections::BTreeSet;
@@ -16,23 +16,23 @@ pub struct History {
 pub enum Moment {
     /// An owner calls.
     Invoked {
-        /// Which call this is.
+        /// The number of the call.
         call: usize,
-        /// Who calls: owners are numbered by age, the oldest being 0.
+        /// The caller. Owners are numbered by age, and the oldest is 0.
         owner: usize,
-        /// What is called.
+        /// The operation.
         operation: Operation,
     },
     /// A call ends.
     Responded {
-        /// Which call this is.
+        /// The number of the call.
         call: usize,
-        /// What it says.
+        /// The result.
         answer: Answer,
     },
 }
 
-/// What an owner calls.
+/// An operation of an owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Operation {
     /// Locks a key.
@@ -75,7 +75,7 @@ impl Operation {
     }
 }
 
-/// How a call ends.
+/// The result of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Answer {
     /// With what was asked for.
@@ -84,7 +84,7 @@ pub enum Answer {
     Granted(u64),
     /// Without.
     Refused(Refused),
-    /// It was cancelled.
+    /// The call was cancelled.
     Cancelled,
 }
 
@@ -132,7 +132,7 @@ impl Recorder {
         recorded.0.moments.push(Moment::Responded { call, answer });
     }
 
-    /// What has happened so far.
+    /// Returns the history so far.
     pub fn history(&self) -> History {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).0.clone()
     }

@@ -21,38 +21,39 @@ use table::{Fairness, Policy};
 /// A program of some threads.
 #[derive(Clone, Copy)]
 pub struct Case {
-    /// Its name.
+    /// The name.
     pub name: &'static str,
-    /// What happens in it, in a sentence.
+    /// A description in one sentence.
     pub about: &'static str,
-    /// How many threads there are, the first one included.
+    /// Number of threads, including the main one.
     pub threads: usize,
-    /// How many keys they lock.
+    /// Number of keys that they lock.
     pub keys: usize,
-    /// What the table does about deadlocks.
+    /// The table's deadlock policy.
     pub policy: Policy,
     /// The order of grants.
     pub fairness: Fairness,
-    /// How often it looks again at a key that is taken before somebody waits.
+    /// Number of spin attempts before a request joins the queue.
     pub looks: u32,
     body: fn(&Stage),
 }
 
 impl Case {
-    /// Those of a few threads, whose interleavings can all be explored, and whose histories a model can judge.
+    /// Returns the cases with few threads. All their interleavings can be explored, and their histories checked against
+    /// the model.
     pub fn all() -> impl Iterator<Item = &'static Self> {
         bodies::CASES.iter().chain(eventual::CASES)
     }
 
-    /// Those of many threads, which draw what they do.
+    /// Returns the cases with many threads, which choose their operations at random.
     pub fn crowds() -> impl Iterator<Item = &'static Self> {
         crowds::CROWDS.iter()
     }
 
-    /// Runs the case once, on a table of its own; what its threads did. `begins` is told before where that is recorded.
+    /// Runs the case once on a new table, and returns its history. `begins` first gets the recorder of that history.
     ///
     /// # Panics
-    /// When something is wrong that a history does not tell.
+    /// If a check fails that the history does not cover.
     pub fn run(&self, bug: Option<Bug>, begins: impl FnOnce(&Arc<Recorder>)) -> History {
         let stage = Stage::new(self, bug);
         begins(stage.recorder());

@@ -1,4 +1,4 @@
-//! What cases are written with: a table, and actors whose calls are recorded.
+//! The building blocks of test cases: a table, and actors whose calls are recorded.
 
 use super::Case;
 use super::history::{Answer, Operation, Recorder, call};
@@ -27,8 +27,8 @@ pub(super) type Lock = Guard<Locks>;
 pub(super) struct Stage {
     table: Locks,
     recorder: Arc<Recorder>,
-    /// Of each key, how often it was held in exclusive mode; written by holders alone, and without any ordering: only
-    /// the lock orders it.
+    /// For each key, the number of times that it was held in exclusive mode. Only holders write it, with relaxed
+    /// ordering, so only the lock orders the writes.
     protected: Arc<[AtomicUsize]>,
     /// The same, counted by atomic additions, which need no lock.
     counted: Arc<[std::sync::atomic::AtomicUsize]>,
@@ -61,7 +61,7 @@ impl Stage {
         }
     }
 
-    /// How many keys there are.
+    /// Returns the number of keys.
     pub(super) fn keys(&self) -> usize {
         self.protected.len()
     }
@@ -71,7 +71,7 @@ impl Stage {
     }
 }
 
-/// How a key is locked without an owner that holds others.
+/// A way to lock a single key, without an owner that holds others.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Alone {
     Blocks,
@@ -294,7 +294,7 @@ impl Actor {
         self.responded(call, Ok(Answer::Done));
     }
 
-    /// Whatever is acquired is used, and released.
+    /// Uses and releases a lock, if it was granted.
     pub(super) fn use_up(&self, key: u8, lock: Result<Lock, Refused>) {
         if let Ok(lock) = lock {
             self.release(key, lock);
@@ -363,7 +363,8 @@ impl Actor {
         Refused::WouldWait
     }
 
-    /// What a holder does with what the lock protects: readers see it hold still, writers write what they have read.
+    /// Accesses the data that a lock protects. A reader checks that it does not change, and a writer updates the value
+    /// that it has read.
     pub(super) fn work(&self, key: u8, mode: Mode) {
         let protected = &self.stage.protected[usize::from(key)];
         if mode == Mode::X {

@@ -25,7 +25,8 @@ mod threads {
         ((u128::from(coarsetime::Instant::now().as_ticks()) * 1_000) >> 32) as u32
     }
 
-    /// How a thread is parked: a token that `unpark` leaves and `park` takes, or waits for. It may come by itself.
+    /// A handle that parks and unparks a thread. `unpark` leaves a token, which `park` takes or waits for. Wakeups may
+    /// be spurious.
     #[derive(Clone, Debug)]
     pub(crate) struct Parker(Thread);
 
@@ -45,12 +46,12 @@ mod threads {
         }
     }
 
-    /// A moment up to which somebody waits.
+    /// The deadline of a wait.
     #[derive(Clone, Debug)]
     pub(crate) struct Deadline(Option<Instant>);
 
     impl Deadline {
-        /// So long from now; never, where that is beyond what the clock can tell.
+        /// Returns the deadline after a duration. It never passes if the clock cannot represent it.
         pub(crate) fn after(duration: Duration) -> Self {
             Self(Instant::now().checked_add(duration))
         }
@@ -59,7 +60,7 @@ mod threads {
             self.0.is_some_and(|moment| moment <= now)
         }
 
-        /// Parks the thread until it is unparked or the moment has come; whether it has.
+        /// Parks the thread until it is unparked or the deadline passes. Returns whether the deadline has passed.
         pub(crate) fn park(&self, parker: &Parker) -> bool {
             let Some(moment) = self.0 else {
                 parker.park();
@@ -174,8 +175,8 @@ mod threads {
         }
     }
 
-    /// How a thread is parked. Loom's `unpark` wakes a thread also from a mutex or a join, where it must not be woken,
-    /// so a notification stands for it; that wakes by itself now and then, as the standard library's `park` may.
+    /// A handle that parks and unparks a thread. Loom's `unpark` would also wake a thread from a mutex or a join, so
+    /// this uses a notification. Like the standard library's `park`, it has spurious wakeups.
     #[cfg(threads = "loom")]
     #[derive(Clone, Debug)]
     pub(crate) struct Parker(Arc<loom::sync::Notify>);
@@ -195,7 +196,7 @@ mod threads {
         }
     }
 
-    /// How a thread is parked.
+    /// A handle that parks and unparks a thread.
     #[cfg(not(threads = "loom"))]
     #[derive(Clone, Debug)]
     pub(crate) struct Parker(explorer::thread::Thread);
@@ -216,11 +217,11 @@ mod threads {
         }
     }
 
-    /// A moment up to which somebody waits: it comes when a case says so.
+    /// The deadline of a wait. It passes when the test case triggers it.
     #[derive(Clone, Debug)]
     pub(crate) struct Deadline(Arc<Alarm>);
 
-    /// What makes a moment come.
+    /// The trigger with which a test case makes a deadline pass.
     #[derive(Debug)]
     pub(crate) struct Alarm {
         rung: AtomicBool,
@@ -233,12 +234,12 @@ mod threads {
             Self(Arc::new(Alarm { rung: AtomicBool::new(duration.is_zero()), waiting: Mutex::new(None) }))
         }
 
-        /// What makes it come.
+        /// Returns the trigger that makes this deadline pass.
         pub(crate) fn alarm(&self) -> Arc<Alarm> {
             Arc::clone(&self.0)
         }
 
-        /// Parks the thread until it is unparked or the moment has come; whether it has.
+        /// Parks the thread until it is unparked or the deadline passes. Returns whether the deadline has passed.
         pub(crate) fn park(&self, parker: &Parker) -> bool {
             *self.0.waiting.lock() = Some(parker.clone());
             if !self.has_come() {

@@ -39,11 +39,11 @@ use std::fmt;
 /// Those of one coordinator are ordered as they began.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TransactionId {
-    /// Who decides.
+    /// The coordinator of the transaction.
     pub coordinator: NodeId,
-    /// How often the coordinator has started, this time included.
+    /// Number of times that the coordinator had started when it began the transaction.
     pub incarnation: u64,
-    /// How many transactions it had begun before since then.
+    /// Number of earlier transactions in that incarnation.
     pub number: u64,
 }
 
@@ -64,13 +64,13 @@ impl fmt::Debug for TransactionId {
 /// A key of a participant's store.
 pub type Key = String;
 
-/// What a key is mapped to.
+/// A value in a participant's store.
 pub type Value = String;
 
-/// What a transaction does at one participant, in order.
+/// The operations of a transaction at one participant, in order.
 pub type Work = Vec<Operation>;
 
-/// What the reads of some work found, in the order of the work.
+/// The results of the reads in a [`Work`], in order.
 pub type Reads = Vec<Option<Value>>;
 
 /// A piece of work.
@@ -91,21 +91,21 @@ impl Operation {
     }
 }
 
-/// What becomes of a transaction.
+/// The outcome of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Decision {
-    /// All of its work is done.
+    /// All operations of the transaction are applied.
     Commit,
     /// None of it is.
     Abort,
 }
 
-/// What coordinator and participants send each other.
+/// A message between the coordinator and a participant.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Message {
     /// Asks for a participant's vote.
     Prepare {
-        /// Which transaction.
+        /// The transaction.
         transaction: TransactionId,
         /// The participant's share of it.
         work: Work,
@@ -115,36 +115,36 @@ pub enum Message {
     },
     /// A yes: the participant is prepared, and bound.
     Yes {
-        /// Which transaction.
+        /// The transaction.
         transaction: TransactionId,
-        /// What its reads found.
+        /// The results of its reads.
         reads: Reads,
     },
     /// A no: the participant has aborted.
     No {
-        /// Which transaction.
+        /// The transaction.
         transaction: TransactionId,
     },
     /// The outcome.
     Outcome {
-        /// Which transaction.
+        /// The transaction.
         transaction: TransactionId,
-        /// What was decided.
+        /// The outcome.
         decision: Decision,
     },
     /// The participant has committed, and will not ask.
     Acknowledged {
-        /// Which transaction.
+        /// The transaction.
         transaction: TransactionId,
     },
     /// A participant in doubt asks for the outcome.
     Inquiry {
-        /// Which transaction.
+        /// The transaction.
         transaction: TransactionId,
     },
 }
 
-/// What is written ahead.
+/// A record in the write-ahead log.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Record {
     /// The coordinator has started for the so-manieth time.
@@ -154,33 +154,33 @@ pub enum Record {
     },
     /// The coordinator has decided to commit.
     Committed {
-        /// Which transaction.
+        /// The transaction.
         transaction: TransactionId,
-        /// Who has to hear of it.
+        /// The participants that must learn the outcome.
         participants: Vec<NodeId>,
     },
     /// Every participant has acknowledged the commit: nobody will ask any more.
     Ended {
-        /// Which transaction.
+        /// The transaction.
         transaction: TransactionId,
     },
     /// The participant is bound by a yes.
     Prepared {
-        /// Which transaction.
+        /// The transaction.
         transaction: TransactionId,
-        /// What it has promised to do.
+        /// The operations that the participant has promised to apply.
         work: Work,
     },
     /// The participant has finished; an abort without a `Prepared` before it is a refusal, or came before the work.
     Finished {
-        /// Which transaction.
+        /// The transaction.
         transaction: TransactionId,
-        /// What became of it.
+        /// The outcome.
         decision: Decision,
     },
 }
 
-/// What a client asks of a coordinator: a transaction.
+/// A client's request to a coordinator: a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Request {
     /// The client's own name for it, which the reply repeats.
@@ -189,16 +189,16 @@ pub struct Request {
     pub work: BTreeMap<NodeId, Work>,
 }
 
-/// What a client is told. A client that is told nothing knows nothing: the transaction may have committed.
+/// The reply to a client. Without a reply, the outcome is unknown: the transaction may have committed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Reply {
     /// The client's name for the transaction.
     pub ticket: u64,
-    /// What the participants have read, if it has committed; nothing if it has aborted.
+    /// The participants' reads if the transaction has committed, and `None` if it has aborted.
     pub committed: Option<BTreeMap<NodeId, Reads>>,
 }
 
-/// What is waited for.
+/// A timer of a coordinator or a participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// The coordinator has waited for votes long enough.

@@ -277,7 +277,7 @@ fn inputs() -> impl Strategy<Value = Input<Server>> {
 }
 
 proptest! {
-    /// Whatever a server is told, it goes on, and its disk has its term, its vote and its log, compacted or not.
+    /// No input makes a server panic. Its disk has its term, its vote and its log, compacted or not.
     #[test]
     fn a_server_takes_any_input_and_recovers_from_its_disk(
         leads: bool,

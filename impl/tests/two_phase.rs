@@ -177,7 +177,7 @@ fn an_abort_that_comes_before_the_work_makes_the_work_come_too_late() {
     assert_eq!(sent(&voted), [(COORDINATOR, Message::No { transaction: id(1, 0) })]);
 }
 
-/// What one coordinator has ended says nothing of another's transactions.
+/// The end of one coordinator's transactions does not affect those of another.
 #[test]
 fn what_another_coordinator_has_ended_is_not_forgotten() {
     let mut node = participant();

@@ -21,7 +21,7 @@ impl<const WORDS: usize> BitSet<WORDS> {
     /// The numbers `0..count`.
     ///
     /// # Panics
-    /// When `count` exceeds [`Self::CAPACITY`].
+    /// If `count` exceeds [`Self::CAPACITY`].
     pub fn below(count: usize) -> Self {
         (0..count).collect()
     }
@@ -35,7 +35,7 @@ impl<const WORDS: usize> BitSet<WORDS> {
     /// Adds `member`.
     ///
     /// # Panics
-    /// When `member` is beyond [`Self::CAPACITY`].
+    /// If `member` is beyond [`Self::CAPACITY`].
     #[inline]
     pub const fn insert(&mut self, member: usize) {
         self.0[member / 64] |= 1 << (member % 64);
@@ -52,7 +52,7 @@ impl<const WORDS: usize> BitSet<WORDS> {
     /// The set with `member` added, as an effect is written: `prepared: s.prepared.with(p)`.
     ///
     /// # Panics
-    /// When `member` is beyond [`Self::CAPACITY`].
+    /// If `member` is beyond [`Self::CAPACITY`].
     #[inline]
     #[must_use]
     pub const fn with(mut self, member: usize) -> Self {

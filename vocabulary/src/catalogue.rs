@@ -23,7 +23,7 @@ pub trait Catalogued: Describe + Sized {
     /// The model with these constants, and with a bug planted if one is named.
     ///
     /// # Errors
-    /// When the constants, each within its domain, do not fit together.
+    /// If the constants, each within its domain, do not fit together.
     fn new(constants: &Constants, bug: Option<Self::Bug>) -> Result<Self, ConstantError>;
 }
 

@@ -67,7 +67,7 @@ impl Constants {
     /// Returns the value of the integer constant `name`.
     ///
     /// # Panics
-    /// When the model declares no integer constant, from 0 up, of that name: a mistake in the model.
+    /// If the model declares no integer constant, from 0 up, of that name: a mistake in the model.
     pub fn number(&self, name: &str) -> usize {
         match self.0.get(name) {
             Some(Value::Integer(value)) => usize::try_from(*value).ok(),
@@ -79,7 +79,7 @@ impl Constants {
     /// Returns the value of the constant `name`, a choice of words.
     ///
     /// # Panics
-    /// When the model declares no choice of that name: a mistake in the model.
+    /// If the model declares no choice of that name: a mistake in the model.
     pub fn choice(&self, name: &str) -> &str {
         match self.0.get(name) {
             Some(Value::Text(value)) => value,
@@ -90,7 +90,7 @@ impl Constants {
     /// Returns the value of the boolean constant `name`.
     ///
     /// # Panics
-    /// When the model declares no boolean constant of that name: a mistake in the model.
+    /// If the model declares no boolean constant of that name: a mistake in the model.
     pub fn is(&self, name: &str) -> bool {
         match self.0.get(name) {
             Some(Value::Boolean(value)) => *value,

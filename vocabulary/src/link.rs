@@ -15,7 +15,7 @@ pub enum Link {
     L2,
     /// Model-driven tests: paths of the model that cover it are driven on the code.
     L3,
-    /// Histories: what clients see.
+    /// Histories of clients.
     L5,
     /// Interleavings of the threads of concurrent code: all, all up to a number of preemptions, or a random sample, as
     /// each case says.

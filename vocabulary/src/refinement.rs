@@ -72,7 +72,7 @@ pub enum Divergence {
 /// enabled one after the other and must lead where the concrete system went.
 ///
 /// # Errors
-/// How the step strays.
+/// The divergence, if the specification does not allow the step.
 pub fn follow<R: Refinement + ?Sized>(
     refinement: &R,
     before: &R::Concrete,
@@ -122,13 +122,13 @@ pub trait AnyRefinement<M: Model>: Send + Sync {
     /// Checks that an initial state of the model is one of the specification.
     ///
     /// # Errors
-    /// When it is not.
+    /// The divergence, if it is not.
     fn initial(&self, state: &M::State) -> Result<(), Divergence>;
 
     /// Checks that a step of the model is one or several steps of the specification, or a stuttering step.
     ///
     /// # Errors
-    /// How it strays.
+    /// The divergence, if it is none of these.
     fn step(&self, before: &M::State, action: &M::Action, after: &M::State) -> Result<(), Divergence>;
 
     /// Number of steps explained so far by each kind of the specification's actions, without kinds that its constants

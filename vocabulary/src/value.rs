@@ -39,12 +39,12 @@ pub struct Change {
 }
 
 impl Value {
-    /// A set of whatever can be a value.
+    /// Returns a set of values.
     pub fn set<V: Into<Value>>(members: impl IntoIterator<Item = V>) -> Self {
         Self::set_of(&mut members.into_iter().map(Into::into))
     }
 
-    /// A list of whatever can be a value.
+    /// Returns a list of values.
     pub fn list<V: Into<Value>>(members: impl IntoIterator<Item = V>) -> Self {
         Value::List(members.into_iter().map(Into::into).collect())
     }

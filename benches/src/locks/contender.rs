@@ -1,4 +1,4 @@
-//! Who is compared with whom.
+//! The lock tables that are compared.
 
 use super::crowd::{Crowd, Locks, Pass, Tasks, Threads};
 use super::keys::Keys;
@@ -8,7 +8,7 @@ use lockable::LockPool;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How the users of a table wait. Those that block are compared with those that block.
+/// The way in which a table's callers wait. Blocking tables are compared only with each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Calls {
     /// They block their thread, or spin.
@@ -22,7 +22,7 @@ pub enum Calls {
 pub struct Contender {
     /// The name in every output, the same for both ways.
     pub name: &'static str,
-    /// How its users wait.
+    /// The way in which its callers wait.
     pub calls: Calls,
     /// Whether they wait in a queue.
     pub queues: bool,
@@ -52,7 +52,7 @@ pub const KEPT: &str = concat!(version!("tokio"), " Mutex per key, kept");
 pub const REMOVED: &str = concat!(version!("tokio"), " Mutex per key, removed");
 
 impl Contender {
-    /// All of them.
+    /// Returns all tables.
     pub fn all() -> [Self; 10] {
         use Calls::{Async, Blocking};
         let of = |name, calls, queues, make| Self { name, calls, queues, make };
@@ -75,10 +75,10 @@ impl Contender {
         (self.make)()
     }
 
-    /// Whether its locks exclude each other: a figure of one whose locks do not is no comparison.
+    /// Checks that its locks exclude each other. Without that, its figures are not comparable.
     ///
     /// # Errors
-    /// When some do not.
+    /// If two workers held a key at the same time.
     pub fn excludes(self) -> Result<(), String> {
         let crowd = Crowd::of(4, Keys::One);
         let done = self.table().run(&crowd, Pass::Check, Duration::from_millis(20));

@@ -8,38 +8,38 @@ use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// What the workers of a crowd share.
+/// The state that the workers of a benchmark share.
 pub struct Crowd {
     /// The keys of each worker.
     keys: Vec<Vec<u64>>,
-    /// How far they are: every worker looks at it before every cycle.
+    /// The phase of the benchmark. Each worker reads it before each cycle.
     phase: AtomicU8,
-    /// How many workers have done a cycle.
+    /// Number of workers that have completed a cycle.
     begun: AtomicU64,
-    /// What is counted by whoever holds a key, without any other protection than the key.
+    /// A counter that the holder of a key increments. Only the lock protects it.
     shared: AtomicU64,
 }
 
-/// What is measured of the cycles.
+/// The quantity that a pass measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pass {
-    /// How many there are.
+    /// The number of cycles.
     Count,
-    /// How long each takes; to look at the clock twice for each makes fewer of them.
+    /// The latency of each cycle. Reading the clock twice per cycle lowers the throughput.
     Time,
     /// Whether those of one key exclude each other.
     Check,
 }
 
-/// What a crowd has done while it was measured.
+/// The results of all workers in the measured period.
 pub struct Done {
     /// The cycles of each worker.
     pub cycles: Vec<u64>,
-    /// How long they were counted.
+    /// Length of the measured period.
     pub seconds: f64,
-    /// How long each took, in nanoseconds, when that was asked for.
+    /// Latency of each cycle in nanoseconds, if the pass measures it.
     pub latencies: Histogram<u64>,
-    /// What they have counted together.
+    /// Final value of the shared counter.
     pub shared: u64,
 }
 
@@ -55,8 +55,7 @@ impl Done {
         least as f64 * self.cycles.len() as f64 / self.cycles.iter().sum::<u64>().max(1) as f64
     }
 
-    /// How many times as often the luckiest worker had its turn as the unluckiest. Who never had one counts as one
-    /// turn.
+    /// Returns the ratio of the most cycles of a worker to the fewest. A worker without any counts as having one.
     pub fn spread(&self) -> f64 {
         let [most, least] =
             [self.cycles.iter().max(), self.cycles.iter().min()].map(|n| n.copied().unwrap_or(0).max(1));
@@ -64,7 +63,7 @@ impl Done {
     }
 }
 
-/// What one worker has done.
+/// The results of one worker.
 struct Worked {
     cycles: u64,
     latencies: Histogram<u64>,
@@ -75,25 +74,25 @@ pub trait Locks {
     /// Lets a crowd lock keys for so long, after a while in which nothing is counted.
     fn run(&self, crowd: &Arc<Crowd>, pass: Pass, duration: Duration) -> Done;
 
-    /// How long so many cycles take on this thread, which is alone.
+    /// Returns the time that this thread takes for a number of uncontended cycles.
     fn alone(&self, keys: &[u64], cycles: usize) -> Duration;
 }
 
-/// Its users are threads.
+/// A table whose callers are threads.
 pub struct Threads<L>(pub L);
 
-/// Its users are tasks of tokio's, on as many threads of its runtime.
+/// A table whose callers are tokio tasks, with as many runtime threads as tasks.
 pub struct Tasks<L>(pub Arc<L>);
 
 impl Crowd {
-    /// So many workers with keys chosen so.
+    /// Returns the state for a number of workers that draw keys from a distribution.
     pub fn of(workers: usize, keys: Keys) -> Arc<Self> {
         let keys = (0..workers as u64).map(|worker| keys.draw(worker)).collect();
         let [begun, shared] = [0; 2].map(AtomicU64::new);
         Arc::new(Self { keys, phase: AtomicU8::new(WARMS_UP), begun, shared })
     }
 
-    /// How many workers there are.
+    /// Returns the number of workers.
     pub fn workers(&self) -> usize {
         self.keys.len()
     }
@@ -104,8 +103,8 @@ impl Crowd {
         self.shared.store(0, Ordering::Relaxed);
     }
 
-    /// Whoever has begun first has been alone. So nothing counts before all have had a turn, unless somebody starves,
-    /// and some time has passed.
+    /// Runs the measured period, and returns its length in seconds. The first worker runs uncontended, so the period
+    /// begins after a warm-up, once all workers have had a turn or one is starving.
     fn measure(&self, duration: Duration) -> f64 {
         let started = Instant::now();
         while self.begun.load(Ordering::Relaxed) < self.workers() as u64 && started.elapsed() < STARVES {
@@ -130,7 +129,7 @@ impl Crowd {
         done
     }
 
-    /// Counts as nobody does who has to share: two who do so at a time count once. It gives the other time to come.
+    /// Increments the shared counter slowly and not atomically, so that two simultaneous holders lose an update.
     fn count_without_care(&self) {
         let seen = self.shared.load(Ordering::Relaxed);
         for _ in 0..16 {
@@ -140,8 +139,8 @@ impl Crowd {
     }
 }
 
-/// What a worker notes down while it works. One loop serves all passes, for threads and for tasks: they differ by
-/// branches that always go the same way.
+/// The counts and latencies that a worker records. One loop serves all passes, for threads and for tasks: they differ
+/// only in branches that always go the same way.
 struct Notes<'a> {
     crowd: &'a Crowd,
     pass: Pass,
@@ -281,10 +280,10 @@ const WARMS_UP: u8 = 0;
 const COUNTS: u8 = 1;
 const STOPS: u8 = 2;
 
-/// How long a worker is waited for that does not get its first turn.
+/// The longest wait for a worker's first turn.
 const STARVES: Duration = Duration::from_secs(1);
 
-/// How long a crowd works before it is measured.
+/// Length of the warm-up.
 const SETTLES: Duration = Duration::from_millis(5);
 
 /// After how many cycles a task gives way: tokio's own budget.

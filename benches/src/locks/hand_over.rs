@@ -1,4 +1,4 @@
-//! How long it takes to hand a key over to a thread that is parked, beside a bare park and unpark.
+//! The latency of handing a key to a parked thread, compared with a bare park and unpark.
 //!
 //! Two threads go through turns. One holds; the other asks, and is parked. Then the one releases, and the time from
 //! there to where the other has the key is taken. Turns of all subjects alternate, with the same two threads.
@@ -21,7 +21,7 @@ pub const BARE: &str = "park and unpark";
 /// Median times from release to possession, in nanoseconds, by the names of the subjects.
 ///
 /// # Panics
-/// When a thread does.
+/// If a thread panics.
 pub fn medians(rounds: u64) -> Vec<(&'static str, f64)> {
     let subjects: [(&str, Box<dyn HandOver>); 3] = [
         (OURS, Box::new(Locked(ours()))),
@@ -103,12 +103,12 @@ impl HandOver for Bare {
     }
 }
 
-/// Where the two threads meet, outside of what is measured.
+/// The state with which the two threads synchronize outside the measured interval.
 struct Stage {
     origin: Instant,
     /// The turn in which the key is held, so that it may be asked for.
     called: AtomicU64,
-    /// When it was taken, in nanoseconds since the origin.
+    /// The time at which the key was acquired, in nanoseconds since the origin.
     taken: AtomicU64,
     /// The turn that is over.
     done: AtomicU64,
@@ -169,5 +169,5 @@ fn is_awake(state: &Path) -> bool {
 /// In nanoseconds.
 const MINUTE: u64 = 60_000_000_000;
 
-/// Longer than who waits for a key spins before it parks.
+/// A time longer than a waiter spins before it parks.
 const SPINS: Duration = Duration::from_micros(50);

@@ -1,4 +1,4 @@
-//! How much memory locks take that are held: of the tables, without the guards, which are where the user puts them.
+//! The memory that held locks take in each table. Guards are not included, since the caller stores them.
 
 use super::contender::{DASHMAP, KEPT, LOCKABLE, OURS, SHARDED};
 use super::tables::{KeyMutex, Sharded, dash, ours};
@@ -14,17 +14,17 @@ pub struct Hold {
     /// The table, by its place among all.
     #[arg(long, value_parser = clap::value_parser!(u8).range(0..5))]
     pub table: u8,
-    /// How many locks.
+    /// Number of locks.
     #[arg(long)]
     pub locks: u64,
 }
 
-/// What locks take in memory, and who is meant.
+/// The memory use of one table's held locks.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Held {
     /// The name of the table.
     pub subject: String,
-    /// What the table has allocated and not freed, beyond what it had when it was empty.
+    /// Bytes that the table has allocated and not freed, beyond those of the empty table.
     pub allocated: usize,
     /// The most that it had meanwhile, such as when a map grew.
     pub peak: usize,
@@ -33,7 +33,7 @@ pub struct Held {
 }
 
 impl Hold {
-    /// How many tables are measured.
+    /// Number of tables that are measured.
     pub const TABLES: u8 = 5;
 
     /// The command line that asks for it.

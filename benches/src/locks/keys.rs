@@ -5,7 +5,7 @@ use rand::distr::{Distribution, Uniform};
 use rand::rngs::SmallRng;
 use rand_distr::Zipf;
 
-/// How the keys that are locked are chosen.
+/// The distribution of the keys that are locked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Keys {
     /// Any of a million, each as likely as the others.
@@ -17,7 +17,7 @@ pub enum Keys {
 }
 
 impl Keys {
-    /// All of them.
+    /// All distributions.
     pub const ALL: [Self; 3] = [Self::Uniform, Self::Zipf16, Self::One];
 
     /// The name of the suite that locks them.
@@ -64,8 +64,8 @@ fn rank(rank: f64) -> u64 {
     rank as u64
 }
 
-/// How many keys are drawn uniformly from.
+/// Number of keys in the uniform distribution.
 const UNIFORM: u64 = 1_000_000;
 
-/// How many keys a worker draws.
+/// Number of keys that a worker draws.
 const DRAWN: usize = 1 << 18;

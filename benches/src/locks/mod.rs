@@ -1,5 +1,5 @@
-//! The concurrent lock table beside its peers: what a cycle of lock and unlock costs, how soon a key is handed over,
-//! how evenly it goes round, and how much memory a held lock takes.
+//! Benchmarks of the lock table and its peers: the cost of a lock and unlock, the latency of a hand-over, fairness, and
+//! the memory of a held lock.
 //!
 //! Every subject locks the same keys, which are drawn beforehand, and does nothing while it holds one. Subjects take
 //! turns in every run, so what disturbs the machine disturbs all of them.
@@ -22,5 +22,5 @@ macro_rules! version {
 }
 pub(crate) use version;
 
-/// How many shards a table has whose user chooses: as many as ours has by default on few cores.
+/// Number of shards for tables that let the caller choose. It is our table's default on a machine with few cores.
 pub const SHARDS: usize = 64;

@@ -78,7 +78,7 @@ impl<V> Sharded<V> {
     }
 }
 
-/// A key is locked by who has inserted it. Nobody queues: who finds it taken spins and tries again.
+/// Inserting a key locks it. There is no queue: a caller that finds the key taken spins and retries.
 impl Blocking for Sharded<()> {
     #[inline]
     fn cycle(&self, key: u64, within: impl FnOnce()) {
@@ -91,7 +91,7 @@ impl Blocking for Sharded<()> {
     }
 }
 
-/// A key is locked by who has inserted it, as above.
+/// A concurrent map in which inserting a key locks it.
 pub type Dash = DashMap<u64, (), FixedState>;
 
 /// A `DashMap` with the shards and the hasher of the others.
@@ -111,7 +111,7 @@ impl Blocking for Dash {
     }
 }
 
-/// It lets nobody choose a hasher: it has that of the standard library.
+/// The hasher cannot be chosen: it is that of the standard library.
 impl Blocking for LockPool<u64> {
     #[inline]
     fn cycle(&self, key: u64, within: impl FnOnce()) {
@@ -133,8 +133,8 @@ impl Awaiting for LockPool<u64> {
 #[derive(Default)]
 pub struct Kept(Sharded<KeyMutex>);
 
-/// A mutex of tokio's for each key, removed by who finds that nobody else has it: as the other tables, it has entries
-/// for those keys alone that are locked or waited for.
+/// A tokio mutex for each key, which its last user removes. Like the other tables, it has entries only for keys that
+/// are locked or waited for.
 #[derive(Default)]
 pub struct Removed(Sharded<KeyMutex>);
 

@@ -1,4 +1,4 @@
-//! What we set out for, and what came of it; and the ratios that the documentation quotes.
+//! The performance targets with their results, and the ratios that the documentation quotes.
 
 use super::contention::{self, LEAST_SHARE, LONGEST_WAIT, Load, RATE, SUBJECTS};
 use super::locks::{Suite, THREADS};
@@ -49,7 +49,7 @@ impl Figures<'_> {
         ratios.min_by(|(one, _), (other, _)| one.total_cmp(other))
     }
 
-    /// How many times as fast as a peer we are, and where; the least of all that were measured.
+    /// Returns our smallest measured speed-up over these peers, and the case in which it occurs.
     fn least(&self, keys: &[Keys], calls: Calls, peers: &[&'static str]) -> Option<(f64, String)> {
         let places = keys.iter().flat_map(|&keys| THREADS.map(|threads| (keys, threads)));
         let ratios = places.flat_map(|(keys, threads)| {
@@ -107,7 +107,7 @@ impl fmt::Display for Bound {
     }
 }
 
-/// What we set out for, as far as it was measured.
+/// Returns the performance targets for which there are measurements.
 fn bars(figures: &Figures<'_>) -> Vec<Bar> {
     use Bound::{AtLeast, AtMost};
     let of_ratio = |what, bound, ratio: Option<(f64, String)>| {
@@ -271,7 +271,7 @@ fn table(text: &mut String, title: &str, head: &[String], rows: &str) {
     let _ = writeln!(text, "| {title} | calls | {} |\n|{rule}\n{rows}", head.join(" | "));
 }
 
-/// A name as Markdown shows it: what is in angle brackets would be taken for HTML.
+/// Escapes a name for Markdown, which would take angle brackets for HTML.
 fn literal(name: &str) -> String {
     name.replace('<', r"\<")
 }

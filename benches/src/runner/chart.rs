@@ -14,10 +14,10 @@ use proofmark_benches::locks::keys::Keys;
 use std::fs;
 use std::path::Path;
 
-/// Where something is drawn.
+/// An area of the chart.
 type Area<'a> = DrawingArea<SVGBackend<'a>, Shift>;
 
-/// What goes wrong in drawing.
+/// An error of drawing.
 type Fault = Box<dyn std::error::Error>;
 
 /// Draws what was measured into a file.
@@ -112,7 +112,7 @@ fn draw_legend(area: &Area<'_>, calls: Calls) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Who waits so, each in its colour.
+/// Returns the tables whose callers wait in this way, each with its colour.
 fn of(calls: Calls) -> impl Iterator<Item = (Contender, RGBColor)> {
     Contender::all().into_iter().filter(move |contender| contender.calls == calls).map(|contender| {
         let colour = COLOURS.iter().find(|(name, _)| *name == contender.name).map_or(GRID, |(_, colour)| *colour);
@@ -132,7 +132,7 @@ const HEAD: u32 = 40;
 const LEGEND: u32 = 350;
 const MARGIN: i32 = 16;
 
-/// Of middling brightness, so that they are seen on white and on black.
+/// The colours of the tables. They have medium brightness, to be visible on white and on black.
 const COLOURS: [(&str, RGBColor); 7] = [
     (OURS, RGBColor(224, 82, 6)),
     (EVENTUAL, RGBColor(200, 160, 0)),

@@ -16,7 +16,7 @@ struct OfHistory {
 /// A checker, and whose memory it works with.
 type Contender = (Checked, Allocator);
 
-/// Judges a history by all who can, so many times, and prints what it took.
+/// Checks a history `runs` times with each checker that can, and prints the measurements.
 pub(crate) fn measure(subject: Subject, runs: u16) -> Result<(), String> {
     let lines = subject.record(CLIENTS, EACH);
     let text =
@@ -68,9 +68,9 @@ fn report(subject: Subject, (by, allocator): Contender, params: OfHistory, sampl
 
 /// The size that is published for others.
 const CLIENTS: usize = 8;
-/// How many operations each client asks for.
+/// Number of operations of each client.
 const EACH: usize = 5_000;
 /// After how many seconds a checker is stopped.
 const LIMIT: u64 = 120;
-/// Who takes more seconds than this is measured once.
+/// The duration in seconds above which a checker is measured only once.
 const LONG: f64 = 10.0;

@@ -25,16 +25,16 @@ pub(crate) enum Suite {
     Crowds(Keys),
     /// Throughput, longest wait and least share of threads that contend for few keys.
     Contention(Load),
-    /// How soon a parked thread has a key.
+    /// The latency of handing a key to a parked thread.
     HandOver,
-    /// How evenly one key goes round.
+    /// The evenness with which workers get one key.
     Fairness,
-    /// What held locks take.
+    /// The memory that held locks take.
     Memory,
 }
 
 impl Suite {
-    /// All of them.
+    /// All suites.
     pub(crate) const ALL: [Self; 9] = [
         Self::Cycle,
         Self::Crowds(Keys::Uniform),
@@ -60,12 +60,12 @@ impl Suite {
     }
 }
 
-/// How much is done to know better.
+/// The number and length of runs.
 #[derive(Clone, Copy)]
 pub(crate) struct Effort {
-    /// How often each is measured.
+    /// Number of runs of each measurement.
     pub(crate) runs: u16,
-    /// How long a crowd works in a run.
+    /// Duration of a run.
     pub(crate) milliseconds: u16,
 }
 
@@ -227,17 +227,17 @@ pub(crate) const HOLDS: &str = "held-locks";
 /// The sizes of crowds.
 pub(crate) const THREADS: [usize; 4] = [1, 2, 4, 8];
 
-/// How long one run of a contender may take, which is to last for ten seconds at the most.
+/// Time limit for one run of a table, which should take at most ten seconds.
 const PATIENCE: Duration = Duration::from_secs(90);
 
-/// What is told of latencies.
+/// The quantiles of latency that are reported.
 const QUANTILES: [(&str, f64); 3] = [("p50 nanoseconds", 0.5), ("p99 nanoseconds", 0.99), ("p99.9 nanoseconds", 0.999)];
 
-/// How often latencies are measured.
+/// Number of runs that measure latency.
 pub(crate) const TIMED_RUNS: usize = 3;
 
-/// How often a key is handed over in a run.
+/// Number of hand-overs in a run.
 const HAND_OVERS: u64 = 200;
 
-/// How many locks are held.
+/// Number of locks that are held when memory is measured.
 const HELD: u64 = 1_000_000;

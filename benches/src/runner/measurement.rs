@@ -9,13 +9,13 @@ use serde_json::Value as Json;
 pub(crate) struct Measurement {
     /// The suite.
     pub(crate) bench: String,
-    /// Whose figure it is.
+    /// The checker or table that was measured.
     pub(crate) subject: String,
-    /// What it was measured with, an object.
+    /// The parameters of the measurement, as a JSON object.
     pub(crate) params: Json,
-    /// What was measured.
+    /// The measured quantity.
     pub(crate) metric: String,
-    /// Of all runs.
+    /// The median of all runs.
     pub(crate) median: f64,
     /// The lowest of all runs.
     pub(crate) low: f64,

@@ -36,7 +36,7 @@ pub(crate) fn build(programs: &[&str]) -> Result<(), String> {
     if status.success() { Ok(()) } else { Err(format!("the programs that measure themselves do not build: {status}")) }
 }
 
-/// Runs one of them on an input; what it says, a line of JSON.
+/// Runs a helper program on an input, and parses the line of JSON that it prints.
 pub(crate) fn run<T: DeserializeOwned>(program: &str, arguments: &[String], input: &[u8]) -> Result<T, String> {
     let program = path_of(program)?;
     let mut child = Command::new(&program)

@@ -10,7 +10,7 @@ use serde_json::{Value as Json, json};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// What criterion says of a benchmark, as far as it is needed (`benchmark.json`).
+/// The fields that we need of criterion's `benchmark.json`.
 #[derive(Deserialize)]
 struct Benchmark {
     group_id: String,
@@ -25,7 +25,7 @@ struct Throughput {
     elements: u64,
 }
 
-/// What criterion estimates of it, in nanoseconds (`estimates.json`).
+/// Criterion's estimates for a benchmark, in nanoseconds (`estimates.json`).
 #[derive(Deserialize)]
 struct Estimates {
     median: Estimate,
@@ -108,7 +108,7 @@ fn line(directory: &Path) -> Result<Measurement, String> {
     })
 }
 
-/// What the parts of a benchmark's name say: its subject, its parameters, and what is counted.
+/// Returns the subject, the parameters and the metric that a benchmark's name encodes.
 fn meaning(is_cycle: bool, function: String, value: String) -> (String, Json, &'static str) {
     if !is_cycle {
         let participants = value.parse().map_or(Json::String(value), |number: u64| json!(number));

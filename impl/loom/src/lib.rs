@@ -24,11 +24,11 @@ use std::sync::Arc;
 /// The public functions that threads can call on a table that they share, as `Type::function`.
 pub const FUNCTIONS: &[&str] = include!(concat!(env!("OUT_DIR"), "/functions.rs"));
 
-/// Runs a case in every interleaving, with at most so many preemptions in each; in all, where that is `None`. Each
-/// begins with a call of `begins`, which is told where its history is recorded, and that history is passed to `judge`.
+/// Runs a case in every interleaving with at most `preemptions` preemptions, or in all if that is `None`. Before each
+/// run, `begins` gets the recorder of its history. Afterwards, `judge` gets the history.
 ///
 /// # Panics
-/// When anything is wrong, and when the judge does.
+/// If the case fails or `judge` panics.
 pub fn explore(
     case: &'static Case,
     preemptions: Option<usize>,

@@ -19,11 +19,11 @@ pub mod table;
 use cases::{Bug, Case, History, Recorder};
 use std::sync::Arc;
 
-/// Runs a case in so many random interleavings, the same ones each time. Each begins with a call of `begins`, which is
-/// told where its history is recorded, and that history is passed to `judge`.
+/// Runs a case in a number of random interleavings, the same ones each time. Before each run, `begins` gets the
+/// recorder of its history. Afterwards, `judge` gets the history.
 ///
 /// # Panics
-/// When anything is wrong, and when the judge does.
+/// If the case fails or `judge` panics.
 pub fn explore(
     case: &'static Case,
     schedules: u64,

@@ -7,7 +7,7 @@ pub enum Bug {
     ForgetsBeforeAcknowledged,
     /// The coordinator commits on the votes of a majority.
     CommitOnMajority,
-    /// The coordinator counts a vote that is repeated as somebody else's.
+    /// The coordinator counts a repeated vote as that of another participant.
     RepeatedVoteCounts,
     /// The coordinator recovers without its decisions.
     DecisionLostAtRecovery,

@@ -98,7 +98,7 @@ impl Coordinator {
         self.committed.keys().copied()
     }
 
-    /// Whether a transaction has committed and somebody may still ask about it.
+    /// Returns whether a transaction has committed and a participant may still inquire about it.
     pub fn remembers_commit(&self, transaction: TransactionId) -> bool {
         self.committed.contains_key(&transaction)
     }

@@ -3,21 +3,21 @@
 use super::{Coordinator, CoordinatorConfig, Message, Participant, ParticipantConfig, Record, Reply, Request, Timer};
 use proofmark_core::{Core, Effects, Input, Time};
 
-/// What a node is told when it is built.
+/// The configuration of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Config {
-    /// That it coordinates.
+    /// The configuration of a coordinator.
     Coordinator(CoordinatorConfig),
-    /// That it takes part.
+    /// The configuration of a participant.
     Participant(ParticipantConfig),
 }
 
 /// A coordinator or a participant.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Node {
-    /// Who decides.
+    /// A coordinator, which decides.
     Coordinator(Coordinator),
-    /// Who votes, and does the work.
+    /// A participant, which votes and applies the operations.
     Participant(Participant),
 }
 

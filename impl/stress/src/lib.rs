@@ -1,4 +1,4 @@
-//! The lock table on real threads, which run the [cases] as it happens: what tests without an explorer would see.
+//! The lock table on real threads. The operating system schedules the [cases], as in tests without an explorer.
 
 #![forbid(unsafe_code)]
 
@@ -21,11 +21,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// Runs a case so many times. Each begins with a call of `begins`, which is told where its history is recorded, and
-/// that history is passed to `judge`.
+/// Runs a case a number of times. Before each run, `begins` gets the recorder of its history. Afterwards, `judge` gets
+/// the history.
 ///
 /// # Panics
-/// When anything is wrong, and when the judge does; on a thread of its own when nothing has moved for some seconds.
+/// If the case fails or `judge` panics. A watchdog thread panics if there is no progress for some seconds.
 pub fn explore(
     case: &'static Case,
     times: u64,
@@ -58,7 +58,7 @@ pub fn explore(
     }
 }
 
-/// How long a tick of whoever watches the threads is.
+/// The interval at which the watchdog checks for progress.
 const TICK: Duration = Duration::from_millis(100);
 /// For how many ticks in a row nothing may move: a case takes less than a millisecond on an idle machine.
 const PATIENCE: u32 = 30;

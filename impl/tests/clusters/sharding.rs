@@ -327,7 +327,8 @@ fn a_restart_ignores_a_changed_first_view() {
     assert_eq!(Shard::<Zeros>::recover(&config(1), &shard.checkpoint()).0, shard);
 }
 
-/// Whatever arrives, a shard does not panic, and recovers alike from its records, compacted or not, and its checkpoint.
+/// No input makes a shard panic. It recovers the same state from its records, compacted or not, and from its
+/// checkpoint.
 #[test]
 fn any_input_is_taken() {
     let config = Config { id: NodeId(0), first: View::new([0, 1].map(NodeId)), settings: Settings::default() };

@@ -14,7 +14,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
 
-/// Who wants something of a table: an owner, or somebody without a name.
+/// A table and the caller that makes a request of it: an owner, or an anonymous caller.
 #[derive(Clone)]
 pub(super) struct Want<'a, T: Table> {
     table: T,
@@ -177,7 +177,7 @@ impl<T: Table> Drop for Pending<'_, T> {
 #[must_use = "a future does nothing until it is awaited"]
 pub struct Acquire<'a, T: Table> {
     mode: Mode,
-    /// Who wants which key, until it was asked for.
+    /// The caller and the key, until the first poll makes the request.
     asks: Option<(Want<'a, T>, T::Key)>,
     pending: Option<Pending<'a, T>>,
 }
@@ -222,7 +222,7 @@ impl<T: Table> Future for Acquire<'_, T> {
     }
 }
 
-/// The future of somebody without a name, who is never refused.
+/// The future of an anonymous request, which is never refused.
 pub(super) struct AcquireAlone<'a, T: Table>(pub(super) Acquire<'a, T>);
 
 impl<T: Table> Future for AcquireAlone<'_, T> {
@@ -235,7 +235,8 @@ impl<T: Table> Future for AcquireAlone<'_, T> {
     }
 }
 
-/// Who has no name has no other lock and no age, so nothing but time can end its wait.
+/// Unwraps the result of an anonymous request. Its caller has no other lock and no age, so only a timeout can end its
+/// wait.
 #[expect(clippy::inline_always, reason = "as of what blocks")]
 #[inline(always)]
 pub(super) fn named_alone<T: Table>(acquired: Result<Guard<T>, Refused>) -> Guard<T> {
@@ -247,7 +248,7 @@ pub(super) fn named_alone<T: Table>(acquired: Result<Guard<T>, Refused>) -> Guar
 pub struct Upgrade<'a, T: Table> {
     guard: &'a mut Guard<T>,
     mode: Mode,
-    /// Who wants it, until it was asked for; or why it may not be.
+    /// The caller, or the reason why it may not upgrade, until the first poll makes the request.
     asks: Option<Result<Want<'a, T>, Refused>>,
     pending: Option<Pending<'a, T>>,
 }

@@ -154,7 +154,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         }
     }
 
-    /// Asks for a stronger mode. Without a sleeper, what would wait is refused.
+    /// Asks for a stronger mode. Without a sleeper, a request that would wait is refused.
     pub(super) fn ask_upgrade(
         &self,
         held: Held,

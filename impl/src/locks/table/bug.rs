@@ -21,7 +21,7 @@ pub enum Bug {
     ServesOne,
     /// An upgrade is granted beside other holders that it conflicts with.
     UpgradeIgnoresHolders,
-    /// An upgrade has to queue behind first requests: who holds waits for who waits for it.
+    /// An upgrade queues behind first requests, so a holder waits for requests that wait for it.
     UpgradeQueuesLast,
     /// An upgrade releases and then requests anew (`rwlock-upgrade-not-atomic`).
     UpgradeReleasesFirst,
@@ -47,7 +47,7 @@ pub enum Bug {
     // Of threads.
     /// A waiter is woken before its fate is decided.
     WakesBeforeGrant,
-    /// A grant is stored, whatever became of the waiter.
+    /// A grant is stored even if the wait has ended.
     GrantIgnoresFate,
     /// A request that is cancelled when it was granted already leaves the grant behind (`notify-permit-lost-on-drop`).
     CancelLosesGrant,
@@ -67,7 +67,7 @@ pub enum Bug {
     BelievesFirstLook,
     /// Several keys are acquired in the order in which they are named.
     UnorderedKeys,
-    /// Of a key that is named twice, `acquire_all` heeds the mode that is named first.
+    /// `acquire_all` uses the first mode of a key that is named twice.
     HeedsFirstMode,
     /// `try_upgrade` does not tell the guard of its new mode and sequencer.
     TryUpgradeKeepsGuard,
@@ -77,9 +77,9 @@ pub enum Bug {
     SharedAnonymousName,
     /// The grant publishes nothing (`rwlock-wrong-memory-order`).
     RelaxedGrant,
-    /// Who waits reads its fate without what was published with it.
+    /// A waiter loads its fate without acquire ordering.
     RelaxedLook,
-    /// Who gives up and was granted reads that without what was published with it.
+    /// A waiter that withdraws after it was granted the key loads its fate without acquire ordering.
     RelaxedWithdrawal,
 
     // Of eventual fairness.
@@ -104,7 +104,7 @@ pub enum Bug {
 }
 
 impl Bug {
-    /// All of them.
+    /// All bugs.
     pub const ALL: &'static [Self] = &[
         Bug::Barges,
         Bug::ComparesWithFirstHolder,

@@ -1,4 +1,4 @@
-//! The search for deadlocks in the graph of who waits for whom.
+//! Deadlock detection in the wait-for graph.
 
 use super::LockTable;
 use super::bug::Bug;
@@ -10,10 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, Hash};
 use std::sync::Arc;
 
-/// A cycle of waits through `start`, in which each owner waits for the next and the last for the first; `None` if there
-/// is none. An owner waits for those that `waits_for` names, and is asked for once.
+/// Returns a cycle of waits through `start`, if there is one: each owner waits for the next, and the last for the
+/// first. `waits_for` returns the owners that one waits for, and is called at most once for each.
 ///
-/// Whoever is the last to wait closes the cycle, so a search from there finds it.
+/// The last owner to wait closes the cycle, so a search from that owner finds it.
 pub fn cycle_through(start: OwnerId, mut waits_for: impl FnMut(OwnerId) -> Vec<OwnerId>) -> Option<Vec<OwnerId>> {
     let mut met = BTreeSet::from([start]);
     let mut path = vec![(start, waits_for(start).into_iter())];
@@ -36,8 +36,8 @@ pub fn victim_of(cycle: &[OwnerId], planted: Planted<Bug>) -> Option<OwnerId> {
 }
 
 impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
-    /// Breaks every circle of waits through an owner that has begun to wait. Whoever is the last to wait closes the
-    /// circle, so nobody else has to look.
+    /// Breaks every cycle of waits through an owner that has begun to wait. The last owner to wait closes a cycle, so
+    /// no other has to search.
     pub(super) fn break_deadlocks(&self, start: OwnerId) {
         loop {
             let mut waits = BTreeMap::new();
@@ -70,7 +70,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         }
     }
 
-    /// What an owner waits for, and for whom.
+    /// Returns an owner's current wait, and the owners that block it.
     fn wait_of(&self, owner: OwnerId) -> Option<(Wait, Vec<OwnerId>)> {
         let wait = self.owners.find(owner)?.wait()?;
         if wait.waiter.look() != Fate::Waiting {

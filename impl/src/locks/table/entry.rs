@@ -1,8 +1,8 @@
-//! The entry of one key: who holds it, who waits, and who is granted when something changes.
+//! The entry of one key: its holders, its queue, and the rules for granting it.
 //!
-//! This is all of the table that decides anything, and it is a plain value: no thread, no clock and no hash is here.
-//! The rules are those of Gray and Reuter, *Transaction Processing*, sections 7.8.1 to 7.8.4: first come, first served;
-//! a conversion goes before first requests. What stands behind a waiter (`W`) is its driver's affair.
+//! An entry makes all of the table's decisions, and is a plain value without threads, clocks or hashes. The rules are
+//! those of Gray and Reuter, *Transaction Processing*, sections 7.8.1 to 7.8.4: first come, first served, except that
+//! conversions go before first requests. The driver chooses the handle `W` of a waiter.
 //!
 //! With eventual fairness ([`Entry::allow_overtaking`]), a release does not grant the key to the queue. The first
 //! waiter is woken ([`Entry::wake_next`]) and takes the key itself ([`Entry::retry`]), unless a later request was
@@ -25,35 +25,35 @@ pub enum Entry<W> {
     /// One owner holds the key, nobody waits, and nobody else has held it in this generation. Most entries are so, and
     /// it takes no memory of its own.
     Sole(Holding),
-    /// Any other.
+    /// An entry in any other state.
     Crowd(Box<Crowd<W>>),
 }
 
 /// An owner's hold of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Holding {
-    /// Whose it is.
+    /// The holder.
     pub owner: OwnerId,
     /// The generation of the key in which it began. Of two holdings that conflict, the later one has the greater.
     pub sequencer: u64,
     /// The mode.
     pub mode: Mode,
-    /// When it began, as [`Ledger::now`] was then.
+    /// The value of [`Ledger::now`] when the holding began.
     pub since: u32,
 }
 
 /// An owner that waits for a key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Waiting<W> {
-    /// Who waits.
+    /// The waiting owner.
     pub owner: OwnerId,
     /// The mode that is waited for.
     pub mode: Mode,
     /// Whether the owner holds the key already, in a weaker mode.
     pub upgrades: bool,
-    /// When the wait began, as [`Ledger::now`] was then.
+    /// The value of [`Ledger::now`] when the wait began.
     pub since: u32,
-    /// What stands behind it.
+    /// The driver's handle for the waiter.
     pub waiter: W,
 }
 
@@ -72,23 +72,23 @@ pub struct Crowd<W> {
     woken: Option<OwnerId>,
 }
 
-/// What entries share: the generations, which go on when an entry vanishes, and the time.
+/// The state that entries share: the time, and the counter of generations, which outlives each entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Ledger {
     /// The last generation that began, of any key.
     pub generation: u64,
-    /// The time, in a unit that is the driver's affair.
+    /// The time, in a unit that the driver chooses.
     pub now: u32,
     /// The bug that is planted, if any.
     pub planted: Planted<Bug>,
 }
 
-/// What becomes of a request or an upgrade.
+/// The result of a request or an upgrade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// It is granted, with this sequencer.
+    /// The key is granted, with this sequencer.
     Granted(u64),
-    /// It has to wait; nothing has changed yet.
+    /// The request has to wait. Nothing has changed yet.
     MustWait,
     /// The owner may not ask for this: it holds the key already; or, of an upgrade, it does not, or not in a weaker mode.
     Improper,
@@ -169,8 +169,8 @@ impl<W> Entry<W> {
         Some(sequencer)
     }
 
-    /// Ends an owner's holding; whether it had one. Each waiter that could be granted then is passed to `accept`: it
-    /// is granted if this says so, and has left if not.
+    /// Ends an owner's holding, and returns whether it had one. Each waiter that can now be granted the key is passed
+    /// to `accept`, and leaves the queue without the key if that returns false.
     pub fn release(&mut self, owner: OwnerId, ledger: &mut Ledger, accept: impl FnMut(&W, &Holding) -> bool) -> bool {
         let crowd = self.crowd();
         let before = crowd.holdings.len();
@@ -180,7 +180,8 @@ impl<W> Entry<W> {
         self.holdings().len() < before
     }
 
-    /// Takes a waiter out; whether there was such a one. Each waiter that could be granted then is passed to `accept`.
+    /// Removes a waiter, and returns whether it was queued. Each waiter that can now be granted the key is passed to
+    /// `accept`.
     pub fn leave(
         &mut self,
         who: impl Fn(&Waiting<W>) -> bool,
@@ -228,7 +229,7 @@ impl<W> Entry<W> {
         self.holdings().iter().map(|holding| holding.owner).chain(waiters).filter(move |&owner| owner != but)
     }
 
-    /// Who holds the key.
+    /// Returns the holdings of the key.
     #[inline]
     pub fn holdings(&self) -> &[Holding] {
         match self {
@@ -237,7 +238,7 @@ impl<W> Entry<W> {
         }
     }
 
-    /// Who waits for it, in the order in which they are served.
+    /// Returns the waiters, in the order in which they are served.
     pub fn waiters(&self) -> impl DoubleEndedIterator<Item = &Waiting<W>> {
         let crowd = match self {
             Entry::Sole(_) => None,

@@ -42,13 +42,13 @@ impl<T: Table> Guard<T> {
         self.mode
     }
 
-    /// Whose it is.
+    /// Returns the owner that holds the lock.
     pub fn owner(&self) -> OwnerId {
         self.held.owner
     }
 
-    /// The sequencer of this holding (Burrows, *Chubby*, section 2.4): of two holdings of a key that conflict, the later
-    /// one has the greater. Whoever the lock protects something at can refuse who comes with an older one.
+    /// Returns the sequencer of this holding (Burrows, *Chubby*, section 2.4). Of two conflicting holdings of a key,
+    /// the later one has the greater sequencer, so a protected resource can reject an earlier holder.
     pub fn sequencer(&self) -> u64 {
         self.held.sequencer
     }
@@ -56,7 +56,7 @@ impl<T: Table> Guard<T> {
     /// Makes the lock weaker, at once. It is a new holding, with a new sequencer.
     ///
     /// # Errors
-    /// When the mode is not weaker than the guard's.
+    /// If the mode is not weaker than the guard's.
     ///
     /// ```
     /// use proofmark_impl::locks::table::{LockTable, Mode};

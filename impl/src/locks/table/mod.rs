@@ -1,9 +1,8 @@
 //! A concurrent lock table: keys locked in five modes, in strict order or with eventual fairness.
 //!
 //! A [`LockTable`] locks keys of any type that can be hashed. A lock is a [`Guard`], which releases its key when it is
-//! dropped. Whoever needs one key asks the table; whoever needs several is an [`Owner`], which makes deadlocks
-//! impossible: where owners wait for each other in a circle, one of them is refused. Threads that block and tasks that
-//! await meet in the same queues.
+//! dropped. Lock a single key on the table itself. Lock several through an [`Owner`]: if owners deadlock, one of them
+//! is refused. Blocking threads and async tasks share the same queues.
 //!
 //! ```
 //! use proofmark_impl::locks::table::{LockTable, Mode};
@@ -16,10 +15,10 @@
 //! assert!(table.is_empty(), "an entry that nobody uses is gone");
 //! ```
 //!
-//! What is decided is decided in [`entry`], a plain value that knows no threads. Around it are latches, a mutex for each
-//! shard of the keys, held for some instructions and never two at a time; waiters, whose fate is one compare-and-swap;
-//! and wakings, which come after the latch is dropped. [`Fairness`] decides whether a release hands the key to the
-//! first waiter or only wakes it.
+//! All decisions are made in [`entry`], a plain value without threads. Each shard of the keys has a mutex, its latch,
+//! which is held briefly and never together with another. One compare-and-swap decides the fate of a waiter, which is
+//! woken after the latch is dropped. [`Fairness`] decides whether a release hands the key to the first waiter or only
+//! wakes it.
 
 mod acquire;
 mod ask;
@@ -64,7 +63,7 @@ use wakeups::Wakeups;
 /// A table of locks; see the [module](self).
 pub struct LockTable<K, S = RandomState> {
     shards: Box<[CachePadded<Mutex<Shard<K>>>]>,
-    /// How far a hash is shifted for its shard.
+    /// Number of bits by which a hash is shifted to select its shard.
     shift: u32,
     hasher: S,
     policy: Policy,
@@ -77,9 +76,9 @@ pub struct LockTable<K, S = RandomState> {
 /// Options of a table. [`LockTable::with_fairness`] also takes the order of grants.
 #[derive(Clone, Copy, Debug)]
 pub struct Config {
-    /// How many shards the keys are in; rounded up to a power of two. Each is a mutex of its own.
+    /// Number of shards, rounded up to a power of two. Each has its own mutex.
     pub shards: usize,
-    /// What is done about deadlocks of owners.
+    /// The deadlock policy.
     pub policy: Policy,
     /// Spin attempts before a request joins the queue, at most six. Threads make twice as many with eventual fairness.
     pub looks: u32,
@@ -87,15 +86,15 @@ pub struct Config {
     pub planted: Planted<Bug>,
 }
 
-/// What is done about deadlocks of owners (Rosenkrantz, Stearns and Lewis, TODS 1978, section 4).
+/// A policy that resolves or prevents deadlocks of owners (Rosenkrantz, Stearns and Lewis, TODS 1978, section 4).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Policy {
-    /// They are looked for when an owner that holds something has to wait, and the youngest of a circle is refused.
+    /// Searches for a cycle of waits when an owner that holds a lock has to wait, and refuses the youngest owner in it.
     #[default]
     Detect,
-    /// Nobody waits but who is older than all that have the key or wait for it; who is not is refused.
+    /// An owner waits only if it is older than all that hold the key or wait for it. Otherwise it is refused.
     WaitDie,
-    /// Whoever has to wait wounds all younger owners that have the key or wait for it: they are refused from then on,
+    /// An owner that has to wait wounds all younger owners that hold the key or wait for it. Their requests are refused
     /// until they have dropped their locks.
     WoundWait,
 }
@@ -104,7 +103,7 @@ pub enum Policy {
 pub trait Table: Deref<Target = LockTable<Self::Key, Self::Hasher>> + Clone + sealed::Sealed {
     /// The keys.
     type Key: Hash + Eq;
-    /// What hashes them.
+    /// The hasher of keys.
     type Hasher: BuildHasher;
 }
 
@@ -135,7 +134,7 @@ struct Shard<K> {
     entries: Slots<K>,
 }
 
-/// What a holding is found by again, without its key: no other has this owner and sequencer in one shard.
+/// Identifies a holding without its key. No other holding in a shard has the same owner and sequencer.
 #[derive(Clone, Copy, Debug)]
 struct Held {
     hash: u64,
@@ -259,7 +258,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         self.shards.iter().all(|shard| shard.lock().entries.is_empty())
     }
 
-    /// How many keys are held or waited for; shard by shard, as [`Self::is_empty`].
+    /// Returns the number of keys that are held or waited for. Like [`Self::is_empty`], it reads one shard at a time.
     pub fn len(&self) -> usize {
         self.shards.iter().map(|shard| shard.lock().entries.len()).sum()
     }
@@ -381,8 +380,8 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
 }
 
 impl<K: Hash + Eq + Clone, S: BuildHasher> LockTable<K, S> {
-    /// Who holds what, who waits, and since when. Each shard is as it was at one moment, and the moments of shards
-    /// differ; no more than one shard is held up at a time.
+    /// Returns the holders and waiters of each key, with the times since when they hold or wait. Only one shard is
+    /// locked at a time, so each shard is consistent, but they are read at different moments.
     ///
     /// ```
     /// use proofmark_impl::locks::table::{LockTable, Mode};

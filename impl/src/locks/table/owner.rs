@@ -1,4 +1,4 @@
-//! Owners: who asks for locks, holds several, and may have to leave for another.
+//! Owners, which hold several locks and can be refused to resolve a deadlock.
 
 use super::Table;
 use super::acquire::{Acquire, Upgrade, Want};
@@ -24,7 +24,7 @@ impl OwnerId {
         Self(number)
     }
 
-    /// Somebody without a name, who holds one key and waits for nothing else.
+    /// Returns the identifier of an anonymous caller, which holds one key and waits for no other.
     pub(super) const fn anonymous(ticket: u64) -> Self {
         Self(ANONYMOUS | ticket)
     }
@@ -49,7 +49,7 @@ impl fmt::Debug for OwnerId {
 
 const ANONYMOUS: u64 = 1 << 63;
 
-/// Somebody who asks for locks, one at a time, and may hold any number: a transaction, a request, a session.
+/// A holder of any number of locks, which it requests one at a time: for example a transaction, a request or a session.
 ///
 /// It is made by [`LockTable::owner`](super::LockTable::owner), or by [`Owner::of`] over an `Arc` where its locks are to
 /// live as long as they like. Its locks outlive it. Where owners wait for each other in a circle, the youngest of them is
@@ -73,7 +73,7 @@ pub struct Owner<T: Table> {
     standing: Arc<Standing>,
 }
 
-/// What others may ask of an owner, and do to it.
+/// The state of an owner that other threads read and change.
 pub(super) struct Standing {
     pub(super) id: OwnerId,
     held: AtomicU32,
@@ -84,7 +84,7 @@ pub(super) struct Standing {
     wait: Mutex<Option<Wait>>,
 }
 
-/// What an owner waits for.
+/// The current wait of an owner.
 #[derive(Clone)]
 pub(super) struct Wait {
     pub(super) hash: u64,
@@ -109,7 +109,7 @@ impl Standing {
         self.wounded.load(Ordering::Relaxed)
     }
 
-    /// Whether somebody may wait for it.
+    /// Returns whether the owner may hold a lock, so that others can wait for it.
     pub(super) fn holds_anything(&self) -> bool {
         self.held.load(Ordering::Relaxed) > 0
     }
@@ -127,7 +127,7 @@ impl Standing {
         now
     }
 
-    /// Tells others what it waits for; whether it may wait.
+    /// Publishes the owner's wait. Returns false if the owner is wounded and may not wait.
     pub(super) fn begin_wait(&self, wait: Wait) -> bool {
         let mut present = self.wait.lock();
         let may_wait = !self.is_wounded();
@@ -145,7 +145,7 @@ impl Standing {
         self.wait.lock().clone()
     }
 
-    /// Wounds it; what it waits for, which it then has to leave.
+    /// Wounds the owner. Returns its current wait, which must then be ended.
     pub(super) fn wound(&self) -> Option<Wait> {
         let wait = self.wait.lock();
         self.wounded.store(true, Ordering::Relaxed);
@@ -204,13 +204,13 @@ impl<T: Table> Owner<T> {
         Self { table, standing }
     }
 
-    /// Its name.
+    /// Returns the owner's identifier.
     pub fn id(&self) -> OwnerId {
         self.standing.id
     }
 
-    /// Whether an older owner waits for this one, so that whatever it asks for is refused until it has dropped all its
-    /// locks. It happens under [`Policy::WoundWait`](super::Policy::WoundWait) alone.
+    /// Returns whether an older owner has wounded this one. Its requests are then refused until it has dropped all its
+    /// locks. This happens only under [`Policy::WoundWait`](super::Policy::WoundWait).
     pub fn is_wounded(&self) -> bool {
         !self.standing.may_ask()
     }
@@ -218,7 +218,7 @@ impl<T: Table> Owner<T> {
     /// Locks a key, and blocks the thread until it is granted.
     ///
     /// # Errors
-    /// When this owner holds the key already, or has to leave for another.
+    /// If this owner holds the key already, or is refused by the deadlock policy.
     ///
     /// ```
     /// use proofmark_impl::locks::table::{LockTable, Mode, Refused};
@@ -299,9 +299,9 @@ impl<T: Table> Owner<T> {
         Acquire::first(self.want(), key, mode)
     }
 
-    /// Locks several keys, in the order of the keys whatever their order here: so owners that lock all that they need by
-    /// this never wait for each other in a circle. A key that is named twice is locked in the
-    /// [weakest mode that is as strong as both](Mode::join). The guards are in the order of the keys.
+    /// Locks several keys in ascending order, so owners that take all their locks with this call never deadlock. A key
+    /// that is named twice is locked in the [weakest mode that is as strong as both](Mode::join). The guards are in the
+    /// order of the keys.
     ///
     /// # Errors
     /// As [`Self::acquire`]; then none of the keys is locked by this.
@@ -363,8 +363,8 @@ impl<T: Table> Owner<T> {
     /// mode that conflicts in between. The guard has its new mode and a new sequencer, or is as before.
     ///
     /// # Errors
-    /// When the mode is not stronger than the guard's, when the guard is another owner's, and when this owner has to
-    /// leave for another: of two that upgrade at a time and wait for each other, one is refused.
+    /// If the mode is not stronger than the guard's, the guard is another owner's, or the deadlock policy refuses this
+    /// owner. Of two owners whose upgrades wait for each other, one is refused.
     ///
     /// ```
     /// use proofmark_impl::locks::table::{LockTable, Mode, Refused};

@@ -1,9 +1,9 @@
-//! Why a lock is refused.
+//! The errors of lock requests.
 
 use std::error::Error;
 use std::fmt;
 
-/// Why a lock was not granted. Nothing has changed then.
+/// The reason why a lock was not granted. The request has changed nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Refused {
     /// The owner holds the key already; [`upgrade`](super::Owner::upgrade) makes a lock stronger.
@@ -14,13 +14,13 @@ pub enum Refused {
     NotStronger,
     /// The mode is not weaker than the one that is held.
     NotWeaker,
-    /// It would have to wait.
+    /// The request would have to wait.
     WouldWait,
     /// The time is over.
     TimedOut,
-    /// Owners waited for each other in a circle, and this is the youngest of them.
+    /// The owner is the youngest in a deadlock.
     Deadlock,
-    /// It would have to wait for an older owner, which the policy wait-die forbids.
+    /// The request would have to wait for an older owner, which wait-die forbids.
     Died,
     /// An older owner waits for this one, which must drop all its locks first (wound-wait).
     Wounded,

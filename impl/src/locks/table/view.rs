@@ -1,29 +1,29 @@
-//! What a table looks like to who asks for its state.
+//! Snapshots of a table's state, for inspection.
 
 use super::entry::Entry;
 use super::mode::Mode;
 use super::owner::OwnerId;
 use std::time::Duration;
 
-/// A key that somebody holds or waits for.
+/// A key with holders or waiters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EntryView<K> {
     /// The key.
     pub key: K,
-    /// Who holds it.
+    /// The holders.
     pub holders: Vec<HolderView>,
-    /// Who waits for it, in the order in which they are served.
+    /// The waiters, in the order in which they are served.
     pub waiters: Vec<WaiterView>,
 }
 
 /// A holding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HolderView {
-    /// Whose it is.
+    /// The holder.
     pub owner: OwnerId,
     /// The mode.
     pub mode: Mode,
-    /// Its sequencer.
+    /// The sequencer of the holding.
     pub sequencer: u64,
     /// For how long it is held in that mode, to some milliseconds, modulo 49 days.
     pub held_for: Duration,
@@ -32,7 +32,7 @@ pub struct HolderView {
 /// A wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WaiterView {
-    /// Who waits.
+    /// The waiting owner.
     pub owner: OwnerId,
     /// For which mode.
     pub mode: Mode,

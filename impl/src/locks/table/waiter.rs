@@ -1,4 +1,4 @@
-//! What stands behind an owner that waits: its fate, and how it is woken.
+//! A waiting request: its fate, and the thread or task to wake.
 
 use super::bug::Bug;
 use super::fairness::Fairness;
@@ -8,8 +8,8 @@ use std::mem;
 use std::panic::{self, AssertUnwindSafe};
 use std::task::Waker;
 
-/// Somebody who waits. Its fate is decided once, by one compare-and-swap, whoever comes first: who grants (under the
-/// latch of the key), who kills it (from anywhere), or it itself, when it gives up.
+/// A waiting request. One compare-and-swap decides its fate: that of a grant (under the key's latch), of a kill (from
+/// any thread), or of its own withdrawal, whichever comes first.
 #[derive(Debug)]
 pub(super) struct Waiter {
     fate: AtomicU8,
@@ -34,18 +34,18 @@ struct Eventual {
     must_retry: AtomicBool,
 }
 
-/// What became of somebody who waits.
+/// The state of a waiting request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fate {
-    /// It waits still.
+    /// The request is still waiting.
     Waiting,
-    /// It holds the key, with this sequencer.
+    /// The key is granted, with this sequencer.
     Granted(u64),
-    /// It has given up.
+    /// The request was withdrawn.
     Cancelled,
-    /// It had to leave, to break a deadlock.
+    /// The request was refused to break a deadlock.
     Victim,
-    /// It had to leave, for an older owner.
+    /// The request was refused because an older owner has wounded its owner.
     Wounded,
 }
 
@@ -90,8 +90,8 @@ impl Waiter {
         eventual.must_retry.store(must_retry, Ordering::Relaxed);
     }
 
-    /// Grants what is waited for; whether it was waited for still. What happened before this happens before whatever
-    /// its owner does with the grant: this is where one holder's work is handed over to the next.
+    /// Grants the request, and returns whether it was still waiting. This is a release operation: it publishes the
+    /// previous holder's writes to the next.
     pub(super) fn grant(&self, sequencer: u64) -> bool {
         self.sequencer.store(sequencer, Ordering::Relaxed);
         mutate!(self, GrantIgnoresFate => { self.fate.store(GRANTED, Ordering::Release); return true });
@@ -100,13 +100,13 @@ impl Waiter {
         self.fate.compare_exchange(WAITING, GRANTED, success, Ordering::Relaxed).is_ok()
     }
 
-    /// Ends the wait of a victim; whether it was waiting still. Nothing is handed over with it.
+    /// Ends the wait of a victim, and returns whether it was still waiting. This publishes no data.
     pub(super) fn kill(&self, fate: Fate) -> bool {
         let fate = if fate == Fate::Wounded { WOUNDED } else { VICTIM };
         self.fate.compare_exchange(WAITING, fate, Ordering::Relaxed, Ordering::Relaxed).is_ok()
     }
 
-    /// Gives up; what its fate is then. If it is granted, what the last holder has done is seen.
+    /// Withdraws the request, and returns its fate. If it was granted, the previous holder's writes are visible.
     pub(super) fn withdraw(&self) -> Fate {
         let mut failure = Ordering::Acquire;
         mutate!(self, RelaxedWithdrawal => failure = Ordering::Relaxed);
@@ -116,14 +116,14 @@ impl Waiter {
         }
     }
 
-    /// Its fate. If it is granted, what the last holder has done is seen.
+    /// Returns the fate. If the request was granted, the previous holder's writes are visible.
     pub(super) fn look(&self) -> Fate {
         let mut ordering = Ordering::Acquire;
         mutate!(self, RelaxedLook => ordering = Ordering::Relaxed);
         self.fate_of(self.fate.load(ordering))
     }
 
-    /// Its fate, after which the waker is woken once if it is still waiting.
+    /// Returns the fate. If the request is still waiting, the waker will be woken once.
     pub(super) fn look_or_register(&self, waker: &Waker) -> Fate {
         let fate = self.look();
         if fate != Fate::Waiting {

@@ -19,7 +19,7 @@ pub struct LogJudge {
     names: BTreeSet<Name>,
     /// Whether the latest attempt of each handle has a lock-delay.
     has_delay: BTreeMap<Client, bool>,
-    /// How often each kind of action has explained a step.
+    /// Number of steps that each kind of action has explained.
     pub witnessed: BTreeMap<&'static str, u64>,
     /// The number of changes of locks with more parties than the model has clients.
     pub undecided: u64,
@@ -54,7 +54,7 @@ impl LogJudge {
     /// Takes the next command.
     ///
     /// # Errors
-    /// How the code's step differs from the model's.
+    /// The difference between the code's step and the model's.
     pub fn take(&mut self, command: &Command) -> Result<(), String> {
         if let Command::Client(Request::Acquire(_, acquire)) = command {
             self.names.insert(acquire.name.clone());

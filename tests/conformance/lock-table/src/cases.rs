@@ -16,7 +16,7 @@ use std::time::Duration;
 /// The cases, each under every explorer.
 pub(super) struct Cases;
 
-/// How loom explores a case: with so many preemptions, or all that there are, and how many interleavings that is.
+/// The bound on preemptions, if any, with which loom explores a case, and the resulting number of interleavings.
 #[derive(Clone, Copy)]
 struct Explored {
     case: &'static str,
@@ -32,8 +32,8 @@ const fn all(case: &'static str, interleavings: u64) -> Explored {
     Explored { case, preemptions: None, interleavings }
 }
 
-/// What loom explores of every case: everything where that ends in some seconds, and else as many preemptions as that
-/// allows. Two are the least: one misses wake-ups that are lost.
+/// Loom's bounds for each case: none where it finishes in seconds, and otherwise as many preemptions as that time
+/// allows. The minimum is two, since one misses lost wakeups.
 const LOOM: &[Explored] = &[
     all("acquire-release", 54),
     bounded("second-look", 3, 1_794),
@@ -83,7 +83,7 @@ const LOOM: &[Explored] = &[
     bounded("overtake-wound-wait", 3, 46),
 ];
 
-/// What it explores beyond that where there is time: everything that ends within a minute, and else more preemptions.
+/// Loom's bounds in the deep profile: none where it finishes within a minute, and otherwise more preemptions.
 const LOOM_DEEP: &[(&str, Explored)] = &[
     ("second-look-deep", all("second-look", 112_041)),
     ("cancel-against-grant-deep", all("cancel-against-grant", 228_193)),
@@ -114,7 +114,7 @@ macro_rules! package {
                 Case::all().chain(Case::crowds())
             }
 
-            /// What is done before and after each run of a case.
+            /// Returns the hooks that run before and after each run of a case.
             pub(super) fn around(
                 case: &'static Case,
                 count: &Counter,
@@ -214,7 +214,7 @@ fn as_json(history: impl Iterator<Item = Moment>) -> serde_json::Value {
     serde_json::to_value(history.collect::<Vec<_>>()).unwrap_or_default()
 }
 
-/// What loom explores, with its name and when.
+/// Returns the cases that loom explores, each with its name, bound and profile.
 fn loom_cases() -> impl Iterator<Item = (&'static str, Explored, Profile)> {
     let often = LOOM.iter().map(|explored| (explored.case, *explored, Profile::Ci));
     often.chain(LOOM_DEEP.iter().map(|(name, explored)| (*name, *explored, Profile::Deep)))
@@ -357,10 +357,10 @@ const LIKELY: &[(&str, &[&str])] = &[
     ("reads-retry-flag-early", &["overtake-task"]),
 ];
 
-/// How many random interleavings of each crowd there are.
+/// Number of random interleavings of each case with many threads.
 const SCHEDULES: u64 = 100;
-/// How often real threads run each case.
+/// Number of runs of each case on real threads.
 const REPETITIONS: u64 = 300;
-/// What real threads run, by another name: every case.
+/// All cases, under the names with which they run on real threads.
 static STRESSED: LazyLock<Vec<(String, &'static proofmark_stress::cases::Case)>> =
     LazyLock::new(|| stress::cases().map(|case| (format!("{}-stress", case.name), case)).collect());

@@ -1,4 +1,4 @@
-//! What owners take the lock table for.
+//! The sequential specification of the lock table.
 
 use super::entries::{Operation, Outcome, Reply, Request};
 use super::of_model;
@@ -6,7 +6,7 @@ use proofmark_conform::history::Sequential;
 use proofmark_model_lock_table::Mode;
 use std::collections::BTreeMap;
 
-/// Keys that are held in modes, each holding with a sequencer. Nobody sees who waits: a request takes effect when it is
+/// Keys that are held in modes, each holding with a sequencer. Waiters are invisible: a request takes effect when it is
 /// granted.
 pub(crate) struct Locks;
 
@@ -28,7 +28,7 @@ impl Sequential for Locks {
         BTreeMap::new()
     }
 
-    /// Who waits for ever is granted nothing.
+    /// Returns the state after an operation, if its reply is possible. A request without a reply has no effect.
     fn after(&self, state: &Self::State, request: &Request, reply: Option<&Reply>) -> Option<Self::State> {
         let (owner, mut after) = (request.owner, state.clone());
         match (request.operation, reply?.outcome) {
@@ -54,8 +54,8 @@ impl Sequential for Locks {
 }
 
 impl Held {
-    /// A holding begins, in place of the one that its owner has, if any; whether this can be. A new generation begins
-    /// with it unless it joins others and conflicts with nothing in theirs.
+    /// Begins a holding, which replaces any that its owner has, and returns whether that is allowed. It starts a new
+    /// generation unless it joins other holders and conflicts with no mode of theirs.
     fn begin(&mut self, owner: usize, mode: Mode, sequencer: u64) -> bool {
         let mut others = self.by.iter().filter(|(other, _)| **other != owner).map(|(_, held)| *held).peekable();
         let joins = others.peek().is_some() && self.granted.iter().all(|granted| mode.is_compatible(*granted));

@@ -1,8 +1,8 @@
 //! The entries of a lock table as a core: the machine that ships, and the search for deadlocks, without threads.
 //!
-//! What is a latch and a waiter's fate in the table is one step here: whoever is granted or has to leave is told in it.
-//! Each key has its own ledger, so that its generations can be counted. What an owner may not ask, or what would be
-//! refused, is no event.
+//! The table's critical section and the wakeup of a waiter are one step here: owners that are granted a key or refused
+//! get their replies in it. Each key has its own ledger, so that its generations can be counted. Invalid requests, and
+//! those that would be refused, are not events.
 
 use proofmark_core::{Core, Effects, Input, Never, Time};
 use proofmark_impl::Planted;
@@ -17,7 +17,7 @@ use std::hash::{Hash, Hasher};
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct Entries {
     keys: Vec<Key>,
-    /// How many generations each key may have; 0 if there is no limit.
+    /// The limit on the generations of each key, or 0 for no limit.
     generations: u64,
     planted: Planted<Bug>,
 }
@@ -25,7 +25,7 @@ pub(crate) struct Entries {
 /// A key, and what there was of it.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Key {
-    /// Its entry, if somebody holds it or waits for it. Behind a waiter stands what it has asked for.
+    /// The entry, if the key has holders or waiters. Each waiter carries its operation.
     pub(crate) entry: Option<Entry<Operation>>,
     ledger: Ledger,
     eventual: bool,
@@ -37,7 +37,7 @@ pub(crate) struct Key {
     pub(crate) fresh: BTreeSet<u64>,
 }
 
-/// How a table is built.
+/// The configuration of a table.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Config {
     pub(crate) keys: usize,
@@ -46,14 +46,14 @@ pub(crate) struct Config {
     pub(crate) planted: Planted<Bug>,
 }
 
-/// What an owner asks.
+/// A request of an owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) struct Request {
     pub(crate) owner: usize,
     pub(crate) operation: Operation,
 }
 
-/// What can be asked: of a key, or of what the owner waits for.
+/// An operation on a key, or on the owner's current wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Operation {
     Request(usize, Mode),
@@ -63,7 +63,7 @@ pub(crate) enum Operation {
     Release(usize),
     Cancel,
     TimeOut,
-    /// To look for a circle of waits through the owner, and to break it.
+    /// Searches for a cycle of waits through the owner, and breaks it.
     Search,
     /// The owner was woken, and tries to take its key.
     Retry,
@@ -71,7 +71,7 @@ pub(crate) enum Operation {
     Expire,
 }
 
-/// What an owner is told of what it has asked.
+/// The reply to an owner's request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) struct Reply {
     pub(crate) owner: usize,
@@ -81,15 +81,15 @@ pub(crate) struct Reply {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Outcome {
-    /// It holds the key, with this sequencer.
+    /// The key is granted, with this sequencer.
     Granted(u64),
-    /// It does not wait any more.
+    /// The owner has left the queue.
     Left,
-    /// It is done.
+    /// The operation is complete.
     Done,
 }
 
-/// Who was granted, in that order, and what they had asked for.
+/// The grants to waiters, in order, each with the operation that had waited.
 type Served = Vec<(Operation, Holding)>;
 
 impl Entries {
@@ -139,7 +139,7 @@ impl Entries {
         self.keys.iter().position(waits)
     }
 
-    /// A circle of waits through an owner, as the table looks for it.
+    /// Returns the cycle of waits through an owner that the table's search finds.
     fn cycle(&self, owner: usize) -> Option<Vec<OwnerId>> {
         let blockers = |owner: OwnerId| {
             let of = |key: &Key| key.entry.as_ref()?.blockers(|waiting| waiting.owner == owner, &key.ledger);
@@ -237,7 +237,7 @@ impl Key {
         self.settle(others, served)
     }
 
-    /// What the owner had asked for, and who was served then.
+    /// Removes an owner from the queue. Returns its operation, and the grants that follow.
     fn leave(&mut self, owner: OwnerId) -> (Option<Operation>, Served) {
         let (others, mut served) = (self.holders(), Vec::new());
         let Some(entry) = &mut self.entry else { return (None, served) };

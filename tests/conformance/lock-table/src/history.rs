@@ -1,4 +1,4 @@
-//! What the threads of a case did, and how the model may explain it.
+//! The history of a test case's threads, and its check against the model.
 
 use proofmark_conform::alignment::HistoryEvent;
 use proofmark_conform::explain::{Call, Step};
@@ -14,7 +14,7 @@ pub(super) enum Moment {
     Responded { call: usize, answer: Answer },
 }
 
-/// What an owner calls.
+/// An operation of an owner.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) enum Operation {
     Acquire(usize, #[serde(with = "mode")] Mode),
@@ -39,22 +39,22 @@ impl Operation {
     }
 }
 
-/// How a call ends.
+/// The result of a call.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) enum Answer {
     Done,
-    /// It is granted, with this sequencer.
+    /// The key is granted, with this sequencer.
     Granted(u64),
     TimedOut,
     Cancelled,
     Deadlock,
     Wounded,
-    /// It was refused at once.
+    /// The request was refused at once.
     Refused,
 }
 
 impl Operation {
-    /// It in words.
+    /// Returns a description for display.
     pub(super) fn in_words(self) -> String {
         match self {
             Operation::Acquire(key, mode) => format!("acquire key {key} in {}", mode.name()),
@@ -68,7 +68,7 @@ impl Operation {
 }
 
 impl Answer {
-    /// It in words.
+    /// Returns a description for display.
     pub(super) fn in_words(self) -> String {
         match self {
             Answer::Done => "done".to_owned(),
@@ -118,7 +118,7 @@ pub(super) fn in_words(history: &[Moment]) -> Vec<String> {
     told
 }
 
-/// Who calls, and each moment of a history as people see it.
+/// Returns the names of the callers, and the events of a history for display.
 pub(super) fn told(history: &[Moment]) -> (Vec<String>, Vec<HistoryEvent>) {
     let mut asked = Vec::new();
     let told = history.iter().map(|moment| match *moment {

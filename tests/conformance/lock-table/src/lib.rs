@@ -60,7 +60,7 @@ pub(crate) struct LockTable {
 const TABLE: NodeId = NodeId(0);
 
 impl LockTable {
-    /// What can happen where the constants allow it: a wait is granted no more generations than there are left.
+    /// Returns the reachability properties that the constants allow. Each needs enough generations for its grants.
     fn what_can_be(&self) -> Vec<Temporal<Cluster<Self>>> {
         let many = |generations| self.owners > 1 && (self.generations == 0 || self.generations >= generations);
         let upgrades = self.modes.len() > 1;
@@ -77,14 +77,15 @@ impl LockTable {
         candidates.into_iter().filter(|(possible, _)| *possible).map(|(_, claim)| claim).collect()
     }
 
-    /// The owners through which a search finds a circle of waits.
+    /// Returns the owners through which a search finds a cycle of waits.
     fn searchers<'a>(&self, s: &'a State<Entries>) -> impl Iterator<Item = usize> + use<'a> {
         let search = |owner: &usize| Request { owner: *owner, operation: Operation::Search };
         let finds = move |owner: &usize| s.node(TABLE).core.as_ref().is_some_and(|core| core.possible(&search(owner)));
         (0..self.owners).filter(finds)
     }
 
-    /// Each owner, and whether it finds the circle that it is on. Whoever the model lets leave as a victim is on one.
+    /// Returns each owner, and whether its search finds the cycle that it is on. Each possible victim in the model is
+    /// on a cycle.
     fn finds_its_circle<'a>(&'a self, s: &'a State<Entries>) -> impl Iterator<Item = (usize, bool)> {
         let refines = Refines::instance(LockTable { model_bug: None, ..self.clone() }.mapping(), 0);
         let waits = refines.abstraction(s);
@@ -251,7 +252,8 @@ const REFINES: &str = "refines lock-table";
 /// An entry that nobody uses would stay for ever.
 const UNUSED: &str = "a key that nobody holds or waits for has no entry";
 
-/// In the model nobody has to look for a circle, so no link sees that one is not found.
+/// The name of the property that deadlocks are found. The model need not search for cycles, so no link detects a missed
+/// one.
 const FOUND: &str = "who waits in a circle finds it";
 
 fn circles_are_found(m: &Cluster<LockTable>, s: &State<Entries>) -> bool {
@@ -353,7 +355,8 @@ impl AsModel {
         }
     }
 
-    /// An action, and then some owners that learn of their grants: the event does not tell who is granted.
+    /// Returns an action followed by each choice of owners that learn of their grants, since the event does not name
+    /// them.
     fn and_learn(&self, action: impl Into<Step>) -> impl Iterator<Item = Vec<Step>> {
         let action = action.into();
         let owners = self.0.rules.owners;
@@ -362,8 +365,8 @@ impl AsModel {
     }
 }
 
-/// What the model calls a sequencer; none before the first. It knows no more than some, and code that strays may come
-/// beyond.
+/// Returns the model's generation for a sequencer, or `None` before the first. The model has a limit, which faulty code
+/// may exceed, so the result is capped.
 fn generation(sequencer: u64) -> Option<u8> {
     sequencer.checked_sub(1).map(|generation| generation.min(MOST_GENERATIONS.into()) as u8)
 }

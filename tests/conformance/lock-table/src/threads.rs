@@ -1,4 +1,4 @@
-//! What real threads take the lock table for, however many they are (L5): an object that is asked for keys.
+//! The sequential specification for histories of any number of real threads (L5).
 
 use super::history::{Answer, Moment, Operation};
 use proofmark_conform::history::{History, Linearizability, Part, Sequential, linearize};
@@ -46,18 +46,18 @@ pub(super) fn in_some_order(moments: &[Moment]) -> Result<(), NoOrder> {
     }
 }
 
-/// Why calls have no order.
+/// The reason why no linearization was found.
 pub(super) enum NoOrder {
     /// There is none.
     Found(String),
-    /// It is not known whether there is one.
+    /// The check could not decide whether there is one.
     Unknown(String),
 }
 
 /// The keys, each alone.
 struct Keys;
 
-/// A key: who holds it, and the greatest sequencer of each mode so far.
+/// The holders of a key, and the greatest sequencer of each mode so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Key {
     holders: BTreeMap<usize, Mode>,

@@ -1,4 +1,4 @@
-//! Which actions of the model can explain an event.
+//! The actions of the model that can explain an event.
 
 use super::reads::ReadKind;
 use super::{Raft, Server, is_in_own_term};

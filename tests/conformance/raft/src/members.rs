@@ -1,4 +1,4 @@
-//! How the members of the code are configurations of the model.
+//! The mapping of the code's memberships to the model's configurations.
 
 use proofmark_core::NodeId;
 use proofmark_impl::raft::{Membership, Request};
@@ -13,7 +13,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub(crate) struct Members(Arc<[Membership]>);
 
-/// Which servers vote at first, if that changes.
+/// The initial voters of a cluster whose members change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum First {
     Half,

@@ -1,4 +1,4 @@
-//! How reads of the code are those of the model.
+//! The mapping of the code's reads to the model's.
 //!
 //! The code mixes three kinds of reads, and confirms many in a round. The model has one kind, and one read at a time.
 //! Reads change nothing else, so the model sees the reads of its kind, and of each round those of one server.

@@ -1,4 +1,4 @@
-//! How numbers, logs and messages of the code are those of the model.
+//! The mapping of the code's numbers, logs and messages to the model's.
 //!
 //! The model has room for five terms and eight entries. In a long run, a step is seen with only some of its entries
 //! ([`indexes`](super::indexes)), and with its terms numbered in order. Raft compares terms and indexes, and adds one

@@ -243,7 +243,7 @@ impl System for TwoPhase {
     }
 }
 
-/// How many workloads there are beside the one where all want the same key.
+/// Number of workloads, besides the one in which all transactions use the same key.
 const WORKLOADS: i64 = u32::MAX as i64;
 
 impl Linked for TwoPhase {
@@ -281,7 +281,7 @@ impl Linked for TwoPhase {
     }
 }
 
-/// What clients take the cluster for: one store, where a transaction happens at once at all participants.
+/// The sequential specification: one store, in which a transaction takes effect atomically at all participants.
 pub(crate) struct Store;
 
 impl Sequential for Store {
@@ -362,8 +362,8 @@ fn told_when_decided(_: &Cluster<TwoPhase>, s: &State<Node>) -> bool {
     }
 }
 
-/// Whoever waits for a message, which may be lost, says again what it has said, or gives up: otherwise it may wait for
-/// ever. In the model everything that was sent can still arrive, so no link sees that a message is not sent again.
+/// Returns whether each node that waits for a message has a timer to retry or give up. Without one, a lost message
+/// could block it for ever. No link detects that, because in the model each sent message can still arrive.
 fn who_waits_has_a_timer(_: &Cluster<TwoPhase>, s: &State<Node>) -> bool {
     s.nodes.iter().all(|member| waits_with_a_timer(member))
 }
@@ -391,7 +391,7 @@ fn holds_its_locks(member: &Member<Node>) -> bool {
     }
 }
 
-/// How a cluster of any number of transactions is seen as the model of one.
+/// The mapping of a cluster with any number of transactions to the model of one.
 pub(crate) struct Transactions {
     spec: model::TwoPhase,
 }
@@ -522,7 +522,7 @@ impl Mapping for Transactions {
 }
 
 impl Transactions {
-    /// What the coordinator believes; while it is down, what it will.
+    /// Sets the model's coordinator from the node's memory or, while the node is down, from its disk.
     fn coordinator_holds(&self, state: &mut model::State, id: TransactionId, Member { core, disk, .. }: &Member<Node>) {
         let committed = disk.iter().any(|r| matches!(r, Record::Committed { transaction, .. } if *transaction == id));
         let ended = disk.iter().any(|r| matches!(r, Record::Ended { transaction } if *transaction == id));
@@ -551,7 +551,7 @@ impl Transactions {
     }
 }
 
-/// How far a participant is.
+/// Sets the model's state of a participant from its node.
 fn participant_holds(state: &mut model::State, id: TransactionId, p: usize, Member { core, disk, .. }: &Member<Node>) {
     let finished = |decision| match decision {
         Decision::Commit => Phase::Committed,
