@@ -6,6 +6,8 @@
 mod nearest;
 mod observation;
 mod symmetry;
+#[cfg(test)]
+mod tests;
 mod window;
 
 pub use observation::value;

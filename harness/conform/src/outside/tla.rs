@@ -200,8 +200,21 @@ impl Observation for TlaStep {
         })
     }
 
-    fn may_be(&self, model: &AnyModel, action: &AnyAction) -> bool {
-        self.may_have_name_of(model, action) && self.has_arguments_of(action)
+    /// Without arguments, a step may be any of thousands of actions, and comparing a state is slow. The right action
+    /// usually has the keys and values of the updates as its arguments.
+    fn select(&self, actions: &mut Vec<AnyAction>) {
+        actions.retain(|action| self.has_arguments_of(action));
+        let updates = self.line.updates.iter().flat_map(|(_, updates)| updates);
+        let recorded: BTreeSet<_> = updates.flat_map(|update| update.path.iter().chain(&update.args)).collect();
+        if !recorded.is_empty() {
+            actions.sort_by_cached_key(|action| {
+                let text = format!("{action:?}");
+                let words = text.split(|next: char| !next.is_alphanumeric()).filter(|word| !word.is_empty());
+                let parts: Vec<_> =
+                    words.map(|word| word.parse().map_or_else(|_| word.into(), Value::Integer)).collect();
+                recorded.iter().filter(|value| !parts.iter().any(|part| self.matcher.matches(value, part))).count()
+            });
+        }
     }
 
     fn differences(&self, before: &Valued<'_>, after: &Valued<'_>) -> Result<Vec<Difference>, String> {

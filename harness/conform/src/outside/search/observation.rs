@@ -4,7 +4,7 @@ use crate::outside::Event;
 use crate::trace::Difference;
 use proofmark_check::state_text::structured;
 use proofmark_check::{AnyAction, AnyModel, AnyState};
-use proofmark_vocabulary::{Describe, Value};
+use proofmark_vocabulary::{Describe, Model, Value};
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -39,9 +39,16 @@ pub(in crate::outside) trait Observation: Display {
         })
     }
 
-    /// Returns whether the step may be this action.
-    fn may_be(&self, model: &AnyModel, action: &AnyAction) -> bool {
-        self.may_have_name_of(model, action)
+    /// Removes the actions that the step cannot be by its arguments, and puts the most likely ones first.
+    fn select(&self, _: &mut Vec<AnyAction>) {}
+
+    /// Returns the steps from a state that this one may be. `None` is a stuttering step.
+    fn candidates(&self, model: &AnyModel, state: &AnyState) -> Vec<Option<AnyAction>> {
+        let mut actions = Vec::new();
+        model.actions(state, &mut actions);
+        actions.retain(|action| self.may_have_name_of(model, action));
+        self.select(&mut actions);
+        self.may_stutter().then_some(None).into_iter().chain(actions.into_iter().map(Some)).collect()
     }
 }
 

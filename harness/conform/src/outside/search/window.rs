@@ -17,10 +17,9 @@ const WINDOW: usize = 1_000;
 /// Number of tasks after which an event without an explanation makes the search go back, although later layers are
 /// still open. Hidden steps may never end.
 const PATIENCE: usize = 256;
-/// Number of tasks for one event after which the search first uses symmetry.
+/// Number of tasks for one event after which the search first uses symmetry. It does so again at each power of four.
 const FIRST_SYMMETRY: usize = 4_096;
-/// Ratio of the states that a search by symmetry may visit to the tasks that have failed before it. The next one comes
-/// after as many times more tasks.
+/// Ratio of the states that a search by symmetry may visit to the tasks that have failed before it.
 const SYMMETRY_RATIO: usize = 16;
 
 /// The search for one trace.
@@ -77,9 +76,12 @@ enum Origin {
 }
 
 /// The steps to try from a state.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Task {
+    /// The steps that the event may be, up to the first that leads to a new state.
     Event,
+    /// All steps that the event may be. A model may list its actions in another order each time.
+    AllEvents,
     HiddenSteps,
 }
 
@@ -208,7 +210,7 @@ impl<'a> Search<'a> {
     /// Does the first open task of a layer. Returns whether that added a state to the next layer.
     fn do_next_task(&mut self, at: usize) -> Result<bool, Stop> {
         self.effort += 1;
-        if self.effort >= FIRST_SYMMETRY && self.effort == SYMMETRY_RATIO.pow(self.effort.ilog(SYMMETRY_RATIO)) {
+        if self.effort >= FIRST_SYMMETRY && self.effort == 4_usize.pow(self.effort.ilog(4)) {
             self.close_dead_states();
         }
         match self.layers[at].open.pop_front() {
@@ -217,8 +219,9 @@ impl<'a> Search<'a> {
                 if self.hidden.is_possible() {
                     self.layers[at].open.push_back((from, Task::HiddenSteps));
                 }
-                Ok(self.try_event(at, from))
+                Ok(self.try_event(at, from, Task::Event))
             }
+            Some((from, Task::AllEvents)) => Ok(self.try_event(at, from, Task::AllEvents)),
             Some((from, Task::HiddenSteps)) => {
                 self.take_hidden_steps(at, from);
                 Ok(false)
@@ -227,16 +230,15 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Adds the states to which the layer's event can lead from one of its states. Returns whether any was new.
-    fn try_event(&mut self, at: usize, from: usize) -> bool {
+    /// Adds states to which the layer's event can lead from one of its states. Returns whether any was new.
+    fn try_event(&mut self, at: usize, from: usize, task: Task) -> bool {
         let (model, event) = (self.model, &self.events[at]);
         let before = Valued::new(model, self.layers[at].states.all()[from].clone());
         let mut nearest = (at + 1 == self.events.len()).then_some(&mut self.nearest);
-        let mut actions = Vec::new();
-        model.actions(before.state(), &mut actions);
-        let actions = actions.into_iter().filter(|action| event.may_be(model, action)).map(Some);
-        let (next, mut added) = (&mut self.layers[at + 1], Vec::new());
-        for action in event.may_stutter().then_some(None).into_iter().chain(actions) {
+        let steps = event.candidates(model, before.state());
+        let (count, next, mut added) = (steps.len(), &mut self.layers[at + 1], Vec::new());
+        let mut untried = None;
+        for (index, action) in steps.into_iter().enumerate() {
             let after = match &action {
                 Some(action) => model.next_state(before.state(), action.clone()),
                 None => Some(before.state().clone()),
@@ -254,9 +256,16 @@ impl<'a> Search<'a> {
                 (mismatch, Some(nearest)) => nearest.note_mismatch(model, action.as_ref(), &after, mismatch),
                 (_, None) => {}
             }
+            if task == Task::Event && !added.is_empty() {
+                untried = (index + 1 < count).then_some((from, Task::AllEvents));
+                break;
+            }
         }
         for task in added.iter().rev() {
             next.open.push_front(*task);
+        }
+        if let Some(task) = untried {
+            self.layers[at].open.push_front(task);
         }
         !added.is_empty()
     }

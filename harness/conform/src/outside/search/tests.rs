@@ -1,0 +1,174 @@
+//! The search, compared with one that keeps every state.
+
+use crate::outcome::ConformVerdict;
+use crate::outside::{Source, follow};
+use proofmark_check::AnyModel;
+use proofmark_vocabulary::{Describe, Model, Value};
+use proptest::prelude::*;
+use std::collections::BTreeSet;
+use std::fmt::Write;
+use std::sync::Arc;
+
+/// Interchangeable workers. Each goes from phase 0 to 1 to 2, or gives up (3) before that. All can start again once all
+/// have finished.
+struct Workers {
+    count: usize,
+    is_symmetric: bool,
+}
+
+const KINDS: &[&str] = &["Begin", "Finish", "GiveUp", "Restart", "Idle"];
+
+impl Model for Workers {
+    type State = Vec<u8>;
+    /// A kind and a worker.
+    type Action = (usize, usize);
+
+    fn init_states(&self) -> Vec<Vec<u8>> {
+        vec![vec![0; self.count]]
+    }
+
+    fn actions(&self, _: &Vec<u8>, actions: &mut Vec<(usize, usize)>) {
+        actions
+            .extend((0..3).flat_map(|kind| (0..self.count).map(move |worker| (kind, worker))).chain([(3, 0), (4, 0)]));
+    }
+
+    fn next_state(&self, phases: &Vec<u8>, (kind, worker): (usize, usize)) -> Option<Vec<u8>> {
+        let mut next = phases.clone();
+        match (kind, phases[worker]) {
+            (0, 0) | (1, 1) => next[worker] += 1,
+            (2, 0 | 1) => next[worker] = 3,
+            (3, _) if phases.iter().all(|phase| *phase == 2) => next.fill(0),
+            (4, _) => {}
+            _ => return None,
+        }
+        Some(next)
+    }
+}
+
+impl Describe for Workers {
+    fn action_kinds(&self) -> &'static [&'static str] {
+        KINDS
+    }
+
+    fn action_kind(&self, action: &(usize, usize)) -> usize {
+        action.0
+    }
+
+    fn action_in_words(&self, (kind, worker): &(usize, usize)) -> String {
+        format!("{}({worker})", KINDS[*kind])
+    }
+
+    fn value(&self, phases: &Vec<u8>) -> Value {
+        Value::record([("phase", Value::list(phases.clone()))])
+    }
+
+    fn canonical(&self, phases: &Vec<u8>) -> Option<Vec<u8>> {
+        let mut sorted = phases.clone();
+        sorted.sort_unstable();
+        self.is_symmetric.then_some(sorted)
+    }
+}
+
+/// An event: the kind of its action, and a worker with its phase afterwards. Either may be missing.
+type Event = (Option<usize>, Option<(usize, u8)>);
+
+/// Returns the verdict and the number of events that are explained.
+fn check(model: Workers, events: &[Event], limit: usize) -> (ConformVerdict, usize) {
+    let mut text = String::new();
+    for (kind, phase) in events {
+        let action = kind.map(|kind| format!(",\"action\":\"{}\"", KINDS[kind])).unwrap_or_default();
+        let state = phase.map(|(worker, phase)| format!("\"phase[{worker}]\":{phase}")).unwrap_or_default();
+        writeln!(text, "{{\"node\":0{action},\"state\":{{{state}}}}}").unwrap();
+    }
+    let model = AnyModel::new(Arc::new(model));
+    let found = follow("workers", &model, &[Source { name: "trace", text: &text }], limit).unwrap().found;
+    (found.verdict, found.divergence.map_or(events.len(), |divergence| divergence.events))
+}
+
+/// Returns the number of events that are explained, by the definition.
+fn explained(model: &Workers, events: &[Event]) -> usize {
+    let successors = |state: &Vec<u8>, is_taken: &dyn Fn(usize) -> bool| {
+        let mut actions = Vec::new();
+        model.actions(state, &mut actions);
+        actions.retain(|action| is_taken(action.0));
+        actions.into_iter().filter_map(|action| model.next_state(state, action)).collect::<Vec<_>>()
+    };
+    let is_hidden = |kind| events.iter().all(|event| event.0 != Some(kind));
+    let mut states = model.init_states();
+    for (at, (named, phase)) in events.iter().enumerate() {
+        let mut before = BTreeSet::new();
+        while let Some(state) = states.pop() {
+            if before.insert(state.clone()) {
+                states.extend(successors(&state, &is_hidden));
+            }
+        }
+        states
+            .extend(before.iter().flat_map(|state| successors(state, &|kind| named.is_none_or(|named| named == kind))));
+        states.retain(|state| phase.is_none_or(|(worker, phase)| state[worker] == phase));
+        if states.is_empty() {
+            return at;
+        }
+    }
+    events.len()
+}
+
+const BEGIN: Option<usize> = Some(0);
+const FINISH: Option<usize> = Some(1);
+const RESTART: Option<usize> = Some(3);
+const IDLE: Option<usize> = Some(4);
+
+/// All workers but the last begin and finish. Any of them may give up at any time, unrecorded.
+fn early_restart(count: usize) -> Vec<Event> {
+    let work = |worker| [(BEGIN, Some((worker, 1))), (FINISH, Some((worker, 2)))];
+    (0..count - 1).flat_map(work).chain([(RESTART, None)]).collect()
+}
+
+#[test]
+fn symmetry_decides_what_a_search_of_all_states_cannot() {
+    let events = early_restart(16);
+    assert_eq!(check(Workers { count: 16, is_symmetric: true }, &events, 10_000), (ConformVerdict::Diverged, 30));
+    assert_eq!(check(Workers { count: 16, is_symmetric: false }, &events, 10_000), (ConformVerdict::Incomplete, 30));
+}
+
+#[test]
+fn symmetry_keeps_the_one_explanation() {
+    // Only the last workers may begin at the first events, which the search tries last.
+    let named = (0..5).map(|worker| (BEGIN, Some((worker, 1)))).chain((0..5).map(|_| (FINISH, Some((0, 1)))));
+    let mut events: Vec<Event> = (0..5).map(|_| (BEGIN, None)).chain(named).collect();
+    events.extend((0..5).map(|_| (FINISH, None)).chain([(RESTART, None)]));
+    assert_eq!(check(Workers { count: 10, is_symmetric: true }, &events, 100_000), (ConformVerdict::Ok, 21));
+}
+
+#[test]
+fn a_choice_before_the_window_is_revised() {
+    let workers = || Workers { count: 2, is_symmetric: false };
+    let mut events = vec![(BEGIN, None)];
+    events.extend([(IDLE, None); 1_500]);
+    events.push((FINISH, Some((1, 2))));
+    assert_eq!(check(workers(), &events, 100_000), (ConformVerdict::Ok, 1_502));
+    events.push((FINISH, None));
+    assert_eq!(check(workers(), &events, 100_000), (ConformVerdict::Diverged, 1_502));
+}
+
+#[test]
+fn the_limit_does_not_bound_the_length_of_a_trace() {
+    let round = [(BEGIN, None), (FINISH, None), (RESTART, None)];
+    assert_eq!(
+        check(Workers { count: 1, is_symmetric: false }, &round.repeat(1_000), 100),
+        (ConformVerdict::Ok, 3_000)
+    );
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+    #[test]
+    fn the_search_explains_what_the_definition_does(
+        events in prop::collection::vec((prop::option::of(0..4_usize), prop::option::of((0..3_usize, 0..4_u8))), 1..8),
+    ) {
+        let model = Workers { count: 3, is_symmetric: true };
+        let expected = explained(&model, &events);
+        let verdict = if expected == events.len() { ConformVerdict::Ok } else { ConformVerdict::Diverged };
+        prop_assert_eq!(check(model, &events, 100_000), (verdict, expected));
+    }
+}
