@@ -25,3 +25,4 @@ mod released;
 mod scenes;
 mod scope;
 mod scripts;
+mod traces;

@@ -23,7 +23,7 @@ use proofmark_check::{Options, Settings, Step, memory, panics};
 use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_export::write_trace_page;
-use proofmark_registry::trace::{Files, follow};
+use proofmark_registry::trace::{case_for, follow_inputs, open};
 use proofmark_registry::{ModelEntry, Registry};
 use proofmark_report::format;
 use proofmark_vocabulary::{Catalogued, Checkable, Profile};
@@ -129,7 +129,7 @@ pub fn conform<S: Linked>() {
     accept_link(&in_turn(S::NAME, || system.links.drive(&plan, &())), &next);
 }
 
-/// Checks what a program has recorded of itself, as `proofmark trace` does. The events may be spread over several files.
+/// Checks a recorded trace as `proofmark trace` does, in the same formats. The events may be spread over several files.
 ///
 /// If the trace fails, a page that shows it beside the model is written next to the first file, such as
 /// `queue.jsonl.html`. Any browser opens it.
@@ -139,11 +139,14 @@ pub fn conform<S: Linked>() {
 #[track_caller]
 pub fn trace(registry: &Registry, model: &str, files: &[impl AsRef<Path>]) {
     let judged = in_turn(model, || {
-        let files = Files::read(files).map_err(|error| error.to_string())?;
-        let case = registry.find(model).and_then(|row| files.case(row, None, &[], None));
+        let inputs = open(files).map_err(|error| error.to_string())?;
+        let case = registry.find(model).and_then(|row| case_for(&inputs, row, None, &[], None));
         let case = case.map_err(|error| error.to_string())?;
-        follow(registry, &case, &files.sources(), MOST_STATES).map_err(|error| error.to_string())
+        follow_inputs(registry, &case, &inputs, MOST_STATES).map_err(|error| error.to_string())
     });
+    if let Some(skipped) = &judged.skipped {
+        eprintln!("note: {skipped}");
+    }
     if judged.found.verdict == ConformVerdict::Ok {
         return;
     }

@@ -5,7 +5,7 @@ use crate::service::ServiceEntry;
 use proofmark_conform::cluster::Cluster;
 use proofmark_conform::interleave::{self, Interleavings};
 use proofmark_conform::links::{CodeMutant, Link, Linked, Links, links_of};
-use proofmark_conform::outside::{Event, Traces, header};
+use proofmark_conform::outside::{Event, Format, GeneralFormat, Line, Traces, header};
 use proofmark_conform::steps::{self, Protocol};
 use proofmark_row::{BuildResult, ModelEntry, MutantEntry};
 use proofmark_vocabulary::{
@@ -87,16 +87,28 @@ impl Registry {
 
     /// Returns the check of a trace of that model, if the trace has a format of its own.
     pub fn traces_of(&self, model: &str, text: &str) -> Option<&dyn Traces> {
-        let mut of_model = self.traces.iter().filter(|(name, _)| *name == model);
-        of_model.find(|(_, traces)| traces.recognises(text)).map(|(_, traces)| &**traces)
+        self.trace_formats(model).find(|traces| traces.recognises(text))
+    }
+
+    /// Returns the checks of the formats that only this model has.
+    pub(crate) fn trace_formats(&self, model: &str) -> impl Iterator<Item = &dyn Traces> {
+        self.traces.iter().filter(move |(name, _)| *name == model).map(|(_, traces)| &**traces)
     }
 
     /// Returns the model whose traces have the format of a text, if only one model has that format.
     pub fn format_of(&self, text: &str) -> Option<&'static str> {
         let first = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
-        let is_common = header(text).is_some() || serde_json::from_str::<Event>(first).is_ok();
-        let mut own = self.traces.iter().filter(|(_, traces)| !is_common && traces.recognises(text));
-        own.next().map(|(name, _)| *name)
+        if header(text).is_some() || serde_json::from_str::<Event>(first).is_ok() {
+            return None;
+        }
+        // Events of the general format fit any model. A check that takes those too must recognise what is before them.
+        let is_general = |line: &&str| matches!(GeneralFormat::default().read(line), Ok(Line::Event(_)));
+        let before: usize = text.split_inclusive('\n').take_while(|line| !is_general(line)).map(str::len).sum();
+        let is_own = |traces: &dyn Traces| {
+            let takes_general = traces.recognises(r#"{"node":"a","action":"Start"}"#);
+            traces.recognises(if takes_general { &text[..before] } else { text })
+        };
+        self.traces.iter().find(|(_, traces)| is_own(&**traces)).map(|(name, _)| *name)
     }
 
     /// Adds a plain Stateright model. It has one bound, `ci`, no constants and no mutants.

@@ -1,13 +1,44 @@
 //! Recorded traces: of a system, or of any program and a model.
 
 use crate::{Case, InputError, Registry, Row, SystemRow};
-use proofmark_conform::outside::{self, FileError, Followed, Source, VERSION};
+use proofmark_conform::outside::{self, FileError, Followed, Input, Source, VERSION};
 use proofmark_conform::trace::{Header, header, in_header};
 use proofmark_input as input;
 use proofmark_input::excerpt::Wrong;
 use std::path::Path;
 
-/// The files of a trace.
+/// Opens the files of a trace, which may have any size. `-` is standard input.
+///
+/// # Errors
+/// If one cannot be opened, or `-` is named twice.
+pub fn open(files: &[impl AsRef<Path>]) -> Result<Vec<Input<'static>>, FileError> {
+    let is_stdin = |file: &Path| file.as_os_str() == "-";
+    if files.iter().filter(|file| is_stdin(file.as_ref())).count() > 1 {
+        return Err(FileError::new("`-` is named twice, but standard input can be read only once".to_owned()));
+    }
+    let open = |file: &Path| if is_stdin(file) { Input::pipe("stdin", std::io::stdin()) } else { Input::open(file) };
+    files.iter().map(|file| open(file.as_ref())).collect()
+}
+
+/// Returns a model with the constants that the header of the first input has for it. `set` overrides them.
+///
+/// # Errors
+/// If the input cannot be read, or the model does not have these constants, or no such bound or mutant.
+pub fn case_for(
+    inputs: &[Input<'_>],
+    row: &Row,
+    bound: Option<&str>,
+    set: &[(String, String)],
+    mutant: Option<&str>,
+) -> Result<Case, InputError> {
+    let header = inputs.first().map(outside::header_of).transpose();
+    let header = header.map_err(|error| InputError::new(error.to_string().trim_start_matches("error: ")))?;
+    let header = header.flatten().filter(|header| header.model.as_deref() == Some(row.name));
+    let constants = header.map(|header| header.set()).unwrap_or_default();
+    row.case(bound, &[&constants, set].concat(), mutant)
+}
+
+/// The files of a trace, in memory. Each may have up to 64 MiB; [`open`] has no such limit.
 pub struct Files {
     names: Vec<String>,
     texts: Vec<String>,
@@ -44,10 +75,7 @@ impl Files {
         set: &[(String, String)],
         mutant: Option<&str>,
     ) -> Result<Case, InputError> {
-        let header = self.texts.first().and_then(|text| outside::header(text));
-        let header = header.filter(|header| header.model.as_deref() == Some(row.name));
-        let constants = header.map(|header| header.set()).unwrap_or_default();
-        row.case(bound, &[&constants, set].concat(), mutant)
+        case_for(&Source::inputs(&self.sources()), row, bound, set, mutant)
     }
 }
 
@@ -66,11 +94,25 @@ pub fn system_of<'a>(registry: &'a Registry, text: &str) -> Result<&'a SystemRow
 /// # Errors
 /// If a file is no such trace, or names what the model does not have.
 pub fn follow(registry: &Registry, case: &Case, sources: &[Source<'_>], states: usize) -> Result<Followed, FileError> {
-    let text = sources.first().map_or("", |source| source.text);
-    match registry.traces_of(case.model, text) {
-        Some(traces) => traces.judge(sources),
-        None => outside::follow(case.model, &case.subject.model(), sources, states),
+    follow_inputs(registry, case, &Source::inputs(sources), states)
+}
+
+/// Decides like [`follow`], for inputs of any size.
+///
+/// # Errors
+/// If an input is no such trace, or names what the model does not have.
+pub fn follow_inputs(
+    registry: &Registry,
+    case: &Case,
+    inputs: &[Input<'_>],
+    states: usize,
+) -> Result<Followed, FileError> {
+    for traces in registry.trace_formats(case.model) {
+        if traces.recognises_inputs(inputs)? {
+            return traces.judge_inputs(inputs);
+        }
     }
+    outside::follow_inputs(case.model, &case.subject.model(), inputs, states)
 }
 
 /// Returns the model that the trace of any program is of: the one that its first line names, with its constants, or the

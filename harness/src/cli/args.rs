@@ -168,7 +168,7 @@ pub(super) struct Trace {
     /// Model
     #[arg(value_name = "MODEL")]
     pub(super) model: String,
-    /// Files with the events, as JSON lines: of all nodes together, or one for each node
+    /// Files of JSON lines, plain or gzip: one for all nodes, or one for each; `-` is standard input
     #[arg(value_name = "FILE", required = true)]
     pub(super) files: Vec<PathBuf>,
     #[command(flatten)]

@@ -25,6 +25,8 @@ pub(super) fn run(session: &mut Session<'_>, named: &OsStr) -> Ended {
     let text = input::read(&path).map_err(|error| Failure::Usage(error.to_string()))?;
     match Kind::of(&text) {
         Kind::Trace => recorded(session, &path, &text),
+        // A log may start with lines that are not JSON.
+        Kind::Script if case_of(session.registry, &text)?.is_some() => recorded(session, &path, &text),
         Kind::Script => scripted(session, &path, &text),
         Kind::Counterexample | Kind::Itf => kept(session, &path, &text),
     }

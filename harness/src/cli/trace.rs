@@ -2,14 +2,14 @@
 
 use super::args::Trace;
 use super::conform::{Shown, code_of, told};
-use super::output::{FAINT, plain_lines};
+use super::output::{FAINT, note, plain_lines};
 use super::session::Session;
 use super::{Ended, Failure, panics};
 use proofmark_conform::beside::Beside;
-use proofmark_conform::outcome::Conformance;
-use proofmark_conform::outside::{Followed, Source, shrink};
+use proofmark_conform::outcome::{ConformVerdict, Conformance};
+use proofmark_conform::outside::{Followed, Input, Skipped, Source, shrink};
 use proofmark_export::trace_page;
-use proofmark_registry::trace::{Files, follow, header_of};
+use proofmark_registry::trace::{case_for, follow, follow_inputs, header_of, open};
 use proofmark_registry::{Case, Registry};
 use proofmark_report::write_atomically;
 use std::path::Path;
@@ -21,18 +21,17 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> Ended {
     let row = registry.find(&asked.model)?;
     session.refuse_unwritable()?;
     session.refuse_overwriting(&[("--page", &asked.page), ("--shrink", &asked.shrink)], &asked.files)?;
-    let files = Files::read(&asked.files)?;
-    let case = files.case(row, variant.bound.as_deref(), &variant.set, variant.mutant.as_deref())?;
-    let sources = files.sources();
-    let judge = |sources: &[Source<'_>]| follow(registry, &case, sources, asked.max_states as usize);
-    let judged = panics::catch(|| judge(&sources));
+    let inputs = open(&asked.files)?;
+    let case = case_for(&inputs, row, variant.bound.as_deref(), &variant.set, variant.mutant.as_deref())?;
+    let states = asked.max_states as usize;
+    let judged = panics::catch(|| follow_inputs(registry, &case, &inputs, states));
     let judged = judged.map_err(|said| Failure::Internal(format!("while following the trace: {said}")))?;
     let followed = judged?;
     let before: Vec<_> = followed.before().into_iter().map(ToOwned::to_owned).collect();
-    let Followed { found, missing, beside, .. } = followed;
-    let code = code_of(found.verdict);
+    let Followed { found, missing, beside, skipped, .. } = followed;
+    let verdict = found.verdict;
     let page = match &asked.page {
-        Some(file) => Some((file, page_of(&found, &files, beside)?)),
+        Some(file) => Some((file, page_of(&found, &inputs, beside)?)),
         None => None,
     };
     told(session, found, Shown::Each)?;
@@ -45,17 +44,11 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> Ended {
             session.out.line(format_args!("{:12}{FAINT}not recorded: {}{FAINT:#}", "", missing.join(", ")));
         }
     }
+    report_skipped(session, skipped);
     if let Some(file) = &asked.shrink {
-        let shorter = shrink(&header_of(registry, &case)?, &sources, LONGEST, judge)?;
-        let text = match &shorter {
-            None => "not shortened: only a trace that diverges is".to_owned(),
-            Some((text, is_shortest)) => {
-                write_atomically(file, text.as_bytes())
-                    .map_err(|error| Failure::Usage(format!("--shrink: {error}")))?;
-                let events = text.lines().count() - 1;
-                let cut = if *is_shortest { "" } else { ", at the time limit; it may become shorter still" };
-                format!("shortened to {events} events{cut}: {}", file.display())
-            }
+        let text = match verdict {
+            ConformVerdict::Diverged => write_shorter(registry, &case, &inputs, states, file)?,
+            _ => NOT_DIVERGED.to_owned(),
         };
         if !session.json() {
             session.out.line(format_args!("{:12}{text}", ""));
@@ -68,12 +61,44 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> Ended {
         }
     }
     session.write_reports(None);
-    Ok(code)
+    Ok(code_of(verdict))
 }
 
-fn page_of(found: &Conformance, files: &Files, beside: Option<Beside>) -> Result<String, Failure> {
+/// Says how many lines were skipped. Output for programs has no place for it, so it then goes to standard error.
+fn report_skipped(session: &mut Session<'_>, skipped: Option<Skipped>) {
+    let Some(skipped) = skipped.map(|skipped| plain_lines(&skipped.to_string())) else { return };
+    if session.json() || session.everywhere.quiet {
+        note(format_args!("note: {skipped}"));
+    } else {
+        session.out.line(format_args!("{:12}{skipped}", ""));
+    }
+}
+
+/// Writes the fewest events that diverge in the same way, and returns what to tell the user.
+fn write_shorter(
+    registry: &Registry,
+    case: &Case,
+    inputs: &[Input<'_>],
+    states: usize,
+    file: &Path,
+) -> Result<String, Failure> {
+    let header = header_of(registry, case)?;
+    let judge = |sources: &[Source<'_>]| follow(registry, case, sources, states);
+    // The inputs were just read, so only their size can be a reason not to hold them in memory.
+    let Ok(shorter) = Source::with_texts(inputs, |sources| shrink(&header, sources, LONGEST, judge)) else {
+        return Ok(format!("not shortened: `--shrink` takes files of up to {} MiB", proofmark_input::LARGEST >> 20));
+    };
+    let Some((text, is_shortest)) = shorter? else { return Ok(NOT_DIVERGED.to_owned()) };
+    write_atomically(file, text.as_bytes()).map_err(|error| Failure::Usage(format!("--shrink: {error}")))?;
+    let events = text.lines().count() - 1;
+    let cut = if is_shortest { "" } else { ", at the time limit; it may become shorter still" };
+    Ok(format!("shortened to {events} events{cut}: {}", file.display()))
+}
+
+fn page_of(found: &Conformance, inputs: &[Input<'_>], beside: Option<Beside>) -> Result<String, Failure> {
     let missing = || Failure::Usage(format!("--page: traces of {} cannot be shown", found.system));
-    trace_page(found, &files.names(), beside.ok_or_else(missing)?)
+    let names: Vec<_> = inputs.iter().map(Input::name).collect();
+    trace_page(found, &names.join(", "), beside.ok_or_else(missing)?)
         .map_err(|error| Failure::Internal(format!("cannot write the page of a trace: {error}")))
 }
 
@@ -94,10 +119,12 @@ pub(super) fn replay(session: &mut Session<'_>, case: &Case, path: &Path, text: 
     }
     let code = code_of(followed.found.verdict);
     told(session, followed.found, Shown::Each)?;
+    report_skipped(session, followed.skipped);
     Ok(code)
 }
 
 /// Number of states that are searched for steps that a trace lacks, unless another one is given.
 pub(crate) const MOST_STATES: usize = 1_000_000;
+const NOT_DIVERGED: &str = "not shortened: only a trace that diverges is";
 /// Time to shorten a trace.
 const LONGEST: Duration = Duration::from_mins(1);

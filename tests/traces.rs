@@ -1,0 +1,90 @@
+//! `trace` reads logs as people have them: compressed, piped, with extra fields and with other lines in between.
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+fn samples() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/trace.in")
+}
+
+fn sample(name: &str) -> Vec<u8> {
+    std::fs::read(samples().join(name)).unwrap()
+}
+
+/// Returns the exit code, standard output and standard error.
+fn run(directory: &Path, arguments: &[&str], input: &[u8]) -> (i32, String, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_proofmark"));
+    command.current_dir(directory).args(arguments);
+    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    child.stdin.take().unwrap().write_all(input).unwrap();
+    let output = child.wait_with_output().unwrap();
+    let [out, err] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+    (output.status.code().unwrap(), out, err)
+}
+
+fn trace(arguments: &[&str], input: &[u8]) -> (i32, String, String) {
+    run(&samples(), &[&["trace", "two-phase-commit"], arguments].concat(), input)
+}
+
+#[test]
+fn a_log_has_the_same_result_in_a_file_and_in_a_pipe() {
+    for (file, steps, skips) in [
+        ("extra-fields.jsonl", "1 step,", false),
+        ("other-lines.jsonl", "5 steps,", true),
+        ("plain.jsonl.gz", "5 steps,", false),
+        ("tracing-json.jsonl", "2 steps,", true),
+    ] {
+        for (name, (code, out, err)) in [(file, trace(&[file], b"")), ("stdin", trace(&["-"], &sample(file)))] {
+            assert!(code == 0 && out.contains(steps), "{file}: {out}{err}");
+            assert_eq!(out.contains(&format!("skipped 1 line that is not an event: {name}:1")), skips, "{out}");
+        }
+    }
+}
+
+#[test]
+fn json_output_leaves_the_skipped_lines_to_standard_error() {
+    let (code, out, err) = trace(&["other-lines.jsonl", "--format", "json"], b"");
+    assert_eq!((code, err.as_str()), (0, "note: skipped 1 line that is not an event: other-lines.jsonl:1\n"));
+    assert_eq!(serde_json::from_str::<serde_json::Value>(&out).unwrap()["steps"], 5);
+}
+
+#[test]
+fn damaged_input_is_refused_with_its_cause() {
+    let (gzip, log) = (sample("plain.jsonl.gz"), sample("tracing-json.jsonl"));
+    let misspelt = String::from_utf8(log.clone()).unwrap().replace("action", "acton");
+    for (input, cause) in [
+        (&gzip[..gzip.len() - 4], "cannot read stdin: the gzip data is cut off"),
+        (&log[..log.len() - 9], "stdin:3:"),
+        (misspelt.as_bytes(), "stdin:2: no variable of two-phase-commit is named `acton`"),
+        (b"starting up\n{\"msg\":\"listening\"}\n", "stdin has no events"),
+        (b"", "the trace has no events"),
+    ] {
+        let (code, out, err) = trace(&["-"], input);
+        assert!(code == 2 && out.is_empty() && err.contains(cause), "{cause}: {out}{err}");
+    }
+    assert!(trace(&["-", "-"], b"").2.contains("standard input can be read only once"));
+}
+
+#[test]
+fn a_log_in_a_pipe_is_shortened_shown_and_replayed() {
+    let here = tempfile::tempdir().unwrap();
+    let log = [b"starting up\n".as_slice(), &sample("named.jsonl"), b"{\"msg\":\"stopping\"}\n"].concat();
+    let arguments = ["trace", "two-phase-commit", "-", "--shrink", "short.jsonl", "--page", "page.html"];
+    let (code, out, err) = run(here.path(), &arguments, &log);
+    assert!(code == 30 && out.contains("where: stdin:8") && out.contains("skipped 2 lines"), "{out}{err}");
+    assert!(std::fs::read_to_string(here.path().join("page.html")).unwrap().contains("\"verdict\":\"diverges\""));
+    assert!(!std::fs::read_to_string(here.path().join("short.jsonl")).unwrap().contains("starting up"));
+    assert_eq!(run(here.path(), &["replay", "short.jsonl"], b"").0, 30);
+
+    std::fs::write(here.path().join("log"), log).unwrap();
+    let (code, out, err) = run(here.path(), &["replay", "log"], b"");
+    assert!(code == 30 && out.contains("where: log:8") && out.contains("skipped 2 lines"), "{out}{err}");
+}
+
+/// Any model can have events of the general format, so other lines before them must not make it a trace of Raft.
+#[test]
+fn replay_does_not_guess_the_model_of_a_log() {
+    let (code, _, err) = run(&samples(), &["replay", "tracing-json.jsonl"], b"");
+    assert!(code == 2 && err.contains("names its model in the first line"), "{err}");
+}
