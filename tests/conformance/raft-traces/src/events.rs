@@ -43,11 +43,13 @@ enum Step {
     Sync,
     /// The server gives its disk what the event shows. The trace need not have the message that this comes from.
     Store,
+    /// The server has changed in a way that its recorder could not follow.
+    Gap,
 }
 
 /// The names of the steps.
-const STEPS: [(&str, Step); 4] =
-    [("Start", Step::Start), ("Write", Step::Write), ("Sync", Step::Sync), ("Store", Step::Store)];
+const STEPS: [(&str, Step); 5] =
+    [("Start", Step::Start), ("Write", Step::Write), ("Sync", Step::Sync), ("Store", Step::Store), ("Gap", Step::Gap)];
 
 /// Checks a trace.
 pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<Followed, FileError> {
@@ -102,7 +104,7 @@ impl Step {
         let Some(action) = &event.action else { return Ok(None) };
         let step = STEPS.iter().find(|(name, _)| name == action).map(|&(_, step)| Some(step));
         step.ok_or_else(|| {
-            format!("field `action`: `{action}` is unknown; use `Start`, `Write`, `Sync` or `Store`, or leave it out")
+            format!("field `action`: `{action}` is unknown; use `Start`, `Write`, `Sync`, `Store` or `Gap`, or omit it")
         })
     }
 }
@@ -164,6 +166,9 @@ impl Run {
                 return Err(Unexplained::undecided(
                     "the trace lacks the start of this server (`\"action\":\"Start\"`)",
                 ));
+            }
+            Some(Step::Gap) => {
+                return Err(Unexplained::undecided("the server has changed in a way that its recorder cannot follow"));
             }
             Some(Step::Write) => self.nodes[i].disk.write(self.follower.state(), i, read.variables.write),
             Some(Step::Sync) => self.sync(i, read.variables.write)?,

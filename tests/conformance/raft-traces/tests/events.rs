@@ -187,3 +187,37 @@ fn an_acknowledgement_may_leave_after_a_write_that_also_replaces_its_entry() {
     assert_eq!(after([sync_c.clone(), acknowledge(3)]).as_deref(), Some("entries-synced"));
     assert_eq!(after([acknowledge(2), sync_c]).as_deref(), Some("entries-synced"));
 }
+
+#[test]
+fn a_gap_in_the_recording_decides_nothing() {
+    let events = [json!({ "node": "a", "action": "gap" }), json!({ "node": "a", "state": { "role": "leader" } })];
+    assert_eq!(evidence(&events).as_deref(), Some("undecided"));
+    assert_ne!(evidence(&events[1..]).as_deref(), Some("undecided"));
+}
+
+#[test]
+fn a_damaged_event_behind_a_divergence_is_an_error() {
+    let text = [
+        json!({ "node": "a", "action": "Start", "state": { "voters": ["a", "b"] } }),
+        json!({ "node": "a", "state": { "role": "leader" } }),
+        json!({ "node": "a", "state": { "comit_index": 0 } }),
+    ];
+    let text = text.map(|event| event.to_string()).join("\n");
+    let error = RaftTraces.judge(&[Source { name: "trace", text: &text }]).unwrap_err().to_string();
+    assert!(error.starts_with("trace:3: no variable is named `comit_index`"), "{error}");
+}
+
+#[test]
+fn a_long_log_of_tracing_shows_the_latest_events_before_a_divergence() {
+    let logged = |fields: Value| json!({ "level": "INFO", "fields": fields, "target": "proofmark" }).to_string();
+    let mut lines = vec!["listening".to_owned(), logged(json!({ "node": 1, "action": "Start", "voters": "[1, 2]" }))];
+    lines.extend((0..1000).map(|write| logged(json!({ "node": 1, "action": "Write", "write": write }))));
+    lines.extend([1, 0].map(|index| logged(json!({ "node": 1, "commit_index": index }))));
+    let text = lines.join("\n");
+    assert!(RaftTraces.recognises(&text));
+    let followed = RaftTraces.judge(&[Source { name: "log", text: &text }]).unwrap();
+    assert_eq!(followed.before().last(), Some(&"node 1: Write, write = 999"));
+    assert_eq!((followed.found.verdict, followed.found.steps), (ConformVerdict::Diverged, 1003));
+    assert_eq!(followed.found.divergence.unwrap().at, "log:1003");
+    assert_eq!(followed.skipped.unwrap().first, "log:1");
+}
