@@ -1,3 +1,4 @@
+import { gzipSync } from "node:zlib";
 import { expect, open, tab, test } from "./page";
 
 test("a run of the code is explained by its model, event by event", async ({ page }) => {
@@ -44,6 +45,16 @@ test("a trace that is none is refused in words", async ({ page }) => {
     await expect(page.getByRole("alert")).toContainText("this is not a trace");
   }
   await expect(page.locator("img")).toHaveCount(0);
+});
+
+test("a trace may be compressed", async ({ page }) => {
+  await open(page);
+  await tab(page, "code");
+  const members = ['{"trace":3,"model":"two-phase-commit"}\nstarting\n', '{"node":"bank","action":"RMPrepare"}\n'];
+  const buffer = Buffer.concat(members.map((text) => gzipSync(text)));
+  await page.locator("input[type=file]").setInputFiles({ name: "trace.gz", mimeType: "application/gzip", buffer });
+  await expect(page.getByText(/the model explains all 1 events/)).toBeVisible();
+  await expect(page.getByText(/skipped 1 line/).first()).toBeVisible();
 });
 
 test("the histories of a case of threads are shown one after the other", async ({ page }) => {

@@ -3,6 +3,7 @@
 use super::ExplorerState;
 use crate::RequestError;
 use crate::view::{AskedRun, HistoryView, RunView};
+use base64::prelude::{BASE64_STANDARD, Engine};
 use proofmark_conform::alignment::AlignmentVerdict;
 use proofmark_conform::interleave::{Explorer, HistoryError, HistorySelector};
 use proofmark_conform::links::Plan;
@@ -35,7 +36,7 @@ impl ExplorerState {
                 Ok(RunView::new(entry.name, entry.links.model(), title, Some(command.join(" ")), aligned))
             }
             AskedRun::Trace { text } => {
-                let text = input::clean(text.clone());
+                let text = uploaded(text)?;
                 if let Some(case) = trace::case_of(&self.registry, &text)? {
                     return self.external_trace(&case, &text);
                 }
@@ -75,7 +76,8 @@ impl ExplorerState {
         let missing =
             || RequestError::Wrong(format!("traces of {model} cannot be shown here; use `{} trace`", self.program));
         let aligned = followed.beside.ok_or_else(missing)?;
-        Ok(RunView::new(model, model, "recorded trace".to_owned(), None, aligned))
+        let skipped = followed.skipped.map_or_else(String::new, |skipped| format!("; {skipped}"));
+        Ok(RunView::new(model, model, format!("recorded trace{skipped}"), None, aligned))
     }
 
     /// Aligns a history of a case's threads with the model.
@@ -154,6 +156,15 @@ impl ExplorerState {
 /// The planted bug, for a title.
 fn planted(mutant: Option<&str>) -> String {
     mutant.map_or_else(String::new, |mutant| format!(" with {mutant} planted"))
+}
+
+/// Returns the text of a file that the page has sent. It sends gzip and UTF-16 as a data URL, to be decoded here.
+fn uploaded(text: &str) -> Result<String, RequestError> {
+    let Some(encoded) = text.strip_prefix("data:application/octet-stream;base64,") else {
+        return Ok(input::clean(text.to_owned()));
+    };
+    let bytes = BASE64_STANDARD.decode(encoded).map_err(|error| error.to_string());
+    bytes.and_then(input::decode).map_err(|why| RequestError::Wrong(format!("cannot read the file: {why}")))
 }
 
 /// Number of states that are searched for steps that a trace lacks.

@@ -28,7 +28,7 @@ pub enum AskedRun {
     },
     /// A recorded trace.
     Trace {
-        /// The text of its file.
+        /// The text of its file, or its bytes as a URL that starts with `data:application/octet-stream;base64,`.
         text: String,
     },
     /// A history of the threads of a case.

@@ -9,6 +9,7 @@
   import Ask from "./Ask.svelte";
   import Event from "./Event.svelte";
   import { asSteps, explanations, shownEvents } from "./fields";
+  import { traceText } from "./upload";
 
   interface Props {
     /** Whom to ask for runs. An exported page has no server, and shows `recorded` only. */
@@ -115,7 +116,7 @@
     event.preventDefault();
     dragged = false;
     const file = event.dataTransfer?.files[0];
-    if (file !== undefined) await show({ kind: "trace", text: await file.text() });
+    if (file !== undefined) await show({ kind: "trace", text: await traceText(file) });
   }
 </script>
 
