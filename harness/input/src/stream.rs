@@ -180,3 +180,6 @@ fn cannot_copy(cause: &io::Error) -> io::Error {
 
 /// Largest number of bytes of a pipe. One that never ends must not fill the disk.
 const LARGEST_PIPE: u64 = 16 << 30;
+
+#[cfg(test)]
+mod tests;

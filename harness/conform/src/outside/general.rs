@@ -44,17 +44,17 @@ impl Format for GeneralFormat {
                                     tracing-subscriber's JSON with the target `proofmark`";
 
     fn read(&self, line: &str) -> Result<Line<Event>, Wrong> {
-        // Most lines are plain events, which are parsed only once.
-        if let Ok(plain) = serde_json::from_str::<Plain>(line)
-            && !is_of_tracing(&plain.extra, true)
+        // A shortcut, so that plain events are parsed only once. Lines of `tracing` usually start with `timestamp`.
+        if !line.starts_with("{\"timestamp\"")
+            && let Ok(plain) = serde_json::from_str::<Plain>(line)
+            && !plain.extra.contains_key("target")
         {
             return self.plain(line, plain);
         }
         let Some(fields) = json_object(line, &FIELDS)? else { return Ok(Line::Other) };
-        let has_node = fields.contains_key("node");
-        if is_of_tracing(&fields, has_node) {
+        if is_of_tracing(&fields) {
             self.logged(line, fields)
-        } else if has_node {
+        } else if fields.contains_key("node") {
             self.plain(line, parse_line(line)?)
         } else if is_header(&fields) {
             header(line)
@@ -89,8 +89,8 @@ impl GeneralFormat {
     fn plain(&self, line: &str, plain: Plain) -> Result<Line<Event>, Wrong> {
         let Plain { node, action, state, received, sent, extra } = plain;
         let present = [action.is_some(), state.is_some(), received.is_some(), sent.is_some()];
-        let absent = FIELDS[1..].iter().zip(present).filter(|(_, is_present)| !is_present);
-        if let Some((name, known)) = absent.into_iter().find_map(|(known, _)| misspelling(&extra, known)) {
+        let mut absent = FIELDS[1..].iter().zip(present).filter(|(_, is_present)| !is_present);
+        if let Some((name, known)) = absent.find_map(|(known, _)| misspelling(&extra, known)) {
             return Err(misspelt(line, name, known));
         }
         if let Some(name) = extra.keys().find(|name| state.is_none() && self.is_variable(name)) {
@@ -188,11 +188,14 @@ impl GeneralFormat {
 }
 
 /// Returns whether the fields have a layout of `tracing-subscriber`: nested in `fields`, or flattened.
-fn is_of_tracing(fields: &Fields, has_node: bool) -> bool {
+fn is_of_tracing(fields: &Fields) -> bool {
+    let has_node = fields.contains_key("node");
     let text = |name| fields.get(name).and_then(Json::as_str);
     let has_level = text("level").is_some_and(|level| ["TRACE", "DEBUG", "INFO", "WARN", "ERROR"].contains(&level));
     let is_nested = fields.get("fields").is_some_and(Json::is_object);
     let has_spans = fields.get("span").is_some_and(Json::is_object) || fields.get("spans").is_some_and(Json::is_array);
+    // Other loggers have such levels too, and `target` is then an extra field. They have other names for these two.
+    let has_level = has_level && !fields.contains_key("time") && !fields.contains_key("msg");
     text("target").is_some_and(|target| has_level || target == TARGET) || (!has_node && (is_nested || has_spans))
 }
 
@@ -252,3 +255,6 @@ const TARGET: &str = "proofmark";
 /// The fields that `tracing-subscriber` writes next to those of a flattened event.
 const METADATA: [&str; 9] =
     ["timestamp", "level", "target", "filename", "line_number", "span", "spans", "threadName", "threadId"];
+
+#[cfg(test)]
+mod tests;

@@ -40,17 +40,17 @@ struct NodeTotal {
 
 /// The bounds on memory. `docs/TRACES.md` states them.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Limits {
+struct Limits {
     /// Bytes of lines that wait behind blocked events before a node gets a reader of its own.
-    pub(super) window: usize,
+    window: usize,
     /// Bytes of lines that may wait if further readers do not help.
-    pub(super) largest_window: usize,
+    largest_window: usize,
     /// Number of nodes that can get a reader of their own.
-    pub(super) readers: usize,
+    readers: usize,
     /// Number of different messages that are remembered at least.
-    pub(super) messages: usize,
+    messages: usize,
     /// Number of times that the inputs are searched for forgotten messages.
-    pub(super) searches: usize,
+    searches: usize,
 }
 
 const LIMITS: Limits =
@@ -169,11 +169,6 @@ impl<'a, F: Format> Stream<'a, F> {
             is_in_doubt: false,
             has_ended: false,
         }
-    }
-
-    #[cfg(test)]
-    pub(super) fn with_limits(self, limits: Limits) -> Self {
-        Self { limits, ..self }
     }
 
     fn skipped_lines(&self) -> usize {
@@ -415,3 +410,6 @@ impl fmt::Display for Skipped {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;
