@@ -2,13 +2,14 @@
 //!
 //! `cargo run --release -p proofmark-recorder --features tracing --example overhead -- 100000 trace.jsonl`
 //!
-//! It leaves the trace behind, so that `proofmark trace raft trace.jsonl` shows how long checking it takes.
+//! It leaves the trace behind, so that `proofmark trace raft trace.jsonl` shows how long checking it takes. With
+//! `-` as the file, it measures nothing and writes a trace of any length to standard output.
 
 use proofmark_recorder::{Layer, Recorder};
 use serde_json::{Value, json};
 use std::error::Error;
 use std::fs::File;
-use std::io::Write;
+use std::io::{BufWriter, Write};
 use std::time::Instant;
 use tracing_subscriber::layer::SubscriberExt;
 
@@ -19,7 +20,13 @@ fn main() -> Result<(), Box<dyn Error>> {
     let (Some(events), Some(path)) = (arguments.next(), arguments.next()) else {
         return Err("usage: overhead EVENTS FILE".into());
     };
-    let events: Vec<Event> = (0..events.parse()?).map(event).collect();
+    let events = (0..events.parse()?).map(event);
+    if path == "-" {
+        let recorder = Recorder::to(BufWriter::new(std::io::stdout()));
+        events.for_each(|event| record(&recorder, &[event]));
+        return Ok(recorder.finish()?);
+    }
+    let events: Vec<Event> = events.collect();
     let mut nanoseconds = [const { Vec::new() }; 3];
     for _ in 0..RUNS {
         // The peer: lines that are ready to be written.
