@@ -17,6 +17,7 @@ use proofmark_model_raft_rules::{Action, Role, Server, State};
 use proofmark_vocabulary::Scene;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
+use std::time::Instant;
 use survey::Survey;
 
 mod digests;
@@ -53,7 +54,7 @@ const STEPS: [(&str, Step); 5] =
 
 /// Checks a trace.
 pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<Followed, FileError> {
-    let mut survey = Survey::new();
+    let (started, mut survey) = (Instant::now(), Survey::new());
     let format = GeneralFormat::new(STEPS.map(|(name, _)| name), KNOWN);
     let stream = Stream::scan(format, inputs, |_, event| survey.add(&event))?;
     let names = survey.names()?;
@@ -84,6 +85,7 @@ pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<Followed, FileError> {
         (event.to_string(), scene(event, read), event.state.clone())
     };
     let mut followed = run.follower.finish(stream.count(), end, survey.missing(), show);
+    followed.found.seconds = started.elapsed().as_secs_f64();
     followed.skipped = stream.skipped();
     Ok(followed)
 }
