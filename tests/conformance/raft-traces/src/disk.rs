@@ -84,16 +84,17 @@ impl Disk {
         self.durable.log.last_index()
     }
 
-    /// Returns what a server finds after a crash. Writes that were not synced may have survived, in their order.
+    /// Returns what a server finds after a crash. Writes that were not synced may have survived, in their order, and
+    /// the last of them in part.
     pub(crate) fn recover(&mut self, shown: &Variables, before: &Arc<Server>) -> Server {
         self.unwritten.clear();
         if self.has_syncs {
             let written = self.written.drain(..).map(|(_, image)| image.server);
             let unnamed = (!self.has_writes).then(|| Arc::clone(before));
-            let found = written.chain(unnamed).find(|server| shown.fits_disk(server));
-            if !shown.fits_disk(&self.durable)
-                && let Some(found) = found
-            {
+            let images: Vec<_> = [Arc::clone(&self.durable)].into_iter().chain(written).chain(unnamed).collect();
+            let whole = images.iter().find(|server| shown.fits_disk(server)).cloned();
+            let partial = || images.windows(2).find_map(|pair| interrupted(&pair[0], &pair[1], shown)).map(Arc::new);
+            if let Some(found) = whole.or_else(partial) {
                 self.durable = found;
             }
         } else {
@@ -114,4 +115,23 @@ impl Disk {
         let has_entries = || leader.is_some_and(|log| self.durable.log.agrees(log, index));
         self.durable.current_term >= term && (was_synced || index == 0 || has_entries())
     }
+}
+
+/// Returns the state that `shown` describes, if a crash can leave it during the write from `old` to `new`.
+///
+/// A program may delete conflicting entries, append new ones and write its vote in separate steps. The log is then a
+/// prefix of the old or the new one, with all that both share. The term and the vote are old or new, whatever the log
+/// is. That is safe, since nothing of the write was acknowledged.
+fn interrupted(old: &Server, new: &Server, shown: &Variables) -> Option<Server> {
+    let last = shown.last_log_index.filter(|last| *last >= old.log.common(&new.log))?;
+    [new, old].into_iter().find_map(|source| {
+        let mut server = source.clone();
+        server.log.truncate(last);
+        server.configuration = server.configuration.min(last);
+        // When raft-rs's `MemStorage` installs a snapshot, it raises the term to the snapshot's and keeps the vote.
+        let raised = (old.current_term.max(server.log.last_term()), old.voted_for);
+        let votes = [(old.current_term, old.voted_for), (new.current_term, new.voted_for), raised];
+        let with_vote = |(current_term, voted_for)| Server { current_term, voted_for, ..server.clone() };
+        votes.into_iter().map(with_vote).find(|server| shown.fits_disk(server))
+    })
 }
