@@ -26,3 +26,4 @@ mod scenes;
 mod scope;
 mod scripts;
 mod traces;
+mod two_phase_traces;
