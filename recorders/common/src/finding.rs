@@ -22,11 +22,13 @@ impl Finding {
         Self::of_trace(trace).or_else(panicked).or_else(|| (!has_settled).then(hangs))
     }
 
-    /// Returns the rule of Raft that a trace breaks, if it breaks one.
+    /// Returns the rule of Raft that a trace breaks, if it breaks one. An incomplete check gives `undecided`.
     pub fn of_trace(trace: &str) -> Option<Self> {
+        let incomplete =
+            || Self { evidence: "undecided".to_owned(), explanation: "the check is incomplete".to_owned() };
         match check(trace) {
             Ok(found) if found.verdict == ConformVerdict::Ok => None,
-            Ok(found) => found.divergence.map(|divergence| Self {
+            Ok(found) => Some(found.divergence.map_or_else(incomplete, |divergence| Self {
                 explanation: format!(
                     "{}: {}: {}",
                     divergence.at,
@@ -34,7 +36,7 @@ impl Finding {
                     divergence.explanation.unwrap_or_default()
                 ),
                 evidence: divergence.evidence,
-            }),
+            })),
             Err(error) => Some(Self { evidence: "trace".to_owned(), explanation: error.to_string() }),
         }
     }

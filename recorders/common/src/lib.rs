@@ -4,6 +4,7 @@ mod finding;
 mod machine;
 mod object;
 mod registers;
+mod report;
 mod seeds;
 mod trace;
 
@@ -11,5 +12,5 @@ pub use finding::Finding;
 pub use machine::Machine;
 pub use object::{Operation, wrong_answer};
 pub use registers::{REGISTERS, Registers};
-pub use seeds::on_all_processors;
+pub use seeds::{assert_seeds, on_all_processors};
 pub use trace::{Trace, check};

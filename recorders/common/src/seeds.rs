@@ -1,8 +1,51 @@
 //! Runs of many seeds.
 
+use crate::Finding;
+use crate::report::report;
+use std::env;
 use std::num::NonZero;
+use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
+
+/// Fails a test unless the runs of the first `seeds` seeds have no finding. `run` returns the trace of a seed and its
+/// finding, which includes that of [`Finding::of_trace`].
+///
+/// The report is that of [`Trace::assert_valid`](crate::Trace::assert_valid) for the lowest seed that fails, and ends
+/// with the command that repeats it. If the environment variable `PROOFMARK_SEED` is set, only that seed is run.
+///
+/// # Panics
+/// If a run has a finding or panics, if `seeds` is 0, or if `PROOFMARK_SEED` is not a number.
+#[track_caller]
+pub fn assert_seeds(seeds: u64, file: &Path, run: impl Fn(u64) -> (String, Option<Finding>) + Sync) {
+    assert!(seeds > 0, "the number of seeds is 0, so nothing would be checked");
+    let failure = |seed| {
+        let (trace, finding) = run(seed);
+        finding.map(|finding| (seed, trace, finding))
+    };
+    let first = if let Some(seed) = chosen_seed() {
+        failure(seed)
+    } else {
+        let lowest = AtomicU64::new(u64::MAX);
+        let failures = on_all_processors(seeds, |seed| {
+            let is_needed = seed < lowest.load(Ordering::Relaxed);
+            is_needed.then(|| failure(seed))?.inspect(|_| _ = lowest.fetch_min(seed, Ordering::Relaxed))
+        });
+        failures.into_iter().flatten().min_by_key(|(seed, ..)| *seed)
+    };
+    let Some((seed, trace, finding)) = first else { return };
+    let report = report(&trace, Some(&finding), file).unwrap_or_default();
+    // The test harness names each thread after its test.
+    let thread = thread::current();
+    let test = thread.name().filter(|name| *name != "main").map(|name| format!(" {name}")).unwrap_or_default();
+    panic!("{report}\nto repeat this run: {SEED}={seed} cargo test{test}");
+}
+
+fn chosen_seed() -> Option<u64> {
+    let text = env::var_os(SEED)?.to_string_lossy().trim().to_owned();
+    let parse = || text.parse().unwrap_or_else(|_| panic!("{SEED} is `{text}`; set it to a number, or unset it"));
+    (!text.is_empty()).then(parse)
+}
 
 /// Does something with the first seeds, on all processors, and returns the results in any order.
 ///
@@ -19,4 +62,30 @@ pub fn on_all_processors<R: Send>(seeds: u64, run: impl Fn(u64) -> R + Sync) -> 
             (0..thread::available_parallelism().map_or(1, NonZero::get)).map(|_| scope.spawn(work)).collect();
         threads.into_iter().flat_map(|thread| thread.join().expect("the run of a seed panicked")).collect()
     })
+}
+
+const SEED: &str = "PROOFMARK_SEED";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fs;
+    use std::panic::catch_unwind;
+
+    #[test]
+    fn the_lowest_failing_seed_is_reported_with_its_page_and_command() {
+        let directory = env::temp_dir().join(format!("proofmark-seeds-{}", std::process::id()));
+        fs::create_dir_all(&directory).unwrap();
+        let trace = "{\"node\":\"a\",\"action\":\"Start\",\"state\":{\"voters\":[\"a\"]}}\n";
+        let run = |seed| (trace.to_owned(), Finding::of_run(trace, None, seed < 7, "1 s"));
+        let file = directory.join("raft.jsonl");
+        assert_seeds(7, &file, run);
+        assert!(!file.exists());
+        let message = catch_unwind(|| assert_seeds(100, &file, run)).unwrap_err().downcast::<String>().unwrap();
+        assert!(message.starts_with("liveness: no command") && message.contains("node a: Start"), "{message}");
+        assert!(message.contains("PROOFMARK_SEED=7 cargo test"), "{message}");
+        let page = fs::read_to_string(directory.join("raft.jsonl.html")).unwrap();
+        assert!(page.contains("\"verdict\":\"diverges\"") && page.contains("no command is answered"));
+        fs::remove_dir_all(directory).unwrap();
+    }
 }

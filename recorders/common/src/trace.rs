@@ -1,12 +1,12 @@
 //! The place that events are written to.
 
-use proofmark_conform::outcome::{ConformVerdict, Conformance};
-use proofmark_conform::outside::{FileError, Source, Traces, VERSION};
-use proofmark_export::write_trace_page;
+use crate::report::report;
+use proofmark_conform::outcome::Conformance;
+use proofmark_conform::outside::{FileError, Source, Traces};
 use proofmark_mapping_raft_traces::RaftTraces;
 use serde::Serialize;
-use std::fs;
-use std::io::{self, Write};
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -37,6 +37,37 @@ impl Trace {
     /// Returns a trace that is written to a file or another writer, which should be buffered.
     pub fn to(writer: impl Write + Send + 'static) -> Self {
         Self::of(Target::Writer(Box::new(writer)))
+    }
+
+    /// Returns a trace that continues a file, or creates it. Use one file for each process.
+    ///
+    /// Each event is written at once, so none is lost if the process is killed. If the previous process was killed while
+    /// it wrote a line, that line is removed.
+    ///
+    /// # Errors
+    /// If the file cannot be opened. The error names it.
+    pub fn append_to(file: impl AsRef<Path>) -> io::Result<Self> {
+        let open = || {
+            let mut file = OpenOptions::new().read(true).append(true).create(true).open(&file)?;
+            let complete = complete_lines(&mut file)?;
+            file.set_len(complete)?;
+            Ok(Self::to(file))
+        };
+        open().map_err(|error| with_path(&error, file.as_ref()))
+    }
+
+    /// Returns a trace in memory with the events of these files, such as one for each process. A last line that was not
+    /// finished is left out.
+    ///
+    /// # Errors
+    /// If a file cannot be read. The error names it.
+    pub fn from_files(files: impl IntoIterator<Item: AsRef<Path>>) -> io::Result<Self> {
+        let mut all = Vec::new();
+        for file in files {
+            let bytes = fs::read(&file).map_err(|error| with_path(&error, file.as_ref()))?;
+            all.extend_from_slice(&bytes[..after_last_line(&bytes).unwrap_or(0)]);
+        }
+        Ok(Self::of(Target::Memory(all)))
     }
 
     fn of(target: Target) -> Self {
@@ -84,31 +115,9 @@ impl Trace {
     /// Unless the trace is valid.
     #[track_caller]
     pub fn assert_valid(&self, file: impl AsRef<Path>) {
-        let (file, name) = (file.as_ref(), file.as_ref().display().to_string());
-        let text = format!("{{\"trace\":{VERSION},\"model\":\"raft\"}}\n{}", self.text());
-        let followed = RaftTraces.judge(&[Source { name: &name, text: &text }]);
-        let followed = followed.unwrap_or_else(|error| panic!("the trace cannot be checked: {error}"));
-        if followed.found.verdict == ConformVerdict::Ok {
-            return;
+        if let Some(report) = report(&self.text(), None, file.as_ref()) {
+            panic!("{report}");
         }
-        let before = followed.before().join("\n  ");
-        let write = || {
-            fs::write(file, &text)?;
-            followed.beside.map(|beside| write_trace_page(&followed.found, file, &name, beside)).transpose()
-        };
-        let kept = match write() {
-            Ok(Some(page)) => {
-                let page = page.display();
-                format!("the trace is in {name}\nto see each event beside the rules, open {page} in a browser")
-            }
-            Ok(None) => format!("the trace is in {name}"),
-            Err(error) => format!("the trace cannot be written to {name}: {error}"),
-        };
-        let Some(found) = &followed.found.divergence else {
-            panic!("the trace is neither valid nor wrong: the check is incomplete; {kept}");
-        };
-        let [event, why] = [&found.event, &found.explanation].map(|text| text.as_deref().unwrap_or_default());
-        panic!("{}: {why}\n  {event}\nThe events before it:\n  {before}\n{kept}", found.evidence);
     }
 
     /// Writes an event.
@@ -134,6 +143,31 @@ fn line(writer: &mut dyn Write, event: &impl Serialize) -> io::Result<()> {
     let mut text = serde_json::to_vec(event)?;
     text.push(b'\n');
     writer.write_all(&text)
+}
+
+/// Returns the length of a file without a last line that is not finished.
+fn complete_lines(file: &mut File) -> io::Result<u64> {
+    let mut block = [0; 4096];
+    let mut end = file.metadata()?.len();
+    while end > 0 {
+        let start = end.saturating_sub(block.len() as u64);
+        let block = &mut block[..(end - start) as usize];
+        file.seek(SeekFrom::Start(start))?;
+        file.read_exact(block)?;
+        if let Some(length) = after_last_line(block) {
+            return Ok(start + length as u64);
+        }
+        end = start;
+    }
+    Ok(0)
+}
+
+fn after_last_line(bytes: &[u8]) -> Option<usize> {
+    bytes.iter().rposition(|byte| *byte == b'\n').map(|at| at + 1)
+}
+
+fn with_path(error: &io::Error, path: &Path) -> io::Error {
+    io::Error::new(error.kind(), format!("{}: {error}", path.display()))
 }
 
 /// Checks the text of a trace against the rules of Raft, as `proofmark trace raft` does.
@@ -166,5 +200,20 @@ mod tests {
         let page = fs::read_to_string(directory.join("raft.jsonl.html")).unwrap();
         assert!(page.contains("\"verdict\":\"diverges\""));
         fs::remove_dir_all(directory).unwrap();
+    }
+
+    #[test]
+    fn an_unfinished_line_is_left_out() {
+        let file = std::env::temp_dir().join(format!("proofmark-unfinished-{}.jsonl", std::process::id()));
+        for (complete, unfinished) in [("", 0), ("", 5_000), ("1\n", 0), ("1\n2\n", 3), ("1\n", 4_096), ("1\n", 9_000)]
+        {
+            fs::write(&file, format!("{complete}{}", "x".repeat(unfinished))).unwrap();
+            assert_eq!(Trace::from_files([&file]).unwrap().text(), complete);
+            Trace::append_to(&file).unwrap().write(&7);
+            assert_eq!(fs::read_to_string(&file).unwrap(), format!("{complete}7\n"));
+        }
+        fs::remove_file(&file).unwrap();
+        let error = Trace::from_files([&file]).err().unwrap();
+        assert!(error.to_string().contains("proofmark-unfinished"), "{error}");
     }
 }

@@ -1,0 +1,67 @@
+//! The message of a failed test, and the files that it refers to.
+
+use crate::Finding;
+use proofmark_conform::beside::{BesideEvent, BesideVerdict};
+use proofmark_conform::outcome::{ConformVerdict, FoundDivergence};
+use proofmark_conform::outside::{Followed, Source, Traces, VERSION};
+use proofmark_export::write_trace_page;
+use proofmark_mapping_raft_traces::RaftTraces;
+use std::fs;
+use std::path::Path;
+
+/// Returns the report for a trace that is not valid, or for a run with another finding. Writes the trace to `file`, and
+/// its page next to it. A broken rule takes precedence over the finding, which is often its consequence.
+pub(crate) fn report(trace: &str, finding: Option<&Finding>, file: &Path) -> Option<String> {
+    let name = file.display().to_string();
+    let text = format!("{{\"trace\":{VERSION},\"model\":\"raft\"}}\n{trace}");
+    let mut followed = match (RaftTraces.judge(&[Source { name: &name, text: &text }]), finding) {
+        (Ok(followed), _) => followed,
+        // The run has failed before its first event.
+        (Err(_), Some(Finding { evidence, explanation })) if trace.is_empty() => {
+            return Some(format!("{evidence}: {explanation}"));
+        }
+        (Err(error), _) => return Some(format!("the trace cannot be checked: {error}")),
+    };
+    if followed.found.verdict == ConformVerdict::Ok {
+        end_with(&mut followed, finding?);
+    }
+    let before = followed.before().join("\n  ");
+    let write = || {
+        fs::write(file, &text)?;
+        followed.beside.map(|beside| write_trace_page(&followed.found, file, &name, beside)).transpose()
+    };
+    let kept = match write() {
+        Ok(Some(page)) => {
+            let page = page.display();
+            format!("the trace is in {name}\nto see each event beside the rules, open {page} in a browser")
+        }
+        Ok(None) => format!("the trace is in {name}"),
+        Err(error) => format!("the trace cannot be written to {name}: {error}"),
+    };
+    let Some(found) = &followed.found.divergence else {
+        return Some(format!("the trace is neither valid nor wrong: the check is incomplete; {kept}"));
+    };
+    let [event, why] = [&found.event, &found.explanation].map(|text| text.as_deref().unwrap_or_default());
+    Some(format!("{}: {why}\n  {event}\nThe events before it:\n  {before}\n{kept}", found.evidence))
+}
+
+/// Adds a finding to a valid trace as its last event, so that the report and the page show it like a broken rule.
+fn end_with(followed: &mut Followed, Finding { evidence, explanation }: &Finding) {
+    followed.found.verdict = ConformVerdict::Diverged;
+    followed.found.divergence = Some(FoundDivergence {
+        at: "the end of the trace".to_owned(),
+        property: evidence.clone(),
+        evidence: evidence.clone(),
+        event: Some(LAST_EVENT.to_owned()),
+        explanation: Some(explanation.clone()),
+        ..FoundDivergence::default()
+    });
+    if let Some(beside) = &mut followed.beside {
+        beside.verdict = BesideVerdict::Diverges(beside.events.len(), explanation.clone());
+        #[expect(clippy::default_trait_access, reason = "the type is in a crate that this one does not name")]
+        let scene = Default::default();
+        beside.events.push(BesideEvent { event: LAST_EVENT.to_owned(), scene, instances: Vec::new() });
+    }
+}
+
+const LAST_EVENT: &str = "the run ends";
