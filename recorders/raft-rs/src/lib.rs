@@ -6,10 +6,13 @@ pub mod sim;
 
 mod configuration;
 mod event;
+mod recorded_raft;
 mod recorder;
 mod trace;
 
 pub use proofmark_raft_runs::{Trace, check, on_all_processors};
+pub use raft;
+pub use recorded_raft::RecordedRaft;
 pub use recorder::Recorder;
 pub use sim::{Run, Simulation};
 pub use trace::NodeTrace;
