@@ -1,4 +1,7 @@
-//! A replicated counter, built with raft-rs.
+//! A replicated counter, built with raft-rs. `tests/rules.rs` checks its `Ready` loop, and `store` has a durable store
+//! with its simulation.
+
+pub mod store;
 
 use proofmark_raft_rs::{Recorder, Trace};
 use raft::eraftpb::{Entry, Message};
@@ -8,7 +11,7 @@ use slog::{Discard, Logger, o};
 pub struct Server {
     node: Recorder<MemStorage>,
     counter: u64,
-    /// The bug: answers leave before the disk has what they promise.
+    /// The planted bug: responses are sent before the state that they promise is durable.
     answers_early: bool,
 }
 
@@ -28,12 +31,12 @@ impl Server {
         self.node.tick();
     }
 
-    /// Adds to the counter of all servers, if this one leads.
+    /// Adds to the counter of all servers, if this one is the leader or knows it.
     pub fn add(&mut self, amount: u8) -> raft::Result<()> {
         self.node.propose(vec![], vec![amount])
     }
 
-    /// Takes a message. The library refuses those that come too late.
+    /// Steps a message. The library refuses some, such as responses of removed members.
     pub fn receive(&mut self, message: Message) {
         let _ = self.node.step(message);
     }

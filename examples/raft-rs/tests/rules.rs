@@ -1,4 +1,4 @@
-//! The counter keeps the rules of Raft.
+//! Records the counter's servers, and checks the trace against the rules of Raft.
 
 use counter::Server;
 use proofmark_raft_rs::Trace;

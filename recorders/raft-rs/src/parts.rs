@@ -1,6 +1,6 @@
 //! The parts of a node that its user writes: storage, transport and state machine.
 
-use proofmark_conform::sim::Dice;
+pub use proofmark_conform::sim::Dice;
 pub use proofmark_raft_runs::Machine;
 use raft::eraftpb::{Message, Snapshot};
 use raft::{Ready, Storage};

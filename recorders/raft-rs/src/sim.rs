@@ -2,23 +2,36 @@
 
 mod clients;
 mod cluster;
+mod disk_faults;
 mod network;
 mod node;
+mod store_system;
 
 pub use proofmark_conform::history::History;
 pub use proofmark_raft_runs::{Finding, Operation, wrong_answer};
 
-use crate::parts::System;
+pub(crate) use disk_faults::DiskFaults;
+
+use crate::parts::{Machine, System};
+use crate::store::{Store, StoreContext, StoreResult};
 use cluster::Cluster;
-use proofmark_raft_runs::Trace;
+use proofmark_raft_runs::{Registers, Trace, assert_seeds};
+use raft::Config;
+use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::Path;
+use store_system::StoreSystem;
 
 /// A simulation of five nodes, of which three are voters at first.
 ///
-/// For some time there are faults: messages are lost, delayed and duplicated, the network is cut, nodes crash. Members
-/// are added and removed, leaders hand over, logs are compacted. Then the faults stop.
+/// A run begins with faults: lost, delayed and duplicated messages, partitions, slow disks, and crashes, also inside
+/// storage calls. Meanwhile members are added and removed, leadership is transferred, and logs are compacted. Then the
+/// faults end, and the cluster must answer a new command.
+///
+/// Time is simulated, and stands still during a call of the storage, however long that takes.
 #[derive(Clone, Copy, Debug)]
 pub struct Simulation {
+    seeds: u64,
     ticks: u64,
     requests: u64,
     reads_by_lease: bool,
@@ -46,11 +59,15 @@ pub struct Counts {
     pub lost: u64,
     /// Messages that were duplicated.
     pub duplicated: u64,
-    /// Times that the network was cut.
+    /// Partitions of the network.
     pub partitions: u64,
-    /// Crashes of nodes.
+    /// Crashes of nodes between storage calls.
     pub crashes: u64,
-    /// Snapshots that a node has taken from a leader.
+    /// Crashes of nodes inside a storage call.
+    pub interrupted_writes: u64,
+    /// Writes whose sync was delayed.
+    pub slow_writes: u64,
+    /// Snapshots that a follower has installed.
     pub restored: u64,
     /// Changes of members that a node has applied.
     pub changes: u64,
@@ -65,15 +82,21 @@ impl Default for Simulation {
 }
 
 impl Simulation {
-    /// Number of ticks after which a node without a leader stands for election, at least.
+    /// Number of ticks in an election timeout. With another `election_tick`, the nodes' clocks are scaled to fit.
     pub const ELECTION_TICKS: u64 = 10;
 
     /// Number of ticks without faults in which a cluster must answer a new command.
     pub const SETTLING_TICKS: u64 = 40 * Self::ELECTION_TICKS;
 
-    /// Returns a simulation with 600 ticks of faults.
+    /// Returns a simulation with 600 ticks of faults in each run, and 100 seeds.
     pub const fn new() -> Self {
-        Self { ticks: 600, requests: 1, reads_by_lease: false }
+        Self { seeds: 100, ticks: 600, requests: 1, reads_by_lease: false }
+    }
+
+    /// Sets the number of seeds that [`Simulation::assert_store`] and [`Simulation::assert_system`] run.
+    #[must_use]
+    pub const fn seeds(self, seeds: u64) -> Self {
+        Self { seeds, ..self }
     }
 
     /// Sets the number of ticks with faults.
@@ -88,19 +111,76 @@ impl Simulation {
         Self { requests, ..self }
     }
 
-    /// Lets leaders answer queries by their lease, without asking the other nodes.
+    /// Lets leaders answer queries by their lease in [`Simulation::run`]. The other methods take a `Config` for this.
     #[must_use]
     pub const fn reads_by_lease(self) -> Self {
         Self { reads_by_lease: true, ..self }
     }
 
-    /// Runs a system. The same seed gives the same run.
+    /// Fails a test unless a cluster on this store keeps the rules of Raft, is linearizable, and recovers from faults.
+    ///
+    /// `open` is called when a node starts, and must return an empty store the first time. All nodes get `config`, with
+    /// their own `id` and `applied`.
+    ///
+    /// The lowest seed that fails is reported as by [`Trace::assert_valid`], which describes `file`. The report ends
+    /// with the command that repeats the seed.
+    ///
+    /// # Panics
+    /// If a run fails, or raft-rs refuses the configuration.
+    #[track_caller]
+    pub fn assert_store<S: Store>(
+        &self,
+        open: impl Fn(&StoreContext) -> StoreResult<S> + Sync,
+        config: &Config,
+        file: impl AsRef<Path>,
+    ) {
+        validate(config);
+        assert_seeds(self.seeds, file.as_ref(), |seed| self.run_store(&open, config, seed).judge(Registers::default()));
+    }
+
+    /// Does the same as [`Simulation::assert_store`] for a storage, a transport and a state machine of the user's.
+    ///
+    /// # Panics
+    /// If a run fails, or raft-rs refuses the configuration.
+    #[track_caller]
+    pub fn assert_system<S>(&self, system: &S, config: &Config, file: impl AsRef<Path>)
+    where
+        S: System<Machine: Clone + Eq + Hash> + Sync,
+    {
+        validate(config);
+        let run = |seed| self.run_with(system, Some(config), seed, DiskFaults::of(seed));
+        assert_seeds(self.seeds, file.as_ref(), |seed| run(seed).judge(system.machine(VOTERS[0])));
+    }
+
+    /// Runs a system with a `Config` that the seed chooses. The same seed gives the same run.
     pub fn run<S: System>(&self, system: &S, seed: u64) -> Run {
+        self.run_with(system, None, seed, DiskFaults::of(seed))
+    }
+
+    /// Runs one seed of [`Simulation::assert_store`], and returns the run without judging it.
+    ///
+    /// # Panics
+    /// If raft-rs refuses the configuration.
+    pub fn run_store<S: Store>(
+        &self,
+        open: impl Fn(&StoreContext) -> StoreResult<S>,
+        config: &Config,
+        seed: u64,
+    ) -> Run {
+        validate(config);
+        let faults = DiskFaults::of(seed);
+        self.run_with(&StoreSystem::new(&open, seed, faults.clone()), Some(config), seed, faults)
+    }
+
+    fn run_with<S: System>(&self, system: &S, config: Option<&Config>, seed: u64, faults: DiskFaults) -> Run {
+        // Elections take longer if the random timeout may exceed the default limit, which is twice `election_tick`.
+        let slowdown = config.map_or(1, |config| config.max_election_tick().div_ceil(2 * config.election_tick));
         let trace = Trace::in_memory();
-        let mut cluster = Cluster::new(system, seed, self.reads_by_lease, &trace);
+        let mut cluster = Cluster::new(system, seed, config, self.reads_by_lease, faults, &trace);
         let ended = catch_unwind(AssertUnwindSafe(|| {
+            cluster.start();
             (0..self.ticks).for_each(|_| cluster.tick(self.requests));
-            cluster.settle(Self::SETTLING_TICKS)
+            cluster.settle(Self::SETTLING_TICKS * slowdown as u64)
         }));
         let (settled, panic) = match ended {
             Ok(settled) => (settled, None),
@@ -116,10 +196,30 @@ impl Simulation {
 }
 
 impl Run {
-    /// Returns what is wrong with the run: a rule of Raft was broken, a node has panicked, or the cluster does not
-    /// answer any more though all faults have ended. The first of these counts.
+    /// Returns the first of these that applies: a rule of Raft was broken, a node panicked, or the cluster answered no
+    /// command after the faults had ended.
     pub fn finding(&self) -> Option<Finding> {
-        let time = format!("{} ticks", Simulation::SETTLING_TICKS);
+        if let Some(panic) = self.panic.as_ref().filter(|_| self.trace.is_empty()) {
+            // The first node could not start, so there is no trace to check.
+            return Some(Finding { evidence: "panic".to_owned(), explanation: panic.clone() });
+        }
+        let time = format!("{} election timeouts", Simulation::SETTLING_TICKS / Simulation::ELECTION_TICKS);
         Finding::of_run(&self.trace, self.panic.as_deref(), self.settled.is_some(), &time)
     }
+
+    /// Returns the trace, and the first finding, which may also be a wrong answer to a client.
+    fn judge(self, initial: impl Machine + Clone + Eq + Hash) -> (String, Option<Finding>) {
+        let finding = self.finding().or_else(|| wrong_answer(initial, &self.history));
+        (self.trace, finding)
+    }
 }
+
+#[track_caller]
+fn validate(config: &Config) {
+    if let Err(error) = (Config { id: VOTERS[0], ..config.clone() }).validate() {
+        panic!("raft-rs refuses the configuration: {error}");
+    }
+}
+
+/// The initial voters.
+const VOTERS: [u64; 3] = [1, 2, 3];

@@ -6,6 +6,7 @@ mod lease;
 mod raw_node;
 mod runs;
 mod sole_voter;
+mod stores;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

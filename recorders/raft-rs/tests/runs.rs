@@ -25,6 +25,8 @@ fn correct_nodes_withstand_all_faults() {
     assert!(in_runs(|counts| counts.duplicated) > most);
     assert!(in_runs(|counts| counts.partitions) > most);
     assert!(in_runs(|counts| counts.crashes) > most);
+    assert!(in_runs(|counts| counts.slow_writes) > 2 * many);
+    assert!(in_runs(|counts| counts.interrupted_writes) > 2 * many);
     assert!(in_runs(|counts| counts.changes) > most);
     assert!(in_runs(|counts| counts.restored) > many);
     assert!(in_runs(|counts| counts.answered) == all.len());

@@ -1,9 +1,10 @@
 //! The nodes, their clients and what happens to them.
 
-use super::Counts;
 use super::clients::Clients;
+use super::disk_faults::DiskFaults;
 use super::network::{Delivery, Faults, Network};
 use super::node::{Done, Node};
+use super::{Counts, Simulation};
 use crate::Recorder;
 use crate::parts::System;
 use proofmark_conform::history::History;
@@ -22,6 +23,9 @@ pub(super) struct Cluster<'a, S: System> {
     clients: Clients,
     rates: Rates,
     faults: Dice,
+    disk_faults: DiskFaults,
+    /// The nodes' election timeout, in ticks of their own.
+    election_tick: u64,
     requests: Dice,
     now: u64,
     counts: Counts,
@@ -41,15 +45,22 @@ struct Rates {
 }
 
 const NODES: u64 = 5;
-const VOTERS: [u64; 3] = [1, 2, 3];
 
 impl<'a, S: System> Cluster<'a, S> {
-    pub(super) fn new(system: &'a S, seed: u64, reads_by_lease: bool, trace: &Trace) -> Self {
+    /// Returns a cluster whose nodes have not started yet. Without a configuration, the seed chooses one.
+    pub(super) fn new(
+        system: &'a S,
+        seed: u64,
+        config: Option<&Config>,
+        reads_by_lease: bool,
+        disk_faults: DiskFaults,
+        trace: &Trace,
+    ) -> Self {
         let mut dice = Dice::of(seed, "cluster");
         let is_pipelined = dice.per_mille(500);
         let (check_quorum, pre_vote) = (reads_by_lease || dice.per_mille(500), dice.per_mille(500));
-        let config = Config {
-            election_tick: super::Simulation::ELECTION_TICKS as usize,
+        let drawn = Config {
+            election_tick: Simulation::ELECTION_TICKS as usize,
             heartbeat_tick: 2,
             check_quorum,
             pre_vote,
@@ -60,8 +71,9 @@ impl<'a, S: System> Cluster<'a, S> {
             max_inflight_msgs: 1 + dice.below(16) as usize,
             ..Config::default()
         };
+        let config = config.unwrap_or(&drawn);
         let new = |id| {
-            let mut node = Node::new(system, Config { id, ..config.clone() }, &VOTERS, seed, trace);
+            let mut node = Node::new(system, Config { id, ..config.clone() }, seed, disk_faults.clone(), trace);
             node.is_pipelined = is_pipelined;
             (id, node)
         };
@@ -89,10 +101,17 @@ impl<'a, S: System> Cluster<'a, S> {
             clients: Clients::default(),
             rates,
             faults: Dice::of(seed, "faults"),
+            disk_faults,
+            election_tick: config.election_tick as u64,
             requests: Dice::of(seed, "requests"),
             now: 0,
             counts: Counts::default(),
         }
+    }
+
+    /// Starts all nodes that are down.
+    pub(super) fn start(&mut self) {
+        self.nodes.values_mut().for_each(|node| node.start(self.system, &self.trace));
     }
 
     /// A tick with faults.
@@ -111,11 +130,13 @@ impl<'a, S: System> Cluster<'a, S> {
     pub(super) fn settle(&mut self, most: u64) -> Option<u64> {
         self.network.faults = Faults { delay: 1, ..Faults::default() };
         self.network.cut.clear();
-        self.nodes.values_mut().for_each(|node| node.start(self.system, &self.trace));
+        self.disk_faults.end();
+        self.start();
         let answered = self.counts.answered;
         (0..most).find(|_| {
-            let leader = self.nodes.iter().find(|(_, node)| node.leads()).map(|(id, _)| *id);
-            if let Some(leader) = leader {
+            // A deposed leader that was also removed may never hear of its successor.
+            let leaders = self.nodes.iter_mut().filter(|(_, node)| node.leads());
+            if let Some((_, leader)) = leaders.filter_map(|(id, node)| Some((node.up()?.raft.term, *id))).max() {
                 self.command(leader);
             }
             self.pass();
@@ -132,18 +153,24 @@ impl<'a, S: System> Cluster<'a, S> {
     fn pass(&mut self) {
         self.now += 1;
         if self.now.is_multiple_of(10) {
-            self.nodes.values_mut().for_each(|node| node.compact(self.rates.compaction));
+            let after = self.rates.compaction;
+            for id in 1..=NODES {
+                self.with(id, |node| node.compact(after));
+            }
         }
         for delivery in self.network.tick() {
             self.deliver(delivery);
         }
+        // The nodes' clocks are scaled, so that faults relate to any election timeout in the same way.
+        let clock = |now: u64| now * self.election_tick / Simulation::ELECTION_TICKS;
+        let due = clock(self.now) - clock(self.now - 1);
         for id in 1..=NODES {
             let writes = self.faults.below(4) as usize;
             // Clocks differ a little.
-            let ticks = !self.faults.per_mille(30);
+            let ticks = if self.faults.per_mille(30) { 0 } else { due };
             self.with(id, |node| {
                 node.disk_syncs(writes);
-                if ticks {
+                for _ in 0..ticks {
                     node.call(Recorder::tick);
                 }
             });
@@ -151,6 +178,9 @@ impl<'a, S: System> Cluster<'a, S> {
     }
 
     fn deliver(&mut self, delivery: Delivery) {
+        if self.nodes.get(&delivery.node()).is_some_and(Node::is_blocked) {
+            return self.network.defer(delivery);
+        }
         match delivery {
             Delivery::Message(envelope) => {
                 let (from, to) = (envelope.message.from, envelope.to);
@@ -174,7 +204,8 @@ impl<'a, S: System> Cluster<'a, S> {
     fn with<R>(&mut self, id: u64, act: impl FnOnce(&mut Node<S>) -> R) -> Option<R> {
         let node = self.nodes.get_mut(&id).filter(|node| node.is_up())?;
         let result = act(node);
-        let Done { sent, answers, reads, restored, changes } = std::mem::take(&mut node.done);
+        let Done { sent, answers, reads, restored, changes, slow_writes, interrupted_writes } =
+            std::mem::take(&mut node.done);
         for number in reads {
             if let Some(answer) = self.clients.query(id, number).map(|query| node.read(query)) {
                 self.counts.answered += u64::from(self.clients.answer(id, number, answer));
@@ -183,7 +214,10 @@ impl<'a, S: System> Cluster<'a, S> {
         for (number, answer) in answers {
             self.counts.answered += u64::from(self.clients.answer(id, number, answer));
         }
-        (self.counts.restored, self.counts.changes) = (self.counts.restored + restored, self.counts.changes + changes);
+        self.counts.restored += restored;
+        self.counts.changes += changes;
+        self.counts.slow_writes += slow_writes;
+        self.counts.interrupted_writes += interrupted_writes;
         for envelope in sent {
             self.network.send(id, envelope);
         }
@@ -240,8 +274,8 @@ impl<'a, S: System> Cluster<'a, S> {
     /// A client asks a node that knows a leader.
     fn ask(&mut self) {
         let (id, is_query) = (1 + self.requests.below(NODES), self.requests.per_mille(400));
-        let node = self.nodes.get_mut(&id).and_then(Node::up);
-        if node.is_none_or(|node| node.node().raft.leader_id == INVALID_ID) {
+        let node = self.nodes.get_mut(&id).filter(|node| !node.is_blocked()).and_then(Node::up);
+        if node.is_none_or(|node| node.raft.leader_id == INVALID_ID) {
             return;
         }
         if is_query {
@@ -263,7 +297,7 @@ impl<'a, S: System> Cluster<'a, S> {
 
 /// Adds or removes a member, and in a joint change adds another one.
 fn change_members<D: Storage>(leader: &mut Recorder<D>, id: u64, is_learner: bool, is_joint: bool) {
-    let members = leader.node().raft.prs().conf().to_conf_state();
+    let members = leader.raft.prs().conf().to_conf_state();
     let kind = match members.voters.contains(&id) {
         // A sole voter of the library leads before its disk has its vote (`tests/sole_voter.rs`).
         true if members.voters.len() <= 2 => return,

@@ -53,6 +53,16 @@ pub(super) enum Delivery {
     },
 }
 
+impl Delivery {
+    /// Returns the node that it reaches.
+    pub(super) const fn node(&self) -> u64 {
+        match self {
+            Self::Message(Envelope { to: node, .. }) | Self::Snapshot { at: node, .. } => *node,
+            Self::Unreachable { at, .. } => *at,
+        }
+    }
+}
+
 impl Network {
     pub(super) fn new(seed: u64, faults: Faults) -> Self {
         Self {
@@ -89,6 +99,12 @@ impl Network {
     /// Tells the sender of a snapshot what has become of it.
     pub(super) fn report(&mut self, at: u64, of: u64, status: SnapshotStatus) {
         self.put(Delivery::Snapshot { at, of, status });
+    }
+
+    /// Delivers something again in the next tick, because its node is blocked.
+    pub(super) fn defer(&mut self, delivery: Delivery) {
+        self.number += 1;
+        self.underway.insert((self.now + 1, self.number), delivery);
     }
 
     fn put(&mut self, delivery: Delivery) {

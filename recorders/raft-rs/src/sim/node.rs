@@ -1,5 +1,6 @@
 //! A simulated node: it hands what is ready to its storage, its transport and its state machine.
 
+use super::disk_faults::{DiskFaults, Risk};
 use crate::parts::{Disk, Envelope, Machine, System, Transport};
 use crate::recorder::Recorder;
 use crate::trace::NodeTrace;
@@ -7,7 +8,7 @@ use proofmark_conform::sim::Dice;
 use proofmark_raft_runs::Trace;
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChangeV2, ConfState, Entry, EntryType, Message, Snapshot};
-use raft::{Config, ReadState, StateRole};
+use raft::{Config, ReadState, Ready, StateRole};
 use raft_proto::ConfChangeI;
 use slog::{Discard, Logger, o};
 use std::collections::VecDeque;
@@ -28,7 +29,12 @@ pub(super) struct Node<S: System> {
     /// Whether the members have changed since the latest snapshot. A new member refuses one that does not name it.
     is_outdated: bool,
     /// Readies that the disk has not synced.
-    unsynced: VecDeque<u64>,
+    unsynced: VecDeque<(u64, Risk)>,
+    faults: DiskFaults,
+    /// Number of ticks until the disk can sync again.
+    delay: u64,
+    /// The ready whose sync the node waits for, if it is not pipelined. It does nothing else meanwhile.
+    blocked_on: Option<Ready>,
     /// Reads that wait for the state machine.
     reads: Vec<ReadState>,
     /// Decides how long the node waits for a leader.
@@ -39,6 +45,7 @@ pub(super) struct Node<S: System> {
 
 enum State<D: Disk> {
     Up(Box<Recorder<D>>),
+    /// A node that has never started has no disk.
     Down(Option<D>),
 }
 
@@ -53,14 +60,17 @@ pub(super) struct Done {
     pub(super) reads: Vec<u64>,
     pub(super) restored: u64,
     pub(super) changes: u64,
+    pub(super) slow_writes: u64,
+    pub(super) interrupted_writes: u64,
 }
 
 impl<S: System> Node<S> {
-    pub(super) fn new(system: &S, config: Config, voters: &[u64], seed: u64, trace: &Trace) -> Self {
+    /// Returns a node that has not started yet.
+    pub(super) fn new(system: &S, config: Config, seed: u64, faults: DiskFaults, trace: &Trace) -> Self {
         let id = config.id;
-        let mut node = Self {
+        Self {
             is_pipelined: false,
-            state: State::Down(Some(system.disk(id, voters))),
+            state: State::Down(None),
             transport: system.transport(id),
             machine: system.machine(id),
             trace: NodeTrace::new(trace, id),
@@ -68,14 +78,15 @@ impl<S: System> Node<S> {
             members: ConfState::default(),
             is_outdated: false,
             unsynced: VecDeque::new(),
+            faults,
+            delay: 0,
+            blocked_on: None,
             reads: Vec::new(),
             patience: Dice::of(seed, &format!("patience of {id}")),
             wait: (0, StateRole::Follower, 0),
             done: Done::default(),
             config,
-        };
-        node.start(system, trace);
-        node
+        }
     }
 
     /// Returns the node, if it runs.
@@ -90,21 +101,26 @@ impl<S: System> Node<S> {
         matches!(self.state, State::Up(_))
     }
 
+    pub(super) const fn is_blocked(&self) -> bool {
+        self.blocked_on.is_some()
+    }
+
     pub(super) fn leads(&self) -> bool {
-        matches!(&self.state, State::Up(recorder) if recorder.node().raft.state == StateRole::Leader)
+        matches!(&self.state, State::Up(recorder) if recorder.raft.state == StateRole::Leader)
     }
 
     /// Starts the node with what its disk has.
     pub(super) fn start(&mut self, system: &S, trace: &Trace) {
         let State::Down(disk) = &mut self.state else { return };
-        let Some(disk) = disk.take() else { return };
+        let disk = disk.take().unwrap_or_else(|| system.disk(self.config.id, &super::VOTERS));
         let snapshot = disk.latest();
         self.transport = system.transport(self.config.id);
         self.applied = self.machine.restart(snapshot.get_metadata().index, &snapshot.data);
         let logger = Logger::root(Discard, o!());
         let config = Config { applied: self.applied, ..self.config.clone() };
-        let recorder = Recorder::new(&config, disk, &logger, trace).expect("the configuration is valid");
-        self.members = recorder.node().raft.prs().conf().to_conf_state();
+        let recorder = Recorder::new(&config, disk, &logger, trace)
+            .unwrap_or_else(|error| panic!("node {} cannot start: {error}", config.id));
+        self.members = recorder.raft.prs().conf().to_conf_state();
         self.state = State::Up(Box::new(recorder));
         self.wait_for_leader();
     }
@@ -115,11 +131,15 @@ impl<S: System> Node<S> {
             self.state = State::Down(Some(recorder.store().clone().crash(survivors)));
             self.unsynced.clear();
             self.reads.clear();
+            (self.delay, self.blocked_on) = (0, None);
         }
     }
 
-    /// Calls the node, then does what is ready.
+    /// Calls the node, then does what is ready. Returns nothing if the node is down or blocked.
     pub(super) fn call<R>(&mut self, call: impl FnOnce(&mut Recorder<S::Disk>) -> R) -> Option<R> {
+        if self.is_blocked() {
+            return None;
+        }
         let result = call(self.up()?);
         self.process();
         Some(result)
@@ -131,10 +151,18 @@ impl<S: System> Node<S> {
         self.call(|recorder| recorder.step(message).ok());
     }
 
-    /// The disk has synced the oldest writes.
+    /// A tick passes for the disk. Unless it is slow, it syncs the oldest writes.
     pub(super) fn disk_syncs(&mut self, writes: usize) {
+        self.delay = self.delay.saturating_sub(1);
+        if self.delay > 0 {
+            return;
+        }
+        if let Some(ready) = self.blocked_on.take() {
+            self.finish(ready);
+            return self.process();
+        }
         let last = writes.min(self.unsynced.len());
-        if let Some(number) = last.checked_sub(1).map(|at| self.unsynced[at]) {
+        if let Some(number) = last.checked_sub(1).map(|at| self.unsynced[at].0) {
             self.sync(number);
             self.call(|recorder| recorder.on_persist_ready(number));
         }
@@ -142,6 +170,9 @@ impl<S: System> Node<S> {
 
     /// Stores a snapshot of the state machine, once so many entries were applied or the members have changed.
     pub(super) fn compact(&mut self, after: u64) {
+        if self.is_blocked() {
+            return;
+        }
         let after = if self.is_outdated { 1 } else { after };
         let (index, members) = (self.applied, self.members.clone());
         let data = self.machine.snapshot();
@@ -149,13 +180,14 @@ impl<S: System> Node<S> {
         if index < recorder.store().latest().get_metadata().index + after {
             return;
         }
-        let Ok(term) = recorder.node().raft.raft_log.term(index) else { return };
+        let Ok(term) = recorder.raft.raft_log.term(index) else { return };
         let mut snapshot = Snapshot { data: data.into(), ..Snapshot::default() };
         let metadata = snapshot.mut_metadata();
         (metadata.index, metadata.term) = (index, term);
         metadata.set_conf_state(members);
-        recorder.mut_store().compact(snapshot);
-        self.is_outdated = false;
+        if self.with_disk(Risk::Compaction, |disk| disk.compact(snapshot)) {
+            self.is_outdated = false;
+        }
     }
 
     /// Answers a query from the state machine.
@@ -164,45 +196,81 @@ impl<S: System> Node<S> {
     }
 
     fn process(&mut self) {
-        while let Some(recorder) = self.up().filter(|recorder| recorder.has_ready()) {
-            let mut ready = recorder.ready();
-            let number = ready.number();
-            recorder.mut_store().write(&ready);
+        while let Some(mut ready) = self.next_ready() {
+            let (number, risk) = (ready.number(), Risk::of(&ready));
+            // A leader's messages leave first, so that a crash can lose entries that it has sent.
             let sent = self.transport.ready(number, ready.take_messages(), ready.take_persisted_messages());
             self.send(sent);
-            self.reads.append(&mut ready.take_read_states());
-            self.unsynced.push_back(number);
-            let snapshot = ready.snapshot().clone();
-            let committed = ready.take_committed_entries();
-            if self.is_pipelined {
-                self.apply(committed);
-                let applied = self.applied;
-                self.advance(|recorder| {
-                    recorder.advance_append_async(ready);
-                    recorder.advance_apply_to(applied);
-                });
-                if !snapshot.is_empty() {
-                    // Nothing can be applied to a snapshot that is not synced.
-                    self.sync(number);
-                    self.advance(|recorder| recorder.on_persist_ready(number));
-                    self.restore(&snapshot);
-                }
-            } else {
-                self.sync(number);
-                self.restore(&snapshot);
-                self.apply(committed);
-                let light = self.advance(|recorder| recorder.advance_append(ready));
-                if let Some(mut light) = light {
-                    let sent = self.transport.ready(number, light.take_messages(), Vec::new());
-                    self.send(sent);
-                    self.apply(light.take_committed_entries());
-                }
+            if !self.with_disk(risk, |disk| disk.write(&ready)) {
+                break;
             }
-            let applied = self.applied;
-            self.advance(|recorder| recorder.advance_apply_to(applied));
+            self.reads.append(&mut ready.take_read_states());
+            self.unsynced.push_back((number, risk));
+            if self.delay == 0 && risk != Risk::None {
+                self.delay = self.faults.delay();
+                self.done.slow_writes += u64::from(self.delay > 0);
+            }
+            if self.is_pipelined {
+                self.continue_unsynced(ready);
+            } else if self.delay > 0 {
+                self.blocked_on = Some(ready);
+            } else {
+                self.finish(ready);
+            }
         }
         self.answer_reads();
         self.wait_for_leader();
+    }
+
+    fn next_ready(&mut self) -> Option<Ready> {
+        let is_blocked = self.is_blocked();
+        self.up().filter(|recorder| !is_blocked && recorder.has_ready()).map(Recorder::ready)
+    }
+
+    /// Handles the rest of a ready that was written, without waiting for its sync.
+    fn continue_unsynced(&mut self, mut ready: Ready) {
+        let (number, snapshot) = (ready.number(), ready.snapshot().clone());
+        self.apply(ready.take_committed_entries());
+        self.advance(|recorder| recorder.advance_append_async(ready));
+        self.advance_apply();
+        if !snapshot.is_empty() {
+            // Nothing can be applied to a snapshot that is not synced.
+            self.sync(number);
+            self.advance(|recorder| recorder.on_persist_ready(number));
+            self.restore(&snapshot);
+            self.advance_apply();
+        }
+    }
+
+    /// Syncs a ready that was written, and handles the rest of it.
+    fn finish(&mut self, mut ready: Ready) {
+        let number = ready.number();
+        self.sync(number);
+        if !self.is_up() {
+            return;
+        }
+        self.restore(ready.snapshot());
+        self.apply(ready.take_committed_entries());
+        if let Some(mut light) = self.advance(|recorder| recorder.advance_append(ready)) {
+            let sent = self.transport.ready(number, light.take_messages(), Vec::new());
+            self.send(sent);
+            self.apply(light.take_committed_entries());
+        }
+        self.advance_apply();
+    }
+
+    /// Calls the disk. The node may crash before the call returns. Returns whether it still runs.
+    fn with_disk(&mut self, risk: Risk, call: impl FnOnce(&mut S::Disk)) -> bool {
+        let State::Up(recorder) = &mut self.state else { return false };
+        let Some(survivors) = self.faults.during(risk, || call(recorder.mut_store())) else { return true };
+        self.crash(survivors);
+        self.done.interrupted_writes += 1;
+        false
+    }
+
+    fn advance_apply(&mut self) {
+        let applied = self.applied;
+        self.advance(|recorder| recorder.advance_apply_to(applied));
     }
 
     fn advance<R>(&mut self, call: impl FnOnce(&mut Recorder<S::Disk>) -> R) -> Option<R> {
@@ -210,9 +278,12 @@ impl<S: System> Node<S> {
     }
 
     fn sync(&mut self, number: u64) {
-        self.advance(|recorder| recorder.mut_store().sync(number));
+        let risk = self.unsynced.iter().filter(|(ready, _)| *ready <= number).map(|(_, risk)| *risk).max();
+        if !self.with_disk(risk.unwrap_or(Risk::None), |disk| disk.sync(number)) {
+            return;
+        }
         self.trace.synced(number);
-        self.unsynced.retain(|ready| *ready > number);
+        self.unsynced.retain(|(ready, _)| *ready > number);
         let sent = self.transport.synced(number);
         self.send(sent);
     }
@@ -225,7 +296,7 @@ impl<S: System> Node<S> {
     }
 
     fn restore(&mut self, snapshot: &Snapshot) {
-        if snapshot.is_empty() {
+        if snapshot.is_empty() || !self.is_up() {
             return;
         }
         self.machine.restore(&snapshot.data);
@@ -251,7 +322,7 @@ impl<S: System> Node<S> {
                     self.done.changes += 1;
                 }
                 // A leader that goes on after it was removed panics when its disk syncs.
-                let is_member = |recorder: &mut Recorder<_>| recorder.node().raft.prs().get(id).is_some();
+                let is_member = |recorder: &mut Recorder<_>| recorder.raft.prs().get(id).is_some();
                 if self.leads() && self.advance(is_member) == Some(false) {
                     return self.crash(usize::MAX);
                 }
@@ -281,7 +352,7 @@ impl<S: System> Node<S> {
     fn wait_for_leader(&mut self) {
         let (least, most) = (self.config.min_election_tick(), self.config.max_election_tick());
         let State::Up(recorder) = &mut self.state else { return };
-        let now = (recorder.node().raft.term, recorder.node().raft.state);
+        let now = (recorder.raft.term, recorder.raft.state);
         if (self.wait.0, self.wait.1) != now || self.wait.2 == 0 {
             self.wait = (now.0, now.1, least + self.patience.below((most - least) as u64) as usize);
         }

@@ -6,8 +6,7 @@ mod transport;
 
 use disk::FlawedDisk;
 use machine::FlawedMachine;
-use proofmark_conform::sim::Dice;
-use proofmark_raft_rs::parts::System;
+use proofmark_raft_rs::parts::{Dice, System};
 use proofmark_raft_rs::sample::{Registers, Sample, SampleDisk, SampleTransport};
 use raft::eraftpb::{ConfState, HardState};
 use transport::FlawedTransport;
