@@ -3,6 +3,7 @@
 mod bugs;
 mod flawed;
 mod lease;
+mod processes;
 mod raw_node;
 mod runs;
 mod sole_voter;
