@@ -5,7 +5,9 @@ mod flawed;
 mod lease;
 mod processes;
 mod raw_node;
+mod removed_leader;
 mod runs;
+mod scripted;
 mod sole_voter;
 mod stores;
 
