@@ -2,7 +2,7 @@
 
 #[cfg(feature = "v0_9")]
 mod bugs;
-#[cfg(feature = "v0_9")]
+#[cfg(any(feature = "v0_9", feature = "v0_10"))]
 mod defects;
 mod runs;
 #[cfg(feature = "v0_10")]
