@@ -37,6 +37,21 @@ fn a_partitioned_leader_serves_a_stale_read() {
     });
 }
 
+/// About one run in a thousand has a stale read. The search stops at the first.
+#[test]
+fn a_simulation_finds_stale_reads_by_lease() {
+    let simulation = Simulation::new().ticks(300).requests(8);
+    let wrong = |simulation: Simulation, seed| {
+        let run = simulation.run(&Sample, seed);
+        assert_eq!(run.finding(), None, "seed {seed}");
+        wrong_answer(Registers::default(), &run.history).map(|found| found.evidence)
+    };
+    let seeds = 0..5000;
+    let seed = seeds.clone().find(|&seed| wrong(simulation.reads_by_lease(), seed).is_some());
+    assert!(seed.is_some(), "no seed of {seeds:?} has a stale read");
+    assert_eq!(seed.and_then(|seed| wrong(simulation, seed)), None);
+}
+
 /// Runs a schedule after which node 3 leads and node 1 is cut off. Then writes at node 3, and reads at node 1.
 fn assert_stale_only_with_lease(schedule: fn(&mut Cluster)) {
     let run = |read_only_option| {
@@ -61,20 +76,6 @@ fn assert_stale_only_with_lease(schedule: fn(&mut Cluster)) {
 
 fn avoids_node_1(message: &Message) -> bool {
     message.from != 1 && message.to != 1
-}
-
-#[test]
-fn a_simulation_finds_stale_reads_by_lease() {
-    let simulation = Simulation::new().ticks(300).requests(8);
-    let wrong = |simulation: Simulation, seed| {
-        let run = simulation.run(&Sample, seed);
-        assert_eq!(run.finding(), None, "seed {seed}");
-        wrong_answer(Registers::default(), &run.history).map(|found| found.evidence)
-    };
-    let seeds = 550..650;
-    let seed = seeds.clone().find(|&seed| wrong(simulation.reads_by_lease(), seed).is_some());
-    assert!(seed.is_some(), "no seed of {seeds:?} has a stale read");
-    assert_eq!(seed.and_then(|seed| wrong(simulation, seed)), None);
 }
 
 const ELECTION_TICK: usize = 10;
