@@ -33,7 +33,8 @@ mod in_0_9 {
     #[test]
     fn a_purge_before_the_snapshot_prevents_a_restart() {
         let outcome = run(schedules::purge_before_snapshot::<V0_9>(true, false));
-        outcome.assert(None, &["panic"]);
+        // The node has lost its configuration, and its log ends at an entry that it never stored.
+        outcome.assert(None, &["latest_voters"]);
         let error = "when Read LogIndex(0): Failed to get log entries, expected index: [0, 2), got [None, None)";
         assert_eq!(outcome.failure.unwrap(), error);
         run(schedules::purge_before_snapshot::<V0_9>(false, false)).assert(Some(3), &[]);
@@ -42,7 +43,7 @@ mod in_0_9 {
     #[test]
     fn a_purge_before_the_snapshot_causes_a_panic_at_restart() {
         let outcome = run(schedules::purge_before_snapshot::<V0_9>(true, true));
-        outcome.assert(None, &["panic"]);
+        outcome.assert(None, &["last_log_index"]);
         // The rest of the message depends on openraft's features and on the path of its source.
         let panic = outcome.failure.unwrap();
         assert!(panic.starts_with("valid.rs: invalid state: expect: self.purge_upto()("), "{panic}");
