@@ -1,7 +1,8 @@
 //! Searches for a behaviour of any model that has the events of a trace, in their order.
 //!
 //! The first pass needs bounded memory and little time for a correct trace, since it forgets the alternatives of old
-//! events. If it fails after it has forgotten any, a second pass tries them all.
+//! events. If it fails after it has forgotten any, up to two more passes keep them: first the other
+//! explanations of events, then hidden steps too.
 
 mod nearest;
 mod observation;
@@ -21,7 +22,7 @@ use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Model, Value};
 use std::collections::BTreeSet;
-use window::Stop;
+use window::{Stop, Thoroughness};
 
 /// An event at its turn.
 pub(super) struct Step {
@@ -49,8 +50,8 @@ pub(super) struct Failure {
     place: Place,
     pub(super) verdict: ConformVerdict,
     pub(super) why: String,
-    /// Whether a search that forgets nothing may get further.
-    needs_second_pass: bool,
+    /// Whether the search ended without having tried everything.
+    is_truncated: bool,
 }
 
 impl<'a> Attempt<'a> {
@@ -61,13 +62,16 @@ impl<'a> Attempt<'a> {
         limit: usize,
         steps: &dyn Fn() -> Steps<'s>,
     ) -> Result<Self, FileError> {
-        let first = Self::pass(Search::new(model, hidden, limit, false), limit, steps())?;
-        if !first.failure.as_ref().is_some_and(|failure| failure.needs_second_pass) {
-            return Ok(first);
+        let pass = |thoroughness| Self::pass(Search::new(model, hidden, limit, thoroughness), limit, steps());
+        let mut best = pass(Thoroughness::Nothing)?;
+        for thoroughness in [Thoroughness::Events, Thoroughness::Everything] {
+            if best.has_succeeded() || !best.search.has_dropped_tasks() {
+                break;
+            }
+            // A later pass may reach its limit at an event that an earlier one has explained.
+            best = Some(pass(thoroughness)?).filter(|next| next.explained >= best.explained).unwrap_or(best);
         }
-        let second = Self::pass(Search::new(model, hidden, limit, true), limit, steps())?;
-        // The second pass may reach its limit at an event that the first one has explained.
-        Ok(if second.explained < first.explained { first } else { second })
+        Ok(best)
     }
 
     fn pass(mut search: Search<'a>, limit: usize, steps: Steps<'_>) -> Result<Self, FileError> {
@@ -90,7 +94,7 @@ impl<'a> Attempt<'a> {
             };
             let verdict = if undecided.is_some() { ConformVerdict::Incomplete } else { ConformVerdict::Diverged };
             let why = undecided.unwrap_or_else(|| nearest.explanation());
-            let failure = Failure { place, verdict, why, needs_second_pass: stop == Stop::WindowExhausted };
+            let failure = Failure { place, verdict, why, is_truncated: stop != Stop::NoBehaviour };
             return Ok(Self { search, explained, failure: Some(failure) });
         }
         Ok(Self { search, explained, failure: None })
@@ -101,15 +105,17 @@ impl<'a> Attempt<'a> {
         self.failure.is_none()
     }
 
-    /// Returns the better of two attempts at one trace. It is a divergence only if both are.
+    /// Returns the better of two attempts at one trace. It is no divergence if either search was truncated.
     pub(super) fn or(self, other: Self) -> Self {
         let rank = |attempt: &Self| {
             let verdict = attempt.failure.as_ref().map(|failure| failure.verdict);
             (verdict.is_none(), attempt.explained, verdict == Some(ConformVerdict::Diverged))
         };
         let (mut better, worse) = if rank(&other) > rank(&self) { (other, self) } else { (self, other) };
-        if let (Some(failure), true) = (&mut better.failure, worse.search.has_reached_limit()) {
-            failure.verdict = ConformVerdict::Incomplete;
+        if let Some(failure) = better.failure.as_mut().filter(|failure| !failure.is_truncated)
+            && worse.failure.is_some_and(|failure| failure.is_truncated)
+        {
+            (failure.verdict, failure.is_truncated) = (ConformVerdict::Incomplete, true);
             failure.why += "; with another numbering of the names, the search reached its limit";
         }
         better

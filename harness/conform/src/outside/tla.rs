@@ -16,24 +16,26 @@ use super::search::{Attempt, Hidden, Observation, Step, Steps, Valued, initial_v
 use super::{Event, FileError, Followed, Input, Ordered, Place, Skipped, Stream};
 use crate::trace::Difference;
 use format::{STUTTERING, TlaFormat, TlaLine};
-use matching::{Matcher, Numbering, number_in_name};
+use matching::{Matcher, Numbering, numbered_name};
 use proofmark_check::state_text::structured;
 use proofmark_check::{AnyAction, AnyModel};
 use proofmark_vocabulary::{Describe, Value};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 
 /// Number of events of a file that can be sorted by their clocks, which is done in memory.
 const MOST_UNSORTED: usize = 200_000;
+/// Number of prefixes of numbered names that are remembered. Random identifiers would fill the memory.
+const MOST_PREFIXES: usize = 1_000;
 
 /// Decides whether a trace is a behaviour of a model.
 pub(super) fn follow(name: &str, model: &AnyModel, inputs: &[Input<'_>], states: usize) -> Result<Followed, FileError> {
     let trace = Trace::scan(name, model, inputs)?;
     let initial = Rc::new(initial_value(model));
     let attempt = |numbering| {
-        let matcher = Matcher { numbering, synonyms: model.synonyms() };
-        Attempt::run(model, &Hidden::None, states, &|| trace.steps(matcher, &initial))
+        let matcher = Rc::new(Matcher { numbering, synonyms: model.synonyms() });
+        Attempt::run(model, &Hidden::None, states, &|| trace.steps(&matcher, &initial))
     };
     let mut best = attempt(Numbering::default())?;
     for numbering in trace.other_numberings() {
@@ -52,12 +54,13 @@ pub(super) fn follow(name: &str, model: &AnyModel, inputs: &[Input<'_>], states:
 #[derive(Default)]
 struct Trace<'a> {
     files: Vec<File<'a>>,
-    /// Whether any line has no clock. The lines then keep the order of the files.
-    lacks_clock: bool,
+    /// Whether the lines have clocks. If not, they keep the order of the files.
+    has_clocks: Option<bool>,
     /// The variables that have updates.
     variables: BTreeSet<String>,
-    /// The smallest number in a name such as `rm-1`, and the smallest index in a path.
-    least_name: Option<i64>,
+    /// The smallest number in names such as `rm-1`, for each prefix.
+    least_names: BTreeMap<String, i64>,
+    /// The smallest index in a path.
     least_index: Option<i64>,
 }
 
@@ -74,19 +77,21 @@ impl<'a> Trace<'a> {
         let mut trace = Self::default();
         for (index, input) in inputs.iter().enumerate() {
             // A process may have logged nothing.
-            if input.lines()?.next_line()?.is_none() {
+            if is_blank(input)? {
                 continue;
             }
             let (mut clock, mut is_sorted) = (None, true);
             let stream = Stream::scan(TlaFormat::new(name, model), std::slice::from_ref(input), |_, line| {
                 is_sorted &= std::mem::replace(&mut clock, line.clock) <= line.clock;
+                if *trace.has_clocks.get_or_insert(line.clock.is_some()) != line.clock.is_some() {
+                    return Err("either all lines must have a `clock`, or none".to_owned());
+                }
                 trace.note(&line);
                 Ok(())
             })?;
             trace.files.push(File { index, stream, is_sorted });
         }
-        let is_too_large =
-            |file: &&File<'_>| !trace.lacks_clock && !file.is_sorted && file.stream.count() > MOST_UNSORTED;
+        let is_too_large = |file: &&File<'_>| !file.is_sorted && file.stream.count() > MOST_UNSORTED;
         if let Some(file) = trace.files.iter().find(is_too_large) {
             return Err(FileError::new(format!(
                 "{} has more than {MOST_UNSORTED} events that are not in the order of their clocks; sort them, or pass \
@@ -98,7 +103,6 @@ impl<'a> Trace<'a> {
     }
 
     fn note(&mut self, line: &TlaLine) {
-        self.lacks_clock |= line.clock.is_none();
         line.arguments.iter().for_each(|value| self.note_names(value));
         for (variable, updates) in &line.updates {
             self.variables.insert(variable.clone());
@@ -113,28 +117,46 @@ impl<'a> Trace<'a> {
 
     fn note_names(&mut self, value: &Value) {
         match value {
-            Value::Text(name) => self.least_name = number_in_name(name).into_iter().chain(self.least_name).min(),
+            Value::Text(name) => self.note_name(name),
             Value::List(members) => members.iter().for_each(|member| self.note_names(member)),
-            Value::Record(fields) => fields.values().for_each(|field| self.note_names(field)),
+            Value::Record(fields) => {
+                for (key, field) in fields {
+                    self.note_name(key);
+                    self.note_names(field);
+                }
+            }
             _ => {}
         }
     }
 
+    fn note_name(&mut self, name: &str) {
+        let Some((prefix, number)) = numbered_name(name) else { return };
+        if let Some(least) = self.least_names.get_mut(prefix) {
+            *least = number.min(*least);
+        } else if self.least_names.len() < MOST_PREFIXES {
+            self.least_names.insert(prefix.to_owned(), number);
+        }
+    }
+
     /// Returns the numberings that begin with 1 where the trace never has a 0.
-    fn other_numberings(&self) -> impl Iterator<Item = Numbering> {
-        let firsts = |least: Option<i64>| 0..=least.unwrap_or(0).clamp(0, 1);
-        let indexes = firsts(self.least_index);
-        let with_name = move |first_name| indexes.clone().map(move |first_index| Numbering { first_name, first_index });
-        firsts(self.least_name).flat_map(with_name).skip(1)
+    fn other_numberings(&self) -> Vec<Numbering> {
+        let one_based = self.least_names.iter().filter(|(_, least)| **least > 0).map(|(prefix, _)| prefix.clone());
+        let mut names = vec![BTreeSet::new(), one_based.collect()];
+        names.dedup();
+        let indexes = 0..=self.least_index.unwrap_or(0).clamp(0, 1);
+        let with_index = |first_index| {
+            names.clone().into_iter().map(move |one_based_names| Numbering { one_based_names, first_index })
+        };
+        indexes.flat_map(with_index).skip(1).collect()
     }
 
     /// Returns the lines of all files in the order of their clocks.
-    fn steps(&'a self, matcher: Matcher, initial: &Rc<Value>) -> Steps<'a> {
-        let clock = |line: &Result<(Place, TlaLine), _>| line.as_ref().ok()?.1.clock.filter(|_| !self.lacks_clock);
+    fn steps(&'a self, matcher: &Rc<Matcher>, initial: &Rc<Value>) -> Steps<'a> {
+        let clock = |line: &Result<(Place, TlaLine), _>| line.as_ref().ok()?.1.clock;
         let lines = |file: &'a File<'a>| -> Lines<'a> {
             let placed = |Ordered { place, event, .. }| (Place { file: file.index, ..place }, event);
             let lines = file.stream.events().map(move |ordered| ordered.map(placed));
-            if file.is_sorted || self.lacks_clock {
+            if file.is_sorted {
                 return Box::new(lines);
             }
             let mut lines: Vec<_> = lines.collect();
@@ -142,22 +164,32 @@ impl<'a> Trace<'a> {
             Box::new(lines.into_iter())
         };
         let mut files: Vec<_> = self.files.iter().map(|file| lines(file).peekable()).collect();
-        let initial = Rc::clone(initial);
+        let (matcher, initial) = (Rc::clone(matcher), Rc::clone(initial));
         Box::new(std::iter::from_fn(move || {
             let heads = files.iter_mut().enumerate().filter_map(|(at, lines)| Some((clock(lines.peek()?), at)));
             let (_, earliest) = heads.min()?;
             Some(files[earliest].next()?.map(|(place, line)| {
-                let event = Box::new(TlaStep { line, matcher, initial: Rc::clone(&initial) });
+                let event = Box::new(TlaStep { line, matcher: Rc::clone(&matcher), initial: Rc::clone(&initial) });
                 Step { place, event, doubt: None, is_last: false }
             }))
         }))
     }
 }
 
+fn is_blank(input: &Input<'_>) -> Result<bool, FileError> {
+    let mut lines = input.lines()?;
+    while let Some((_, line)) = lines.next_line()? {
+        if !line.trim().is_empty() {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
 /// A line with what is needed to compare it with a step of the model.
 struct TlaStep {
     line: TlaLine,
-    matcher: Matcher,
+    matcher: Rc<Matcher>,
     initial: Rc<Value>,
 }
 
@@ -168,16 +200,16 @@ impl TlaStep {
         if arguments.is_empty() {
             return true;
         }
-        match structured(&format!("{action:#?}")) {
+        let in_order = |parts: &[Value]| arguments.iter().zip(parts).all(|(one, part)| matcher.matches(one, part));
+        let text = format!("{action:#?}");
+        match structured(&text) {
             Value::Variant(_, content) => {
-                let in_order =
-                    |parts: &[Value]| arguments.iter().zip(parts).all(|(one, part)| matcher.matches(one, part));
                 in_order(std::slice::from_ref(&content)) || matches!(&*content, Value::List(parts) if in_order(parts))
             }
-            // Named fields have lost their order.
-            Value::Record(fields) => {
-                let is_field = |argument| fields.values().any(|field| matcher.matches(argument, field));
-                arguments.iter().take(fields.len()).all(is_field)
+            // A record sorts its fields, but the text has them in their order.
+            Value::Record(mut fields) => {
+                let names = text.lines().filter_map(|line| Some(line.strip_prefix("    ")?.split_once(':')?.0));
+                in_order(&names.filter_map(|name| fields.remove(name)).collect::<Vec<_>>())
             }
             _ => true,
         }

@@ -3,7 +3,7 @@
 use crate::outcome::ConformVerdict;
 use crate::outside::{Source, follow};
 use proofmark_check::AnyModel;
-use proofmark_vocabulary::{Describe, Model, Value};
+use proofmark_vocabulary::{Describe, Model, Plain, Value};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -148,6 +148,40 @@ fn a_choice_before_the_window_is_revised() {
     assert_eq!(check(workers(), &events, 100_000), (ConformVerdict::Ok, 1_502));
     events.push((FINISH, None));
     assert_eq!(check(workers(), &events, 100_000), (ConformVerdict::Diverged, 1_502));
+}
+
+/// A flag that is set or not from the start, and a counter that ticks without end.
+struct Ticks;
+
+impl Model for Ticks {
+    type State = Ticking;
+    type Action = &'static str;
+
+    fn init_states(&self) -> Vec<Ticking> {
+        [false, true].map(|flag| Ticking { flag, ticks: 0 }).into()
+    }
+
+    fn actions(&self, _: &Ticking, actions: &mut Vec<&'static str>) {
+        actions.push("tick");
+    }
+
+    fn next_state(&self, state: &Ticking, _: &'static str) -> Option<Ticking> {
+        Some(Ticking { ticks: state.ticks + 1, ..*state })
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Ticking {
+    flag: bool,
+    ticks: u64,
+}
+
+#[test]
+fn endless_hidden_steps_do_not_hide_an_old_choice() {
+    let text = "{\"node\":0,\"state\":{\"ticks\":0}}\n".repeat(1_100) + "{\"node\":0,\"state\":{\"flag\":true}}";
+    let model = AnyModel::new(Arc::new(Plain(Ticks)));
+    let found = follow("ticks", &model, &[Source { name: "trace", text: &text }], 5_000).unwrap().found;
+    assert_eq!(found.verdict, ConformVerdict::Ok);
 }
 
 #[test]

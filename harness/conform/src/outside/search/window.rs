@@ -26,8 +26,7 @@ const SYMMETRY_RATIO: usize = 16;
 pub(in crate::outside) struct Search<'a> {
     model: &'a AnyModel,
     hidden: &'a Hidden,
-    /// Whether a layer is searched completely before it leaves the window.
-    is_exhaustive: bool,
+    thoroughness: Thoroughness,
     /// Number of states that may be visited for the events of one window.
     limit: usize,
     /// Number of states that may still be visited.
@@ -41,6 +40,15 @@ pub(in crate::outside) struct Search<'a> {
     events: VecDeque<Box<dyn Observation>>,
     nearest: Nearest,
     witnessed: BTreeMap<&'static str, u64>,
+}
+
+/// The open tasks of a layer that are done before it leaves the window. The others are forgotten.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Thoroughness {
+    Nothing,
+    /// All but hidden steps, which may never end.
+    Events,
+    Everything,
 }
 
 /// The reason why a search stopped at an event.
@@ -86,7 +94,7 @@ enum Task {
 }
 
 impl<'a> Search<'a> {
-    pub(super) fn new(model: &'a AnyModel, hidden: &'a Hidden, limit: usize, is_exhaustive: bool) -> Self {
+    pub(super) fn new(model: &'a AnyModel, hidden: &'a Hidden, limit: usize, thoroughness: Thoroughness) -> Self {
         let mut first = Layer::new();
         for state in model.init_states() {
             let added = first.add(model, state, Origin::Initial);
@@ -95,7 +103,7 @@ impl<'a> Search<'a> {
         Self {
             model,
             hidden,
-            is_exhaustive,
+            thoroughness,
             limit,
             left: limit,
             effort: 0,
@@ -167,9 +175,9 @@ impl<'a> Search<'a> {
         &self.nearest
     }
 
-    /// Returns whether there are explanations that the search has not tried.
-    pub(super) fn has_reached_limit(&self) -> bool {
-        self.has_dropped_tasks || self.left == 0
+    /// Returns whether a layer had open tasks when it left the window.
+    pub(super) const fn has_dropped_tasks(&self) -> bool {
+        self.has_dropped_tasks
     }
 
     /// Returns the number of events that each kind of action has explained.
@@ -189,8 +197,15 @@ impl<'a> Search<'a> {
     }
 
     fn drop_oldest_layer(&mut self) -> Result<(), Stop> {
-        while self.is_exhaustive && self.is_open(0) {
-            self.do_next_task(0)?;
+        while self.thoroughness != Thoroughness::Nothing
+            && let Some((_, task)) = self.layers[0].open.front()
+        {
+            if *task == Task::HiddenSteps && self.thoroughness == Thoroughness::Events {
+                self.layers[0].open.pop_front();
+                self.has_dropped_tasks = true;
+            } else {
+                self.do_next_task(0)?;
+            }
         }
         self.has_dropped_tasks |= self.is_open(0);
         self.layers.pop_front();
@@ -237,6 +252,11 @@ impl<'a> Search<'a> {
         let mut nearest = (at + 1 == self.events.len()).then_some(&mut self.nearest);
         let steps = event.candidates(model, before.state());
         let (count, next, mut added) = (steps.len(), &mut self.layers[at + 1], Vec::new());
+        if let (Some(nearest), 0) = (&mut nearest, count)
+            && let Err(why) = event.differences(&before, &before)
+        {
+            nearest.note_mismatch(model, None, &before, Err(why));
+        }
         let mut untried = None;
         for (index, action) in steps.into_iter().enumerate() {
             let after = match &action {

@@ -77,10 +77,15 @@ impl TlaFormat {
 
     /// Returns whether a line is meant as a step. Other lines of a log may have a field `event` too.
     fn is_step(&self, fields: &Map<String, Json>) -> bool {
-        let names_action = fields.get("event").and_then(Json::as_str).is_some_and(|name| self.is_action(name));
-        let is_of_a_logger = ["level", "msg", "message"].iter().any(|name| fields.contains_key(*name));
+        let event = fields.get("event").and_then(Json::as_str);
+        let is_near = |name| self.kinds.iter().any(|kind| is_misspelling(name, kind));
+        let has_own_field = ["event_args", "clock"].iter().any(|name| fields.contains_key(*name));
+        // A plain model has no list of actions, so any name may be one.
+        let is_of_a_logger =
+            self.kinds.is_empty() && ["level", "msg", "message"].iter().any(|name| fields.contains_key(*name));
         has_only_own_fields(fields)
-            || (names_action && !(self.kinds.is_empty() && is_of_a_logger))
+            || event.is_some_and(|name| has_own_field || name == EXCEPTION || is_near(name))
+            || event.is_some_and(|name| self.is_action(name) && !is_of_a_logger)
             || fields.iter().any(|(name, json)| is_updates(json) || (json.is_array() && self.variable(name).is_some()))
     }
 
@@ -132,9 +137,13 @@ impl Format for TlaFormat {
         if fields.get("trace").is_some_and(Json::is_u64) && fields.contains_key("model") {
             return Ok(Line::Header);
         }
-        let is_foreign = |name: &&String| !FIELDS.contains(&name.as_str()) && self.variable(name).is_none();
-        for known in FIELDS[..3].iter().filter(|known| !fields.contains_key(**known)) {
-            if let Some(name) = fields.keys().filter(is_foreign).find(|name| is_misspelling(name, known)) {
+        let is_foreign = |name: &str| !FIELDS.contains(&name) && self.variable(name).is_none();
+        let typed: [(_, fn(&Json) -> bool); 3] =
+            [("event", Json::is_string), ("event_args", Json::is_array), ("clock", Json::is_u64)];
+        for (known, fits) in typed.into_iter().filter(|(known, _)| !fields.contains_key(*known)) {
+            let is_meant =
+                |(name, json): &(&String, &Json)| is_foreign(name) && fits(json) && is_misspelling(name, known);
+            if let Some((name, _)) = fields.iter().find(is_meant) {
                 return Err(wrong_field(line, name, format!("unknown field `{name}`; did you mean `{known}`?")));
             }
         }

@@ -1,22 +1,22 @@
 //! Compares the names and values of a TLA+ specification with those of a model in Rust.
 
 use proofmark_vocabulary::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The tag of a value that holds the members of a bag as a list.
 pub(super) const BAG: &str = "#bag";
 
 /// The numbers with which a trace begins to count. The model counts from 0.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Numbering {
-    /// The number of the first node in names such as `rm-1`.
-    pub(super) first_name: i64,
+    /// The prefixes of the names that count from 1, such as `rm-` in `rm-1`.
+    pub(super) one_based_names: BTreeSet<String>,
     /// The first index of a list in a path.
     pub(super) first_index: i64,
 }
 
 /// Decides whether a recorded value stands for a value of the model.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Matcher {
     pub(super) numbering: Numbering,
     /// Pairs of a name in traces and a name in the model.
@@ -39,7 +39,9 @@ impl Matcher {
 
     /// Returns the model's number for a text that is a number, or a name that ends with one.
     pub(super) fn number(&self, text: &str) -> Option<i64> {
-        text.parse().ok().or_else(|| Some(number_in_name(text)? - self.numbering.first_name))
+        let of_name =
+            |(prefix, number): (&str, i64)| number - i64::from(self.numbering.one_based_names.contains(prefix));
+        text.parse().ok().or_else(|| numbered_name(text).map(of_name))
     }
 
     /// Returns the index in a list that a part of a path stands for.
@@ -147,10 +149,11 @@ impl Matcher {
     }
 }
 
-/// Returns the number at the end of a name such as `rm-2` or `n2`.
-pub(super) fn number_in_name(name: &str) -> Option<i64> {
+/// Splits a name such as `rm-2` or `n2` into its prefix and its number.
+pub(super) fn numbered_name(name: &str) -> Option<(&str, i64)> {
     let prefix = name.trim_end_matches(|next: char| next.is_ascii_digit());
-    name[prefix.len()..].parse().ok().filter(|_| prefix.starts_with(char::is_alphabetic))
+    let number = name[prefix.len()..].parse().ok()?;
+    prefix.starts_with(char::is_alphabetic).then_some((prefix, number))
 }
 
 /// Returns whether a value is a collection without members. TLA+ writes an empty function like an empty sequence.
