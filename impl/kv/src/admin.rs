@@ -36,8 +36,10 @@ pub(crate) async fn status(client: &Client, format: Format) -> Result {
             (json!(id), json!(address), json!(role), json!(problem));
         members.push(json);
     }
-    format.print(&lines.join("\n"), &json!({ "cluster": cluster, "protocol": protocol, "members": members }))?;
-    if is_healthy { Ok(()) } else { Err(Failure(Exit::No, "not all members are healthy".to_owned())) }
+    let json = json!({ "cluster": cluster, "protocol": protocol, "members": members });
+    // A closed pipe must not hide the failure.
+    let printed = format.print(&lines.join("\n"), &json);
+    if is_healthy { printed } else { Err(Failure(Exit::No, "not all members are healthy".to_owned())) }
 }
 
 /// Returns the latest view, the status of each member, and an index that was committed at the start. Members get about

@@ -139,9 +139,10 @@ async fn txn(client: &Client, request: TxnRequest, format: Format) -> Result {
     });
     let (mut lines, responses): (Vec<_>, Vec<_>) = results.unzip();
     lines.insert(0, format!("{}, revision {revision}", if succeeded { "success" } else { "failure" }));
-    format
-        .print(&lines.join("\n"), &json!({ "succeeded": succeeded, "revision": revision, "responses": responses }))?;
-    if succeeded { Ok(()) } else { Err(Failure(Exit::No, "a condition is false".to_owned())) }
+    let json = json!({ "succeeded": succeeded, "revision": revision, "responses": responses });
+    // A closed pipe must not hide the failure.
+    let printed = format.print(&lines.join("\n"), &json);
+    if succeeded { printed } else { Err(Failure(Exit::No, "a condition is false".to_owned())) }
 }
 
 async fn lease(client: &Client, command: Lease, format: Format) -> Result {

@@ -17,6 +17,16 @@ fn encodings_and_line_endings_do_not_move_keys() {
 }
 
 #[test]
+fn a_closed_pipe_ends_the_output_silently() {
+    let files = Files::new();
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let mut command = Command::new(env!("CARGO_BIN_EXE_proofmark-ring"));
+    let output = command.current_dir(&files.0).args(["ring", "show", "list"]).stdout(writer).output().unwrap();
+    assert_eq!((output.status.code(), output.stderr), (Some(0), Vec::new()));
+}
+
+#[test]
 fn ignored_lines_are_reported_in_both_formats() {
     let files = Files::new();
     files.write("list", "a:1\nb:1 0\n");

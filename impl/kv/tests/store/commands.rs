@@ -66,6 +66,9 @@ async fn commands_print_results_and_exit_with_their_codes(protocol: Protocol) {
         assert_eq!(shell.run(&format!("kv {line}"), code).await, format!("{output}\n"), "{line}");
     }
     assert_eq!(watch.prints("DELETE").await, "3\tPUT\ta\t-1\n6\tPUT\ta\t3\n7\tDELETE\ta\n");
+    assert_eq!(shell.run_into_closed_pipe("kv get bytes").await, (Some(0), String::new()));
+    let fails = shell.run_into_closed_pipe("kv txn --if 'value bytes = other' --then 'get a'").await;
+    assert_eq!(fails, (Some(1), "a condition is false\n".to_owned()));
 }
 
 with_each_protocol!(large_ranges_and_snapshots_come_in_parts);

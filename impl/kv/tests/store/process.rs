@@ -45,6 +45,17 @@ impl Shell {
         self.start_with(command, line)
     }
 
+    /// Runs a command whose standard output is a closed pipe, and returns its exit code and standard error.
+    pub(crate) async fn run_into_closed_pipe(&self, line: &str) -> (Option<i32>, String) {
+        let (reader, writer) = std::io::pipe().unwrap();
+        drop(reader);
+        let mut command = Command::new(PROGRAM);
+        command.args(shlex::split(line).unwrap()).env("PROOFMARK_ENDPOINTS", &self.endpoints);
+        let child = command.stdout(writer).stderr(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
+        let output = child.wait_with_output().await.unwrap();
+        (output.status.code(), String::from_utf8(output.stderr).unwrap())
+    }
+
     /// Starts a command that has been prepared, with further arguments.
     pub(crate) fn start_with(&self, mut command: Command, line: &str) -> Process {
         let log = self.directory.path().join(format!("{}.out", fastrand::u64(..)));
