@@ -2,6 +2,7 @@
 
 #![forbid(unsafe_code)]
 
+mod labels;
 mod registry;
 
 pub use registry::registry;

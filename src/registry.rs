@@ -1,6 +1,6 @@
 //! The registry: one row for each model and each system.
 
-use proofmark_harness::registry::Registry;
+use proofmark_harness::registry::{Registry, labels};
 use proofmark_mapping_raft_traces::RaftTraces;
 use proofmark_models::locks;
 use proofmark_models::problems::{
@@ -13,6 +13,7 @@ use proofmark_models::{
 
 /// Returns every model and every system of this repository.
 pub fn registry() -> Registry {
+    labels::add(crate::labels::LABELS);
     Registry::new()
         .model_entry(consensus::row())
         .model_entry(voting::row())

@@ -30,6 +30,10 @@ fn a_reader_that_goes_away_changes_no_verdict() {
     for (arguments, code) in [
         (&["list"][..], 0),
         (&["man"], 0),
+        (&["--help"], 0),
+        (&["kv", "--help"], 0),
+        (&["ring", "--help"], 0),
+        (&["conform", "two-phase-commit", "--link", "Refinement", "--mutant", "forgets-before-acknowledged"], 30),
         (&["completions", "bash"], 0),
         (&["check", "voting"], 0),
         (&["check", "consensus", "--mutant", "drop-nothing-chosen"], 12),
@@ -37,11 +41,8 @@ fn a_reader_that_goes_away_changes_no_verdict() {
     ] {
         let (ended, told) = run_unread(here.path(), arguments);
         assert_eq!(ended, Some(code), "{arguments:?}: {told}");
-        assert_eq!(told.lines().count(), 1, "{arguments:?}: {told}");
-        assert!(told.contains("the output was cut short"), "{arguments:?}: {told}");
+        assert_eq!(told, "", "{arguments:?}");
     }
-    let (ended, told) = run_unread(here.path(), &["--help"]);
-    assert!(ended == Some(0) && !told.contains("panicked"), "{told}");
 }
 
 /// A disk without room, where the system has one to try.

@@ -74,7 +74,8 @@ fn a_crate_of_ones_own_gets_the_command_line() {
     // Without arguments everything is verified, and the report is where everything is kept.
     let (code, told) = own.run(&[]);
     assert_eq!(code, 12, "{told}");
-    let page = fs::read_to_string(own.directory.join(".proofmark").join("report").join("index.html")).unwrap();
+    let read = |file: &str| fs::read_to_string(own.directory.join(".proofmark/report").join(file)).unwrap();
+    let page = ["index.html", "model-2pc.html", "model-hopeful.html"].map(read).concat();
     for told in ["2pc", "hopeful", "nobody aborts", "Stateright&#39;s example of two-phase commit"] {
         assert!(page.contains(told), "the report does not tell of {told}");
     }

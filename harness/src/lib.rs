@@ -33,7 +33,9 @@ pub mod check {
 
 /// The models and systems that a command line offers.
 pub mod registry {
-    pub use proofmark_registry::{Case, Claim, InputError, ModelEntry, MutantEntry, Registry, Subject, SystemEntry};
+    pub use proofmark_registry::{
+        Case, Claim, InputError, ModelEntry, MutantEntry, Registry, Subject, SystemEntry, labels,
+    };
 
     // Former names, which released programs use.
     #[doc(hidden)]

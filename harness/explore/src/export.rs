@@ -5,6 +5,7 @@ use super::view::{
     CaseView, CounterexampleView, DisabledView, ModelsView, PathView, StateName, StateView, fingerprint_in, name_of,
 };
 use proofmark_check::walk::{Breadth, StateId, Walk};
+use proofmark_registry::labels::{self, label};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,12 +45,19 @@ pub enum PageContent {
 /// If it cannot be written as JSON.
 pub fn page(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Result<String, String> {
     let title = match &shown {
-        PageContent::Counterexample(shown) => format!("{}: {}", shown.case.model, shown.property),
-        PageContent::Path { property: Some(property), .. } => format!("{}: {property}", open.view.model),
+        PageContent::Counterexample(shown) => format!("{}: {}", shown.case.model, label(&shown.property)),
+        PageContent::Path { property: Some(property), .. } => format!("{}: {}", open.view.model, label(property)),
         PageContent::Start | PageContent::Path { .. } => format!("{} at {}", open.view.model, open.view.bound),
     };
     let recorded = record(models, open, shown);
-    proofmark_export::page(&title, &recorded).map_err(|error| format!("cannot write the page: {error}"))
+    let page = proofmark_export::page(&title, &recorded).map_err(|error| format!("cannot write the page: {error}"))?;
+    Ok(with_labels(&page))
+}
+
+/// Writes the labels of properties into a page, where `page/src/labels.ts` reads them.
+pub(crate) fn with_labels(page: &str) -> String {
+    let json = serde_json::json!(labels::all()).to_string().replace('<', "\\u003c");
+    page.replacen("</head>", &format!("<script type=\"application/json\" id=\"labels\">{json}</script>\n</head>"), 1)
 }
 
 fn record(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Recorded {

@@ -4,6 +4,7 @@ use super::predicate::Predicate;
 use super::view::Goal;
 use super::{Budget, RequestError, WalkGuard};
 use proofmark_check::walk::{Breadth, Edge, StateId, Walk};
+use proofmark_registry::labels;
 
 /// Result of a search.
 pub struct SearchResult {
@@ -96,14 +97,23 @@ fn target(walk: &dyn Walk, from: StateId, goal: &Goal) -> Result<Target, Request
             RequestError::wrong(format!("no property of single states is named `{claim}` ({predicate})"))
         })
     };
+    let name_of = |given: &str| {
+        let has_property = |name: &&str| walk.judges_steps(name) || walk.truths(from).iter().any(|t| t.claim == *name);
+        let labelled = labels::all().into_iter().filter(|(_, label)| *label == given).map(|(name, _)| name);
+        let mut names: Vec<&str> = vec![given];
+        names.extend(labelled.map(|name| -> &str { name }));
+        names.into_iter().find(has_property).unwrap_or(given).to_owned()
+    };
     Ok(match goal {
         Goal::Predicate { text } => Target::Predicate(Predicate::compile(text).map_err(RequestError::wrong)?),
         Goal::Claim { claim, predicate, holds } => {
-            truth(claim, predicate)?;
-            Target::Claim(claim.clone(), predicate.clone(), *holds)
+            truth(&name_of(claim), predicate)?;
+            Target::Claim(name_of(claim), predicate.clone(), *holds)
         }
-        Goal::Change { claim, predicate } => Target::Claim(claim.clone(), predicate.clone(), !truth(claim, predicate)?),
-        Goal::Violation { claim } if walk.judges_steps(claim) => Target::Violation(claim.clone()),
+        Goal::Change { claim, predicate } => {
+            Target::Claim(name_of(claim), predicate.clone(), !truth(&name_of(claim), predicate)?)
+        }
+        Goal::Violation { claim } if walk.judges_steps(&name_of(claim)) => Target::Violation(name_of(claim)),
         Goal::Violation { claim } => {
             return Err(RequestError::wrong(format!("no property of single steps is named `{claim}`")));
         }

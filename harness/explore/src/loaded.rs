@@ -3,7 +3,6 @@
 #[cfg(feature = "server")]
 mod search;
 
-#[cfg(feature = "server")]
 use super::live::LiveCheck;
 use super::view::{
     AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, PathView, StateView, StepView, TruthView,
@@ -14,6 +13,8 @@ use proofmark_check as check;
 use proofmark_check::walk::{Edge, StateId, Walk};
 use proofmark_conform::sim::SimRng;
 use proofmark_registry::itf;
+#[cfg(feature = "server")]
+use proofmark_registry::labels;
 use proofmark_registry::store::{self, Saved};
 use proofmark_registry::{Case, InputError};
 use proofmark_vocabulary::Value;
@@ -196,7 +197,8 @@ impl LoadedModel {
     pub(super) fn export(&self, request: &AskedExport, path: PathView, format: &str) -> Result<String, RequestError> {
         let claims = self.case.subject.claims();
         let claim = request.property.as_ref().map(|name| {
-            claims.iter().find(|claim| claim.name == name).ok_or_else(|| {
+            let meant = labels::resolve(name, claims.iter().map(|claim| claim.name));
+            claims.iter().find(|claim| Some(claim.name) == meant).ok_or_else(|| {
                 RequestError::from(InputError::unknown("property", name, claims.iter().map(|claim| claim.name)))
             })
         });

@@ -12,6 +12,7 @@ use cel::{Context, Env, Program};
 use expression::Expression;
 use proofmark_check::walk::{Edge, StateId, Truth, Walk};
 use proofmark_registry::InputError;
+use proofmark_registry::labels::label;
 use proofmark_vocabulary::Value;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -88,7 +89,8 @@ impl Predicate {
 
     fn refuse_unknown_properties(&self, walk: &dyn Walk) -> Result<(), RequestError> {
         let Some(&first) = walk.initial().first().filter(|_| !self.names.properties.is_empty()) else { return Ok(()) };
-        let known: BTreeSet<_> = walk.truths(first).iter().map(name_of).collect();
+        let keys = |truth: &Truth| [key_of(truth.claim, truth), key_of(label(truth.claim), truth)];
+        let known: BTreeSet<_> = walk.truths(first).iter().flat_map(keys).collect();
         match self.names.properties.difference(&known).next() {
             Some(unknown) => {
                 let known = known.iter().map(String::as_str);
@@ -114,9 +116,12 @@ impl Predicate {
             context.add_variable_from_value("state", converted(&value));
         }
         if self.uses("properties") {
-            let truths = walk.truths(id).into_iter();
-            let truths = truths.map(|truth| (Key::from(name_of(&truth)), cel::Value::Bool(truth.holds)));
-            context.add_variable_from_value("properties", map(truths.collect()));
+            let truths = walk.truths(id);
+            // Names come last, so that they replace equal labels.
+            let by_label = truths.iter().map(|truth| (label(truth.claim), truth));
+            let entries = by_label.chain(truths.iter().map(|truth| (truth.claim, truth)));
+            let entries = entries.map(|(name, truth)| (Key::from(key_of(name, truth)), cel::Value::Bool(truth.holds)));
+            context.add_variable_from_value("properties", map(entries.collect()));
         }
         if self.asks_action() {
             let (action, kind) = by.map_or_else(Default::default, |(before, edge)| walk.action(before, edge));
@@ -144,10 +149,10 @@ impl Predicate {
 }
 
 /// Returns the key of a claim's predicate in `properties`.
-fn name_of(truth: &Truth) -> String {
+fn key_of(name: &str, truth: &Truth) -> String {
     match truth.predicate {
-        "state" => truth.claim.to_owned(),
-        part => format!("{}: {part}", truth.claim),
+        "state" => name.to_owned(),
+        part => format!("{name}: {part}"),
     }
 }
 

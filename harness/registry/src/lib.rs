@@ -14,7 +14,7 @@ pub mod trace;
 mod write;
 
 pub use proofmark_input::names::InputError;
-pub use proofmark_row::{Case, Claim, ModelEntry, MutantEntry, Subject};
+pub use proofmark_row::{Case, Claim, ModelEntry, MutantEntry, Subject, labels};
 pub use registry::{Registry, SystemEntry};
 pub use write::{WriteError, write_atomically};
 

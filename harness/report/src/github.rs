@@ -10,6 +10,7 @@ use super::{Report, WriteError, format};
 use proofmark_check::judgement::{JudgedProperty, PropertyVerdict, violation_code};
 use proofmark_check::place::Place;
 use proofmark_conform::outcome::ConformVerdict;
+use proofmark_registry::labels::label;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -104,7 +105,7 @@ fn findings(report: &Report) -> Vec<Finding<'_>> {
         for property in violated {
             let told = BehaviourView::new(report, check, property, "");
             let told = told.map_or_else(String::new, |behaviour| behaviour.to_string());
-            let message = format!("{} ({}) is violated.\n{told}", property.name, property.kind);
+            let message = format!("{} ({}) is violated.\n{told}", label(&property.name), property.kind);
             let severity = Severity::of_property(property);
             add(severity, property.stated.as_ref(), format!("violated: {title}"), message);
         }

@@ -1,18 +1,40 @@
-//! HTML page, readable without network, scripts or colour.
+//! HTML pages, readable without network, scripts or colour.
 
-use super::view::{Mark, PageView, drawings};
+use super::view::{Mark, PageView, Part, drawings};
 use super::{Report, WriteError, write_atomically};
 use askama::Template;
 use std::path::{Path, PathBuf};
 
-/// Returns the page. The same report gives the same page.
+/// Returns the whole report as one page. The same report gives the same page.
 ///
 /// # Panics
 /// Never: the template is compiled in and formats only what is already text.
 pub fn page(report: &Report) -> String {
+    render(report, PageView::new(report), &[], None)
+}
+
+/// Returns the names and contents of the pages, the index first. A report on one model or system is a single page.
+pub(super) fn pages(report: &Report, models: &[(&str, &str)]) -> Vec<(String, String)> {
+    let parts = Part::all(report, models);
+    if parts.len() <= 1 {
+        return vec![(INDEX.to_owned(), page(report))];
+    }
+    let mut pages = vec![(INDEX.to_owned(), render(report, PageView::of_index(report), &parts, None))];
+    for part in &parts {
+        pages.push((part.file.clone(), render(&part.report, PageView::new(&part.report), &[], Some(part.name()))));
+    }
+    pages
+}
+
+/// Renders a page: the index if it has `rows`, or the page of a part if it has a `subject`.
+fn render(report: &Report, view: PageView, rows: &[Part], subject: Option<&str>) -> String {
     let run = &report.run;
+    let (systems, models) = rows.iter().partition(|part| part.system.is_some());
     let page = Page {
-        view: PageView::new(report),
+        view,
+        systems,
+        models,
+        subject,
         program: &run.program,
         version: &run.version,
         started: &run.started,
@@ -36,27 +58,41 @@ pub(super) fn file(id: &str) -> String {
     format!("counterexample-{id}.html")
 }
 
-/// Writes the page as `index.html` into a directory, which is created if necessary, and a file for each picture and each
+/// Writes `index.html` into a directory, which is created if necessary, and a file for each system, model, picture and
 /// counterexample that has a page. Returns the path of `index.html`.
 ///
 /// # Errors
 /// When a file cannot be written. An older file is then unchanged.
 pub fn write(directory: &Path, report: &Report) -> Result<PathBuf, WriteError> {
-    let path = directory.join("index.html");
-    write_atomically(&path, page(report))?;
+    write_with_models(directory, report, &[])
+}
+
+/// Like [`write()`], but shows each system together with its model. `models` has pairs of their names.
+///
+/// # Errors
+/// When a file cannot be written. An older file is then unchanged.
+pub fn write_with_models(directory: &Path, report: &Report, models: &[(&str, &str)]) -> Result<PathBuf, WriteError> {
+    for (file, page) in pages(report, models) {
+        write_atomically(&directory.join(file), page)?;
+    }
     for (file, drawing) in report.conformances.iter().flat_map(drawings) {
         write_atomically(&directory.join(file), drawing.svg())?;
     }
     for (id, page) in &report.pages {
         write_atomically(&directory.join(file(id)), page)?;
     }
-    Ok(path)
+    Ok(directory.join(INDEX))
 }
 
 #[derive(Template)]
 #[template(path = "page.html")]
 struct Page<'a> {
     view: PageView,
+    /// Rows of the index; empty on other pages.
+    systems: Vec<&'a Part>,
+    models: Vec<&'a Part>,
+    /// Name of the system or model, if the page is a part of a larger report.
+    subject: Option<&'a str>,
     program: &'a str,
     version: &'a str,
     started: &'a str,
@@ -72,3 +108,5 @@ struct Page<'a> {
     missed: Mark,
     unforeseen: Mark,
 }
+
+const INDEX: &str = "index.html";

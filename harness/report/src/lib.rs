@@ -17,6 +17,7 @@ pub use proofmark_registry::{WriteError, write_atomically};
 use proofmark_check::judgement::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
+use proofmark_registry::labels::label;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use proofmark_vocabulary::{Counts, Value};
 use std::collections::BTreeMap;
@@ -232,7 +233,7 @@ impl Checked {
             Some(cut) => Some(format!("the search was {cut}")),
             None => {
                 let unknown = properties.iter().filter(|property| property.verdict == PropertyVerdict::Unknown);
-                let names: Vec<_> = unknown.map(|property| format!("“{}”", property.name)).collect();
+                let names: Vec<_> = unknown.map(|property| format!("“{}”", label(&property.name))).collect();
                 (!names.is_empty()).then(|| format!("the {engine} engine does not check {}", names.join(", ")))
             }
         }

@@ -3,10 +3,12 @@
 
 mod sample;
 
-use super::{Conclusion, Report, github, html, junit};
+use super::{Conclusion, Report, format, github, html, junit};
 use proofmark_check::Step;
 use proofmark_check::judgement::PropertyVerdict;
 use proofmark_conform::outcome::Conformance;
+use proofmark_registry::labels;
+use proofmark_vocabulary::Divergence;
 use sample::{interrupted, mixed, nothing, partly_judged, sound};
 use snapbox::{assert_data_eq, file};
 
@@ -18,6 +20,80 @@ fn the_page_of_a_sound_run() {
 #[test]
 fn the_page_of_a_run_with_everything_that_can_go_wrong() {
     assert_data_eq!(html::page(&mixed()), file!["samples/mixed.html"].raw());
+}
+
+#[test]
+fn the_index_of_a_run_with_several_models() {
+    assert_data_eq!(&html::pages(&mixed(), MODELS)[0].1, file!["samples/index.html"].raw());
+}
+
+const MODELS: &[(&str, &str)] = &[("two-phase-commit", "two-phase-commit")];
+
+#[test]
+fn the_index_links_to_pages_that_have_every_result() {
+    let report = mixed();
+    let pages = html::pages(&report, MODELS);
+    let ((_, index), parts) = pages.split_first().unwrap();
+    assert!(parts.len() > 1);
+    for (file, page) in parts {
+        assert!(index.contains(&format!("href=\"{file}\"")) && page.contains("href=\"index.html\""), "{file}");
+    }
+    let whole = html::page(&report);
+    for result in
+        ["<section class=\"check\"", "<section class=\"divergence\"", "<td class=\"lesson\"", "<tr role=\"row\""]
+    {
+        let in_parts: usize = parts.iter().map(|(_, page)| page.matches(result).count()).sum();
+        assert_eq!(in_parts, whole.matches(result).count(), "{result}");
+    }
+}
+
+#[test]
+fn the_index_stays_small_and_names_cannot_leave_its_directory() {
+    let mut report = sound();
+    let check = report.checks[0].clone();
+    for name in ["../A b", "../a/b"] {
+        let mut check = check.clone();
+        check.judgement.model = name.into();
+        report.checks.extend(vec![check; 150]);
+    }
+    let pages = html::pages(&report, MODELS);
+    assert!(pages[0].1.len() < 30_000, "{}", pages[0].1.len());
+    let files: Vec<_> = pages.iter().map(|(file, _)| file).filter(|file| file.contains("a-b")).collect();
+    assert!(files.len() == 2 && files[0] == "model----a-b.html" && files[0] != files[1], "{files:?}");
+}
+
+#[test]
+fn people_read_labels_and_junit_keeps_names() {
+    labels::add(&[("a riddle", "a plain label")]);
+    let mut report = sound();
+    report.checks[0].judgement.properties[0].name = "a riddle".into();
+    let page = html::page(&report);
+    assert!(page.contains("a plain label") && !page.contains("a riddle"));
+    assert!(junit::xml(&report).contains("name=\"a riddle\""));
+
+    assert_eq!(labels::in_sentence("a riddle: `a riddle`"), "a riddle: `a plain label`");
+    assert_eq!(labels::of_evidence("other or a riddle"), "other or a plain label");
+    for given in ["a riddle", "a plain label"] {
+        assert_eq!(labels::resolve(given, ["other", "a riddle"]), Some("a riddle"));
+    }
+    assert_eq!(labels::resolve("a plain label", ["a riddle", "a plain label"]), Some("a plain label"));
+    assert_eq!(labels::resolve("a plain label", ["other"]), None);
+}
+
+#[test]
+fn a_divergence_starts_with_the_broken_rule() {
+    let state = "[says |-> Vote: yes]";
+    let refused =
+        |guard| Divergence::NotEnabled { kind: "Go".into(), action: "1 goes".into(), guard, at: state.into() };
+    for (divergence, reason) in [
+        (refused(Some("ready")), "the guard ready is false, so the specification does not allow \"1 goes\""),
+        (refused(None), "the specification does not allow \"1 goes\""),
+        (Divergence::NotInitial { found: state.into() }, "the specification does not allow this initial state"),
+    ] {
+        assert_eq!(format::reason_and_state(&divergence.to_string()), (reason.to_owned(), Some(state)));
+    }
+    let differs = format::explanation(&Divergence::WrongState { changes: Vec::new() }.to_string());
+    assert_eq!(differs, "the next state differs from the specification's:");
 }
 
 #[test]

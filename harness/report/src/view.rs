@@ -3,17 +3,20 @@
 mod behaviour;
 mod code;
 mod divergence;
+mod index;
 mod matrix;
 
 pub(super) use behaviour::BehaviourView;
 pub(super) use code::{LinkView, SystemView};
 pub(super) use divergence::drawings;
+pub(super) use index::Part;
 pub(super) use matrix::{expectation, outcome};
 
 use super::{Checked, Conclusion, Report, format};
 use matrix::{MatrixView, reported};
 use proofmark_check::judgement::{JudgedAction, JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::outcome::ConformVerdict;
+use proofmark_registry::labels::{self, label};
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use proofmark_vocabulary::Counts;
 
@@ -202,7 +205,7 @@ impl PropertyView {
             PropertyVerdict::Unknown => "open",
         };
         Self {
-            name: property.name.clone(),
+            name: label(&property.name).to_owned(),
             kind: property.kind,
             mark: Mark::new(tone, format::property(property.verdict)),
             anchor: if property.counterexample.is_some() { anchor.to_owned() } else { String::new() },
@@ -231,7 +234,7 @@ impl MutantView {
         Self {
             target: mutant.target.clone(),
             name: mutant.mutant.clone(),
-            property: mutant.property.clone(),
+            property: labels::of_evidence(&mutant.property),
             bound: mutant.bound.clone(),
             mark,
             seconds: format::duration(mutant.seconds),
@@ -306,7 +309,9 @@ fn lead_of_models(report: &Report) -> String {
 fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> Vec<Mark> {
     let violated = report.properties().filter(|(_, property)| property.verdict == PropertyVerdict::Violated);
     let mut remarks: Vec<_> = violated
-        .map(|(check, property)| Mark::new("bad", format!("Violated: “{}” in {}.", property.name, check.title())))
+        .map(|(check, property)| {
+            Mark::new("bad", format!("Violated: “{}” in {}.", label(&property.name), check.title()))
+        })
         .collect();
     let undone = report.run.undone.as_ref();
     remarks.extend(undone.map(|undone| Mark::new("open", format!("The run was not completed: {undone}."))));
@@ -315,7 +320,7 @@ fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> 
         if let Some(doubt) = check.doubt() {
             remarks.push(Mark::new("open", format!("Incomplete: {title}: {doubt}.")));
         }
-        let vacuities = check.judgement.vacuities.iter().map(|vacuity| format::prose(vacuity));
+        let vacuities = check.judgement.vacuities.iter().map(|vacuity| format::prose(&labels::in_sentence(vacuity)));
         remarks.extend(vacuities.map(|vacuity| Mark::new("void", format!("Vacuous: {title}: {vacuity}."))));
         if check.other_recorded_counts().is_some() {
             remarks.push(Mark::new("bad", format!("State counts differ from the recorded ones: {title}.")));
@@ -381,11 +386,11 @@ fn notes(check: &Checked) -> Vec<Mark> {
     if let Some(doubt) = check.doubt() {
         notes.push(Mark::new("open", format!("Incomplete: {doubt}.")));
     }
-    let vacuities = judgement.vacuities.iter().map(|vacuity| format::prose(vacuity));
+    let vacuities = judgement.vacuities.iter().map(|vacuity| format::prose(&labels::in_sentence(vacuity)));
     notes.extend(vacuities.map(|vacuity| Mark::new("void", format!("Vacuous: {vacuity}."))));
     for property in &judgement.properties {
         if property.verdict == PropertyVerdict::Expected {
-            let sentence = format!("“{}” fails, as expected at this bound.", property.name);
+            let sentence = format!("“{}” fails, as expected at this bound.", label(&property.name));
             notes.push(Mark::new("expected", sentence));
         }
     }

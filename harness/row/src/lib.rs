@@ -6,6 +6,7 @@
 
 mod case;
 mod entry;
+pub mod labels;
 pub mod replay;
 mod subject;
 

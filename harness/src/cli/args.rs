@@ -133,8 +133,8 @@ pub(super) struct Conform {
     /// Check all systems, but no services
     #[arg(long, conflicts_with = "systems")]
     pub(super) all: bool,
-    /// Links to run (default: all)
-    #[arg(long, value_name = "LINK", value_enum, value_delimiter = ',')]
+    /// Links to run, by name or number (default: all)
+    #[arg(long, value_name = "LINK", value_enum, value_delimiter = ',', ignore_case = true)]
     pub(super) link: Vec<LinkArg>,
     /// Number of simulated runs for L2 and L5
     #[arg(long, value_name = "N", default_value_t = 200, conflicts_with = "seed", value_parser = clap::value_parser!(u64).range(1..=1_000_000_000))]
@@ -187,20 +187,20 @@ pub(super) struct Trace {
 /// A link of code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum LinkArg {
-    /// Refinement: every step of the code is a step of the model, at small bounds
-    #[value(name = "L1")]
+    /// `refinement`: every step of the code is a step of the model, at small bounds
+    #[value(name = "L1", alias = "refinement")]
     L1,
-    /// Trace validation: simulated runs are behaviours of the model
-    #[value(name = "L2")]
+    /// `traces`: simulated runs are behaviours of the model
+    #[value(name = "L2", aliases = ["traces", "trace-validation"])]
     L2,
-    /// Model-driven tests: the code can take every step of the model
-    #[value(name = "L3")]
+    /// `tests`: the code can take every step of the model
+    #[value(name = "L3", aliases = ["tests", "model-driven-tests"])]
     L3,
-    /// Client histories: clients see a linearizable object
-    #[value(name = "L5")]
+    /// `histories`: client histories are linearizable
+    #[value(name = "L5", aliases = ["histories", "client-histories"])]
     L5,
-    /// Interleavings: threads see what the model allows
-    #[value(name = "L6")]
+    /// `interleavings`: the model allows every interleaving of threads
+    #[value(name = "L6", alias = "interleavings")]
     L6,
 }
 
@@ -450,3 +450,15 @@ Exit codes:
   32  a count differs from the recorded one (`verify --check-counts`)
   70  internal error, a lost process, or an output could not be written
  130  interrupted";
+
+#[cfg(test)]
+mod tests {
+    use super::{Cli, Command, LinkArg, Parser};
+
+    #[test]
+    fn links_have_names_and_numbers_in_any_case() {
+        let typed = ["proofmark", "conform", "--all", "--link", "Refinement,TRACES,tests,l5,interleavings,L2"];
+        let Some(Command::Conform(conform)) = Cli::parse_from(typed).command else { panic!("another command") };
+        assert_eq!(conform.link, [LinkArg::L1, LinkArg::L2, LinkArg::L3, LinkArg::L5, LinkArg::L6, LinkArg::L2]);
+    }
+}

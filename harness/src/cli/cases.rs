@@ -9,6 +9,7 @@ use proofmark_conform::interleave::{
     self, Case, CaseResult, CaseResults, HistorySelector, Interleavings, RUN_CASE, Runner,
 };
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
+use proofmark_registry::labels::label;
 use proofmark_registry::{InputError, Registry, SystemEntry};
 use proofmark_report::format::{self, count, duration, interleavings, plural};
 use proofmark_vocabulary::Profile;
@@ -125,9 +126,9 @@ pub(super) fn show(out: &mut Output, found: &Conformance, all: bool) {
     }
     if let Some(divergence) = &found.divergence {
         let event = divergence.event.as_deref().unwrap_or_default();
-        out.line(format_args!("{:12}{STRONG}where:{STRONG:#} {}, in {event}", "", divergence.at));
-        out.line(format_args!("{:12}{STRONG}property:{STRONG:#} {}", "", divergence.property));
+        out.line(format_args!("{:12}{STRONG}violated:{STRONG:#} {}", "", label(&divergence.property)));
         let why = divergence.explanation.as_deref().unwrap_or_default();
         out.line(format_args!("{:12}{STRONG}found:{STRONG:#} {}", "", plain(why)));
+        out.line(format_args!("{:12}{STRONG}where:{STRONG:#} {}, in {event}", "", divergence.at));
     }
 }

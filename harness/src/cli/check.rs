@@ -8,6 +8,7 @@ use super::{Ended, Failure, exit, interrupt, simulate};
 use proofmark_check::judgement::{Judgement, PropertyVerdict};
 use proofmark_check::{Cut, Settings, Watch};
 use proofmark_conform::links::Link;
+use proofmark_registry::labels;
 use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry};
 use proofmark_vocabulary::Bound;
 
@@ -110,7 +111,7 @@ pub(super) fn survival(mutant: &MutantEntry, link: Link, case: &Case, judgement:
         evidence => format!("`{}` must catch it {place}", evidence.join("` or `")),
     };
     let beyond = if case.bound.expected.is_empty() { "no property fails" } else { "only expected failures occurred" };
-    Some(format!("{name} survives here: {beyond}; {killed}"))
+    Some(format!("{name} survives here: {beyond}; {}", labels::in_sentence(&killed)))
 }
 
 /// The links that must notice a mutant of code, where the exploration of its clusters must miss it.

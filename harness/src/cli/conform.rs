@@ -2,17 +2,18 @@
 
 use super::args::{Conform, defaults};
 use super::depth::Depth;
-use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG};
+use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain_lines};
 use super::session::Session;
 use super::{Ended, Failure, cases, exit, interrupt, panics, services};
 use anstyle::Style;
 use proofmark_check::Options;
 use proofmark_check::judgement::{Judgement, Verdict};
 use proofmark_conform::links::{Link, Plan};
-use proofmark_conform::outcome::{ConformVerdict, Conformance};
+use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::trace;
 use proofmark_input as input;
 use proofmark_input::excerpt::Wrong;
+use proofmark_registry::labels::label;
 use proofmark_registry::{Case, InputError, Registry, SystemEntry};
 use proofmark_report::format::{self, count, duration, plural};
 use proofmark_report::write_atomically;
@@ -340,6 +341,10 @@ fn show(out: &mut Output, program: &str, found: &Conformance, shown: Shown) {
     if *link == Link::L6 {
         return cases::show(out, found, shown == Shown::Each);
     }
+    // The coverage of a run that ended early says little. JSON and the report have it.
+    if let Some(divergence) = &found.divergence {
+        return show_divergence(out, program, divergence);
+    }
     if shown == Shown::Each {
         details(out, found);
     }
@@ -351,25 +356,28 @@ fn show(out: &mut Output, program: &str, found: &Conformance, shown: Shown) {
     if !silent.is_empty() && found.verdict == ConformVerdict::Vacuous {
         out.line(format_args!("{:12}fault never injected: {}", "", silent.join(", ")));
     }
-    if let Some(divergence) = &found.divergence {
-        let event = divergence.event.as_deref().unwrap_or("the start");
-        out.line(format_args!(
-            "{:12}{STRONG}where:{STRONG:#} {}, after {}",
-            "",
-            divergence.at,
-            plural(divergence.events, "event", "events")
-        ));
-        out.line(format_args!("{:12}{STRONG}the code:{STRONG:#} {event}", ""));
-        let fails = format!("{} is false", divergence.property);
-        let explanation = divergence.explanation.as_deref().unwrap_or(&fails);
-        out.line(format_args!("{:12}{STRONG}the model:{STRONG:#} {explanation}", ""));
-        if !divergence.id.is_empty() {
-            out.line(format_args!(
-                "{:12}{FAINT}replay: {program} replay {}; keep as a test: {program} pin {}{FAINT:#}",
-                "", divergence.id, divergence.id
-            ));
-            out.line(format_args!("{:12}{FAINT}explore: {program} explore --at {} --open{FAINT:#}", "", divergence.id));
-        }
+}
+
+/// Prints a divergence: the broken rule first, then the event, its place, and the state.
+fn show_divergence(out: &mut Output, program: &str, divergence: &FoundDivergence) {
+    let FoundDivergence { at, property, id, event, explanation, events, .. } = divergence;
+    let mut field = |name: &str, text: &str| {
+        out.line(format_args!("{:12}{STRONG}{name}:{STRONG:#} {}", "", plain_lines(text)));
+    };
+    let explanation = explanation.as_deref().map(format::reason_and_state);
+    field("violated", label(property));
+    if let Some((reason, _)) = &explanation {
+        field("the model", reason);
+    }
+    field("the code", event.as_deref().unwrap_or("the start"));
+    field("where", &format!("{at}, after {}", plural(*events, "event", "events")));
+    if let Some((_, Some(state))) = explanation {
+        field("state of the model", state);
+    }
+    if !id.is_empty() {
+        let (replay, pin) = (format!("{program} replay {id}"), format!("{program} pin {id}"));
+        out.line(format_args!("{:12}{FAINT}replay: {replay}; keep as a test: {pin}{FAINT:#}", ""));
+        out.line(format_args!("{:12}{FAINT}explore: {program} explore --at {id} --open{FAINT:#}", ""));
     }
 }
 

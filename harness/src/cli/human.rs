@@ -6,7 +6,8 @@ use anstyle::Style;
 use proofmark_check::judgement::{JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
 use proofmark_check::{Comparison, LEFT, PENDING};
 use proofmark_registry::Case;
-use proofmark_report::format::{bytes, changes, count, duration, plural, probability, rate};
+use proofmark_registry::labels::{self, label};
+use proofmark_report::format::{bytes, changes, count, duration, plural, probability, rate, reason_and_state};
 use proofmark_vocabulary::Value;
 use std::fmt::Write as _;
 
@@ -45,10 +46,11 @@ pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement, extr
     if !judgement.properties.is_empty() {
         out.line("");
     }
-    let width = judgement.properties.iter().map(|property| plain(&property.name).chars().count()).max().unwrap_or(0);
+    let width =
+        judgement.properties.iter().map(|property| plain(label(&property.name)).chars().count()).max().unwrap_or(0);
     for property in &judgement.properties {
         let (style, word) = verdict_of(property);
-        let (name, kind) = (plain(&property.name), property.kind);
+        let (name, kind) = (plain(label(&property.name)), property.kind);
         out.line(format_args!("  {style}{word:8}{style:#}  {name:width$}  {FAINT}{kind}{FAINT:#}"));
     }
     let misses_action = !judgement.vacuities.is_empty() && judgement.actions.iter().any(|action| action.generated == 0);
@@ -75,7 +77,7 @@ pub(super) fn brief(out: &mut Output, program: &str, judgement: &Judgement, widt
     for property in judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Expected) {
         let kept = property.counterexample.as_ref();
         let shown = kept.map_or_else(String::new, |kept| format!("  {FAINT}{}{FAINT:#}", kept.id));
-        out.line(format_args!("{:12}{DOUBT}fails, as expected{DOUBT:#}: {}{shown}", "", plain(&property.name)));
+        out.line(format_args!("{:12}{DOUBT}fails, as expected{DOUBT:#}: {}{shown}", "", plain(label(&property.name))));
     }
     if judgement.verdict == Verdict::Ok {
         return;
@@ -148,7 +150,7 @@ fn remarks(judgement: &Judgement) -> Vec<String> {
         if let Some((pending, left)) = property.witnessed.get(PENDING).zip(property.witnessed.get(LEFT)) {
             remarks.push(format!(
                 "{}: partly tested; {} of the {} in which it is pending lead out of the boundary",
-                plain(&property.name),
+                plain(label(&property.name)),
                 count(*left),
                 plural(*pending as usize, "state", "states")
             ));
@@ -184,7 +186,7 @@ fn failures(out: &mut Output, program: &str, properties: &[&JudgedProperty]) {
                 let earlier = earlier.counterexample.as_ref().map(|kept| &kept.behaviour);
                 earlier.is_some_and(|seen| seen.steps == kept.behaviour.steps && seen.back_to == kept.behaviour.back_to)
             });
-            failure(out, program, property, kept, same.map(|earlier| earlier.name.as_str()));
+            failure(out, program, property, kept, same.map(|earlier| label(&earlier.name)));
         }
     }
 }
@@ -202,9 +204,10 @@ fn failure(
         _ => (BAD, "is violated"),
     };
     out.line("");
-    out.line(format_args!("  {style}{}{style:#} {how} ({kind}):", plain(name)));
-    if let Some(explanation) = &kept.behaviour.explanation {
-        out.line(format_args!("  {}", plain_lines(explanation)));
+    out.line(format_args!("  {style}{}{style:#} {how} ({kind}):", plain(label(name))));
+    let explanation = kept.behaviour.explanation.as_deref().map(reason_and_state);
+    if let Some((reason, _)) = &explanation {
+        out.line(format_args!("  {}", plain_lines(reason)));
     }
     if let Some(earlier) = same_as {
         out.line(format_args!("    see the steps of {}", plain(earlier)));
@@ -212,6 +215,9 @@ fn failure(
         for line in behaviour::lines(&kept.behaviour.steps, kept.behaviour.back_to) {
             out.line(format_args!("    {line}"));
         }
+    }
+    if let Some((_, Some(state))) = explanation {
+        out.line(format_args!("  {FAINT}state of the specification:{FAINT:#} {}", plain_lines(state)));
     }
     if let Some(place) = stated {
         out.line(format_args!("  {FAINT}stated in:{FAINT:#} {place}"));
@@ -225,7 +231,7 @@ pub(crate) fn verdict(judgement: &Judgement) -> String {
     let (style, word) = style_of(judgement.verdict);
     let said = match judgement.verdict {
         Verdict::Ok => holds(judgement),
-        Verdict::Vacuous => plain(&judgement.vacuities.join("; ")),
+        Verdict::Vacuous => plain(&labels::in_sentence(&judgement.vacuities.join("; "))),
         Verdict::Incomplete => incomplete(judgement),
         Verdict::Violated => {
             let violated: Vec<_> = named(judgement, PropertyVerdict::Violated).collect();
@@ -264,7 +270,7 @@ fn named(judgement: &Judgement, verdict: PropertyVerdict) -> impl Iterator<Item 
         .properties
         .iter()
         .filter(move |property| property.verdict == verdict)
-        .map(|property| property.name.as_str())
+        .map(|property| label(&property.name))
 }
 
 fn verdict_of(property: &JudgedProperty) -> (Style, &'static str) {

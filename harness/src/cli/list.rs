@@ -6,6 +6,7 @@ use super::{Ended, exit, panics, services};
 use proofmark_conform::interleave::{Case, Explorer};
 use proofmark_conform::links::Link;
 use proofmark_conform::outside::value;
+use proofmark_registry::labels::label;
 use proofmark_registry::{InputError, ModelEntry, MutantEntry, Registry, SystemEntry};
 use proofmark_report::format::{self, count, plural};
 use proofmark_vocabulary::{Bound, Describe, Domain, Model, Profile, Value};
@@ -137,7 +138,8 @@ pub(super) fn mutants_of(out: &mut Output, mutants: &[MutantEntry]) {
         out.line("  mutants");
         let width = mutants.iter().map(|mutant| mutant.name.len()).max().unwrap_or(0);
         for mutant in mutants {
-            let told = mutant.expected.iter().map(|(link, evidence)| match link {
+            let expected = mutant.expected.iter().map(|(link, evidence)| (link, label(evidence)));
+            let told = expected.map(|(link, evidence)| match link {
                 Link::Model => format!("{evidence} at {}", mutant.bound),
                 Link::L1 => format!("L1: {evidence} at {}", mutant.bound),
                 link => format!("{link}: {evidence}"),

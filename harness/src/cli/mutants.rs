@@ -9,6 +9,7 @@ use proofmark_check::Options;
 use proofmark_conform::interleave::{self, Explorer};
 use proofmark_conform::links::{GuardMutation, Link};
 use proofmark_conform::steps::REFINES;
+use proofmark_registry::labels;
 use proofmark_registry::mutants::{self, MutantResult, MutantVerdict, StressResult};
 use proofmark_registry::service::Suite;
 use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry, SystemEntry};
@@ -277,7 +278,8 @@ fn has_stress(system: &SystemEntry) -> bool {
 fn plant_in_models(session: &mut Session<'_>, plan: &Plan<'_>, options: &Options, shown: Shown) -> Result<u8, Failure> {
     let of_models: Vec<_> = plan.cases.iter().filter(|(row, ..)| row.target.1 == Link::Model).collect();
     let names = of_models.iter().map(|(_, mutant, _)| mutant.name.chars().count());
-    let evidence = of_models.iter().map(|(_, mutant, _)| mutant.evidence(Link::Model).join(" or ").chars().count());
+    let evidence = of_models.iter().map(|(_, mutant, _)| mutant.evidence(Link::Model).join(" or "));
+    let evidence = evidence.map(|evidence| labels::of_evidence(&evidence).chars().count());
     let widths = (names.max().unwrap_or(0), "by ".len() + evidence.max().unwrap_or(0));
     let (mut code, mut target) = (exit::OK, "");
     for (row, mutant, case) in of_models {
@@ -404,8 +406,11 @@ fn row_of(session: &mut Session<'_>, shown: Shown, width: usize, results: &[Muta
 fn cell(result: &MutantResult) -> (anstyle::Style, String) {
     let by = result.by.as_deref().unwrap_or_default();
     // Where the evidence is a property, the list of mutants has it in full.
-    let field =
-        if matches!(result.link, Link::L2 | Link::L3) && by != REFINES { format!("{by} ") } else { String::new() };
+    let field = if matches!(result.link, Link::L2 | Link::L3) && by != REFINES {
+        format!("{} ", labels::label(by))
+    } else {
+        String::new()
+    };
     let events = result.events.filter(|&events| events > 0);
     let length = match (events, result.interleavings) {
         (Some(events), _) => format!("in {}, ", plural(events, "event", "events")),
@@ -420,7 +425,7 @@ fn cell(result: &MutantResult) -> (anstyle::Style, String) {
         (MutantVerdict::Survived, true) => (FAINT, "-".to_owned()),
         (MutantVerdict::Incomplete, _) => (DOUBT, "incomplete".to_owned()),
         (MutantVerdict::Survived, false) => (BAD, "SURVIVED".to_owned()),
-        (MutantVerdict::Killed | MutantVerdict::WrongEvidence, _) => (BAD, format!("UNEXPECTED {by}")),
+        (MutantVerdict::Killed | MutantVerdict::WrongEvidence, _) => (BAD, format!("UNEXPECTED {}", labels::label(by))),
     }
 }
 
@@ -447,6 +452,7 @@ pub(super) fn show(session: &mut Session<'_>, result: &MutantResult, (name, by_w
         MutantVerdict::WrongEvidence | MutantVerdict::Survived => BAD,
     };
     let MutantResult { mutant, property, by, bound, .. } = result;
+    let (property, by) = (labels::of_evidence(property), by.as_deref().map(labels::label));
     let evidence = match (result.verdict, by) {
         (MutantVerdict::Killed, _) => format!("by {property}"),
         (_, Some(by)) => format!("by {by}, not by {property}"),

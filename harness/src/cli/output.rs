@@ -1,7 +1,7 @@
 //! All that is written to standard output and standard error.
 //!
-//! A reader that goes away (`| head`) ends the output, never the work: the rest is not shown, one line on
-//! standard error says so, and the exit code stays the verdict's.
+//! A closed pipe (`| head`) silently ends the output, but not the work: the exit code and the reports still have the
+//! verdict.
 
 use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
@@ -18,7 +18,7 @@ pub(super) struct Output {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     Open,
-    /// The reader went away, as a reader may.
+    /// The reader has closed the pipe, which is no error.
     Closed,
     /// The output is lost to an error, such as a full disk.
     Failed,
@@ -42,10 +42,12 @@ impl Output {
         // Formatted first, so that a line is written as one piece.
         let text = text.to_string();
         if let Err(cause) = self.stream.write_all(text.as_bytes()).and_then(|()| self.stream.flush()) {
-            let gone = cause.kind() == io::ErrorKind::BrokenPipe;
-            self.state = if gone { State::Closed } else { State::Failed };
-            let code = if gone { "still holds" } else { "will be 70, whatever is found" };
-            note(format_args!("the output was cut short ({cause}); the rest is not shown, and the exit code {code}"));
+            if cause.kind() == io::ErrorKind::BrokenPipe {
+                self.state = State::Closed;
+            } else {
+                self.state = State::Failed;
+                note(format_args!("cannot write the output ({cause}); the exit code will be 70, whatever is found"));
+            }
         }
     }
 

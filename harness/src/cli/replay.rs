@@ -8,12 +8,14 @@ use proofmark_check::judgement::violation_code;
 use proofmark_check::place::Place;
 use proofmark_conform::links::Link;
 use proofmark_input::{self as input, Kind};
+use proofmark_registry::labels::label;
 use proofmark_registry::replay::{
     self, Departure, Replay, ReplayedScript, ScriptOutcome, ScriptVerdict, Violation, departed, parse_named,
 };
 use proofmark_registry::store::Saved;
 use proofmark_registry::trace::{case_of, system_of};
 use proofmark_registry::{Case, InputError};
+use proofmark_report::format;
 use serde_json::json;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -144,7 +146,7 @@ fn ending(played: &ScriptOutcome) -> (Style, String) {
     let at = played.steps.len().saturating_sub(1);
     let violated = |found: &Violation| {
         let why = found.why.as_ref().map_or_else(String::new, |why| format!(": {}", plain_lines(why)));
-        format!("{} ({}) is violated at step {}{why}", plain(&found.property), found.kind, found.step)
+        format!("{} ({}) is violated at step {}{why}", plain(label(&found.property)), found.kind, found.step)
     };
     match &played.ending {
         ScriptVerdict::Allowed => (GOOD, "allowed, and nothing is violated".to_owned()),
@@ -154,7 +156,7 @@ fn ending(played: &ScriptOutcome) -> (Style, String) {
         }
         ScriptVerdict::Unexpected(found) => (BAD, format!("{}, which the file does not mention", violated(found))),
         ScriptVerdict::Harmless(property, why) => {
-            (BAD, format!("{} is not violated at step {at}: {}", plain(property), plain_lines(why)))
+            (BAD, format!("{} is not violated at step {at}: {}", plain(label(property)), plain_lines(why)))
         }
         ScriptVerdict::Undecided(why) => (DOUBT, format!("incomplete: {}; run `check`", plain_lines(why))),
     }
@@ -196,7 +198,7 @@ pub(super) fn find(session: &Session<'_>, named: &OsStr) -> Result<PathBuf, Fail
 
 fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Replay, stated: Option<Place>) {
     let Saved { model, bound, kind, .. } = saved;
-    let property = plain(&saved.property);
+    let property = plain(label(&saved.property));
     let out = &mut session.out;
     if !session.everywhere.quiet {
         let planted = saved.mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
@@ -213,7 +215,8 @@ fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Replay, stated: Opt
     }
     match replayed {
         Replay::Reproduced(explanation) => {
-            let why = explanation.as_ref().map_or_else(String::new, |why| format!(": {}", plain_lines(why)));
+            let why = explanation.as_deref().map(format::explanation);
+            let why = why.map_or_else(String::new, |why| format!(": {}", plain_lines(&why)));
             out.line(format_args!("{BAD}reproduced{BAD:#}: {property} is violated{why}"));
             if let Some(place) = stated.filter(|_| !session.everywhere.quiet) {
                 out.line(format_args!("{FAINT}stated in:{FAINT:#} {place}"));

@@ -6,6 +6,7 @@ use super::output::{STRONG, note};
 use super::session::Session;
 use super::{Ended, Failure, exit, interrupt, list, mutants, panics};
 use proofmark_conform::links::Link;
+use proofmark_registry::labels;
 use proofmark_registry::service::{Plan, ServiceEntry, Suite, Watch, judge_mutant};
 use proofmark_registry::{InputError, Registry};
 use proofmark_report::format;
@@ -82,7 +83,8 @@ pub(super) fn conform(session: &mut Session<'_>, planned: &[Planned<'_>]) -> End
 /// Plants the mutants of a suite and prints the results.
 pub(super) fn plant(session: &mut Session<'_>, suite: &dyn Suite) -> Ended {
     let (mut code, rows) = (exit::OK, suite.mutants());
-    let evidence = rows.iter().flat_map(|row| &row.expected).map(|(_, evidence)| "by ".len() + evidence.len());
+    let evidence =
+        rows.iter().flat_map(|row| &row.expected).map(|(_, evidence)| "by ".len() + labels::label(evidence).len());
     let widths = (rows.iter().map(|row| row.name.len()).max().unwrap_or(0), evidence.max().unwrap_or(0));
     if !session.json() && !session.everywhere.quiet {
         session.out.line(format_args!("\n{STRONG}mutants of {}{STRONG:#}", suite.name()));

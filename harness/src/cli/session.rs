@@ -407,7 +407,9 @@ impl<'a> Session<'a> {
         let mut report = self.assemble();
         if let Some(directory) = wanted {
             report.pages = self.pages(&report);
-            match report::html::write(&directory, &report) {
+            let systems = self.registry.systems().iter();
+            let models: Vec<_> = systems.map(|system| (system.name, system.links.model())).collect();
+            match report::html::write_with_models(&directory, &report, &models) {
                 Ok(page) if !self.json() => self.out.line(format_args!("report: {}", page.display())),
                 Ok(_) => {}
                 Err(error) if self.everywhere.report.is_some() => self.lose(&error),

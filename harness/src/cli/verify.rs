@@ -12,6 +12,7 @@ use super::{Ended, Failure, conform, exit, human, interrupt, mutants, panics};
 use proofmark_check::judgement::{Verdict, violation_code};
 use proofmark_conform::links::{Link, Plan};
 use proofmark_registry::corpus::{self, CORPUS, PinnedResult};
+use proofmark_registry::labels::label;
 use proofmark_registry::replay::load;
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
 use serde_json::json;
@@ -191,7 +192,7 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> Ended {
             PinnedResult::Holds => continue,
             PinnedResult::Fails { property, kind, why } => {
                 let why = why.map_or_else(String::new, |why| format!(": {why}"));
-                (violation_code(&kind), format!("{property} fails again{why}"))
+                (violation_code(&kind), format!("{} fails again{why}", label(&property)))
             }
             PinnedResult::Blind(why) => (exit::SURVIVED, format!("its planted bug is no longer caught: {why}")),
         };

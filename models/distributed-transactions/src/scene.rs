@@ -121,7 +121,7 @@ pub(super) fn clauses(m: &Transactions, claim: &str, s: &State) -> Vec<Clause> {
         "locks held while in doubt" => of_each("holds its key if it is in doubt", &|t, p| locks_its_key(s, t, p)),
         "log forgets safely" => of_each("has committed if the commit is forgotten", &|t, p| may_be_forgotten(s, t, p)),
         "a commit is carried out once" => {
-            of_each("has carried out at most once what comes", &|t, p| s.carried_out.get(place(t, p)) <= 1)
+            of_each("has applied at most once the writes", &|t, p| s.carried_out.get(place(t, p)) <= 1)
         }
         NEVER_COMMITS => each(m.transactions, |t| {
             (format!("transaction {t} has not committed if it is reported as aborted"), abort_is_true(m, s, t))

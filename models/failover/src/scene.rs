@@ -312,7 +312,7 @@ pub(super) fn clauses(m: &Failover, claim: &str, s: &State) -> Vec<Clause> {
         BELIEVES => clients("holds the lock if it believes so, or it was taken away", &|c| Failover::is_true(s, c)),
         AT_RESOURCE => {
             vec![Clause::new(
-                "the resource has accepted nothing of an earlier holding after a later one, nor of two with one sequencer",
+                "the resource has accepted grants only in order, and no two with one sequencer",
                 !s.overtaken,
             )]
         }
@@ -324,10 +324,10 @@ pub(super) fn clauses(m: &Failover, claim: &str, s: &State) -> Vec<Clause> {
             all("has voted yes if there is a commit", &|p| s.yes.contains(p) || !commits)
         }
         "AC3 abort validity" => {
-            vec![Clause::new("there is no abort, or somebody refused or was suspected", m.aborts_for_a_reason(s))]
+            vec![Clause::new("an abort follows a no vote or a suspicion", m.aborts_for_a_reason(s))]
         }
         "what is told is on the log" => {
-            vec![Clause::new("every outcome that is told is the log's decision", m.on_log(s))]
+            vec![Clause::new("every announced outcome is the decision in the log", m.on_log(s))]
         }
         "can commit" => has(Phase::Committed),
         "can abort by timeout" => {
@@ -341,7 +341,7 @@ pub(super) fn clauses(m: &Failover, claim: &str, s: &State) -> Vec<Clause> {
             };
             vec![
                 harmless(
-                    "the lock has one holder, who is right to believe so",
+                    "the lock has at most one holder, and each client believes correctly",
                     m.excludes(s) && (0..m.clients).all(|c| Failover::is_true(s, c)),
                 ),
                 harmless("the resource has accepted nothing too late", !s.overtaken),
@@ -350,7 +350,7 @@ pub(super) fn clauses(m: &Failover, claim: &str, s: &State) -> Vec<Clause> {
             ]
         }
         FREED => clients("has not crashed, or does not hold the lock", &|c| !Failover::crashed_holder(s, c)),
-        RELEASED => clients("has not given back what it holds", &|c| !Failover::ended_holder(s, c)),
+        RELEASED => clients("has not released the lock that it holds", &|c| !Failover::ended_holder(s, c)),
         HEARD => vec![Clause::new("client 0 knows it if it holds the lock, or is down", !Failover::is_deaf(s))],
         STILL_FREE => clients("does not hold the lock", &|c| s.log.sequencer.get(c).is_none()),
         STEPS_DOWN => vec![Clause::new("node 0 is the master, or does not believe so", !Failover::is_deposed(s))],

@@ -164,14 +164,16 @@ pub(super) fn clauses(m: &FailureDetector, claim: &str, s: &State) -> Vec<Clause
     match claim {
         EARNED => all("has had no incarnation without a reason", &|k| s.issued.get(k) <= FailureDetector::earned(s)),
         NOT_AHEAD => all("is said nothing of beyond its incarnation", &|k| FailureDetector::is_not_ahead(s, k)),
-        PROBES_ALIVE => all("probes nobody but whom it holds alive", &|i| FailureDetector::probes_alive(s, i)),
+        PROBES_ALIVE => all("probes only members that it considers alive", &|i| FailureDetector::probes_alive(s, i)),
         ACCURACY => [vec![Clause::new("the network is timely", s.timely)], alike()].concat(),
         CAN_AGREE => alike(),
         AGREE => {
-            let agreed = all("is what all live nodes take it for", &|k| s.is_agreed_on(k));
+            let agreed = all("has the same status at all live nodes", &|k| s.is_agreed_on(k));
             [vec![Clause::new("the network is timely", s.timely)], agreed].concat()
         }
-        SPREADS => all("is up, or whoever knows of its death has told its list", &|k| !s.is_unknown_death(k)),
+        SPREADS => {
+            all("is up, or each node that knows of its death has informed its members", &|k| !s.is_unknown_death(k))
+        }
         COMPLETENESS => all("is up, or alive nowhere", &|k| s.up.contains(k) || s.is_alive_nowhere(k)),
         ALIVE_AGAIN => each(m.nodes, |i| {
             let down = !s.up.contains(0) || !s.up.contains(i);

@@ -266,11 +266,12 @@ pub(super) fn clauses(m: &LeaseLock, claim: &str, s: &State) -> Vec<Clause> {
         RESOURCE => requests(&|by| {
             let generation = s.requests[by.request].generation;
             let overtaken = s.resource.served.iter().any(|served| served > usize::from(generation));
-            let name = format!("what was accepted last is not of request {} if a later one was served", by.request);
+            let name =
+                format!("the last accepted operation is not of request {} if a later one was served", by.request);
             (name, generation == 0 || generation != s.resource.last || !overtaken)
         }),
         HOLDERS_OPERATE => requests(&|by| {
-            (format!("what was sent by request {} was sent by a holder", by.request), s.operates_by_grant(by))
+            (format!("only a holder sent operations of request {}", by.request), s.operates_by_grant(by))
         }),
         CRASHED_FREED => {
             each(m.servers, |i| (format!("server {i} has no crashed client's key"), !crashed(m, s).any(|at| at == i)))

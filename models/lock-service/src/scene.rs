@@ -283,7 +283,10 @@ pub(super) fn clauses(m: &LockService, claim: &str, s: &State) -> Vec<Clause> {
             (format!("client {c} cannot have the lock yet if it waits first"), waits_for_a_reason(m, s, c))
         }),
         GRANT_KEPT => each(m.clients, |c| {
-            (format!("client {c} knows of its holding, or will, and its session lives"), is_owned(m, s, c))
+            (
+                format!("if client {c} holds the lock, it is or will be notified, and its session is live"),
+                is_owned(m, s, c),
+            )
         }),
         LEASES => {
             each(m.clients, |c| (format!("the lease of client {c} ends before the master says so"), is_within(s, c)))

@@ -66,7 +66,7 @@ pub(super) fn clauses(m: &LockTable, claim: &str, s: &State) -> Vec<Clause> {
         }),
         "a grant is never lost" => of_each(&|o, k| {
             let comes = s.asking.contains(o) && s.grant.get(o).is_some_and(|grant| grant.key == k);
-            let name = format!("owner {o} knows of its holding of key {k}, or will");
+            let name = format!("if owner {o} holds key {k}, it is or will be notified");
             (name, !holds(o, k) || s.known.contains(place(o, k)) || comes)
         }),
         "who knows of a holding has it" => of_each(&|o, k| {
@@ -76,7 +76,7 @@ pub(super) fn clauses(m: &LockTable, claim: &str, s: &State) -> Vec<Clause> {
         "no lost wakeup" => each(m.owners, |o| {
             let waiters = s.waiters.iter().take(m.keys).flat_map(|waiters| waiters.iter());
             let places = waiters.filter(|(other, _)| *other == o).count() + usize::from(s.grant.get(o).is_some());
-            let name = format!("owner {o} waits in one place or has a grant on its way exactly if it has asked");
+            let name = format!("owner {o} is in one queue or has a grant in flight exactly if it has asked");
             (name, places == usize::from(s.asking.contains(o)))
         }),
         "no cycle of waits" => each(m.owners, |o| {

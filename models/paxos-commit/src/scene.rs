@@ -210,12 +210,12 @@ pub(super) fn clauses(m: &PaxosCommit, claim: &str, s: &State) -> Vec<Clause> {
             !m.is_aborted(s) || m.has_reason(s),
         )],
         "what is told is chosen" => vec![
-            Clause::new("every instance has chosen prepared if a commit is told", m.commit_is_chosen(s)),
-            Clause::new("some instance has chosen aborted if an abort is told", m.abort_is_chosen(s)),
+            Clause::new("every instance has chosen prepared if a commit is announced", m.commit_is_chosen(s)),
+            Clause::new("some instance has chosen aborted if an abort is announced", m.abort_is_chosen(s)),
         ],
         "agreement" => instance("at most one value is chosen", &|rm| m.agrees(s, rm)),
         "validity" => {
-            instance("what is accepted was proposed, and a yes is the manager's own", &|rm| m.is_valid(s, rm))
+            instance("accepted values were proposed, and only the manager votes yes", &|rm| m.is_valid(s, rm))
         }
         "one value per ballot" => instance("no ballot proposes both values", &|rm| m.proposes_one(s, rm)),
         "votes are safe" => instance("every vote is safe at its ballot", &|rm| m.votes_safely(s, rm)),

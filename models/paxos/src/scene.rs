@@ -241,7 +241,7 @@ pub(super) fn clauses(m: &Paxos, claim: &str, s: &State) -> Vec<Clause> {
     match claim {
         "agreement" => slots("at most one value is chosen for", &|slot| agrees(m, s, slot)),
         "validity" => {
-            slots("what is chosen was submitted, or is a no-op, and proposed for", &|slot| is_valid(m, s, slot))
+            slots("the chosen value was submitted or is a no-op, and was proposed for", &|slot| is_valid(m, s, slot))
         }
         "a ballot begins before it is promised" => each(m.ballots, |b| {
             (format!("ballot {b} has begun if anybody has promised it"), begins_first(m, s, b as u8))
@@ -249,14 +249,16 @@ pub(super) fn clauses(m: &Paxos, claim: &str, s: &State) -> Vec<Clause> {
         "one value per ballot" => {
             each(m.ballots, |b| (format!("ballot {b} proposes one value a slot"), proposes_one(m, s, b as u8)))
         }
-        "votes are safe" => servers(m.servers, "has accepted what is safe", &|a| votes_safely(m, s, a)),
-        "what is learned is chosen" => servers(m.replicas, "has learned what is chosen", &|r| learns_chosen(m, s, r)),
+        "votes are safe" => servers(m.servers, "has accepted only safe values", &|a| votes_safely(m, s, a)),
+        "what is learned is chosen" => {
+            servers(m.replicas, "has learned only chosen values", &|r| learns_chosen(m, s, r))
+        }
         "replicas that applied the same slots have the same contents" => each_two(m.replicas, |r, other| {
             let words = format!("servers {r} and {other} have the same contents if they have applied the same slots");
             (words, have_same_contents(s, r, other))
         }),
         "what is trimmed is in every checkpoint" => {
-            servers(m.servers, "has trimmed what every checkpoint has", &|a| trims_applied(m, s, a))
+            servers(m.servers, "has trimmed only slots that are in every checkpoint", &|a| trims_applied(m, s, a))
         }
         "nothing that is trimmed is kept" => {
             servers(m.servers, "keeps nothing that it has trimmed", &|a| keeps_no_trimmed(m, s, a))
@@ -268,7 +270,7 @@ pub(super) fn clauses(m: &Paxos, claim: &str, s: &State) -> Vec<Clause> {
         }),
         "a lagging replica catches up" => servers(m.replicas, "has applied what others know", &|r| !m.lags(s, r)),
         "what is chosen can be applied" => {
-            slots("every replica has applied what is chosen for", &|slot| applied_if_chosen(m, s, slot))
+            slots("every replica has applied the value chosen for", &|slot| applied_if_chosen(m, s, slot))
         }
         _ => Vec::new(),
     }

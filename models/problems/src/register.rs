@@ -231,10 +231,7 @@ impl Describe for Register {
     fn clauses(&self, claim: &str, s: &State) -> Vec<Clause> {
         match claim {
             "what a get began with stays written" => each(self.clients, |client| {
-                (
-                    format!("what was written when client {client} began to get is written still"),
-                    client_keeps(s, client),
-                )
+                (format!("no write that precedes the get of client {client} is lost"), client_keeps(s, client))
             }),
             _ => Vec::new(),
         }

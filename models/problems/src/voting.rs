@@ -211,7 +211,7 @@ impl Voting {
             self.all_ballots().map(|b| Clause::new(format!("ballot {b} {name}"), holds(b))).collect()
         };
         match claim {
-            "agreement" => of_ballot("chooses nothing unlike what was chosen up to it", &|b| {
+            "agreement" => of_ballot("chooses no other value than earlier ballots", &|b| {
                 let up_to = |v| (0..=b).any(|c| self.chosen_at(s, c, v));
                 let unlike = |v| (0..self.values).any(|w| w != v && up_to(w));
                 !(0..self.values).any(|v| self.chosen_at(s, b, v) && unlike(v))

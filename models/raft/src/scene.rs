@@ -376,27 +376,29 @@ pub(super) fn clauses(m: &Raft, claim: &str, s: &State) -> Vec<Clause> {
             let words = format!("where the logs of servers {i} and {j} have an entry of one term, they are the same");
             (words, logs_match(s, i, j))
         }),
-        "leader completeness" => {
-            of_each(&|i| leads_completely(s, i), "if server {i} leads, it has what leaders of earlier terms committed")
-        }
-        "state machine safety" => {
-            of_each(&|i| commits_what_is_committed(s, i), "what server {i} has committed was committed by all who did")
-        }
+        "leader completeness" => of_each(
+            &|i| leads_completely(s, i),
+            "if server {i} is leader, it has the entries committed in earlier terms",
+        ),
+        "state machine safety" => of_each(
+            &|i| commits_what_is_committed(s, i),
+            "the committed entries of server {i} agree with those of all others",
+        ),
         "no electable server lacks a committed entry" => {
-            of_each(&|i| lacks_or_loses(m, s, i), "server {i} has all that is committed, or would not be elected")
+            of_each(&|i| lacks_or_loses(m, s, i), "server {i} has all committed entries, or cannot be elected")
         }
         "match index is truthful" => of_each(
             &|i| knows_what_matches(m, s, i),
-            "if server {i} leads, who is in its term has what it knows to match",
+            "if server {i} is leader, each follower in its term has the entries up to match_index",
         ),
         "AppendEntries describes its sender's log" => {
-            of_each(&|i| appends_own_log(s, i), "if server {i} leads, what it has in flight is its log")
+            of_each(&|i| appends_own_log(s, i), "if server {i} is leader, its appends in flight match its log")
         }
         "configuration agrees with the log" => {
             of_each(&|i| acts_by_log(m, s, i), "server {i} acts by the configuration that its log says")
         }
         "answers to requests are true" => {
-            of_each(&|i| answers_truly(s, i), "what server {i} told its client of the request is true")
+            of_each(&|i| answers_truly(s, i), "the response of server {i} to its client is correct")
         }
         "one valid lease at a time" => each_two(m.servers, |i, j| {
             (format!("not both servers {i} and {j} hold a lease"), !(holds_lease(m, s, i) && holds_lease(m, s, j)))

@@ -261,14 +261,14 @@ pub(super) fn clauses(m: &Sharding, claim: &str, s: &State) -> Vec<Clause> {
             (format!("at most one map is published as view {view}"), s.published[view].count_ones() <= 1)
         }),
         NEVER_LOST => each(m.writes, |write| {
-            (format!("whoever has the key of write {write} has it if it is acknowledged"), is_kept(m, s, write))
+            (format!("if write {write} is acknowledged, the owner of its key has it"), is_kept(m, s, write))
         }),
         ENDS | CAN_END => each(m.arcs, |arc| {
             (format!("the owner in the newest view serves arc {arc}, and no donor waits"), m.is_settled_arc(s, arc))
         }),
-        ABORTS => {
-            each(m.arcs, |arc| (format!("no donor of arc {arc} waits for who is down"), !m.waits_for_dead_arc(s, arc)))
-        }
+        ABORTS => each(m.arcs, |arc| {
+            (format!("no donor of arc {arc} waits for a crashed node"), !m.waits_for_dead_arc(s, arc))
+        }),
         GIVES_UP => each(m.arcs, |arc| {
             (format!("nobody waits for the rest of arc {arc} in vain"), !m.leaves_behind_arc(s, arc))
         }),

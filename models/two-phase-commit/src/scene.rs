@@ -93,8 +93,8 @@ pub(super) fn clauses(m: &TwoPhase, claim: &str, s: &State) -> Vec<Clause> {
             s.tm_state != Decision::Ended || phase(p) == Phase::Committed
         }),
         "what is told is decided" => vec![
-            Clause::new("the coordinator has committed if it tells so", told_commit_is_decided(s)),
-            Clause::new("the coordinator has aborted or forgotten if it tells of an abort", told_abort_is_decided(s)),
+            Clause::new("the coordinator has committed if it announces a commit", told_commit_is_decided(s)),
+            Clause::new("the coordinator has aborted or forgotten if it announces an abort", told_abort_is_decided(s)),
         ],
         "can commit" => has(Phase::Committed),
         "can abort by vote" => [decided("nothing", s.tm_state == Decision::Open), has(Phase::Aborted)].concat(),

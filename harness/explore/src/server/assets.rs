@@ -28,6 +28,9 @@ pub(super) async fn file(method: Method, uri: Uri) -> Response {
         (header::CONTENT_TYPE, HeaderValue::from_static(kind(name))),
         (header::CACHE_CONTROL, HeaderValue::from_static(kept)),
     ];
+    if name == "index.html" {
+        return (headers, crate::export::with_labels(&String::from_utf8_lossy(&file.data))).into_response();
+    }
     (headers, file.data.into_owned()).into_response()
 }
 

@@ -5,6 +5,7 @@ use crate::RequestError;
 use crate::view::{CounterexampleView, KeptRow, KeptView, StartView};
 use proofmark_input::{self as input, Kind};
 use proofmark_registry::Case;
+use proofmark_registry::labels::label;
 use proofmark_registry::replay::{self, Replay, ReplayedScript, ScriptVerdict};
 use proofmark_registry::store::{self, Saved};
 use std::collections::BTreeMap;
@@ -82,7 +83,7 @@ impl ExplorerState {
     fn show(&self, saved: Saved, case: &Case) -> Result<CounterexampleView, RequestError> {
         let replayed = case.subject.replay(&saved);
         let (verdict, words) = match &replayed {
-            Replay::Reproduced(_) => ("reproduced", format!("`{}` is violated", saved.property)),
+            Replay::Reproduced(_) => ("reproduced", format!("`{}` is violated", label(&saved.property))),
             Replay::Harmless(why) => ("harmless", format!("no longer fails: {why}")),
             Replay::Undecided(why) => ("undecided", format!("incomplete: {why}")),
             Replay::Changed { step, departure } => (

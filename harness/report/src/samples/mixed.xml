@@ -155,7 +155,7 @@ Replay: proofmark replay mine-a1
         <testcase name="L2" classname="links of two-phase-commit" time="1.560">
             <failure message="diverges: the code takes a step that the model does not allow, at seed 12: “tm_state”" type="diverges">diverges: the code takes a step that the model does not allow, at seed 12: “tm_state”
 two-phase-commit diverges in trace validation (L2), at seed 12
-Property: the model explains every event
+Property: the model allows every event
 Difference: tm_state
 Steps: 5 events
 Model allows:
@@ -189,9 +189,9 @@ Reproduce: proofmark conform two-phase-commit --link L3
 </failure>
         </testcase>
         <testcase name="L5" classname="links of two-phase-commit" time="36.000">
-            <failure message="violated: “clients see one object” fails at seed 28" type="violated">violated: “clients see one object” fails at seed 28
+            <failure message="violated: “the history is linearizable” fails at seed 28" type="violated">violated: “the history is linearizable” fails at seed 28
 two-phase-commit fails in client histories (L5), at seed 28
-Property: clients see one object
+Property: the history is linearizable
 Steps: 50 events
 Client history:
   No order of the operations explains the answers: at the start, Request { ticket: 0, work: {1: [Get(&quot;a&quot;)]} }, answered Reply { ticket: 0, committed: Some({1: [Some(&quot;1&quot;)]}) } is impossible
@@ -205,11 +205,11 @@ Keep as a test: proofmark pin two-phase-commit.cluster-3cb23cbe6d
     </testsuite>
     <testsuite name="code of lock-table" tests="1" skipped="0" errors="0" failures="1">
         <testcase name="L6" classname="links of lock-table" time="4.200">
-            <failure message="diverges: “no thread sleeps for ever” fails in the case cancel; the case upgrade is incomplete: it had not ended after 3m" type="diverges">diverges: “no thread sleeps for ever” fails in the case cancel; the case upgrade is incomplete: it had not ended after 3m
+            <failure message="diverges: “no thread blocks for ever” fails in the case cancel; the case upgrade is incomplete: it had not ended after 3m" type="diverges">diverges: “no thread blocks for ever” fails in the case cancel; the case upgrade is incomplete: it had not ended after 3m
 lock-table diverges in interleavings (L6), in the case cancel
 Where: the case cancel
 Property:
-  No thread sleeps for ever
+  No thread blocks for ever
 Counterexample:
   Interleaving 17, by stress
     deadlock; threads = [(Id(0), Blocked(Location(None))), (Id(1), Terminated)]
@@ -229,7 +229,7 @@ two-phase-commit with vote-before-sync planted diverges in refinement (L1), at c
 Property: refines two-phase-commit
 Steps: 3 events
 Model allows:
-  The specification&apos;s actions lead elsewhere
+  The next state differs from the specification&apos;s
     rm_state[0] = prepared
 Code does:
   Node 1 crashes
@@ -296,7 +296,7 @@ Reproduce: proofmark conform two-phase-commit --link L3 --mutant rollback-leaves
 </failure>
         </testcase>
         <testcase name="decision-lost-at-recovery" classname="mutants of two-phase-commit, link L5" time="0.094">
-            <failure message="incomplete: expected client histories (L5) to report “clients see one object”" type="incomplete">incomplete: expected client histories (L5) to report “clients see one object”
+            <failure message="incomplete: expected client histories (L5) to report “the history is linearizable”" type="incomplete">incomplete: expected client histories (L5) to report “the history is linearizable”
 What was voted for survives a crash.
 Reproduce: proofmark conform two-phase-commit --link L5 --mutant decision-lost-at-recovery
 </failure>

@@ -4,6 +4,7 @@ use super::Entry;
 use crate::{Checked, Report, format};
 use proofmark_check::judgement::{JudgedProperty, PropertyVerdict};
 use proofmark_check::{Counterexample, Step, state_text};
+use proofmark_registry::labels::label;
 use proofmark_vocabulary::{Change, Value};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -58,8 +59,8 @@ impl BehaviourView {
         let steps_in_words = format::plural(steps.len().saturating_sub(1), "step", "steps");
         Some(Self {
             anchor: anchor.to_owned(),
-            title: format!("Counterexample to “{}”{expected}: {steps_in_words}", property.name),
-            explanation: explanation.clone().unwrap_or_default(),
+            title: format!("Counterexample to “{}”{expected}: {steps_in_words}", label(&property.name)),
+            explanation: explanation.as_deref().map(format::explanation).unwrap_or_default(),
             steps: (0..steps.len()).map(|at| step(steps, at, *back_to)).collect(),
             ending: back_to.map_or_else(String::new, |to| ending(to, steps.len())),
             stated: property.stated.as_ref().map_or_else(String::new, ToString::to_string),

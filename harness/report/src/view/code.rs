@@ -6,6 +6,7 @@ use crate::{Report, format};
 use proofmark_conform::interleave::{CaseResult, limits};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use proofmark_registry::labels::label;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One system, perhaps with a planted bug.
@@ -203,13 +204,14 @@ fn findings(found: &Conformance) -> Vec<String> {
             findings.push(format!("the code cannot take a step of the model: “{evidence}”"));
         }
         (ConformVerdict::Diverged, Some(FoundDivergence { at, evidence, .. })) if found.link == Link::L6 => {
-            findings.push(format!("“{evidence}” fails in {at}"));
+            findings.push(format!("“{}” fails in {at}", label(evidence)));
         }
         (ConformVerdict::Diverged, Some(FoundDivergence { at, evidence, .. })) => {
-            findings.push(format!("the code takes a step that the model does not allow, at {at}: “{evidence}”"));
+            findings
+                .push(format!("the code takes a step that the model does not allow, at {at}: “{}”", label(evidence)));
         }
         (ConformVerdict::Violated, Some(divergence)) => {
-            findings.push(format!("“{}” fails at {}", divergence.property, divergence.at));
+            findings.push(format!("“{}” fails at {}", label(&divergence.property), divergence.at));
         }
         (ConformVerdict::Diverged | ConformVerdict::Violated, None) => {
             findings.push("a property of the code fails".to_owned());

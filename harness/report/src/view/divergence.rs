@@ -5,6 +5,7 @@ use crate::{Report, format};
 use proofmark_conform::history::Drawing;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use proofmark_registry::labels::label;
 use std::fmt;
 
 /// One divergence or violation that a link found.
@@ -70,10 +71,10 @@ fn facts(link: Link, divergence: &FoundDivergence) -> Vec<Entry> {
         // The property is one of the sides.
         return vec![Entry::new("Where", divergence.at.as_str())];
     }
-    let mut facts = vec![Entry::new("Property", property.as_str())];
+    let mut facts = vec![Entry::new("Property", label(property))];
     if evidence != property {
         let name = if link == Link::L3 { "Missing step" } else { "Difference" };
-        facts.push(Entry::new(name, evidence.as_str()));
+        facts.push(Entry::new(name, label(evidence)));
     }
     if *events > 0 {
         facts.push(Entry::new("Steps", format::plural(*events, "event", "events")));
@@ -99,7 +100,7 @@ fn sides(link: Link, divergence: &FoundDivergence) -> [SideView; 2] {
         let part = |lead: &str, sentences| PartView { lead: format::capitalised(lead), fields: Vec::new(), sentences };
         let told = divergence.explanation.iter().flat_map(|why| why.lines()).map(ToOwned::to_owned).collect();
         return [
-            SideView { title: "Property", parts: vec![part(&divergence.property, Vec::new())] },
+            SideView { title: "Property", parts: vec![part(label(&divergence.property), Vec::new())] },
             SideView { title: "Counterexample", parts: vec![part(event, told)] },
         ];
     }
@@ -113,7 +114,8 @@ fn sides(link: Link, divergence: &FoundDivergence) -> [SideView; 2] {
         Some((event, action)) if link == Link::L3 => (event, Some(action)),
         _ => (event, None),
     };
-    let differences = differences(explanation);
+    let (reason, state) = format::reason_and_state(explanation);
+    let differences = differences(&reason);
     let mut fields: Vec<Entry> = Vec::new();
     for Difference { name, code, .. } in differences.iter().flat_map(|alternative| &alternative.differences) {
         if !fields.iter().any(|field| field.name == *name && field.text == *code) {
@@ -127,7 +129,8 @@ fn sides(link: Link, divergence: &FoundDivergence) -> [SideView; 2] {
         sentences: alternative.sentences.iter().map(|&sentence| sentence.to_owned()).collect(),
     });
     let action = action.map(|action| PartView { lead: format::capitalised(action), ..PartView::default() });
-    let model = SideView { title: model_title, parts: action.into_iter().chain(parts).collect() };
+    let state = state.map(|state| PartView { lead: format!("State: {state}"), ..PartView::default() });
+    let model = SideView { title: model_title, parts: action.into_iter().chain(parts).chain(state).collect() };
     let code = PartView { lead: format::capitalised(event), fields, sentences: Vec::new() };
     [model, SideView { title: code_title, parts: vec![code] }]
 }

@@ -3,6 +3,7 @@
 use super::Mark;
 use crate::{Report, format, is_in_guard};
 use proofmark_conform::links::Link;
+use proofmark_registry::labels::{self, label};
 use proofmark_registry::mutants::{MutantResult, MutantVerdict, StressResult};
 use std::collections::BTreeSet;
 
@@ -183,7 +184,7 @@ pub(crate) fn expectation(mutant: &MutantResult) -> String {
 
 fn expected(mutant: &MutantResult) -> String {
     let link = format::link(mutant.link);
-    match (mutant.link, mutant.property.as_str()) {
+    match (mutant.link, labels::of_evidence(&mutant.property).as_str()) {
         (Link::Model, "") => "expected the mutant to survive".to_owned(),
         (Link::Model, property) => format!("expected “{property}” to fail"),
         (_, "") if is_in_guard(mutant) => format!("{link} need not catch it"),
@@ -194,7 +195,7 @@ fn expected(mutant: &MutantResult) -> String {
 
 /// Returns what caught a mutant, as a clause; `None` if nothing did.
 pub(crate) fn reported(mutant: &MutantResult) -> Option<String> {
-    let by = mutant.by.as_ref()?;
+    let by = label(mutant.by.as_ref()?);
     Some(if mutant.link == Link::Model { format!("“{by}” failed") } else { format!("reported “{by}”") })
 }
 
@@ -217,7 +218,7 @@ fn lead(number: usize, results: &[&MutantResult]) -> Mark {
 }
 
 fn evidence(result: &MutantResult) -> String {
-    match (result.verdict, &result.by, result.property.as_str()) {
+    match (result.verdict, result.by.as_deref().map(label), labels::of_evidence(&result.property).as_str()) {
         (MutantVerdict::Killed, Some(by), _) => format!("by “{by}”"),
         (MutantVerdict::Killed, None, _) | (_, None, "") => String::new(),
         (_, Some(by), "") => format!("“{by}”, though expected to miss it"),

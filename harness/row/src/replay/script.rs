@@ -19,6 +19,7 @@
 //! may be violated. With the bug, those actions are taken too, and the behaviour ends with the last violation.
 
 use super::play::{ScriptMismatch, ScriptOutcome, ScriptVerdict};
+use crate::labels;
 use crate::{Case, ModelEntry};
 use proofmark_input::excerpt::{FileError, Wrong, offset};
 use proofmark_input::names::InputError;
@@ -215,14 +216,16 @@ fn parse(find: &Find<'_>, text: &str) -> Result<(Script, Case, Option<Case>), Wr
 
     let at = |line: &Line| &text[line.place.clone()];
     let claims = planted.as_ref().unwrap_or(&sound).subject.claims();
-    for line in &lines {
-        if let Statement::Violated(property) = &line.statement
-            && !claims.iter().any(|claim| claim.name == property)
-        {
-            let names = claims.iter().map(|claim| claim.name);
-            let error = InputError::unknown(&format!("property of {model} at this bound"), property, names);
+    let names = || claims.iter().map(|claim| claim.name);
+    let mut lines = lines;
+    for line in &mut lines {
+        let Statement::Violated(property) = &mut line.statement else { continue };
+        let Some(name) = labels::resolve(property, names()) else {
+            let what = format!("property of {model} at this bound");
+            let error = InputError::unknown(&what, property, names().map(labels::label));
             return Err(Wrong::from_input_error(&error, line.place.clone()));
-        }
+        };
+        name.clone_into(property);
     }
     let unnamed = |line: &&Line| matches!(line.statement, Statement::Refused(None, _));
     if let Some(line) = lines.iter().find(unnamed).filter(|_| planted.is_none()) {

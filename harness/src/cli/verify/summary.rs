@@ -10,6 +10,7 @@ use proofmark_check::Compared;
 use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
+use proofmark_registry::labels::label;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use proofmark_report::format::{self, count, duration, judged, plural};
 use proofmark_vocabulary::Profile;
@@ -79,7 +80,7 @@ fn kills(results: &[MutantResult]) -> Vec<String> {
         let killers: Vec<_> = results.iter().filter(|result| result.verdict == MutantVerdict::Killed).collect();
         let MutantResult { mutant, target, link, by, .. } = killers.first()?;
         let how = if *link == Link::Model {
-            format!("the model {target}, by {}", plain(by.as_deref().unwrap_or_default()))
+            format!("the model {target}, by {}", plain(by.as_deref().map(label).unwrap_or_default()))
         } else {
             let links: Vec<_> = killers.iter().map(|result| result.link.name()).collect();
             format!("the code of {target}, by {}", links.join(", "))

@@ -232,8 +232,8 @@ impl System for TwoPhase {
             s.nodes.iter().enumerate().map(part).collect()
         };
         match claim {
-            LOCKS => each("holds the locks of what it is in doubt about", holds_its_locks),
-            TIMERS => each("has a timer for all that it waits for", waits_with_a_timer),
+            LOCKS => each("holds exactly the locks of its transactions in doubt", holds_its_locks),
+            TIMERS => each("has a timer for everything that it awaits", waits_with_a_timer),
             _ => Vec::new(),
         }
     }

@@ -5,6 +5,7 @@
 </script>
 
 <script lang="ts">
+  import { labelOf } from "../labels";
   import { untrack } from "svelte";
   import type { Step } from "../api";
   import { labelRoom } from "./arrows";
@@ -204,7 +205,7 @@
           <span class="number">{row}</span>
           <span class="words" title={step?.action}>{step?.action ?? "initial state"}</span>
           {#if step !== undefined && step.violates.length > 0}
-            {@const violated = step.violates.map((one) => one.claim)}
+            {@const violated = step.violates.map((one) => labelOf(one.claim))}
             <span class="tag bad" title="violates {violated.join(', ')}">
               violates {row === at
                 ? violated.join(", ")

@@ -1,5 +1,6 @@
 /** What the diagram says of its rows and lines in words. */
 
+import { labelOf } from "../labels";
 import type { Message, Step } from "../api";
 
 /** A message with its ends: `Prepare(1) (proposer 0 to acceptor 2)`. */
@@ -27,7 +28,7 @@ export function rowWords(processes: readonly string[], step: Step | undefined): 
     const few = messages.slice(0, 3).map((message) => messageWords(processes, message));
     parts.push(`${verb} ${few.join("; ")}${messages.length > 3 ? ` and ${messages.length - 3} more` : ""}`);
   }
-  if (violates.length > 1) parts.push(`violates ${violates.map(({ claim }) => claim).join(", ")}`);
+  if (violates.length > 1) parts.push(`violates ${violates.map(({ claim }) => labelOf(claim)).join(", ")}`);
   return parts.join("; ");
 }
 

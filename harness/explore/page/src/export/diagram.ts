@@ -1,5 +1,6 @@
 /** The whole space-time diagram as a picture of its own: it needs no style sheet, and is in light colours. */
 
+import { labelOf } from "../labels";
 import type { Step } from "../api";
 import { Arrows, counts, type Label } from "../diagram/arrows";
 import { cross, dotY, geometry, lineX, linePaths, loopPath, type Geometry } from "../diagram/geometry";
@@ -112,7 +113,7 @@ function dot(g: Geometry, plan: Layout, row: number): Markup | null {
 function words(g: Geometry, row: number, step: Step | undefined, mark: string | undefined): Markup {
   const y = dotY(g, row) + 4;
   const besides = [
-    ...(step?.violates.map(({ claim }) => `violates ${claim}`) ?? []),
+    ...(step?.violates.map(({ claim }) => `violates ${labelOf(claim)}`) ?? []),
     ...(mark === undefined ? [] : [mark]),
   ].join(", ");
   const room = Math.floor(g.wordsWidth / LETTER);

@@ -1,5 +1,6 @@
 <!-- What must be known before the rest is read: a link that no longer fits, an error, a counterexample. -->
 <script lang="ts">
+  import { labelOf } from "../labels";
   import { useSession } from "../session.svelte";
   import Icon from "../ui/Icon.svelte";
   import Truth from "../ui/Truth.svelte";
@@ -33,7 +34,7 @@
         {#if shown.property === ""}
           script of {count(shown.nodes.length - 1, "step")}
         {:else}
-          <strong>{shown.property}</strong>: counterexample of {count(shown.nodes.length - 1, "step")}
+          <strong>{labelOf(shown.property)}</strong>: counterexample of {count(shown.nodes.length - 1, "step")}
         {/if}{shown.loop === null ? "" : `, which loops back to state ${shown.loop}`}
         {#if shown.id}<code class="soft">{shown.id}</code>{/if}
       </p>

@@ -1,5 +1,6 @@
 <!-- The shortest path to whatever is asked for. -->
 <script lang="ts">
+  import { labelOf } from "../labels";
   import type { AskedFind } from "../api";
   import { examplesOf } from "../examples";
   import { useSession } from "../session.svelte";
@@ -132,7 +133,7 @@
           <option value="">choose a property</option>
           {#each truths as { claim, predicate, kind } (`${claim} ${predicate}`)}
             <option value={`${claim}\n${predicate}`}
-              >{claim}{predicate === "state" ? "" : `, ${predicate}`} ({kind})</option
+              >{labelOf(claim)}{predicate === "state" ? "" : `, ${predicate}`} ({kind})</option
             >
           {/each}
         </select>
@@ -143,7 +144,7 @@
       <select class="field" bind:value={claim} aria-label="property" required>
         <option value="">choose a property</option>
         {#each steps as { name, kind } (name)}
-          <option value={name}>{name} ({kind})</option>
+          <option value={name}>{labelOf(name)} ({kind})</option>
         {/each}
       </select>
     {/if}

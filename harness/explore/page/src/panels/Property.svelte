@@ -1,5 +1,6 @@
 <!-- One claim: a line, and all of it when it is opened. -->
 <script lang="ts">
+  import { labelOf } from "../labels";
   import type { AskedFind, CheckStatus, Claim } from "../api";
   import { useSession } from "../session.svelte";
   import { wordsOf } from "../server";
@@ -33,7 +34,10 @@
     try {
       const { path, looked_at, exhaustive } = await session.find(goal);
       if (path)
-        session.notice = { kind: "good", text: `${claim.name}: found after ${count(path.steps.length, "step")}` };
+        session.notice = {
+          kind: "good",
+          text: `${labelOf(claim.name)}: found after ${count(path.steps.length, "step")}`,
+        };
       else
         answer = exhaustive
           ? `${none}: searched all states reachable from here`
@@ -58,7 +62,7 @@
           {:else}<span class="soft none" title="a property of steps or behaviours, not of single states">·</span>{/each}
         {/if}
       </span>
-      <span class="grow name" class:soft={!claim.checked}>{claim.name}</span>
+      <span class="grow name" class:soft={!claim.checked}>{labelOf(claim.name)}</span>
       <span class="tag">{claim.kind}</span>
       {#if !session.server.recorded}
         <span class="small row">

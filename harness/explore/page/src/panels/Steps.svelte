@@ -1,5 +1,6 @@
 <!-- The steps of the trail, one a line, and all of the current one. -->
 <script lang="ts">
+  import { labelOf } from "../labels";
   import { useSession } from "../session.svelte";
   import type { Node } from "../tree";
   import { useUi } from "../ui.svelte";
@@ -52,7 +53,7 @@
         >{/if}
       <span class="cut words" class:ahead={index > session.at}>{node.step?.action ?? "initial state"}</span>
       {#if node.step?.violates.length}<span class="bad row small"
-          ><Icon name="warning" />violates {node.step.violates.map((v) => v.claim).join(", ")}</span
+          ><Icon name="warning" />violates {node.step.violates.map((v) => labelOf(v.claim)).join(", ")}</span
         >{/if}
       {#if session.loop === index}<span class="tag row"><Icon name="loop" />the loop begins</span>{/if}
       {#if session.loop !== null && index === session.trail.length - 1}<span class="tag row"
@@ -76,14 +77,14 @@
         {#if process}<span class="tag">{process}</span>{/if}
       </h3>
       {#each step.violates as { claim, why } (claim)}
-        <p class="bad small">violates {claim}{why ? `: ${why}` : ""}</p>
+        <p class="bad small">violates {labelOf(claim)}{why ? `: ${why}` : ""}</p>
       {/each}
       <Changes changes={step.changes} expanded />
     {:else}
       <h3>initial state</h3>
     {/if}
     {#if truths.length > 0}
-      <h3 class="watched">{session.watched}</h3>
+      <h3 class="watched">{labelOf(session.watched ?? "")}</h3>
       {#each truths as truth (truth.predicate)}
         <p class="small">
           <Truth
