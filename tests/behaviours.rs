@@ -1,4 +1,4 @@
-//! Scripted behaviours: what is too deep for a search, or is told in a paper, a model is held to step by step.
+//! Scripted behaviours: a model is checked step by step against scenarios from papers, or too deep for a search.
 
 use proofmark_harness::replay::{ReplayedScript, ScriptVerdict, run};
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! Transcripts of the command line: what people type and what they read, with its exit code.
+//! Transcripts of the command line, with output and exit codes.
 //!
 //! Each transcript runs in a directory of its own, a copy of the `.in` beside it.
 

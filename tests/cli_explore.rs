@@ -1,4 +1,4 @@
-//! `explore` as a command: what it refuses, what it prints, how it ends, and the page that it writes.
+//! Tests of the command `explore`: its errors, its output, its shutdown, and the page that it writes.
 
 use serde_json::Value;
 use std::io::{BufRead, BufReader};
@@ -11,7 +11,7 @@ fn proofmark(directory: &Path) -> Command {
     command
 }
 
-/// The exit code, and what was printed on both streams.
+/// Returns the exit code and the output of both streams.
 fn run(directory: &Path, arguments: &[&str]) -> (Option<i32>, String) {
     let ended = proofmark(directory).args(arguments).output().unwrap();
     let text = [ended.stdout, ended.stderr].map(|bytes| String::from_utf8(bytes).unwrap());

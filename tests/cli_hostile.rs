@@ -176,7 +176,7 @@ fn ctrl_c_at_any_moment_ends_cleanly() {
     }
 }
 
-/// Ctrl-C reaches what the benchmarks have started too, even if only this program hears of it.
+/// Ctrl-C also ends the benchmarks' child processes, even if only this program receives it.
 #[cfg(unix)]
 #[test]
 fn ctrl_c_stops_the_benchmarks() {

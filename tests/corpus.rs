@@ -1,4 +1,4 @@
-//! What is pinned holds: each counterexample is reproduced with its bug, and its events do no harm without.
+//! Each pinned counterexample is reproduced with its bug, and is harmless without it.
 
 use proofmark_harness::corpus::{self, PinnedResult};
 use std::path::Path;

@@ -1,12 +1,12 @@
-//! Who may import whom. That model and code are independent witnesses is a fact of the manifests, and it is read
-//! here: dev- and build-dependencies count as much as any other.
+//! Allowed dependencies between crates. That model and code are independent witnesses is a fact of the manifests, and
+//! it is read here: dev- and build-dependencies count as much as any other.
 
 use cargo_metadata::{MetadataCommand, Package};
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// What a crate of ours may import: crates of ours by name, and whether Stateright. A crate that is not listed is a
-/// violation, so a new one is entered here before it is built.
+/// The allowed imports of each of our crates: our crates by name, and whether Stateright. A crate that is not listed is
+/// a violation, so a new one is entered here before it is built.
 const RULE: &[Row] = &[
     Row { name: "proofmark-api", ours: &[], stateright: false },
     Row { name: "proofmark-core", ours: &[], stateright: false },

@@ -1,4 +1,4 @@
-//! What the explorer walks through is what `check` explores.
+//! The explorer walks through the same states as `check`.
 
 use crate::scope;
 use proofmark::registry;
@@ -29,7 +29,7 @@ fn a_walk_meets_exactly_the_states_and_steps_of_the_check() {
     }
 }
 
-/// Whoever asks why something cannot happen is told the guard, and what can happen is not among it.
+/// A disabled action names its guard, and no enabled action is listed as disabled.
 #[test]
 fn what_is_disabled_names_its_guard() {
     let registry = registry();

@@ -1,5 +1,4 @@
-//! The explorer's server shows what the checker explores and what Stateright's own explorer shows, and answers nobody
-//! else.
+//! The explorer's server shows the same states as the checker and Stateright's explorer, and refuses foreign requests.
 
 use proofmark::registry;
 use proofmark_harness::explore::ExplorerState;
@@ -66,7 +65,7 @@ impl Site {
         read(self.agent.post(self.url(path)).send_json(body).unwrap())
     }
 
-    /// What is answered with a status of 200.
+    /// Posts a request and returns its response, which must have the status 200.
     fn ask(&self, path: &str, body: &Value) -> Value {
         let (status, answer) = self.post(path, body);
         assert_eq!(status, 200, "{path} {body}: {answer}");
@@ -109,7 +108,7 @@ fn list(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
-/// What is shown of a model by walking through it over the network is what its check explores.
+/// Walking through a model over HTTP shows the states and steps that its check explores.
 #[test]
 fn states_and_steps_are_those_of_the_check() {
     let site = Site::of(registry());
@@ -209,7 +208,7 @@ where
     panic!("Stateright's explorer does not answer on {address}");
 }
 
-/// Why can this not happen here? The guard says it; and a path shows when it can.
+/// A guard explains why an action is disabled, and a path shows where it is enabled.
 #[test]
 fn what_is_sought_is_found_by_the_shortest_path() {
     let site = Site::of(registry());
@@ -267,7 +266,7 @@ fn what_is_sought_is_found_by_the_shortest_path() {
     }
 }
 
-/// A link to what the model no longer does says where, and goes as far as it can.
+/// A link to a behaviour that the model no longer has opens as far as possible, and says where it stops.
 #[test]
 fn a_link_says_where_the_model_changed() {
     let site = Site::of(registry());
@@ -354,8 +353,8 @@ fn a_violation_is_found_opened_exported_and_compared() {
     assert!(differences.iter().sum::<usize>() > 0, "{compared}");
 }
 
-/// Runs of the code in lock-step with the model: all of a sound one is explained; of a broken one, it is said which field
-/// differs and what would have been allowed.
+/// Runs of the code in lock-step with the model: a correct run is fully explained; a broken one shows the field that
+/// differs and the allowed steps.
 #[test]
 fn code_stands_beside_its_model() {
     let site = Site::of(registry());
@@ -379,7 +378,7 @@ fn code_stands_beside_its_model() {
     assert!(!field.is_empty() && nearest["value"].is_object(), "{strayed}");
 }
 
-/// A history of threads is a behaviour of the model, or it is said where it is none and what might have been instead.
+/// A history of threads is a behaviour of the model, or the explorer shows where it diverges and the allowed responses.
 #[test]
 fn histories_of_threads_stand_beside_their_model() {
     let site = Site::of(registry());

@@ -98,7 +98,7 @@ fn traces_of_other_programs_are_refused_with_what_to_do() {
     }
 }
 
-/// What a user has is not replaced by what a command writes, unless it is an older one of the same kind.
+/// A command replaces a user's file only if it is an older output of the same kind.
 #[test]
 fn no_file_is_lost() {
     let (here, _) = samples();

@@ -98,7 +98,7 @@ fn a_recorded_run_is_explained() {
     }
 }
 
-/// What was damaged is refused, and the error names the line and the field.
+/// A damaged trace is refused, and the error names the line and the field.
 #[test]
 fn damaged_traces_are_refused() {
     let (registry, sound) = two_phase();

@@ -13,7 +13,7 @@ use std::process::Command;
 
 const NAME: &str = "own-crate";
 
-/// What the user adds to the example: a claim that fails, so that there is a counterexample, and the command line.
+/// The user's additions to the example: a property that fails, so that there is a counterexample, and the command line.
 const ADDED: &str = r#"
 /// The same model with a claim that fails.
 struct Hopeful(TwoPhaseSys);

@@ -1,5 +1,5 @@
-//! What a diagram draws of the models and the code, and the parts of their claims, over all states of small bounds: of
-//! the models as they are and with each of their bugs, for only there is a claim false.
+//! Checks scenes and clauses in all states at small bounds, for each model and each of its bugs, since only a bug makes
+//! a clause false.
 
 use crate::scope;
 use proofmark::registry;
@@ -122,7 +122,7 @@ const SOME: usize = 1_500;
 /// In about as many of them it is asked for what is not enabled.
 const FEW: usize = 60;
 
-/// What was seen of a model, at all of its bounds and with all of its bugs.
+/// Observations of a model at all of its bounds and with all of its bugs.
 #[derive(Default)]
 struct Seen {
     processes: bool,
@@ -260,7 +260,7 @@ fn breadth(walk: &mut dyn Walk, most: usize) -> Breadth {
     breadth
 }
 
-/// What is claimed of a state; of a `leads-to`, of where it leads to.
+/// Returns the truth of each state predicate; for a `leads-to`, that of its goal.
 fn truths(walk: &dyn Walk, id: StateId) -> impl Iterator<Item = Truth> {
     walk.truths(id).into_iter().filter(|truth| truth.predicate != "from")
 }

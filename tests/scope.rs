@@ -1,4 +1,4 @@
-//! How much the tests check.
+//! Scope of the tests.
 
 use proofmark_harness::registry::{ModelEntry, Registry, SystemEntry};
 use std::env;

@@ -42,9 +42,9 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-/// Why a command could not say what it was asked for.
+/// Reason why a command gave no result.
 enum Failure {
-    /// A mistake in what was asked: what, where and what to do.
+    /// A usage error: its cause, its place and a remedy.
     Usage(String),
     /// A mistake of this program or of a model.
     Internal(String),

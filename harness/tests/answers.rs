@@ -63,7 +63,7 @@ fn actions_from_a_hash_set_are_searched_like_any_others() {
     assert!(shown.iter().all(|found| *found == shown[0]), "the counterexample depends on the run");
 }
 
-/// Which initial states a limit keeps depends on their order. That is no reason to doubt the model.
+/// The order of the initial states determines which of them a limit keeps. That is no reason to doubt the model.
 #[test]
 fn a_limit_may_cut_initial_states_from_a_hash_set() {
     let claims = || vec![Property::always("not the first job", |_, state: &Vec<u8>| state[0] == 0)];
@@ -197,7 +197,7 @@ fn a_state_that_is_not_equal_to_itself_is_judged() {
     assert!(violation(&outcome, "the mean is two").back_to.is_some());
 }
 
-/// Draws what happens next, so that nothing found of it can be shown again.
+/// A model with random steps, whose counterexamples cannot be reproduced.
 struct Random;
 
 impl Model for Random {
@@ -265,7 +265,7 @@ fn finding(outcome: &Outcome, name: &str) -> (Finding, Vec<(&'static str, u64)>)
     (property.finding.clone(), property.witnessed.clone())
 }
 
-/// Where every behaviour leaves the boundary, what they do for ever is not known; what they did before is.
+/// If every behaviour leaves the boundary, only its prefix within the boundary is known.
 #[test]
 fn a_liveness_property_that_nothing_tested_does_not_hold() {
     let outcome = searched(Plain(Up { end: 6 }), 1);

@@ -129,8 +129,8 @@ fn nothing_depends_on_the_threads_or_the_fingerprint() {
     }
 }
 
-/// Where a limit of states or of depth, or the first violation, ends a search does not depend on how much of it is
-/// done at once: neither on the threads nor on the rounds, which start small where the memory is limited.
+/// A limit of states or depth, or the first violation, ends a search at the same point for any number of threads and
+/// any size of rounds, which start small if memory is limited.
 #[test]
 fn nor_does_where_a_search_is_cut() {
     let graph = many_states();

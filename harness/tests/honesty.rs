@@ -1,4 +1,4 @@
-//! What Stateright's checker gets wrong, beside what ours says of the same model.
+//! Models on which Stateright's checker is wrong, with the results of both checkers.
 
 use crate::common::{Graph, check_all, one_thread, property, verdict_of};
 use proofmark_check::panics::catch;
@@ -14,7 +14,7 @@ fn reaches_nine() -> Vec<Property<Graph>> {
     vec![Property::eventually("reaches 9", |_, &state| state == 9)]
 }
 
-/// What ours shows of a model that Stateright passes: the states, and where the behaviour returns to.
+/// Returns our counterexample for a model that Stateright passes: the states, and the start of the loop.
 fn shown(model: &Graph) -> (Vec<u32>, Option<usize>) {
     let outcome = check_all(&Plain(model.clone()), &one_thread());
     assert_eq!(outcome.cut, None);
@@ -51,7 +51,7 @@ struct Counter {
     branches: u64,
     wrong: u64,
     end: u64,
-    /// How long a step takes.
+    /// Duration of a step.
     pause: Duration,
 }
 
@@ -219,7 +219,7 @@ fn symmetry_holds_under_breadth_first() {
     assert!(check(&Arc::new(Alike), |_| true, &refused, &()).is_err());
 }
 
-/// Orbits forget who is who, so whole behaviours cannot be judged by them; and some models have none.
+/// Symmetry reduction loses the identities of processes, so it cannot judge liveness; and some models have no symmetry.
 #[test]
 fn symmetry_is_refused_where_it_is_unsound() {
     let options = Options { symmetry: true, ..one_thread() };
@@ -307,7 +307,7 @@ impl Hash for Count {
 }
 
 impl Inconstant {
-    /// How often it was asked before.
+    /// Returns the number of earlier calls.
     fn asked(&self, how: Fickle) -> u64 {
         if self.how == how { self.asked.fetch_add(1, Relaxed) } else { 0 }
     }
@@ -352,7 +352,7 @@ fn states_with_one_hash_close_no_loop() {
     assert!(outcome.properties.iter().all(|property| matches!(property.finding, Finding::Holds)));
 }
 
-/// The search makes states again from actions; what it finds of a model that answers otherwise then is no verdict.
+/// The search recomputes states from actions, so a nondeterministic model gets no verdict.
 #[test]
 fn a_model_that_is_no_function_gets_no_verdict() {
     for (how, said) in [

@@ -30,7 +30,7 @@ impl Watch for Impatient {
     }
 }
 
-/// What cuts a search of a small graph.
+/// A limit on the search of a small graph.
 #[derive(Clone, Copy, Debug)]
 enum Limit {
     Depth(u64),
@@ -54,7 +54,7 @@ fn limited(graph: &Graph, limit: Limit, options: Options) -> Outcome {
     }
 }
 
-/// What an outcome says of each claim must be true of the whole graph, or that it does not know.
+/// Asserts that each property's finding is true of the whole graph, or unknown.
 fn assert_honest(graph: &Graph, outcome: &Outcome, limit: Limit) -> Result<(), TestCaseError> {
     let explored = naive::explore(graph);
     let states = explored.order.len() as u64;

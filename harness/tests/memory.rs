@@ -1,4 +1,4 @@
-//! The memory limit, in a process of its own: what other tests occupy and give back would blur it.
+//! Tests the memory limit in a process of its own, since other tests' allocations would distort it.
 
 mod common;
 

@@ -25,7 +25,7 @@ fn plan() -> Plan<'static> {
     Plan { seeds: 0..60, shrink: true, ..Plan::default() }
 }
 
-/// What a node cannot be asked for is no event, and what it can be asked for may be asked again and again.
+/// A request that a node cannot take is no event, and any other may be repeated.
 #[test]
 fn clients_ask_for_what_is_possible_at_any_time() {
     let cluster = Cluster::of(Mutexes { clients: 2, simulated: false, bug: None });
@@ -105,7 +105,7 @@ fn every_bug_is_noticed_as_it_says() {
     }
 }
 
-/// A trace of such a system is judged like any other: what is lost is inferred, what is changed is found.
+/// A trace of such a system is validated like any other: lost events are inferred, and changed ones are found.
 #[test]
 fn traces_are_judged() {
     let registry = registry();
@@ -129,7 +129,7 @@ fn traces_are_judged() {
     }
 }
 
-/// With a last line that sums up what is left, and still says how much was recorded.
+/// Returns the lines with a final line that summarises them, and keeps the original number of events.
 fn sealed(lines: &[&str]) -> String {
     let (last, rest) = lines.split_last().unwrap();
     let last: Value = serde_json::from_str(last).unwrap();

@@ -31,7 +31,7 @@ fn cluster(seed: u64) -> Cluster<Tallies> {
     Cluster::of(Tallies::new(&constants, None).unwrap())
 }
 
-/// What a happening leaves behind, owned.
+/// An owned copy of a simulated event's result.
 struct Seen {
     event: Event<Tally>,
     clock: Time,
@@ -148,7 +148,7 @@ fn a_fault_that_is_left_out_stays_away() {
     }
 }
 
-/// What was said was on the disk before, and what is on the disk stays there.
+/// Records are durable before messages depend on them, and stay durable.
 #[test]
 fn disks_lose_only_what_was_not_synced() {
     for seed in 0..100 {

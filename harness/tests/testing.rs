@@ -1,4 +1,4 @@
-//! Checks in tests: what they accept, and what they say of everything else.
+//! Tests of the checks for users' tests: the inputs that they accept, and their messages for all others.
 
 use crate::mutex::{AsModel, Bug, Mutex, MutexModel, Mutexes, OneHolder, Reply, Request};
 use proofmark_core::NodeId;
@@ -197,7 +197,7 @@ fn a_bug_in_the_code_is_shown_with_its_steps() {
     assert!(simulated.contains("\n  2  a client asks node 0: Request { client: 0, operation: Lock }\n"), "{simulated}");
 }
 
-/// The mutex with a bug: it serves who came last, or tells clients too early that they have it.
+/// The mutex with a bug: it serves the latest waiter, or announces a grant too early.
 #[derive(Clone)]
 struct Broken<const TOO_EARLY: bool>(Mutexes);
 
@@ -286,7 +286,7 @@ impl<const TOO_EARLY: bool> Linked for Broken<TOO_EARLY> {
     }
 }
 
-/// The counter without a lock, and what two clients have recorded of it.
+/// Traces that two clients have recorded of the counter without a lock.
 #[test]
 fn a_trace_is_a_behaviour_or_fails_the_test() {
     let registry = Registry::new().plain("counter", "", || Counter { has_lock: false });

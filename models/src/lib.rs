@@ -1,4 +1,4 @@
-//! What must be true: problems, and the algorithms that solve them, as models that a checker explores.
+//! Models of problems, and of the algorithms that solve them.
 //!
 //! A problem says *what*: [`problems::consensus`] fits on a page. An algorithm says *how*, and at its foot
 //! stands the refinement: the problem's state that each of its own stands for. So trust goes downwards, from

@@ -1,4 +1,4 @@
-//! What every model promises, whatever its constants and whichever bug is planted in it.
+//! Tests that every model must pass, with any constants and any planted bug.
 
 use proofmark_models::failover::Failover;
 use proofmark_models::failure_detector::FailureDetector;

@@ -55,7 +55,7 @@ pub(super) enum Command {
     Check(Check),
     /// Check code against its model
     Conform(Conform),
-    /// Check what a program has recorded of itself against a model
+    /// Check a program's recorded trace against a model
     Trace(Trace),
     /// Plant bugs and show which property or link catches each
     Mutants {
@@ -95,13 +95,13 @@ pub(super) enum Command {
     Man,
 }
 
-/// What `verify` takes.
+/// Arguments of `verify`.
 #[derive(Clone, Debug, Default, Args)]
 pub(super) struct Verify {
     /// Models and systems to check (default: all)
     #[arg(value_name = "MODEL|SYSTEM")]
     pub(super) names: Vec<String>,
-    /// How much to check
+    /// Extent of the checks
     #[arg(long, value_enum, default_value_t)]
     pub(super) profile: Depth,
     /// Plant only this bug; may be repeated
@@ -124,7 +124,7 @@ pub(super) struct Verify {
     pub(super) exact: bool,
 }
 
-/// What `conform` takes.
+/// Arguments of `conform`.
 #[derive(Debug, Args)]
 pub(super) struct Conform {
     /// Systems and services to check
@@ -216,7 +216,7 @@ impl From<LinkArg> for Link {
     }
 }
 
-/// What `explore` takes.
+/// Arguments of `explore`.
 #[derive(Debug, Args)]
 pub(super) struct Explore {
     /// Model, or cluster of a system (default: the first model)
@@ -253,7 +253,7 @@ pub(super) struct Variant {
     pub mutant: Option<String>,
 }
 
-/// What `check` takes.
+/// Arguments of `check`.
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(super) struct Check {
@@ -321,7 +321,7 @@ enum FingerprintArg {
     Bits128,
 }
 
-/// What every command takes.
+/// Options of all commands.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Output")]
 pub(super) struct Everywhere {
@@ -343,12 +343,12 @@ pub(super) struct Everywhere {
     /// Print verdicts only, without progress
     #[arg(long, short, global = true)]
     pub(super) quiet: bool,
-    /// When to use colours
+    /// Use of colours
     #[arg(long, global = true, value_enum, default_value_t = clap::ColorChoice::Auto)]
     pub(super) color: clap::ColorChoice,
 }
 
-/// The form of what is printed.
+/// Format of the output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub(super) enum Format {
     /// Text
@@ -359,7 +359,7 @@ pub(super) enum Format {
 }
 
 impl Check {
-    /// How the search is to be done.
+    /// Returns the options of the search.
     pub(super) fn options(&self) -> Options {
         let processes = self.scale.local_processes();
         Options {

@@ -13,7 +13,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-/// A line of what the benchmarks print.
+/// A line of the benchmarks' output.
 #[derive(Debug, Deserialize)]
 struct Measurement {
     bench: String,
@@ -74,7 +74,7 @@ fn start(manifest: &Path, names: &[String], quiet: bool) -> Result<Child, Failur
         .map_err(|cause| Failure::Usage(format!("`bench` needs cargo, and it does not start: {cause}")))
 }
 
-/// Reads what the benchmarks print until they end. Ctrl-C ends them.
+/// Reads the benchmarks' output until they end. Ctrl-C ends them.
 fn listen(session: &mut Session<'_>, child: &mut Child) -> Vec<Measurement> {
     let (send, lines) = mpsc::channel();
     if let Some(stdout) = child.stdout.take() {
@@ -115,7 +115,7 @@ fn stop(child: &mut Child) {
     let _ = kill_process_group(Pid::from_child(child), Signal::TERM);
 }
 
-/// Ends the benchmarks; the console has told the processes that they have started.
+/// Ends the benchmarks; the console has already signalled their child processes.
 #[cfg(not(unix))]
 fn stop(child: &mut Child) {
     let _ = child.kill();
@@ -204,7 +204,7 @@ fn figure(value: f64) -> String {
 const OURS: &str = "proofmark";
 const BAR: u8 = 30;
 
-/// How long Ctrl-C may go unnoticed.
+/// Maximum time until Ctrl-C is noticed.
 const ATTENTION: Duration = Duration::from_millis(50);
 
 #[cfg(test)]

@@ -22,7 +22,7 @@ pub(super) fn is_child(arguments: &[OsString]) -> bool {
     arguments.get(1).is_some_and(|argument| argument == RUN_CASE)
 }
 
-/// Runs the case, tells what came of it and ends the process.
+/// Runs the case, prints its result and ends the process.
 ///
 /// # Errors
 /// When no such case is there.

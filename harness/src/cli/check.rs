@@ -78,7 +78,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Check) -> Ended {
     Ok(exit::ended(session.with_failures(code), done == cases.len()))
 }
 
-/// Searches in memory, and says what to do if that is too small.
+/// Searches in memory, and gives advice if the memory is too small.
 fn in_memory(case: &Case, settings: &Settings, watch: &dyn Watch) -> Result<(Judgement, Extra), String> {
     let (judgement, comparison) = case.check_with(settings, watch)?;
     let mut extra = Extra { comparison, ..Extra::default() };
@@ -93,7 +93,7 @@ fn in_memory(case: &Case, settings: &Settings, watch: &dyn Watch) -> Result<(Jud
     Ok((judgement, extra))
 }
 
-/// What is told of a mutant that nothing noticed, so that *ok* is not taken for its kill: where what must kill it.
+/// Returns the hint for a mutant that survived: the property and the bound that must kill it.
 pub(super) fn survival(mutant: &MutantEntry, link: Link, case: &Case, judgement: &Judgement) -> Option<String> {
     let unnoticed = |verdict| matches!(verdict, PropertyVerdict::Holds | PropertyVerdict::Expected);
     if !judgement.complete || !judgement.properties.iter().all(|property| unnoticed(property.verdict)) {

@@ -1,4 +1,4 @@
-//! `conform`: whether code does what its model says.
+//! `conform`: checks code against its model.
 
 use super::args::{Conform, defaults};
 use super::depth::Depth;
@@ -99,22 +99,22 @@ fn refuse_without_cases(systems: &[&SystemEntry], all: bool) -> Result<(), Input
     }
 }
 
-/// How much is shown of a link that finds nothing.
+/// Level of detail for a link that finds nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shown {
-    /// Each bound, and what was witnessed.
+    /// Each bound, and the coverage.
     Each,
     /// A line a link.
     Brief,
 }
 
-/// A system, and what it is to be held to.
+/// A system, and the links to run on it.
 pub(super) struct Planned<'a> {
     pub(super) system: &'a SystemEntry,
     links: Vec<Link>,
     pub(super) plan: Plan<'a>,
     pub(super) depth: Depth,
-    /// What L1 explores.
+    /// The cases that L1 explores.
     cases: Vec<Case>,
 }
 
@@ -138,8 +138,7 @@ impl<'a> Planned<'a> {
     }
 }
 
-/// Judges each system by its links and shows what they say; gives the exit code of them all, and whether all was
-/// done.
+/// Runs the links of each system and prints their results. Returns the worst exit code, and whether all were run.
 pub(super) fn conform(session: &mut Session<'_>, planned: &[Planned<'_>], shown: Shown) -> (u8, bool) {
     let mut code = exit::OK;
     for planned in planned {
@@ -188,7 +187,7 @@ fn excuse_coverage(depth: Depth, found: &mut Conformance) {
     }
 }
 
-/// A panic in a user's code is told, with whose it was.
+/// Turns a panic in a user's code into an error that names the system.
 fn caught<T>(system: &SystemEntry, judge: impl FnOnce() -> Result<T, InputError>) -> Result<T, Failure> {
     match panics::catch(judge) {
         Ok(judged) => Ok(judged?),
@@ -228,7 +227,7 @@ fn explore(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Re
     Ok(code)
 }
 
-/// Keeps the counterexample of a link, if it has one, and shows what the link says.
+/// Stores the counterexample of a link, if it has one, and prints the link's result.
 fn tell(
     session: &mut Session<'_>,
     (found, kept): proofmark_conform::links::LinkResult,
@@ -283,7 +282,7 @@ pub(super) fn refuse(wrong: &Wrong, path: &Path, text: &str) -> Failure {
     Failure::Usage(wrong.show(&path.display().to_string(), text).to_string())
 }
 
-/// Judges a trace and shows what L2 says of it.
+/// Validates a trace and prints the result.
 pub(super) fn judge_trace(
     session: &mut Session<'_>,
     system: &SystemEntry,
@@ -390,7 +389,7 @@ pub(super) fn style_of(verdict: ConformVerdict) -> Style {
     }
 }
 
-/// What was witnessed, compared, and went wrong.
+/// Prints the coverage of actions, fields and faults.
 fn details(out: &mut Output, found: &Conformance) {
     let list = |what: &str, counts: &mut dyn Iterator<Item = (String, u64)>| {
         let told: Vec<_> = counts.map(|(name, times)| format!("{name} {}", count(times))).collect();

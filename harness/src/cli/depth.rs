@@ -5,7 +5,7 @@ use proofmark_conform::interleave::{Case, Explorer};
 use proofmark_registry::ModelEntry;
 use proofmark_vocabulary::{Bound, Profile};
 
-/// How much `verify` checks.
+/// Extent of the checks of `verify`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub(super) enum Depth {
     /// First and small bounds, their mutants, few seeds and short loom cases; does not require coverage

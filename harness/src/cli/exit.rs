@@ -4,7 +4,7 @@ use super::interrupt;
 
 /// Everything asked for holds.
 pub(super) const OK: u8 = 0;
-/// A mistake in what was asked.
+/// A usage error.
 pub(super) const USAGE: u8 = 2;
 /// A deadlock, where the model forbids it.
 pub(super) const DEADLOCK: u8 = 11;
@@ -44,7 +44,7 @@ pub(super) fn stopped() -> u8 {
     if interrupt::by_user() { INTERRUPTED } else { INCOMPLETE }
 }
 
-/// What a code means, in words.
+/// Describes an exit code.
 pub(super) fn meaning(code: u8) -> &'static str {
     match code {
         OK => "all properties hold within the bounds",

@@ -41,7 +41,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Explore) -> Ended {
     }
 }
 
-/// Where a page without a link begins, and the counterexample that it shows there.
+/// Returns the start view of a page without a link, and its counterexample.
 fn start(session: &Session<'_>, asked: &Explore) -> Result<(StartView, Option<Saved>), Failure> {
     let Some(named) = &asked.at else {
         let model = match &asked.model {

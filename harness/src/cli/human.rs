@@ -14,7 +14,7 @@ use std::fmt::Write as _;
 /// Results of a check that a judgement has no fields for.
 #[derive(Default)]
 pub(super) struct Extra {
-    /// How states were told apart.
+    /// Method by which states were compared.
     pub(super) comparison: Comparison,
     /// Lines below the figures.
     pub(super) remarks: Vec<String>,
@@ -62,7 +62,7 @@ pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement, extr
     out.line(format_args!("  {}", verdict(judgement)));
 }
 
-/// A judgement in one line, and the traces of what should not have failed.
+/// Prints a judgement in one line, and the counterexamples of unexpected failures.
 ///
 /// A violation comes with the command `again`, which reproduces it on any machine.
 pub(super) fn brief(out: &mut Output, program: &str, judgement: &Judgement, width: usize, again: &str) {
@@ -105,7 +105,7 @@ pub(super) fn quiet(out: &mut Output, judgement: &Judgement) {
     out.line(format_args!("{}: {}", title(judgement), verdict(judgement)));
 }
 
-/// The model, its bound and what was planted in it.
+/// Returns the model, its bound and its planted bug.
 pub(crate) fn title(judgement: &Judgement) -> String {
     let Judgement { model, bound, mutant, .. } = judgement;
     let planted = mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
@@ -136,7 +136,7 @@ fn figures(judgement: &Judgement) -> String {
     told
 }
 
-/// What a reader must know to read the figures rightly.
+/// Returns the remarks that qualify the figures.
 fn remarks(judgement: &Judgement) -> Vec<String> {
     let mut remarks = Vec::new();
     if judgement.engine != "native" {
@@ -226,7 +226,7 @@ fn failure(
     out.line(format_args!("  {FAINT}explore:{FAINT:#}   {program} explore --at {} --open", kept.id));
 }
 
-/// The verdict in a sentence; never *ok* for what is not known.
+/// Returns the verdict in a sentence; an unknown result is never *ok*.
 pub(crate) fn verdict(judgement: &Judgement) -> String {
     let (style, word) = style_of(judgement.verdict);
     let said = match judgement.verdict {

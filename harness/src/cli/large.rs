@@ -24,7 +24,7 @@ pub(super) struct Large {
     network: Box<dyn Network>,
     /// Whether process 0 has started this process.
     is_child: bool,
-    /// The processes that this one has started. Dropping kills them, which happens last, after they were told to end.
+    /// The child processes. Dropping kills them, which happens last, after they were asked to end.
     _children: Option<Box<dyn Any>>,
 }
 

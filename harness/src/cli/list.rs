@@ -1,4 +1,4 @@
-//! `list`: what there is to check.
+//! `list`: prints the models, systems and services.
 
 use super::output::{FAINT, Output, STRONG};
 use super::session::Session;
@@ -93,7 +93,7 @@ fn known(registry: &Registry) -> impl Iterator<Item = &str> + Clone {
         .chain(services::names(registry))
 }
 
-/// A line about a model or a system: the first sentence of what it says of itself.
+/// Prints a line for a model or a system, with the first sentence of its description.
 fn brief(session: &mut Session<'_>, name: &str, about: &str, width: usize) {
     let about = about.split_once(". ").map_or(about, |(first, _)| first);
     let about = about.lines().map(str::trim).collect::<Vec<_>>().join(" ");

@@ -60,14 +60,14 @@ pub(super) fn tried(results: &[MutantResult]) -> usize {
     results.iter().map(name).collect::<BTreeSet<_>>().len()
 }
 
-/// How many mutants were killed by a link, and did all else that was said of them beforehand.
+/// Returns the number of mutants that a link killed and whose other results were as expected.
 pub(super) fn killed(results: &[MutantResult]) -> usize {
     let unforeseen: BTreeSet<_> = results.iter().filter(|result| !result.foreseen).map(name).collect();
     let killed = results.iter().filter(|result| result.verdict == MutantVerdict::Killed).map(name);
     killed.filter(|name| !unforeseen.contains(name)).collect::<BTreeSet<_>>().len()
 }
 
-/// How many of the mutants that L6 has killed stress tests alone would have noticed; nothing where there are none.
+/// Summarises how many of the mutants that L6 killed were also caught by stress tests; `None` if there are none.
 fn by_stress(results: &[MutantResult]) -> Option<String> {
     let killed = results.iter().filter(|result| result.verdict == MutantVerdict::Killed);
     let stressed: Vec<_> = killed.filter_map(|result| result.stress.as_ref()).collect();
@@ -76,16 +76,16 @@ fn by_stress(results: &[MutantResult]) -> Option<String> {
     (!stressed.is_empty()).then(|| format!("stress tests alone catch {noticed} of {of}"))
 }
 
-/// Which mutants are shown.
+/// Selection of the mutants to print.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shown {
     /// All.
     Each,
-    /// Those that did not do what was said beforehand.
+    /// Only mutants with an unexpected result.
     Odd,
 }
 
-/// What is planted where.
+/// The mutants to plant, with their models and systems.
 pub(super) struct Plan<'a> {
     /// Models, and clusters for L1.
     cases: Vec<(&'a ModelEntry, &'a MutantEntry, Case)>,
@@ -97,20 +97,19 @@ pub(super) struct Plan<'a> {
     has_guards: bool,
 }
 
-/// How much is asked of a mutant.
+/// Effort spent on each mutant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Effort {
     /// Whether the links that it names catch it.
     Kill,
     /// Also whether the other links miss it.
     Check,
-    /// Also by how many events and seeds, what links notice that need not, and whether stress tests alone would have
-    /// noticed it.
+    /// Also measures events and seeds, runs the links that need not catch it, and tries stress tests alone.
     Measure,
 }
 
 impl Effort {
-    /// How often links that judge runs are repeated, each time with other seeds.
+    /// Returns the number of repetitions of simulated links, each with other seeds.
     const fn repetitions(self) -> u64 {
         match self {
             Effort::Kill | Effort::Check => 1,
@@ -168,7 +167,7 @@ impl<'a> Plan<'a> {
         self.has_guards = false;
     }
 
-    /// How many mutants there are, the wrong guards of systems' models included.
+    /// Returns the number of mutants, including the wrong guards of systems' models.
     pub(super) fn planted(&self) -> usize {
         let of_services: usize = self.suites.iter().map(|suite| suite.mutants().len()).sum();
         let of_guards: usize = self.systems.iter().map(|system| 2 * system.links.guards().len()).sum();
@@ -176,7 +175,7 @@ impl<'a> Plan<'a> {
     }
 }
 
-/// Plants each mutant and shows what became of it; gives the exit code of them all, and whether all were planted.
+/// Plants each mutant and prints its result. Returns the worst exit code, and whether all were planted.
 pub(super) fn plant(
     session: &mut Session<'_>,
     plan: &Plan<'_>,
@@ -251,7 +250,7 @@ fn plant_in_code(
     Ok(Some(results))
 }
 
-/// What the cases of a system's concurrent code say of a mutant.
+/// Runs the cases of a system's concurrent code on a mutant.
 fn by_cases(
     session: &Session<'_>,
     system: &SystemEntry,
@@ -304,7 +303,7 @@ fn plant_in_models(session: &mut Session<'_>, plan: &Plan<'_>, options: &Options
     Ok(code)
 }
 
-/// Plants one mutant and checks what it is planted in; `None` when the user has stopped that.
+/// Plants one mutant and checks its model; `None` if the user interrupted that.
 fn planted(
     session: &Session<'_>,
     row: &ModelEntry,
@@ -376,7 +375,7 @@ fn heading(session: &mut Session<'_>, shown: Shown, title: &str, width: usize, c
     }
 }
 
-/// A mutant's row of the matrix: what each link says of it.
+/// Prints a mutant's row of the matrix, with the result of each link.
 fn row_of(session: &mut Session<'_>, shown: Shown, width: usize, results: &[MutantResult]) -> Result<u8, Failure> {
     let odd = results.iter().any(|result| !result.foreseen);
     if session.json() {
@@ -402,7 +401,7 @@ fn row_of(session: &mut Session<'_>, shown: Shown, width: usize, results: &[Muta
     Ok(code)
 }
 
-/// What a link says of a mutant, in a few words.
+/// Returns the style and text of a link's result for a mutant.
 fn cell(result: &MutantResult) -> (anstyle::Style, String) {
     let by = result.by.as_deref().unwrap_or_default();
     // Where the evidence is a property, the list of mutants has it in full.
@@ -429,7 +428,7 @@ fn cell(result: &MutantResult) -> (anstyle::Style, String) {
     }
 }
 
-/// What stress tests noticed of a mutant; either is as good.
+/// Returns the style and text of the stress tests' result for a mutant; neither outcome is a failure.
 fn stress_cell(stress: &StressResult) -> (anstyle::Style, String) {
     let time = duration(stress.seconds);
     match stress.case {
@@ -438,7 +437,7 @@ fn stress_cell(stress: &StressResult) -> (anstyle::Style, String) {
     }
 }
 
-/// How many seeds it takes to the first kill, in the middle of the repetitions that killed.
+/// Returns the median number of seeds up to the first kill, over the repetitions that killed.
 fn median(seeds: &[u64]) -> Option<u64> {
     let mut seeds = seeds.to_vec();
     seeds.sort_unstable();
@@ -474,5 +473,5 @@ pub(super) fn code_of(result: &MutantResult) -> u8 {
     }
 }
 
-/// How wide a cell of the matrix is.
+/// Width of a cell of the matrix.
 const CELL: usize = 38;

@@ -57,8 +57,7 @@ impl Output {
     }
 }
 
-/// Text of a model's making as it can be shown within a line: what would steer the terminal is escaped, and what a
-/// workflow of GitHub would take for a command of ours.
+/// Makes a model's text safe for one line: escapes control characters and GitHub's workflow commands.
 pub(super) fn plain(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     if text.trim_start().starts_with("::") {
@@ -99,15 +98,15 @@ fn choice(color: clap::ColorChoice) -> ColorChoice {
     }
 }
 
-/// What is good.
+/// Style of a success.
 pub(super) const GOOD: Style = AnsiColor::Green.on_default().bold();
-/// What is bad.
+/// Style of a failure.
 pub(super) const BAD: Style = AnsiColor::Red.on_default().bold();
-/// What is not known.
+/// Style of an unknown or expected result.
 pub(super) const DOUBT: Style = AnsiColor::Yellow.on_default().bold();
-/// What stands out.
+/// Style of emphasis.
 pub(super) const STRONG: Style = Style::new().bold();
-/// What stands back.
+/// Style of secondary text.
 pub(super) const FAINT: Style = Style::new().dimmed();
 
 #[cfg(test)]

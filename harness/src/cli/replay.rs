@@ -141,7 +141,7 @@ fn refusals(played: &ScriptOutcome) -> String {
     }
 }
 
-/// What is to be said of a behaviour, and how it looks.
+/// Returns the style and text of a script's verdict.
 fn ending(played: &ScriptOutcome) -> (Style, String) {
     let at = played.steps.len().saturating_sub(1);
     let violated = |found: &Violation| {
@@ -180,7 +180,7 @@ fn script_object(case: &Case, stepped: &ReplayedScript) -> serde_json::Value {
     })
 }
 
-/// A file of that name, or what is kept under that ID.
+/// Returns the file of that name, or the stored counterexample with that ID.
 pub(super) fn find(session: &Session<'_>, named: &OsStr) -> Result<PathBuf, Failure> {
     let path = Path::new(named);
     if path.exists() {

@@ -1,4 +1,4 @@
-//! One run of the program: what every command needs, and what it leaves behind.
+//! State of one run of the program, which all commands share.
 
 use super::args::{Everywhere, Format};
 use super::human::Extra;
@@ -34,16 +34,16 @@ pub(super) struct Session<'a> {
     started: SystemTime,
     clock: Instant,
     pub(super) store: Store,
-    /// Whether the user was told that counterexamples cannot be kept.
+    /// Whether the user was warned that counterexamples cannot be stored.
     told_not_kept: bool,
     /// Whether an output that was asked for could not be written.
     lost: bool,
-    /// The worst exit code of what could not be done, while the rest went on.
+    /// The worst exit code of the parts that failed while the run continued.
     failed: u8,
     checks: Vec<Checked>,
     conformances: Vec<Conformance>,
     mutants: Vec<MutantResult>,
-    /// What was asked for and not done.
+    /// Requested work that was not done.
     undone: Option<String>,
     /// Limits that applied to every check.
     pub(super) limits: Vec<String>,
@@ -100,7 +100,7 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    /// A model at a bound. `None` where the model panics while it is made, which is told.
+    /// Returns a model at a bound. If the model panics while it is built, reports that and returns `None`.
     pub(super) fn case(
         &mut self,
         row: &ModelEntry,
@@ -223,7 +223,7 @@ impl<'a> Session<'a> {
         self.mutants.push(mutant);
     }
 
-    /// Reports what was not done because the user or the time limit stopped the run.
+    /// Reports the work that was skipped because the user or the time limit stopped the run.
     pub(super) fn stopped(&mut self, undone: String) {
         let why = if interrupt::by_user() { "interrupted" } else { "time limit reached" };
         note(format_args!("{why}: {undone}"));
@@ -238,8 +238,8 @@ impl<'a> Session<'a> {
         });
     }
 
-    /// Returns what was done. If it failed, that is told and remembered, and the run goes on: a failure in one model,
-    /// system or mutant says nothing of the others.
+    /// Returns the value of a part of the run. An error is reported and remembered, and the run continues: a failure in
+    /// one model, system or mutant says nothing of the others.
     pub(super) fn attempt<T>(&mut self, tried: Result<T, Failure>) -> Option<T> {
         match tried {
             Ok(done) => Some(done),
@@ -254,7 +254,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// The code so far, with that of what could not be done.
+    /// Returns the worse of `code` and the exit codes of failed parts.
     pub(super) fn with_failures(&self, code: u8) -> u8 {
         exit::worse(code, self.failed)
     }
@@ -267,7 +267,7 @@ impl<'a> Session<'a> {
         &self.mutants
     }
 
-    /// Shows a judgement in full and, if a mutant survived it, what is told of that.
+    /// Prints a judgement in full, and a hint if a mutant survived it.
     pub(super) fn show(&mut self, judgement: &Judgement, extra: &Extra, survival: Option<&str>) -> Result<(), Failure> {
         #[derive(serde::Serialize)]
         struct Line<'a> {
@@ -316,12 +316,12 @@ impl<'a> Session<'a> {
         note(format_args!("{BAD}error{BAD:#}: {error}"));
     }
 
-    /// The code to end with: nobody who asked for output and lost it should believe that all is well.
+    /// Returns the final exit code, which is an error if requested output was lost.
     pub(super) fn ended(&self, code: u8) -> u8 {
         if self.lost || self.out.failed() { exit::worse(code, exit::INTERNAL) } else { code }
     }
 
-    /// An internal error ended the run: what was found until then is reported, and that this is not all.
+    /// Writes the reports after an internal error, with the results so far, and marks them as incomplete.
     pub(super) fn broke(&mut self, said: &str, default: Option<&Path>) {
         self.leave_undone(format!("internal error {said}"));
         self.write_reports(default);
@@ -379,7 +379,7 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    /// Refuses outputs of what was checked, for a command that checks nothing.
+    /// Refuses the options for reports, in a command that checks nothing.
     pub(super) fn refuse_outputs(&self, command: &str) -> Result<(), Failure> {
         let Everywhere { report, junit, itf, github, .. } = &self.everywhere;
         let given = [
@@ -502,7 +502,7 @@ fn within_repository(mut report: Report) -> Report {
     report
 }
 
-/// Where GitHub wants the summary of the job.
+/// Returns the file of GitHub's job summary.
 fn summary_file() -> Option<PathBuf> {
     std::env::var_os("GITHUB_STEP_SUMMARY").map(PathBuf::from)
 }

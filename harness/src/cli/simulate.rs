@@ -8,7 +8,7 @@ use proofmark_registry::Case;
 use proofmark_registry::labels::label;
 use proofmark_report::format::{count, plural};
 
-/// Runs the walks, and judges what they have found.
+/// Runs the walks, and judges their results.
 pub(super) fn check(
     case: &Case,
     options: &Options,

@@ -9,7 +9,7 @@ use proofmark_vocabulary::{Model, Plain, Property};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Counts to three and, if told to, breaks there.
+/// Counts to three, and optionally panics there.
 struct Counter {
     breaks: bool,
 }
@@ -41,7 +41,7 @@ fn registry() -> Registry {
     registry.plain("breaks", "at three", || Counter { breaks: true })
 }
 
-/// A chain from each initial state to `end`, claiming what it is told to.
+/// A chain from each initial state to `end`, with the given properties.
 struct Chain {
     initial: Vec<u8>,
     end: u8,
@@ -158,7 +158,7 @@ fn a_model_that_panics_is_an_internal_error_and_no_verdict() {
     assert_eq!(ends(registry(), &["check", "--all", "--quiet"]), exit::INTERNAL);
 }
 
-/// The other models are checked and reported, also where a model cannot even be asked what it claims.
+/// The other models are checked and reported, even if a model panics while it lists its properties.
 #[test]
 fn a_model_that_panics_costs_no_other_its_verdict() {
     let here = tempfile::tempdir().unwrap();
@@ -188,7 +188,7 @@ fn a_model_that_panics_costs_no_other_its_verdict() {
     }
 }
 
-/// Nobody who asked for output and lost it should believe that all is well; what can be known is refused beforehand.
+/// Lost output is an error, and outputs that are known to be unwritable are refused beforehand.
 #[test]
 fn outputs_that_cannot_be_written_fail_the_run() {
     let here = tempfile::tempdir().unwrap();
@@ -240,7 +240,7 @@ fn a_plain_line_of_progress_comes_every_ten_seconds() {
     assert_eq!(told, "toy at ci: 40,000 states, 333 states/s, depth 4, 300 MiB, 50.0 s");
 }
 
-/// A violation is told once, as soon as the search is long; one that is expected is not.
+/// An unexpected violation is reported once, as soon as the search runs long; an expected one is not.
 #[test]
 fn a_violation_is_told_while_the_search_goes_on() {
     let watcher = watch::Watcher::new("toy at ci".to_owned(), false, Some(&["known to fail"]));

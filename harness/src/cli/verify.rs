@@ -207,5 +207,5 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> Ended {
     Ok(code)
 }
 
-/// Where the report goes when no directory is named.
+/// Default directory of the report.
 pub(super) const DEFAULT_REPORT: &str = ".proofmark/report";

@@ -1,5 +1,5 @@
-//! How far a search is: a line that renews itself on a terminal, and a plain line every 10 s elsewhere. A violation is
-//! told as soon as it is found.
+//! Progress of a search: a line that is updated on a terminal, and a plain line every 10 s elsewhere. A violation is
+//! reported as soon as it is found.
 
 use super::interrupt;
 use super::output::{BAD, note, plain};
@@ -13,11 +13,11 @@ use std::time::Duration;
 
 /// Watches one search.
 pub(super) struct Watcher {
-    /// What is searched.
+    /// Name of the search.
     label: String,
     shown: Shown,
     trend: Mutex<Trend>,
-    /// The properties that are expected to fail; `None` where no violation is told before the end.
+    /// The properties that are expected to fail; `None` if violations are reported only at the end.
     expected: Option<&'static [&'static str]>,
     /// Whether it watches the search of a model, and not runs of code.
     is_search: bool,
@@ -28,7 +28,7 @@ pub(super) struct Watcher {
 #[derive(Default)]
 struct Violated {
     elapsed: Duration,
-    /// When it was last asked what is violated.
+    /// Time of the last query for violations.
     asked: Duration,
     told: BTreeSet<&'static str>,
 }
@@ -39,7 +39,7 @@ enum Shown {
     Lines,
 }
 
-/// What was told last, from which rates and trends are taken.
+/// The previous progress report, from which rates and trends are computed.
 #[derive(Default)]
 struct Trend {
     at: Duration,
@@ -48,8 +48,7 @@ struct Trend {
 }
 
 impl Watcher {
-    /// Watches the search `label`. Violations of properties that are not `expected` are told at once, where some are
-    /// given.
+    /// Watches the search `label`. If `expected` is given, violations of other properties are reported at once.
     pub(super) fn new(label: String, quiet: bool, expected: Option<&'static [&'static str]>) -> Self {
         let shown = if quiet {
             Shown::Nothing
@@ -66,7 +65,7 @@ impl Watcher {
         Self { label, shown, trend, expected: expected.filter(|_| !quiet), is_search, violated }
     }
 
-    /// The violations that were not told before, as lines.
+    /// Returns a line for each violation that was not reported before.
     pub(super) fn new_violations(&self, details: &dyn Fn() -> Details) -> Vec<String> {
         let Some(expected) = self.expected else { return Vec::new() };
         let mut last = self.violated.lock().unwrap_or_else(PoisonError::into_inner);
@@ -87,7 +86,7 @@ impl Watcher {
         found.into_iter().map(told).collect()
     }
 
-    /// What there is to tell, if enough time has passed since the last time.
+    /// Returns the progress line, if enough time has passed since the previous one.
     pub(super) fn renewed(&self, progress: &Progress, every: Duration) -> Option<String> {
         let mut last = self.trend.lock().unwrap_or_else(PoisonError::into_inner);
         let since = progress.elapsed.saturating_sub(last.at);

@@ -1,5 +1,5 @@
-//! What is obviously right, however slow: a sequential breadth-first search, and behaviours judged over all
-//! sets of states.
+//! A slow but obviously correct reference: a sequential breadth-first search, and liveness checked over all sets of
+//! states.
 
 use super::{Action, Claim, Fair, Graph, modulo_three};
 use proofmark_vocabulary::Strength;

@@ -1,5 +1,4 @@
-//! Cases of everything that can come of one: loom and shuttle themselves say what they find, so that what they say is
-//! understood is held by them.
+//! A case for each possible result. They run the real loom and shuttle, and so test that their messages are recognised.
 
 use proofmark_harness::interleave::{Case, Counter, Explorer, Interleavings, unexplained};
 use proofmark_vocabulary::Profile;
@@ -8,7 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 use std::{mem, process, thread};
 
-/// What can be wrong with a lamp.
+/// Bugs that can be planted in a lamp.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Bug {
     LosesAPress,
@@ -138,7 +137,7 @@ fn pair(bug: Option<Bug>, count: &Counter) {
     }
 }
 
-/// What does not depend on the explorer.
+/// Injects the bugs that do not depend on the explorer.
 fn misbehave(bug: Option<Bug>) {
     match bug {
         Some(Bug::Asserts) => panic!("the lamp is dark"),

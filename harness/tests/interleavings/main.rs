@@ -68,7 +68,7 @@ fn json(directory: &Path, arguments: &[&str]) -> (i32, Vec<Value>) {
     (code, out.lines().map(|line| serde_json::from_str(line).unwrap()).collect())
 }
 
-/// A line of `conform` and `mutants` without what no two runs have in common.
+/// Removes the fields that vary between runs from a line of `conform` or `mutants`.
 fn timeless(mut line: Value) -> Value {
     match &mut line {
         Value::Object(fields) => {
@@ -142,7 +142,7 @@ fn what_is_shown(directory: &Path) {
     }
 }
 
-/// What loom and shuttle say themselves, a death without a word, and limits. The case that finds it is the last.
+/// Covers the messages of loom and shuttle, a silent abort, and limits. The case that finds it is the last.
 fn each_bug_is_told_by_its_evidence(directory: &Path) {
     for CodeMutant { name, bug, .. } in Lamps::MUTANTS {
         let (code, found) = json(directory, &["conform", "lamp", "--link", "L6", "--mutant", name]);
@@ -173,7 +173,7 @@ fn each_bug_is_told_by_its_evidence(directory: &Path) {
     }
 }
 
-/// L6 says of each mutant what was foreseen, but of the one that foresees wrongly and of those that reach a limit.
+/// L6 gives the expected result for each mutant, except the one with a wrong expectation and those that reach a limit.
 fn the_matrix_has_a_column(directory: &Path) {
     let (code, found) = json(directory, &["mutants", "lamp"]);
     assert_eq!(code, 31);
@@ -261,7 +261,7 @@ fn a_history_is_told(_: &Path) {
     assert!(matches!(&cut, Err(HistoryError::Lost(why)) if why.contains("branches")), "{cut:?}");
 }
 
-/// Ctrl-C ends the child too, and so does the death of the parent, who then can do nothing.
+/// The child ends after Ctrl-C, and also after the parent is killed.
 #[cfg(unix)]
 fn no_child_outlives_its_parent(directory: &Path) {
     use rustix::process::{Pid, Signal, kill_process};

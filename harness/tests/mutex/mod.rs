@@ -17,7 +17,7 @@ use proofmark_vocabulary::{
 use serde::{Deserialize, Serialize};
 use std::convert::Infallible;
 
-/// The code: who holds the mutex, and who waits for it.
+/// The code: the holder of the mutex, and its waiters.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Mutex {
     holder: Option<usize>,
@@ -25,12 +25,12 @@ pub(crate) struct Mutex {
     bug: Option<Bug>,
 }
 
-/// What can be planted in it.
+/// Bugs that can be planted in the mutex.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Bug {
-    /// Who came last is served first.
+    /// The latest waiter is served first.
     LastFirst,
-    /// Who waits is told at once that the mutex is its own.
+    /// A waiter is told at once that it holds the mutex.
     ToldTooEarly,
 }
 
@@ -50,7 +50,7 @@ pub(crate) enum Operation {
     GiveUp,
 }
 
-/// Whether what a client has asked for was done. Who gives up is told that of its lock, too: it was not.
+/// Whether a client's request succeeded. A client that gives up also gets a failure for its lock request.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) struct Reply {
     client: usize,
@@ -83,7 +83,7 @@ impl Mutex {
         told(client, Operation::Lock, false).then(told(client, Operation::GiveUp, true))
     }
 
-    /// Whether a client may ask for this now: one thing at a time, and only what is there to be done.
+    /// Returns whether a client may make this request now: one at a time, and only if it applies.
     fn possible(&self, request: &Request) -> bool {
         let Request { client, operation } = request;
         let (holds, waits) = (self.holder == Some(*client), self.queue.contains(client));
@@ -256,7 +256,7 @@ impl Linked for Mutexes {
     }
 }
 
-/// What clients take it for: one of them holds it at a time. Who waits has an operation that is pending.
+/// The sequential specification: one client holds the mutex at a time. Who waits has an operation that is pending.
 pub(crate) struct OneHolder;
 
 impl Sequential for OneHolder {

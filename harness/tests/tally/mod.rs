@@ -18,14 +18,14 @@ pub(crate) enum Tally {
     Backup { marks: Vec<u64> },
 }
 
-/// What is sent: marks, from the so-manieth on; or how many there are.
+/// A message: the marks from an index on, or their number.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Message {
     Copy { first: usize, marks: Vec<u64> },
     Have(usize),
 }
 
-/// What is written: that the node has started, or a mark.
+/// A record: the start of the node, or a mark.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Record {
     Started,
@@ -46,7 +46,7 @@ pub(crate) struct Reply {
     pub(crate) total: usize,
 }
 
-/// The primary says again what is not acknowledged.
+/// Timer at which the primary resends unacknowledged marks.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) struct Again;
 
@@ -59,7 +59,7 @@ pub(crate) fn marks(disk: &[Record]) -> Vec<u64> {
 }
 
 impl Tally {
-    /// Tells every backup what it has not acknowledged.
+    /// Sends each backup the marks that it has not acknowledged.
     fn tell(&self) -> Effects<Self> {
         let Tally::Primary { marks, acknowledged, .. } = self else { return Effects::none() };
         let mut effects = Effects::none();
@@ -94,7 +94,7 @@ impl Tally {
 }
 
 impl Core for Tally {
-    /// Who it is, and how many backups there are.
+    /// The node's ID and the number of backups.
     type Config = (NodeId, usize);
     type Message = Message;
     type Record = Record;

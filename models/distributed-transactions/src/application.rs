@@ -1,4 +1,4 @@
-//! Reports to the application: what became of each transaction that it has begun.
+//! Reports to the application of the outcome of each transaction that it has begun.
 //!
 //! An application runs a transaction again that is reported as aborted, so one that has committed would be carried out
 //! twice. Databases therefore distinguish a third outcome: `CockroachDB` reports an ambiguous commit by the SQLSTATE
@@ -55,7 +55,7 @@ impl State {
 }
 
 impl Transactions {
-    /// The application loses its connection to a leader, and is told that the outcome of what it waits for is unknown.
+    /// The application loses its connection to a leader, and learns that the outcomes that it awaits are unknown.
     pub(super) fn disconnected(&self, s: &State, r: usize) -> State {
         let report = match self.bug {
             Some(Bug::LostConnectionIsAbort) => Report::Aborted,

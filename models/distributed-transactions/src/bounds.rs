@@ -1,4 +1,4 @@
-//! The bounds of distributed transactions: what each has, and what an exhaustive search of it finds.
+//! Bounds of distributed transactions, with their constants and recorded counts.
 
 use super::properties::{LIVENESS, NON_BLOCKING};
 use proofmark_vocabulary::{Bound, Counts, Profile, PropertySet};

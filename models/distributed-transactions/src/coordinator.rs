@@ -1,4 +1,4 @@
-//! What the replicas of the coordinator do, and their log.
+//! Actions of the coordinator's replicas, and their log.
 
 use super::{Bug, ENTRIES, Entry, Guard, Kind, MOST, Report, State, Transactions, node_of};
 use proofmark_model_problems::replicated_log::{self, ReplicatedLog};
@@ -10,7 +10,7 @@ impl Transactions {
         Ok(State { open: s.open.with(t), msgs: s.msgs.with(Kind::Prepare.of(t)), ..begun })
     }
 
-    /// The leader keeps nothing of it: whoever is left the decision is never in doubt, and never asks.
+    /// The leader keeps no record of it: the participant that decides alone is never in doubt, and never asks.
     pub(super) fn begin_one_phase(&self, s: &State, r: usize, t: usize, p: usize) -> Result<State, Guard> {
         let begun = self.begin_either(s, r, t)?;
         Ok(State { alone: s.alone.with(t, Some(p as u8)), msgs: s.msgs.with(Kind::OnePhase.of(t)), ..begun })
@@ -51,7 +51,7 @@ impl Transactions {
         Ok(State { timed_out: s.timed_out.with(t), ..aborted })
     }
 
-    /// Who presumes abort writes nothing down and forgets at once.
+    /// With presumed abort, the coordinator logs nothing and forgets at once.
     fn abort(&self, s: &State, r: usize, t: usize) -> Result<State, Guard> {
         self.require(s.leads(r), Guard::Leads)?;
         self.require(s.is_open_at(t, r), Guard::Open)?;
@@ -70,7 +70,7 @@ impl Transactions {
         Ok(self.commit_reported(&State { msgs: s.msgs.with(Kind::Commit.of(t)), ..*s }, r, t))
     }
 
-    /// What has a commit on record is told of without being asked.
+    /// A transaction with a logged commit is announced without a request.
     pub(super) fn answer(&self, s: &State, r: usize, t: usize) -> Result<State, Guard> {
         let asked = (0..self.participants).any(|p| s.was_sent(t, Kind::Inquiry(p)));
         self.require(s.leads(r), Guard::Leads)?;
@@ -81,7 +81,7 @@ impl Transactions {
         Ok(State { msgs: s.msgs.with(Kind::Abort.of(t)), ..*s })
     }
 
-    /// Where all have only read, no participant waits for the outcome, but the application does.
+    /// If all participants have only read, none waits for the outcome, but the application does.
     pub(super) fn end(&self, s: &State, r: usize, t: usize) -> Result<State, Guard> {
         let acknowledged = |p| !s.was_sent(t, Kind::Yes(p)) || s.was_sent(t, Kind::Acknowledged(p));
         self.require(s.leads(r), Guard::Leads)?;
@@ -90,8 +90,8 @@ impl Transactions {
         Ok(self.commit_reported(&self.append(s, r, Entry::End(t))?, r, t))
     }
 
-    /// The replica learns what was committed and commits behind it that it leads. What it had in memory as a leader
-    /// before is gone with that reign.
+    /// The replica learns the committed entries, and appends one that makes it the leader. It loses its volatile state
+    /// from an earlier reign.
     pub(super) fn take_over(&self, s: &State, r: usize) -> Result<State, Guard> {
         self.require(!s.down.contains(node_of(r)), Guard::Up)?;
         let learned = self.with_all_learned(s, r);
@@ -115,7 +115,7 @@ impl Transactions {
         s.has_on_record(r, t) && !(self.bug == Some(Bug::UntoldIsAborted) && is_untold)
     }
 
-    /// Whose transactions a leader looks after: everybody's.
+    /// Returns whether a leader is responsible for a transaction; it is for those of all replicas.
     fn cares(&self, s: &State, r: usize, t: usize) -> bool {
         self.bug != Some(Bug::LooksAfterItsOwn) || s.begun.get(t) == s.reign.get(r)
     }

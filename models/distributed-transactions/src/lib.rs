@@ -44,15 +44,15 @@ use proofmark_vocabulary::{BitSet, Model, Property};
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct Transactions {
-    /// How many transactions clients begin.
+    /// Number of transactions that clients begin.
     pub transactions: usize,
-    /// How many participants there are, each with one key.
+    /// Number of participants, each with one key.
     pub participants: usize,
-    /// How many replicas the coordinator has.
+    /// Number of replicas of the coordinator.
     pub coordinators: usize,
-    /// How often a node may crash.
+    /// Maximum number of crashes.
     pub crashes: u8,
-    /// How often a leader may be suspected wrongly.
+    /// Maximum number of wrong suspicions of a leader.
     pub suspicions: u8,
     /// Whether a participant may vote that it has only read.
     pub read_only: bool,
@@ -68,7 +68,7 @@ pub const MOST: usize = 3;
 /// The variables.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct State {
-    /// What each replica of the coordinator has committed: see [`Entry`]. It is on disk.
+    /// Committed log of each replica of the coordinator: see [`Entry`]. It is on disk.
     pub log: [Prefix; MOST],
     /// The reign in which a replica leads, or believes so, as the log counts them from 1; 0 if it does not.
     pub reign: Map<u8, u32>,
@@ -80,32 +80,32 @@ pub struct State {
     pub open: Few,
     /// The transactions whose votes their leader has waited for too long: a history variable.
     pub timed_out: Few,
-    /// How far each participant is with each transaction: on its disk.
+    /// Durable phase of each participant in each transaction.
     pub phases: Map<Phase, u64>,
     /// The messages that have been sent: see [`Kind`], and [`State::report`] for those to the application.
     pub msgs: BitSet,
-    /// Who holds the key of each participant: in its memory.
+    /// Holder of each participant's key; volatile.
     pub locks: Map<Option<u8>, u32>,
-    /// How often a participant has carried out what a transaction writes: a history variable.
+    /// Number of times that a participant has applied a transaction's writes: a history variable.
     pub carried_out: Map<u8, u64>,
     /// The nodes that are down: participants, and replicas behind [`MOST`].
     pub down: Few,
     /// The participants that have restarted while in doubt: a history variable.
     pub recovered: Few,
-    /// How many crashes there were.
+    /// Number of crashes so far.
     pub crashes: u8,
-    /// How many wrong suspicions there were.
+    /// Number of wrong suspicions so far.
     pub suspicions: u8,
 }
 
-/// How far a participant is with a transaction.
+/// Phase of a participant in a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Phase {
     /// It has not voted.
     Working,
     /// It has voted yes and is in doubt.
     Prepared,
-    /// It has voted that it has only read, and is through.
+    /// It has voted read-only, and has finished.
     ReadOnly,
     /// It has committed.
     Committed,
@@ -163,7 +163,7 @@ pub enum Action {
     TimeOut(usize, usize),
     /// A leader tells of a commit that it has on record, or that was left to a participant.
     Tell(usize, usize),
-    /// A leader tells who asks about a transaction that it has no record of that it is aborted.
+    /// A leader answers an inquiry about an unknown transaction with an abort.
     Answer(usize, usize),
     /// A leader forgets a commit.
     End(usize, usize),
@@ -231,18 +231,18 @@ guards! {
     CommitSent = "commit-sent",
     /// The abort has been told.
     AbortSent = "abort-sent",
-    /// The participant has not only read: who has is through, whatever the outcome.
+    /// The participant has not voted read-only; such a participant has finished, whatever the outcome.
     NotReadOnly = "not-read-only",
     /// The participant has not committed: it takes no notice of an answer that comes late.
     NotCommitted = "not-committed",
-    /// The participant, or who takes over or crashes, is up.
+    /// The participant, or the node that takes over or crashes, is up.
     Up = "up",
-    /// Who restarts is down.
+    /// The restarting process is down.
     Down = "down",
 }
 
 impl Transactions {
-    /// A participant loses its table of locks, and a replica what it knows as a leader.
+    /// A participant loses its lock table, and a replica its state as a leader.
     fn crash(&self, s: &State, node: usize) -> Result<State, Guard> {
         self.require(!s.down.contains(node), Guard::Up)?;
         let after = State { down: s.down.with(node), crashes: s.crashes.saturating_add(1), ..*s };
@@ -256,7 +256,7 @@ impl Transactions {
         })
     }
 
-    /// A participant locks again what is prepared.
+    /// A participant locks the keys of its prepared transactions again.
     fn restart(&self, s: &State, node: usize) -> Result<State, Guard> {
         self.require(s.down.contains(node), Guard::Down)?;
         let after = State { down: s.down.without(node), ..*s };
@@ -301,7 +301,7 @@ pub const fn node_of(replica: usize) -> usize {
     MOST + replica
 }
 
-/// Where a map has what a participant does for a transaction.
+/// Returns the index of a pair of transaction and participant in a map.
 const fn place(t: usize, p: usize) -> usize {
     t * MOST + p
 }
@@ -357,12 +357,12 @@ fn has(log: Prefix, entry: Entry) -> bool {
     log.iter().any(|value| value == entry.value())
 }
 
-/// How many reigns a log tells of.
+/// Returns the number of leaders' reigns in a log.
 fn reigns(log: Prefix) -> u8 {
     log.iter().filter(|&value| matches!(Entry::of(value), Entry::Lead(_))).count() as u8
 }
 
-/// How many values an entry can have.
+/// Number of values of an entry.
 const ENTRIES: u8 = 3 * MOST as u8;
 
 impl Entry {
@@ -414,11 +414,11 @@ impl Kind {
     }
 }
 
-/// How many messages there are about one transaction.
+/// Number of possible messages about one transaction.
 const KINDS: usize = 4 + 5 * MOST;
 
 impl Phase {
-    /// Whether the participant is through with the transaction.
+    /// Returns whether the participant has finished the transaction.
     pub const fn is_final(self) -> bool {
         matches!(self, Phase::ReadOnly | Phase::Committed | Phase::Aborted)
     }
@@ -498,7 +498,7 @@ impl Transactions {
         last > 0 && s.reign.values(MOST).any(|reign| reign == last)
     }
 
-    /// What can be done about a transaction that has begun.
+    /// Lists the candidate actions for a transaction that has begun.
     fn actions_of(&self, s: &State, t: usize, actions: &mut Vec<Action>) {
         for r in 0..self.coordinators {
             actions.extend([

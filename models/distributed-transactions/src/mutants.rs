@@ -1,17 +1,17 @@
-//! What can be planted in the model of distributed transactions, and the property that shows it.
+//! Mutants of the model of distributed transactions, and the properties that kill them.
 
 use super::Guard;
 use super::properties::{ANSWERED, NEVER_ABORTS, NEVER_COMMITS};
 use proofmark_vocabulary::Mutant;
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
     Drop(Guard),
     /// A leader looks after the transactions alone that it has begun itself.
     LooksAfterItsOwn,
-    /// A participant forgets what it has committed, and obeys a request that comes again.
+    /// A participant forgets a commit, and executes a repeated request.
     ForgottenCommit,
     /// A rollback leaves the lock behind.
     RollbackLeavesLocks,
@@ -19,11 +19,11 @@ pub enum Bug {
     CollapsedRecord,
     /// A replica takes over without an entry on the log.
     TakesOverOffTheLog,
-    /// A participant that restarts does not lock what it is in doubt about.
+    /// A participant that restarts does not lock the keys of transactions in doubt.
     RecoveryForgetsLocks,
-    /// A leader presumes abort of what one before it has committed and not told.
+    /// A leader presumes the abort of a transaction that an earlier leader committed and did not announce.
     UntoldIsAborted,
-    /// A participant ignores the outcome of what it was in doubt about when it restarted.
+    /// A participant ignores the outcome of a transaction that was in doubt when it restarted.
     OutcomeIgnoredAfterRestart,
     /// An application that loses its connection to the leader is told that its transaction has aborted.
     LostConnectionIsAbort,

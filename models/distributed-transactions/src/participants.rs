@@ -1,4 +1,4 @@
-//! What the participants do.
+//! Actions of the participants.
 
 use super::{Bug, Guard, Kind, Phase, State, Transactions, place};
 use proofmark_model_parts::Map;
@@ -49,8 +49,7 @@ impl Transactions {
         Ok(State { msgs: s.msgs.with(Kind::Inquiry(p).of(t)), ..*s })
     }
 
-    /// That the participant is prepared, or has committed already, follows from the message. It acknowledges again
-    /// what it is told again.
+    /// The message implies that the participant is prepared or has committed. A repeated message is acknowledged again.
     pub(super) fn receive_commit(&self, s: &State, t: usize, p: usize) -> Result<State, Guard> {
         self.require(s.was_sent(t, Kind::Commit), Guard::CommitSent)?;
         self.require(s.phase(t, p) != Phase::ReadOnly, Guard::NotReadOnly)?;
@@ -98,7 +97,7 @@ impl Transactions {
     }
 }
 
-/// The participant has committed: what the transaction writes is there, and its key is free.
+/// Commits at the participant: applies the transaction's writes, and frees its key.
 fn carried_out(s: &State, t: usize, p: usize) -> State {
     let times = (s.carried_out.get(place(t, p)) + 1).min(2);
     let carried_out = s.carried_out.with(place(t, p), times);

@@ -1,4 +1,4 @@
-//! What must be true of distributed transactions.
+//! Properties of distributed transactions.
 
 use super::refinement::{CommitsTransaction, LogIsReplicated, REFINES};
 use super::{Action, Entry, Guard, Kind, Phase, Report, State, Transactions, has, node_of, place, reigns, scene};
@@ -8,7 +8,7 @@ use proofmark_vocabulary::{Describe, Fairness, Property, Temporal};
 /// The properties of whole behaviours, whose check keeps the graph of all steps.
 pub(super) const LIVENESS: &[&str] = &["AC4", "AC5 termination", NON_BLOCKING, FREED, ANSWERED];
 
-/// What a single coordinator cannot give.
+/// Name of the property that a single coordinator violates.
 pub(super) const NON_BLOCKING: &str = "non-blocking";
 const FREED: &str = "an ended transaction holds no lock";
 pub(super) const NEVER_COMMITS: &str = "a transaction reported as aborted never commits";
@@ -80,7 +80,7 @@ pub(super) fn has_committed(s: &State, t: usize, p: usize) -> bool {
     s.phase(t, p) == Phase::Committed
 }
 
-/// No participant aborts what another has committed, or the log.
+/// No participant aborts a transaction that another participant or the log has committed.
 fn agrees(m: &Transactions, s: &State, t: usize) -> bool {
     !is_committed(m, s, t) || !m.parts(s, t).any(|p| has_aborted(s, t, p))
 }
@@ -114,7 +114,7 @@ fn aborts_for_a_reason(m: &Transactions, s: &State, t: usize) -> bool {
     !is_aborted(m, s, t) || some_no(m, s, t) || is_suspected(s, t)
 }
 
-/// Who is down has no table of locks, and nobody gets at its key.
+/// A crashed participant has no lock table, and its key is inaccessible.
 pub(super) fn locks_its_key(s: &State, t: usize, p: usize) -> bool {
     s.phase(t, p) != Phase::Prepared || s.down.contains(p) || s.holds(t, p)
 }
@@ -189,7 +189,7 @@ fn recovered_in_doubt(m: &Transactions, s: &State, t: usize) -> bool {
     (0..m.participants).any(|p| s.recovered.contains(p) && has_committed(s, t, p))
 }
 
-/// A leader has forgotten what one before it had committed.
+/// A leader has finished a transaction that an earlier leader committed.
 fn finished_another(_: &Transactions, s: &State, t: usize) -> bool {
     let log = s.longest();
     let of_interest = log.iter().map(Entry::of).filter(|entry| match *entry {
@@ -207,14 +207,14 @@ fn stability(m: &Transactions, before: &State, _: &Action, after: &State) -> boo
     log_kept && (before.phases == after.phases || (0..m.transactions).all(|t| (0..m.participants).all(|p| kept(t, p))))
 }
 
-/// No vote is taken back, and who has voted votes nothing else.
+/// A vote is never withdrawn or changed.
 fn vote_is_stable(m: &Transactions, before: &State, _: &Action, after: &State) -> bool {
     let votes = |s: &State, t, p| [Kind::Yes(p), Kind::No(p), Kind::Read(p)].map(|vote| s.was_sent(t, vote));
     let kept = |t, p| !votes(before, t, p).contains(&true) || votes(before, t, p) == votes(after, t, p);
     before.msgs == after.msgs || (0..m.transactions).all(|t| (0..m.participants).all(|p| kept(t, p)))
 }
 
-/// What a participant that is through with a transaction receives about it changes nothing.
+/// Messages about a transaction that a participant has finished change nothing.
 fn late_messages(_: &Transactions, before: &State, action: &Action, after: &State) -> bool {
     match *action {
         Action::Prepare(t, p)
@@ -226,7 +226,7 @@ fn late_messages(_: &Transactions, before: &State, action: &Action, after: &Stat
     }
 }
 
-/// Who is up acts or crashes; who is down restarts, and does nothing else.
+/// A running process acts or crashes; a crashed one only restarts.
 fn down_does_nothing(_: &Transactions, before: &State, action: &Action, _: &State) -> bool {
     before.down.contains(action.node()) == matches!(action, Action::Restart(_))
 }
@@ -298,8 +298,8 @@ impl Transactions {
         Temporal::leads_to("AC4", |_, s| s.has_begun(0), move |m, s| committed(m, s) || is_hindered(m, s), fairness)
     }
 
-    /// What lets a participant decide but for restarts: it gives up waiting for a request and asks when in doubt, a
-    /// leader gives up or tells, messages arrive, and a replica takes over where nobody leads.
+    /// Returns the fairness that lets a participant decide, without restarts: it times out or asks when in doubt, a
+    /// leader aborts or answers, messages arrive, and a replica takes over if there is no leader.
     fn decisive(&self) -> Vec<Fairness<Self>> {
         let mut fairness = vec![
             fair("TimeOut", |a| matches!(a, Action::TimeOut(_, 0))),
@@ -346,7 +346,7 @@ impl Transactions {
         Temporal::leads_to(FREED, holds, |_, s| !s.holds(0, 0), self.repaired())
     }
 
-    /// A leader that lives reports what it has decided, or that it has waited for too long.
+    /// A running leader reports its decision, or a timeout.
     fn answered() -> Temporal<Self> {
         let fairness = vec![
             fair("TimeOut", |a| matches!(a, Action::TimeOut(_, 0))),

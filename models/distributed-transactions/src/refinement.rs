@@ -66,7 +66,7 @@ impl Refinement for CommitsTransaction {
     }
 }
 
-/// What the replicas have on disk is the log's.
+/// Maps the replicas' durable state to a replicated log.
 pub(super) struct LogIsReplicated(ReplicatedLog);
 
 impl LogIsReplicated {
@@ -94,7 +94,7 @@ impl Refinement for LogIsReplicated {
         before.log == after.log
     }
 
-    /// Who takes over learns what it lacks, and commits one entry more.
+    /// A new leader learns the entries that it lacks, and commits one more.
     fn witness(&self, before: &State, _: &Action, after: &State) -> Vec<replicated_log::Action> {
         let new = |r: usize| {
             after.log[r].iter().skip(before.log[r].len()).map(move |value| replicated_log::Action::Commit(r, value))

@@ -1,4 +1,4 @@
-//! Who says what to whom, the state as it is shown, and the parts of what must be true.
+//! Scenes for diagrams, the displayed state, and the clauses of properties.
 
 use super::application::FIRST_REPORT;
 use super::properties::{
@@ -26,7 +26,7 @@ fn line(m: &Transactions, node: usize) -> usize {
     node.checked_sub(MOST).map_or(node, |r| m.participants + usize::from(m.coordinators > 1) + r)
 }
 
-/// What an action adds to the messages is sent, and what it finds among them is received: again, if it was before.
+/// Returns the scene of a step: it sends the messages that it adds, and receives those that it reads, perhaps again.
 pub(super) fn of(m: &Transactions, before: &State, action: Action, after: &State) -> Scene {
     let all = |t: usize, kind: fn(usize) -> Kind| (0..m.participants).map(move |p| kind(p).of(t)).collect();
     let read: Vec<usize> = match action {

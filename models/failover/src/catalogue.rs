@@ -8,7 +8,7 @@ use proofmark_vocabulary::{
     Bound, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant, Profile, PropertySet,
 };
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
@@ -33,7 +33,7 @@ pub enum Bug {
     OldGrantRepeated,
     /// A master that is refused goes on as one.
     RefusalIgnored,
-    /// Clients and participants ignore what any node but the first master tells them.
+    /// Clients and participants ignore the messages of all nodes but the first master.
     LaterMasterIgnored,
     /// The resource forgets the last sequencer when another node becomes the master.
     ResourceForgets,

@@ -9,7 +9,7 @@ impl Failover {
         Ok(State { doing: s.doing.with(c, Doing::Asking), asked: s.asked + 1, ..*s })
     }
 
-    /// Also a client that has not asked again takes what it is given: else nobody would give it back.
+    /// A client accepts a grant even if it has not asked again; otherwise nobody would release it.
     pub(super) fn hold(&self, s: &State, c: usize, sequencer: u8) -> Result<State, Guard> {
         self.require(self.teller(s, c, sequencer).is_some_and(|n| self.listens_to(n)), Guard::GrantTold)?;
         self.require(Some(sequencer) > s.sequencer.get(c), Guard::NewToClient)?;
@@ -18,7 +18,7 @@ impl Failover {
         Ok(State { doing: s.doing.with(c, Doing::Holding), sequencer: sequencers, ..*s })
     }
 
-    /// The client believes what it was told for as long as it likes, so this may come as late as a message may.
+    /// The client may trust its grant for any time, so this may happen as late as a message may arrive.
     pub(super) fn operate(&self, s: &State, c: usize) -> Result<State, Guard> {
         let operation = s.sequencer.get(c).map(|sequencer| (sequencer, c as u8));
         let past = s.resource.is_some_and(|(last, _)| s.sequencer.get(c) < Some(last));

@@ -38,17 +38,17 @@ use proofmark_vocabulary::{BitSet, Model, Property};
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct Failover {
-    /// How many nodes may be the master, at most [`MOST_NODES`].
+    /// Number of nodes that may be the master, at most [`MOST_NODES`].
     pub nodes: usize,
-    /// How many clients use the lock; none without the lock.
+    /// Number of clients that use the lock; 0 omits the lock.
     pub clients: usize,
-    /// How many participants the transaction has; none without the transaction.
+    /// Number of participants of the transaction; 0 omits the transaction.
     pub participants: usize,
-    /// How often a client may ask for the lock.
+    /// Maximum number of requests for the lock.
     pub requests: u8,
-    /// How often somebody may be suspected who is up.
+    /// Maximum number of suspicions of a running process.
     pub wrong: u8,
-    /// How often somebody may crash.
+    /// Maximum number of crashes.
     pub crashes: u8,
     /// The bug.
     pub bug: Option<Bug>,
@@ -62,11 +62,11 @@ pub const MOST_CLIENTS: usize = 3;
 /// The variables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct State {
-    /// What the replicated log adds up to.
+    /// State that results from the replicated log.
     pub log: Log,
-    /// The nodes, each with what it believes.
+    /// Local state of each node.
     pub nodes: [Node; MOST_NODES],
-    /// What each client does.
+    /// Phase of each client.
     pub doing: Map<Doing, u32>,
     /// The last sequencer that each client took.
     pub sequencer: Map<Option<u8>, u32>,
@@ -79,7 +79,7 @@ pub struct State {
     /// Whether it accepted an operation after one of a later holding, or of another client's holding with the same
     /// sequencer: a history variable.
     pub overtaken: bool,
-    /// How far each participant is.
+    /// Phase of each participant.
     pub phases: Map<Phase, u32>,
     /// The participants that have voted yes: messages.
     pub yes: Few,
@@ -87,11 +87,11 @@ pub struct State {
     pub no: Few,
     /// The outcomes that each coordinator has told, at [`of_outcome`]: messages.
     pub outcomes: Few,
-    /// Who has crashed and not restarted.
+    /// Processes that have crashed and not restarted.
     pub down: BitSet,
-    /// Who is suspected: the master, until another takes over; a client, until its lock is taken away; a participant.
+    /// Suspected processes: the master, until another takes over; a client, until its lock is revoked; a participant.
     pub suspected: BitSet,
-    /// How often clients have asked, somebody was suspected who was up, and somebody has crashed.
+    /// Numbers of requests, wrong suspicions and crashes so far.
     pub asked: u8,
     /// See there.
     pub wrong: u8,
@@ -99,7 +99,7 @@ pub struct State {
     pub crashed: u8,
 }
 
-/// What the replicated log adds up to. Nothing in it is ever lost.
+/// State that results from the replicated log. Nothing in it is ever lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Log {
     /// The last term that has begun.
@@ -112,7 +112,7 @@ pub struct Log {
     pub last: Option<u8>,
     /// The sequencers whose holding was taken away on a suspicion: a history variable.
     pub revoked: BitSet,
-    /// The transaction: what was decided last.
+    /// The latest decision on the transaction.
     pub decision: Option<Decision>,
 }
 
@@ -146,7 +146,7 @@ pub enum Entry {
     Decide(Decision),
 }
 
-/// What is decided.
+/// Outcome of the transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Decision {
     /// To commit.
@@ -155,7 +155,7 @@ pub enum Decision {
     Abort,
 }
 
-/// What a client does.
+/// Phase of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Doing {
     /// It needs no lock.
@@ -166,7 +166,7 @@ pub enum Doing {
     Holding,
 }
 
-/// Who may crash or be suspected.
+/// A process that may crash or be suspected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Who {
     /// A node.
@@ -177,7 +177,7 @@ pub enum Who {
     Participant(usize),
 }
 
-/// The actions. What each does next by its own state is a candidate; the guards are what it must know of others.
+/// The actions. A process's own state determines its candidates; the guards are conditions on the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Somebody suspects somebody: rightly if it is down.
@@ -254,9 +254,9 @@ guards! {
     WorkingToAbort = "working-to-abort",
     /// A coordinator has told this outcome.
     OutcomeTold = "outcome-told",
-    /// Who does something, or crashes, is up.
+    /// A process that acts or crashes is up.
     Up = "up",
-    /// Who restarts is down.
+    /// The restarting process is down.
     Down = "down",
 }
 
@@ -289,7 +289,7 @@ impl Failover {
     }
 }
 
-/// What may be done next.
+/// Candidate actions.
 impl Failover {
     /// Suspicions that change something. Who is up may be suspected while the budget lasts.
     fn suspicions(&self, s: &State) -> impl Iterator<Item = Who> {
@@ -334,7 +334,7 @@ impl Failover {
         }
     }
 
-    /// What a master may want to write: what it knows to be so it does not write again.
+    /// Returns the entries that a master may write; it does not repeat those that it knows to be in effect.
     fn entries(&self, node: &Node) -> impl Iterator<Item = Entry> {
         let room = node.last.is_none_or(|last| last < MOST_SEQUENCER - MOST_NODES as u8);
         let next = node.last.map_or(0, |last| last + 1);
@@ -355,7 +355,7 @@ impl Failover {
         actions.extend((0..=given).map(|sequencer| Action::Hold(c, sequencer)));
     }
 
-    /// Who comes back from a crash.
+    /// Returns the processes that restart after a crash.
     fn restarting(&self) -> impl Iterator<Item = Who> + use<> {
         (0..self.nodes).map(Who::Node).chain((0..self.participants).map(Who::Participant))
     }
@@ -374,7 +374,7 @@ impl Failover {
         (0..self.nodes).find(|&n| s.outcomes.contains(of_outcome(n, decision)))
     }
 
-    /// Who holds the lock by the log.
+    /// Returns the holders of the lock according to the log.
     pub(self) fn holders(&self, s: &State) -> impl Iterator<Item = usize> {
         let held = s.log.sequencer;
         (0..self.clients).filter(move |&c| held.get(c).is_some())
@@ -449,7 +449,7 @@ impl Who {
 }
 
 impl Action {
-    /// Who takes it: nobody where the log does, or a detector.
+    /// Returns the process that takes the action; `None` for the log and for a detector.
     fn actor(self) -> Option<Who> {
         match self {
             Action::Suspect(_) | Action::Append(_) | Action::Refuse(_) => None,

@@ -122,7 +122,8 @@ impl Failover {
         Ok(after)
     }
 
-    /// A master that is deposed may still tell what it knows: that has happened, and the client sees whether it is new.
+    /// A deposed master may still announce a grant that it knows: the grant was real, and the client sees whether it is
+    /// new.
     pub(super) fn tell_grant(&self, s: &State, n: usize, c: usize) -> Result<State, Guard> {
         let node = &s.nodes[n];
         let repeats =
@@ -174,7 +175,7 @@ impl Failover {
         Ok(after)
     }
 
-    /// The suspicion of a node was of what has crashed; that of a participant stays the reason to abort.
+    /// A restart ends the suspicion of a node; that of a participant remains a reason to abort.
     pub(super) fn restart(&self, s: &State, who: Who) -> Result<State, Guard> {
         let number = who.number();
         self.require(s.down.contains(number), Guard::Down)?;

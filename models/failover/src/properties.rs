@@ -1,4 +1,4 @@
-//! What failover must not break, and what it is for.
+//! Safety and liveness properties of failover.
 
 use super::{Action, Decision, Doing, Entry, Failover, Guard, State, Who, of_holding, scene};
 use proofmark_model_parts::{Few, drawn, guarded, worded};
@@ -13,7 +13,7 @@ pub(super) const REPLACED: &str = "a crashed master is replaced";
 pub(super) const FREED: &str = "a crashed holder's lock is freed";
 pub(super) const RELEASED: &str = "a released lock is freed";
 pub(super) const TERMINATION: &str = "AC5 termination";
-/// What takes a second node.
+/// Name of the property that needs a second node.
 pub(super) const NON_BLOCKING: &str = "non-blocking";
 pub(super) const HEARD: &str = "a grant is never lost";
 pub(super) const GRANT_TRUE: &str = "a grant is true when it is told";
@@ -143,9 +143,9 @@ impl Failover {
     }
 }
 
-/// What is so in a state.
+/// State predicates.
 impl Failover {
-    /// All that must be true of the lock and of the transaction, whoever is suspected.
+    /// Returns whether all safety properties of the lock and the transaction hold.
     fn is_safe(&self, s: &State) -> bool {
         let lock = self.excludes(s) && (0..self.clients).all(|c| Self::is_true(s, c)) && !s.overtaken;
         lock && self.agrees(s) && self.on_log(s) && self.commits_by_vote(s) && self.aborts_for_a_reason(s)
@@ -272,7 +272,8 @@ fn grant_is_true(m: &Failover, before: &State, action: &Action, _: &State) -> bo
     before.log.sequencer.get(c) == Some(told) || node.term < before.log.term && has_ended
 }
 
-/// What the resource goes by only grows. Without that it could not tell an operation that comes too late.
+/// The sequencer that the resource compares with never decreases. Without that it could not tell an operation that
+/// comes too late.
 fn sequencers_kept(_: &Failover, before: &State, _: &Action, after: &State) -> bool {
     let last = |s: &State| s.resource.map(|(last, _)| last);
     last(before) <= last(after)
@@ -285,13 +286,13 @@ fn stability(m: &Failover, before: &State, _: &Action, after: &State) -> bool {
     log && (before.phases == after.phases || (0..m.participants).all(kept))
 }
 
-/// Who is up acts or crashes; who is down restarts, and does nothing else.
+/// A running process acts or crashes; a crashed one only restarts.
 fn down_does_nothing(_: &Failover, before: &State, action: &Action, _: &State) -> bool {
     let down = |who: Who| before.down.contains(who.number());
     action.actor().is_none_or(|who| down(who) == matches!(action, Action::Restart(_)))
 }
 
-/// What must come to pass.
+/// Liveness properties.
 impl Failover {
     pub(super) fn liveness(&self) -> Vec<Temporal<Self>> {
         let (mut claims, alone) = (Vec::new(), usize::from(self.crashes) >= self.nodes);
@@ -379,8 +380,8 @@ impl Failover {
         given.is_some() && given != s.sequencer.get(0) && !s.down.contains(Who::Client(0).number())
     }
 
-    /// A master that has crashed is suspected, a suspected one is replaced, and what is sent arrives; nodes restart
-    /// where that is said. Nobody need be suspected wrongly, ask, or release.
+    /// Returns the fairness of failover: a crashed master is suspected, a suspected one is replaced, messages arrive
+    /// and, with `restarts`, nodes restart. Wrong suspicions, requests and releases need not happen.
     fn progress(&self, restarts: bool) -> Vec<Fairness<Self>> {
         let mut fairness = vec![Fairness::weak("TakeOver", |action| matches!(action, Action::TakeOver(_)))];
         for n in 0..self.nodes {

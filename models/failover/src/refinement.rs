@@ -1,4 +1,4 @@
-//! What the log says of the lock refines mutual exclusion, and what the participants do refines transaction commit.
+//! Refinements: the lock in the log refines mutual exclusion, and the participants refine transaction commit.
 
 use super::{Action, Decision, Entry, Failover, State};
 use proofmark_model_problems::mutual_exclusion::{self, Mode, MutualExclusion};
@@ -20,8 +20,8 @@ impl Failover {
     }
 }
 
-/// The lock is what the log says. That a client comes to know of it later, and may go on believing it when it is taken
-/// away, is what sequencers are for.
+/// Maps the lock in the log to mutual exclusion. A client learns of a grant later, and may believe in it after its
+/// revocation; sequencers protect against that.
 struct ExcludesMutually(MutualExclusion);
 
 impl Refinement for ExcludesMutually {
@@ -57,7 +57,7 @@ impl Refinement for ExcludesMutually {
     }
 }
 
-/// The participants' phases are the problem's; who coordinates them, and how often that changes, is not.
+/// Maps the participants' phases to transaction commit, and hides the coordinators.
 struct CommitsTransactions(TransactionCommit);
 
 impl Refinement for CommitsTransactions {

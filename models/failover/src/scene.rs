@@ -1,4 +1,4 @@
-//! Who says what to whom, the state as it is shown, and the parts of what must be true.
+//! Scenes for diagrams, the displayed state, and the clauses of properties.
 
 use super::properties::{
     AT_RESOURCE, AT_SERVER, BELIEVES, FREED, HARMLESS, HEARD, NON_BLOCKING, RELEASED, REPLACED, STEPS_DOWN,
@@ -34,7 +34,7 @@ fn line(m: &Failover, who: Who) -> usize {
     }
 }
 
-/// The messages of a step: what goes to the log, what masters tell, what clients and participants say.
+/// Returns the messages of a step: to the log, and from masters, clients and participants.
 pub(super) fn of(m: &Failover, before: &State, action: Action, _: &State) -> Scene {
     let at = |who: Who| Scene::at(line(m, who));
     let append = |n: usize| before.nodes[n].append.map_or_else(String::new, |(term, entry)| said(term, entry));
@@ -81,7 +81,7 @@ fn at_once(mut scene: Scene, from: usize, text: &str) -> Scene {
     scene
 }
 
-/// What a master goes by when it sends the entry to the log.
+/// Adds the messages on which a master bases an entry to the scene.
 fn heard(m: &Failover, s: &State, scene: Scene, entry: Entry) -> Scene {
     let participants = |set: Few, scene: Scene, text: &str| {
         set.iter().fold(scene, |scene, p| scene.hears(line(m, Who::Participant(p)), text))
@@ -171,7 +171,7 @@ pub(super) fn kind(action: &Action) -> usize {
     }
 }
 
-/// What the constants leave nothing to do for.
+/// Returns the kinds of action that the constants disable.
 pub(super) fn switched_off(m: &Failover) -> Vec<&'static str> {
     let suspects = m.wrong > 0 || m.crashes > 0;
     let mut off = Vec::new();
@@ -226,7 +226,7 @@ fn name(who: Who) -> String {
     }
 }
 
-/// The state as named fields; what the constants switch off is left out.
+/// Returns the state as named fields, without those that the constants disable.
 pub(super) fn value(m: &Failover, s: &State) -> Value {
     let everybody = || {
         let nodes = (0..m.nodes).map(Who::Node);

@@ -1,4 +1,4 @@
-//! The failure detector's bounds: what each has, and what an exhaustive search of it finds.
+//! Bounds of the failure detector, with their constants and recorded counts.
 
 use super::FailureDetector;
 use super::properties::{ACCURACY, AGREE, CAN_AGREE, COMPLETENESS, FINAL, LEAVES, LIVENESS, NEVER_LATER};

@@ -11,7 +11,7 @@
 //! and whom to tell is any choice, where SWIM takes turns and draws lots: fairness stands for both. Left out:
 //! suspicions that last less long the more nodes have them, metadata, and leaving on purpose.
 //!
-//! What befalls the nodes has budgets: wrong timeouts, false deaths, crashes, restarts, late rumours. Incarnations have
+//! Faults of the nodes have budgets: wrong timeouts, false deaths, crashes, restarts, late rumours. Incarnations have
 //! none: a node can always refute. It refines nothing.
 
 #![forbid(unsafe_code)]
@@ -42,27 +42,27 @@ const MOST_LATE: usize = 2;
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a feature that is there or not")]
 pub struct FailureDetector {
-    /// How many nodes there are.
+    /// Number of nodes.
     pub nodes: usize,
-    /// How many helpers are asked for an indirect probe, if there are so many.
+    /// Maximum number of helpers that are asked for an indirect probe.
     pub helpers: usize,
-    /// How often a ping of a node that is up is not answered in time.
+    /// Maximum number of timeouts of pings to a running node.
     pub wrong_timeouts: u8,
-    /// How often a suspicion ends before the node that is up has refuted it.
+    /// Maximum number of suspicions that expire before a running node refutes them.
     pub false_deaths: u8,
-    /// How often a node crashes.
+    /// Maximum number of crashes.
     pub crashes: u8,
-    /// How often one restarts.
+    /// Maximum number of restarts.
     pub restarts: u8,
-    /// How many rumours are delayed.
+    /// Maximum number of delayed rumours.
     pub late: u8,
-    /// How often one of them arrives and is still to arrive again.
+    /// Maximum number of duplications of a delayed rumour.
     pub duplicates: u8,
     /// Whether a node's incarnation is on its disk.
     pub durable: bool,
     /// Whether the dead leave the list of members.
     pub removal: bool,
-    /// Whether a node remembers of whom it has removed the incarnation.
+    /// Whether a node remembers the incarnations of removed members.
     pub tombstones: bool,
     /// Whether a node that is up refutes its death.
     pub resurrection: bool,
@@ -76,7 +76,7 @@ pub struct FailureDetector {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, ByteHash, IntoBytes, Immutable)]
 #[repr(C)]
 pub struct State {
-    /// How each node holds every other one. How it holds itself is its own incarnation.
+    /// Each node's entry for every other node. How it holds itself is its own incarnation.
     pub table: [[Entry; MOST_NODES]; MOST_NODES],
     /// The probe of each.
     pub probe: [Probe; MOST_NODES],
@@ -84,9 +84,9 @@ pub struct State {
     pub late: [Rumour; MOST_LATE],
     /// The greatest incarnation that each node ever had: a history variable.
     pub issued: Map<u8, u32>,
-    /// What is used up of each budget.
+    /// Used part of each budget.
     pub spent: Map<u8, u32>,
-    /// Of whom each has begun to time a suspicion. It says no more than the table does, but for a bug.
+    /// Members for which each node runs a suspicion timer. It follows from the table, unless a bug is planted.
     pub timed: [Few; MOST_NODES],
     /// The nodes that are up.
     pub up: Few,
@@ -126,7 +126,7 @@ pub enum Action {
     Confirm(usize, usize),
     /// A node removes another one that is dead.
     Remove(usize, usize),
-    /// A node tells another what it holds of a third, or of the other itself.
+    /// A node sends another its entry for a third node, or for the receiver.
     Gossip(usize, usize, usize),
     /// It does, and the network delays it.
     Delay(usize, usize, usize),
@@ -146,52 +146,52 @@ pub enum Action {
 
 guards! {
     FailureDetector:
-    /// Who acts is up.
+    /// The acting node is up.
     Up = "up",
-    /// Who is told something is up.
+    /// The receiver is up.
     ReceiverUp = "receiver-up",
     /// The node is down, to restart.
     Down = "down",
     /// The node probes nobody: one probe at a time.
     Idle = "idle",
-    /// Who is probed is held alive.
+    /// The probed node is considered alive.
     HeldAlive = "held-alive",
-    /// Who answers is up.
+    /// The answering node is up.
     TargetUp = "target-up",
     /// No helper is waited for, and none has reached the node.
     HelpersFailed = "helpers-failed",
-    /// Who is confirmed dead is suspected, in this incarnation.
+    /// A node that is confirmed dead is suspected in this incarnation.
     Suspected = "suspected",
-    /// Who is removed is dead.
+    /// A removed node is considered dead.
     Dead = "dead",
-    /// Who is told is a member, or is told of itself and asks; and of others only members are spoken of.
+    /// The receiver is a member, or asks about itself; a rumour about another node is about a member.
     Told = "told",
-    /// Who is said to be alive is unknown, or was held in an earlier incarnation.
+    /// A node that is reported alive is unknown, or known in an earlier incarnation.
     Later = "later",
-    /// Who is accused is a member.
+    /// The accused node is a member.
     Member = "member",
-    /// Who is accused is not held in a later incarnation.
+    /// The accused node is not known in a later incarnation.
     NotOlder = "not-older",
-    /// The accusation is of a later incarnation, or worse than what is held.
+    /// The accusation is of a later incarnation, or has a worse status than the receiver's entry.
     Worse = "worse",
-    /// What a node hears of itself is not of an earlier incarnation than its own.
+    /// A rumour about the receiver is not of an earlier incarnation than its own.
     Accused = "accused",
 }
 
 impl State {
-    /// How `i` holds `k`.
+    /// Returns the entry of `i` for `k`.
     #[inline]
     pub fn holds(&self, i: usize, k: usize) -> Entry {
         self.table[i][k]
     }
 
-    /// The incarnation of a node; of one that is down, what its disk has of it.
+    /// Returns the incarnation of a node; for a crashed one, the incarnation on its disk.
     #[inline]
     pub fn incarnation(&self, k: usize) -> u8 {
         self.table[k][k].incarnation()
     }
 
-    /// A probe says nothing of whoever is held otherwise than when it began, and ends.
+    /// Sets an entry. A probe of a node ends if that node's entry changes.
     fn held(mut self, i: usize, k: usize, entry: Entry) -> Self {
         self.table[i][k] = entry;
         if self.probe[i].target() == Some(k) {
@@ -279,7 +279,7 @@ impl FailureDetector {
         Ok(if s.is_false_death(i, k) && !self.is_stale_timer(s, i, k) { next.spending(DEATHS) } else { next })
     }
 
-    /// Whether a timer runs of somebody who is not suspected any more.
+    /// Returns whether a timer runs for a node that is no longer suspected.
     fn is_stale_timer(&self, s: &State, i: usize, k: usize) -> bool {
         self.bug == Some(Bug::TimerOfMember) && s.timed[i].contains(k) && s.holds(i, k).is_alive()
     }
@@ -301,7 +301,7 @@ impl FailureDetector {
         Ok(self.timing(s.held(i, k, s.holds(i, k).to(Status::Removed)), i, k))
     }
 
-    /// What `i` would tell of `k`: of somebody it has removed and remembers, that it is dead.
+    /// Returns the rumour that `i` would send about `k`; a removed node that it remembers is reported dead.
     fn told(&self, s: &State, i: usize, k: usize) -> Option<Entry> {
         let entry = s.holds(i, k);
         match entry.status() {
@@ -401,8 +401,8 @@ impl FailureDetector {
         next
     }
 
-    /// memberlist's push and pull: who joins and its seed tell each other all that they hold, of the members that are
-    /// neither of them too. They begin with what they hold of each other, so that each can refute it at once.
+    /// memberlist's push and pull: the joining node and its seed exchange all their entries. They begin with their
+    /// entries for each other, so that each can refute at once.
     fn join(&self, s: &State, k: usize, seed: usize) -> Result<State, Guard> {
         self.require(s.up.contains(k), Guard::Up)?;
         self.require(s.up.contains(seed), Guard::ReceiverUp)?;
@@ -424,7 +424,7 @@ impl FailureDetector {
         if next == *s { Err(Guard::Later) } else { Ok(next) }
     }
 
-    /// A crash takes all but what is on disk.
+    /// A crash loses all state that is not on disk.
     fn crash(&self, s: &State, k: usize) -> State {
         let mut next = State { up: s.up.without(k), ..*s }.spending(CRASHES);
         let incarnation = if self.durable { s.incarnation(k) } else { 0 };
@@ -464,7 +464,7 @@ impl FailureDetector {
     }
 }
 
-/// What may happen, by budgets and by what a timely network keeps from happening.
+/// Candidate actions, limited by the budgets and by a timely network.
 impl FailureDetector {
     fn all(&self) -> impl Iterator<Item = usize> + Clone + use<> {
         0..self.nodes
@@ -475,7 +475,7 @@ impl FailureDetector {
         (0..nodes).flat_map(move |i| (0..nodes).filter(move |&k| k != i).map(move |k| (i, k)))
     }
 
-    /// Whom `i` can ask to ping `k`: the others that it holds alive.
+    /// Returns the nodes that `i` can ask to ping `k`: the others that it considers alive.
     fn can_help(&self, s: &State, i: usize, k: usize) -> Few {
         self.all().filter(|&helper| helper != i && helper != k && s.holds(i, helper).is_alive()).collect()
     }

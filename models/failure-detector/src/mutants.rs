@@ -1,4 +1,4 @@
-//! The failure detector's bugs: what is planted in the model, and what must notice it.
+//! Mutants of the failure detector, and the properties that kill them.
 
 use super::Guard;
 use super::properties::{
@@ -7,18 +7,18 @@ use super::properties::{
 };
 use proofmark_vocabulary::Mutant;
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
     Drop(Guard),
-    /// Who is held dead is told nothing of itself, also when it says that it is alive.
+    /// A node that is considered dead gets no rumour about itself, even if it reports that it is alive.
     DeadNotTold,
     /// A node suspects another one as soon as its own ping is in vain, and only then asks the helpers.
     SuspectsBeforeIndirect,
     /// A node asks no helpers, and its own ping is all that a suspicion needs.
     AsksNobody,
-    /// A suspicion puts who has left the list back on it.
+    /// A suspicion adds a removed member to the list again.
     SuspectAdds,
     /// The timer of a suspicion is one of the member: it goes on when the member is alive in a later incarnation.
     TimerOfMember,
@@ -26,13 +26,13 @@ pub enum Bug {
     RefutesInPlace,
     /// That a node is alive overrides that it is suspect in the same incarnation.
     EqualAlive,
-    /// What is said of an incarnation that a node cannot remember is not its affair.
+    /// A node ignores rumours about an incarnation of its own that it cannot remember.
     EarlierLifeIgnored,
     /// That a node is dead overrides whatever is held of it.
     DeathOfAny,
     /// A node restarts in the incarnation that is on its disk.
     RestartsInPlace,
-    /// Who suspects a node does so in a later incarnation than it holds, to be heard.
+    /// A node raises the incarnation of the node that it suspects, so that the suspicion prevails.
     AccuserRaises,
     /// A node ignores that a member which it holds alive is alive in a later incarnation.
     LaterAliveIgnored,

@@ -1,4 +1,4 @@
-//! What a failure detector promises: Chandra and Toueg, section 3, and what SWIM's incarnations are for.
+//! Properties of a failure detector: those of Chandra and Toueg, section 3, and of SWIM's incarnations.
 
 use super::{Action, Entry, FailureDetector, Guard, RESTARTS, State, Status, TIMEOUTS, scene};
 use proofmark_model_parts::{Few, drawn, guarded, worded};
@@ -101,7 +101,7 @@ impl FailureDetector {
         })
     }
 
-    /// What an incarnation can be: each is one of a restart, or refutes what came of one wrong timeout.
+    /// Returns the greatest possible incarnation: each is due to a restart, or refutes one wrong timeout.
     pub(super) fn earned(s: &State) -> u8 {
         s.spent.get(TIMEOUTS) + s.spent.get(RESTARTS)
     }
@@ -263,8 +263,8 @@ fn grow(m: &FailureDetector, before: &State, action: &Action, after: &State) -> 
     })
 }
 
-/// By whatever action: of nobody an earlier incarnation comes to be held, and who has left comes back only alive and in
-/// a later one. A crash forgets.
+/// No action decreases the incarnation of an entry, and a removed member returns only alive and in a later incarnation.
+/// A crash is exempt.
 fn never_later(m: &FailureDetector, before: &State, action: &Action, after: &State) -> bool {
     m.pairs().all(|(i, k)| {
         let (was, is) = (before.holds(i, k), after.holds(i, k));

@@ -1,4 +1,4 @@
-//! A run in words: who tells whom, and the parts of what must be true.
+//! Texts of actions, scenes for diagrams, and the clauses of properties.
 
 use super::properties::{
     ACCURACY, AGREE, ALIVE_AGAIN, CAN_AGREE, COMPLETENESS, EARNED, LEAVES, NOT_AHEAD, PROBES_ALIVE, SPREADS,
@@ -58,7 +58,7 @@ pub(super) fn kind(action: &Action) -> usize {
     }
 }
 
-/// Which kinds of action cannot happen with these constants.
+/// Returns the kinds of action that the constants disable.
 pub(super) fn switched_off(m: &FailureDetector) -> Vec<&'static str> {
     let no_probe = m.wrong_timeouts == 0 && m.crashes == 0;
     // Somebody that is up is probed in vain if its ping was, or if it restarts meanwhile.

@@ -3,7 +3,7 @@
 use super::{Entry, FailureDetector, MOST_NODES, Probe, Rumour, State};
 use proofmark_model_parts::{Few, Map};
 
-/// Where each node goes.
+/// The image of each node.
 type Permutation = [usize; MOST_NODES];
 
 /// All of them. Of fewer nodes, those count that leave the others where they are.

@@ -1,13 +1,13 @@
-//! What a node holds of the others, what it says of them, and its probe.
+//! A node's membership list, its rumours and its probe.
 
 use proofmark_model_parts::Few;
 use std::fmt;
 use zerocopy::{Immutable, IntoBytes};
 
-/// How a node is held by another one. Of the same incarnation, a later one is news to an earlier one.
+/// Status of a node in another node's list. Of the same incarnation, a later one is news to an earlier one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Status {
-    /// It was never heard of, in this life of who holds it.
+    /// The node has not heard of it since its own last start.
     Unknown,
     /// It is believed to be up.
     Alive,
@@ -102,37 +102,37 @@ impl fmt::Debug for Entry {
     }
 }
 
-/// A rumour on its way: who tells whom that somebody is alive, suspect or dead. All zeros is none.
+/// A rumour in flight: its sender, its receiver, and that a node is alive, suspect or dead. All zeros is none.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, IntoBytes, Immutable)]
 #[repr(transparent)]
 pub struct Rumour(u16);
 
 impl Rumour {
-    /// What `from` tells `to` about a node.
+    /// Returns a rumour about a node from `from` to `to`.
     #[inline]
     pub const fn new(from: usize, to: usize, about: usize, says: Entry) -> Self {
         Self(says.0 as u16 | (from as u16) << 7 | (to as u16) << 9 | (about as u16) << 11)
     }
 
-    /// Who tells.
+    /// Returns the sender.
     #[inline]
     pub const fn from(self) -> usize {
         (self.0 >> 7 & 3) as usize
     }
 
-    /// Who is told.
+    /// Returns the receiver.
     #[inline]
     pub const fn to(self) -> usize {
         (self.0 >> 9 & 3) as usize
     }
 
-    /// About whom.
+    /// Returns the subject.
     #[inline]
     pub const fn about(self) -> usize {
         (self.0 >> 11 & 3) as usize
     }
 
-    /// What it says.
+    /// Returns the reported entry.
     #[inline]
     pub const fn says(self) -> Entry {
         Entry((self.0 & 0x7f) as u8)
@@ -176,7 +176,7 @@ impl Probe {
         Self((1 + target as u16) | u16::from(waiting.mask()) << 4 | u16::from(reached.mask()) << 8)
     }
 
-    /// Whom it is of; `None` where there is no probe.
+    /// Returns the probed node; `None` if there is no probe.
     #[inline]
     pub fn target(self) -> Option<usize> {
         usize::from(self.0 & 0xf).checked_sub(1)

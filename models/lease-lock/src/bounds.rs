@@ -1,4 +1,4 @@
-//! The bounds of the lease lock: what each has, and what an exhaustive search of it finds.
+//! Bounds of the lease lock, with their constants and recorded counts.
 
 use super::properties::{EXCLUSION, EXPIRY, LIVENESS, RESOURCE};
 use proofmark_vocabulary::{Bound, Counts, Profile, PropertySet};
@@ -7,7 +7,7 @@ pub(super) fn all() -> Vec<Bound> {
     BOUNDS.iter().map(Row::bound).collect()
 }
 
-/// A bound: what differs from [`PLAIN`].
+/// A bound, as its differences from [`PLAIN`].
 struct Row {
     name: &'static str,
     about: &'static str,
@@ -21,7 +21,7 @@ struct Row {
     found: [u64; 3],
 }
 
-/// How often what may happen.
+/// Limits on the number of faults and other events.
 struct Budget {
     pauses: i64,
     crashes: i64,

@@ -1,4 +1,4 @@
-//! What clients do: ask, hold, operate, renew, and fail.
+//! Actions of clients: requests, operations, renewals and failures.
 
 use super::{Bug, Client, Guard, LeaseLock, Operation, Phase, Request, State};
 use proofmark_model_parts::Few;
@@ -60,7 +60,7 @@ impl LeaseLock {
         Ok(after)
     }
 
-    /// It believes what it found before the pause.
+    /// The client resumes with its beliefs from before the pause.
     pub(super) fn resume(&self, s: &State, c: usize) -> Result<State, Guard> {
         let phase = s.clients[c].phase;
         self.require(phase.is_paused(), Guard::Paused)?;
@@ -101,8 +101,8 @@ impl LeaseLock {
         after
     }
 
-    /// A watchdog stops when the lease is over. To go on would keep everyone else out, for the sake of one who may not
-    /// use the lock either.
+    /// A watchdog stops when the lease has expired. Continuing would block all others for a client that may not use the
+    /// lock either.
     pub(super) fn renew(&self, s: &State, c: usize, slow: u8) -> Result<State, Guard> {
         let client = s.clients[c];
         let outlives = self.bug == Some(Bug::WatchdogOutlives) && client.phase == Phase::Idle && client.request > 0;

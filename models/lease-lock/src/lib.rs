@@ -2,7 +2,7 @@
 //! ("Distributed Locks with Redis"), with the renewal that libraries call a watchdog. Leases are those of Gray and
 //! Cheriton, *Leases: An Efficient Fault-Tolerant Mechanism for Distributed File Cache Consistency* (SOSP 1989),
 //! section 2: a client counts from when it asked, a server from when it granted, and a bound on drift is taken off.
-//! Why that does not protect the resource, and what does, is Kleppmann, *How to do distributed locking* (2016):
+//! Kleppmann, *How to do distributed locking* (2016), shows why that does not protect the resource, and a remedy:
 //! sequencers, which he calls fencing tokens.
 //!
 //! Time is a number of ticks, and what is kept is how many are left. A clock that drifts is told when the lease
@@ -43,15 +43,15 @@ use zerocopy::{ByteHash, Immutable, IntoBytes};
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct LeaseLock {
-    /// How many clients there are, at most [`MOST_CLIENTS`].
+    /// Number of clients, at most [`MOST_CLIENTS`].
     pub clients: usize,
-    /// How many servers there are, at most [`MOST_SERVERS`] and an odd number: a lock is granted by a majority.
+    /// Number of servers, at most [`MOST_SERVERS`] and an odd number: a lock is granted by a majority.
     pub servers: usize,
     /// For how many ticks a server grants the lock.
     pub ttl: u8,
     /// By how many ticks a client's clock may be slow over a lease.
     pub drift: u8,
-    /// How often clients may ask for the lock, at most [`MOST_REQUESTS`].
+    /// Maximum number of requests for the lock, at most [`MOST_REQUESTS`].
     pub requests: u8,
     /// Whether a grant has a sequencer, and the resource refuses those that are too small.
     pub sequencer: bool,
@@ -59,19 +59,19 @@ pub struct LeaseLock {
     pub watchdog: bool,
     /// Whether the resource is read too, or written alone.
     pub reads: bool,
-    /// Where a server has its keys.
+    /// Storage of a server's keys.
     pub store: Store,
-    /// When a server that has crashed restarts.
+    /// Restart policy of a crashed server.
     pub comeback: Comeback,
-    /// Which clock a server counts by.
+    /// Clock by which a server expires keys.
     pub clock: Clock,
-    /// How often what may happen: see [`Spent`].
+    /// Limits on faults and other events: see [`Spent`].
     pub budget: Spent,
     /// The bug.
     pub bug: Option<Bug>,
 }
 
-/// Where a server has its keys.
+/// Storage of a server's keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Store {
     /// On disk, durable at once.
@@ -80,16 +80,16 @@ pub enum Store {
     Memory,
 }
 
-/// When a server that has crashed restarts.
+/// Restart policy of a crashed server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Comeback {
     /// At any moment.
     AnyTime,
-    /// When it has been down for as long as a lease lasts.
+    /// The server restarts after the duration of a lease.
     Late,
 }
 
-/// Which clock a server counts by.
+/// Clock by which a server expires keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Clock {
     /// One that goes on and never jumps.
@@ -104,7 +104,7 @@ pub const MOST_CLIENTS: usize = 3;
 pub const MOST_SERVERS: usize = 5;
 /// The most requests; [`Few`] has room for their generations and those of two copies.
 pub const MOST_REQUESTS: usize = 5;
-/// What is left of a key that never expires: none, unless a bug is planted.
+/// Remaining time of a key that never expires, which only a planted bug creates.
 pub const FOREVER: u8 = u8::MAX;
 
 /// The variables.
@@ -115,21 +115,21 @@ pub struct State {
     pub clients: [Client; MOST_CLIENTS],
     /// The key at each server.
     pub keys: [Key; MOST_SERVERS],
-    /// The requests by their numbers, which begin with 1, and what was sent because of them.
+    /// The requests by their numbers, from 1, with their messages.
     pub requests: [Request; MOST_REQUESTS + 1],
-    /// How many requests there are.
+    /// Number of requests so far.
     pub asked: u8,
     /// The server's counter, which gives the sequencers.
     pub counter: u8,
-    /// What the resource remembers.
+    /// State of the resource.
     pub resource: Resource,
     /// History: how often a majority of the servers has granted a request.
     pub generations: u8,
     /// The servers that have crashed and not restarted.
     pub down: Few,
-    /// How many ticks each of them has to wait before it may.
+    /// Number of ticks until each server may restart.
     pub waits: [u8; MOST_SERVERS],
-    /// What has happened that has a budget.
+    /// Used part of each budget.
     pub spent: Spent,
 }
 
@@ -137,11 +137,11 @@ pub struct State {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ByteHash, IntoBytes, Immutable)]
 #[repr(C)]
 pub struct Client {
-    /// What it is doing.
+    /// Phase of the client.
     pub phase: Phase,
     /// Its request; 0 is none.
     pub request: u8,
-    /// How many ticks its lease has left by its own clock, counted from when it asked.
+    /// Remaining ticks of its lease by its own clock, counted from its request.
     pub left: u8,
     /// The same of the lease that its watchdog has asked for.
     pub renewed: u8,
@@ -151,7 +151,7 @@ pub struct Client {
     pub renewers: Few,
 }
 
-/// What a client is doing.
+/// Phase of a client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ByteHash, IntoBytes, Immutable)]
 #[repr(u8)]
 pub enum Phase {
@@ -180,11 +180,11 @@ pub struct Key {
     pub left: u8,
 }
 
-/// A request and what was sent because of it. All but what is on its way to the resource stays, and may arrive late.
+/// A request and its messages. All but the operation in flight to the resource stay, and may arrive late.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ByteHash, IntoBytes, Immutable)]
 #[repr(C)]
 pub struct Request {
-    /// Who asked.
+    /// The requesting client.
     pub client: u8,
     /// Messages: the servers that have granted it.
     pub granted: Few,
@@ -194,7 +194,7 @@ pub struct Request {
     pub generation: u8,
     /// Message: the servers are to delete their keys.
     pub released: bool,
-    /// Message: what is on its way to the resource.
+    /// Message: the operation in flight to the resource.
     pub operation: Operation,
     /// Whether the network holds that up.
     pub held_up: bool,
@@ -225,7 +225,7 @@ pub struct Resource {
     pub served: Few,
 }
 
-/// How often has happened what has a budget.
+/// Number of occurrences of each event that has a budget.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ByteHash, IntoBytes, Immutable)]
 #[repr(C)]
 pub struct Spent {
@@ -239,14 +239,14 @@ pub struct Spent {
     pub jumps: u8,
     /// A message arrived once more.
     pub duplicates: u8,
-    /// The network held up what was on its way to the resource.
+    /// Number of operations to the resource that the network delayed.
     pub delays: u8,
 }
 
-/// A request: who asked, and its number.
+/// A request: its client and its number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct By {
-    /// Who asked.
+    /// The requesting client.
     pub client: usize,
     /// The request's number.
     pub request: usize,
@@ -303,29 +303,29 @@ pub enum Action {
 
 guards! {
     LeaseLock:
-    /// Who asks has no use for the lock so far.
+    /// The requesting client is idle.
     Idle = "idle",
-    /// Who acquires the lock has asked and waits.
+    /// The acquiring client has asked and is waiting.
     Waiting = "waiting",
     /// A majority of the servers has granted the request.
     MajorityGranted = "majority-granted",
-    /// Who gives up waits.
+    /// The client that gives up is waiting.
     StillWaiting = "still-waiting",
     /// The server has no key.
     KeyAbsent = "key-absent",
-    /// Who sends an operation holds the lock.
+    /// The client that sends an operation holds the lock.
     HoldingToOperate = "holding-to-operate",
     /// The lease is not over by its holder's clock.
     LeaseValid = "lease-valid",
-    /// Who resumes was paused.
+    /// The resuming client is paused.
     Paused = "paused",
-    /// Who releases holds the lock.
+    /// The releasing client holds the lock.
     HoldingToRelease = "holding-to-release",
-    /// What the holder sent was answered, or its lease is over.
+    /// The holder's operations were answered, or its lease has expired.
     Answered = "answered",
     /// The key to delete is the request's.
     OwnToDelete = "own-to-delete",
-    /// Whose watchdog renews holds the lock.
+    /// The client whose watchdog renews holds the lock.
     HoldingToRenew = "holding-to-renew",
     /// The lease is not over when the watchdog asks for more time.
     LeaseValidToRenew = "lease-valid-to-renew",
@@ -341,9 +341,9 @@ guards! {
     TooSmall = "too-small",
     /// The server is up.
     Up = "up",
-    /// Who restarts is down.
+    /// The restarting process is down.
     Down = "down",
-    /// Who restarts late has waited for as long as a lease lasts.
+    /// A server that restarts late has waited for the duration of a lease.
     WaitedOut = "waited-out",
 }
 
@@ -396,7 +396,7 @@ impl State {
     }
 }
 
-/// What may happen within the budgets.
+/// Candidate actions within the budgets.
 impl LeaseLock {
     /// One operation of a client is on its way at a time; a renewal is asked for when it makes the lease longer.
     fn of_client(&self, s: &State, c: usize, actions: &mut Vec<Action>) {
@@ -440,7 +440,7 @@ impl LeaseLock {
         }
     }
 
-    /// What happens to a server.
+    /// Lists the candidate actions of a server.
     fn to_server(&self, s: &State, i: usize, actions: &mut Vec<Action>) {
         if self.budget.server_crashes > 0 {
             if s.spent.server_crashes < self.budget.server_crashes {
@@ -470,7 +470,7 @@ impl LeaseLock {
         }
     }
 
-    /// Whether a client asks for a key to last longer: a watchdog, or what sets the time to live apart from the key.
+    /// Returns whether a client extends keys: by a watchdog, or by setting the time to live separately.
     fn renews(&self) -> bool {
         self.watchdog || self.bug == Some(Bug::ExpireApart)
     }

@@ -1,4 +1,4 @@
-//! What can be planted in the lease lock, and what must notice it.
+//! Mutants of the lease lock, and the properties that kill them.
 
 use super::properties::{
     CRASHED_FREED, DELETE_FREES, DOES_NOTHING, DOWN, EXCLUSION, HOLDERS_OPERATE, IDEMPOTENT, LATE_REFUSED, OVER_FREED,
@@ -7,7 +7,7 @@ use super::properties::{
 use super::{Guard, LeaseLock};
 use proofmark_vocabulary::{Catalogued, Mutant};
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
@@ -16,7 +16,7 @@ pub enum Bug {
     NoFencing,
     /// The key is created first, and its time to live set by another command.
     ExpireApart,
-    /// What starts the watchdog comes after the release that stops it.
+    /// The watchdog starts after the release that should stop it.
     WatchdogOutlives,
     /// A server counts by the wall clock.
     WallClock,
@@ -30,11 +30,11 @@ pub enum Bug {
     HalfGrants,
     /// The value of the key names the client and not the request.
     ValueNamesClient,
-    /// The resource refuses what has the greatest sequencer.
+    /// The resource refuses an operation with the greatest sequencer.
     RefusesEqual,
     /// The resource lets everybody read.
     ReadsUnfenced,
-    /// The resource does not remember who has read.
+    /// The resource does not remember the sequencers of reads.
     ReadsForgotten,
     /// A server has its keys in memory.
     KeysInMemory,

@@ -1,4 +1,4 @@
-//! What must be true of the lease lock.
+//! Properties of the lease lock.
 
 use super::refinement::HoldsAtTheResource;
 use super::{Action, By, Client, Key, LeaseLock, Operation, Phase, State, scene};
@@ -98,13 +98,13 @@ impl State {
         request == 0 || owner.request == request && owner.phase != Phase::Idle
     }
 
-    /// Whether what is on its way to the resource comes from a request that a majority has granted.
+    /// Returns whether the operation in flight to the resource is of a request that a majority has granted.
     pub(super) fn operates_by_grant(&self, by: By) -> bool {
         let request = self.requests[by.request];
         request.operation == Operation::Nothing || request.generation > 0
     }
 
-    /// Whose request the server's key is.
+    /// Returns the owner of the request that set the server's key.
     pub(super) fn owner(&self, i: usize) -> Option<usize> {
         let request = usize::from(self.keys[i].request);
         (request > 0).then(|| usize::from(self.requests[request].client))
@@ -149,7 +149,7 @@ fn lost_while_paused(_: &LeaseLock, s: &State) -> bool {
     s.clients.iter().any(|client| client.phase.is_paused() && client.left == 0)
 }
 
-/// What is on its way from a holding comes after that of a later one.
+/// An operation in flight arrives after one of a later holder.
 fn fenced_off(_: &LeaseLock, s: &State) -> bool {
     s.by()
         .map(|by| s.requests[by.request])
@@ -188,19 +188,19 @@ fn answers_are_true(m: &LeaseLock, _: &State, action: &Action, after: &State) ->
     usize::from(after.keys[i].request) == request && after.keys[i].left >= m.ttl
 }
 
-/// When a server deletes a key, it is that of the request whose client is through.
+/// A server deletes only the key of the request whose client has finished.
 fn only_the_owner(_: &LeaseLock, before: &State, action: &Action, after: &State) -> bool {
     let Action::Delete(i, by) = *action else { return true };
     after.keys[i] == before.keys[i] || usize::from(before.keys[i].request) == by.request
 }
 
-/// Whatever ends a key but its owner, it leaves a majority of the servers to whoever has a valid lease.
+/// Unless its owner deletes a key, a client with a valid lease keeps a majority of the servers.
 fn no_early_expiry(m: &LeaseLock, before: &State, action: &Action, after: &State) -> bool {
     let ends = before.keys != after.keys || before.down != after.down;
     !ends || matches!(action, Action::Delete(..)) || (0..m.clients).all(|c| m.has_its_keys(after, c))
 }
 
-/// To delete what is not there, or is another's, changes nothing.
+/// Deleting a missing key, or another client's, changes nothing.
 fn idempotent(_: &LeaseLock, before: &State, action: &Action, after: &State) -> bool {
     !matches!(*action, Action::Delete(i, by) if usize::from(before.keys[i].request) != by.request) || before == after
 }
@@ -261,7 +261,7 @@ fn down_restarts(_: &LeaseLock, before: &State, action: &Action, _: &State) -> b
     action.server().is_none_or(|i| before.down.contains(i) == matches!(action, Action::Restart(_)))
 }
 
-/// Of what is refused, the resource has accepted an operation of a later holding.
+/// The resource refuses an operation only if it has accepted one of a later holder.
 fn only_late_refused(_: &LeaseLock, before: &State, action: &Action, _: &State) -> bool {
     let Action::Refuse(by) = *action else { return true };
     let generation = usize::from(before.requests[by.request].generation);
@@ -269,8 +269,7 @@ fn only_late_refused(_: &LeaseLock, before: &State, action: &Action, _: &State) 
 }
 
 impl LeaseLock {
-    /// Time goes on, and what is sent to the resource is answered. Nobody keeps time from going on by sending again and
-    /// again.
+    /// Returns the fairness that time passes and operations are answered. Repeated operations cannot stop time.
     fn time_goes_on(&self) -> Vec<Fairness<Self>> {
         let arrives = |request: usize| {
             let of = move |by: By| by.request == request;
@@ -284,8 +283,8 @@ impl LeaseLock {
         fairness
     }
 
-    /// Nobody need give up. Nobody queues, so a server is to grant a request sooner or later that it could grant again
-    /// and again, and who has the lock is to give it back. All clients are alike: the first stands for any.
+    /// No client has to give up. There is no queue, so a server must eventually grant a request that is grantable
+    /// infinitely often, and a holder must release. Clients are symmetric: the first stands for all.
     fn waiter_ends(&self) -> Temporal<Self> {
         let first = |_: &Self, s: &State| s.clients[0].phase == Phase::Waiting;
         let grants = |i: usize| {

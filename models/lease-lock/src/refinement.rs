@@ -1,4 +1,4 @@
-//! With sequencers, what the resource accepts refines mutual exclusion.
+//! With sequencers, the operations that the resource accepts refine mutual exclusion.
 
 use super::{LeaseLock, State};
 use proofmark_model_parts::Map;
@@ -16,7 +16,7 @@ impl HoldsAtTheResource {
         Self(MutualExclusion { clients: m.clients, generations: m.requests + m.budget.duplicates, bug: None })
     }
 
-    /// Who is served, and its place among all that were.
+    /// Returns the client that is served, and its position among all that were.
     fn holder(s: &State) -> Option<(usize, u8)> {
         let last = s.resource.last;
         let by = s.by().find(|by| last > 0 && s.requests[by.request].generation == last)?;

@@ -1,4 +1,4 @@
-//! The lease lock in words: its actions, its states, who sends what to whom, and the parts of what must be true.
+//! Texts of actions and states, scenes for diagrams, and the clauses of properties.
 
 use super::properties::{
     COMES_FREE, CRASHED_FREED, DELETE_FREES, EXCLUSION, HOLDERS_OPERATE, OVER_FREED, RELEASED_FREED, RESOURCE, crashed,
@@ -166,7 +166,7 @@ fn extends(m: &LeaseLock, c: usize, request: u8, i: usize) -> Message {
     Message { from: m.clients + i, to: Some(c), text: format!("request {request} is extended") }
 }
 
-/// What is on its way to the resource because of a request.
+/// Returns a request's operation that is in flight to the resource.
 fn operation(m: &LeaseLock, s: &State, by: By) -> Message {
     let text = format!("{} of request {}", s.requests[by.request].operation.name(), by.request);
     Message { from: by.client, to: Some(m.clients + m.servers), text }
@@ -290,7 +290,7 @@ pub(super) fn clauses(m: &LeaseLock, claim: &str, s: &State) -> Vec<Clause> {
     }
 }
 
-/// What the constants switch off is left out.
+/// Returns the state as named fields, without those that the constants disable.
 pub(super) fn value(m: &LeaseLock, s: &State) -> Value {
     let mut fields = BTreeMap::from([
         ("clients", Value::list(s.clients[..m.clients].iter().map(|&client| Value::Text(client_in_words(client))))),

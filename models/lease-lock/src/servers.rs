@@ -1,4 +1,4 @@
-//! What servers do: grant, delete, extend, and fail.
+//! Actions of servers: grants, deletions, extensions and failures.
 
 use super::{Bug, By, Comeback, FOREVER, Guard, Key, LeaseLock, Phase, State, Store};
 
@@ -65,7 +65,7 @@ impl LeaseLock {
         Ok(after)
     }
 
-    /// What is on disk goes on to expire, and what is in memory is gone.
+    /// Keys on disk continue to expire, and keys in memory are lost.
     pub(super) fn crash_server(&self, s: &State, i: usize) -> Result<State, Guard> {
         self.require_up(s, i)?;
         let mut after = *s;

@@ -1,4 +1,4 @@
-//! What the resource does, the network and time.
+//! Actions of the resource, the network and time.
 
 use super::{Bug, By, FOREVER, Guard, Key, LeaseLock, Operation, Request, State};
 use proofmark_model_parts::Few;

@@ -1,4 +1,4 @@
-//! Truth of what the service tells its clients, judged when it is told.
+//! Correctness of the service's responses, checked in the step that sends them.
 //!
 //! A modelled client looks at its own lease before it uses the lock, and so survives most false answers. A client that
 //! takes the answer for the lock does not (etcd-io/etcd#9921), so the answer itself is checked here.

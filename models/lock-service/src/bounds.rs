@@ -1,4 +1,4 @@
-//! The bounds of the lock service, and what an exhaustive search of each finds.
+//! Bounds of the lock service, with their recorded counts.
 
 use super::liveness::LIVENESS;
 use super::properties::AT_RESOURCE;

@@ -1,9 +1,9 @@
-//! What can be planted in the lock service, and its constants.
+//! Bugs and constants of the lock service.
 
 use super::{Guard, LockService, Resource, bounds, mutants};
 use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Mutant};
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
@@ -30,13 +30,13 @@ pub enum Bug {
     GenerationsInMemory,
     /// A new master does not know the last command that was committed.
     FailoverLosesCommand,
-    /// Who asks is granted the lock, whoever holds it.
+    /// A request is granted even if the lock is held.
     GrantsWhatIsHeld,
     /// A client counts its lease from the answer.
     CountsFromAnswer,
     /// A master counts as long as a client, though its clock may be faster.
     NoMargin,
-    /// Who asks for a lock that nobody holds is granted it in the lock-delay.
+    /// A request for a free lock is granted during the lock-delay.
     GrantsInLockDelay,
     /// A reader joins others though a writer waits.
     ReadersBarge,
@@ -44,13 +44,13 @@ pub enum Bug {
     ServesOne,
     /// A release serves nobody.
     ReleaseServesNobody,
-    /// A release of what is over frees the lock, whoever holds it.
+    /// The release of an ended grant frees the lock of another holder.
     ReleaseFreesAnyone,
-    /// The end of a session leaves what it holds.
+    /// The end of a session does not release its lock.
     ExpiryKeepsLock,
     /// The end of a session leaves it waiting.
     ExpiryKeepsWaiter,
-    /// Who joins a shared group begins a generation.
+    /// A client that joins a shared group starts a generation.
     JoinerCounts,
     /// The resource does not note the sequencers of shared holdings.
     ReadsUnnoted,

@@ -1,4 +1,4 @@
-//! What the committed commands say: the sessions, who holds the lock and who waits for it. Every master that has
+//! The state machine: sessions, holders and waiters, as the committed commands determine them. Every master that has
 //! learned the same commands says the same.
 
 use super::{Bug, LockService};
@@ -9,7 +9,7 @@ use std::hash::{Hash, Hasher};
 /// The state of the cell, as its log says it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Cell {
-    /// What has become of each client's session.
+    /// Status of each client's session.
     pub session: Map<Session, u32>,
     /// The last attempt of each client that was heard of.
     pub handled: Map<u8, u32>,
@@ -17,9 +17,9 @@ pub struct Cell {
     pub shared: Few,
     /// The sequencer of each holding.
     pub sequencer: Map<Option<u8>, u32>,
-    /// Who waits.
+    /// Queue of waiters.
     pub line: Line,
-    /// How many generations have begun.
+    /// Number of generations that have begun.
     pub began: u8,
     /// Those of them in which the lock was shared.
     pub shared_generations: Few,
@@ -29,12 +29,12 @@ pub struct Cell {
     pub checkpoints: Checkpoints,
 }
 
-/// How many ticks are left at least of the lease of each session, as its last checkpoint says; nothing where the lease
-/// was renewed since, or has none.
+/// Lower bound on the remaining ticks of each session's lease, from its last checkpoint; `None` if the lease was
+/// renewed since, or has no checkpoint.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Checkpoints(Map<Option<u8>, u32>);
 
-/// What has become of a session.
+/// Status of a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Session {
     /// It has not begun.
@@ -54,7 +54,7 @@ pub enum Command {
     Acquire(usize, u8, Mode),
     /// The client's attempt of that number is over.
     Release(usize, u8),
-    /// The client's session ends, and what it has ends with it.
+    /// The client's session ends, and with it its grant or request.
     Expire(usize),
     /// The lock-delay is over.
     EndDelay,
@@ -95,7 +95,7 @@ impl Cell {
         Self { session: (0..m.clients).map(|_| session).collect(), ..Self::default() }
     }
 
-    /// What the command makes of the cell.
+    /// Returns the cell after the command.
     #[must_use]
     pub fn apply(mut self, m: &LockService, command: Command) -> Self {
         match command {
@@ -118,7 +118,7 @@ impl Cell {
         self.serve(m)
     }
 
-    /// Who comes waits behind those who wait already, and is served if nobody does.
+    /// A request queues behind the waiters, and is served if there are none.
     fn acquire(mut self, m: &LockService, c: usize, attempt: u8, mode: Mode) -> Self {
         self.handled.set(c, attempt);
         let shares = mode == Mode::Shared;
@@ -170,8 +170,8 @@ impl Cell {
         self
     }
 
-    /// A lock that was free has a new generation, and who joins others has theirs. Without numbers of attempts there
-    /// are none of generations.
+    /// A free lock starts a new generation, and a client that joins others gets theirs. Without numbered attempts there
+    /// are no generations.
     fn granted(mut self, m: &LockService, c: usize) -> Self {
         let joins = self.holders(m).next().is_some() && m.bug != Some(Bug::JoinerCounts);
         if m.attempts == 0 {
@@ -205,7 +205,7 @@ impl Cell {
         self.holds(c) || self.line.contains(c)
     }
 
-    /// Who holds the lock.
+    /// Returns the holders of the lock.
     pub fn holders(&self, m: &LockService) -> impl Iterator<Item = usize> {
         let sequencer = self.sequencer;
         (0..m.clients).filter(move |&c| sequencer.get(c).is_some())
@@ -215,7 +215,7 @@ impl Cell {
         (0..super::MOST_CLIENTS).any(|c| self.holds(c) && self.shared.contains(c))
     }
 
-    /// Whose node is next before that of the client, who waits.
+    /// Returns the client whose node directly precedes that of this waiter.
     pub fn predecessor(&self, m: &LockService, c: usize) -> Option<usize> {
         let ahead = self.line.iter().take_while(|&other| other != c).last();
         let ahead = ahead.filter(|_| m.bug != Some(Bug::AllWatchHolder));
@@ -242,8 +242,8 @@ impl Checkpoints {
     }
 }
 
-/// Where there is no checkpoint, nothing is hashed: so states keep their fingerprints, and links to them their targets,
-/// whether or not the model knows of checkpoints.
+/// Hashes nothing if there is no checkpoint, so that fingerprints and links to states do not depend on whether the
+/// model has checkpoints.
 impl Hash for Checkpoints {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         if *self != Self::default() {
@@ -253,7 +253,7 @@ impl Hash for Checkpoints {
 }
 
 impl Session {
-    /// What has become of it, in a word.
+    /// Returns the name of the status.
     pub const fn name(self) -> &'static str {
         match self {
             Session::New => "new",
@@ -265,7 +265,7 @@ impl Session {
 
 small!(Session, 2 bits: 0 => New, 1 => Live, _ => Ended);
 
-/// Who waits, in the order of their coming: two bits each, the first one's the lowest.
+/// Waiters in order of arrival: two bits each, the first in the lowest bits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Line(u8);
 
@@ -280,7 +280,7 @@ impl Line {
         })
     }
 
-    /// Who is served next.
+    /// Returns the next waiter to be served.
     pub fn first(self) -> Option<usize> {
         self.iter().next()
     }
@@ -290,7 +290,7 @@ impl Line {
         self.iter().any(|other| other == c)
     }
 
-    /// With one more, who does not wait yet, behind all others.
+    /// Returns the queue with a new waiter at its end.
     #[must_use]
     pub fn with(self, c: usize) -> Self {
         Self(self.0 | (c as u8 + 1) << (2 * self.iter().count()))

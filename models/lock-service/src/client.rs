@@ -1,8 +1,8 @@
-//! What a client is doing, and what is on its way between it and the master.
+//! State of a client, and the messages in flight between it and the master.
 
 use proofmark_model_parts::{Small, small};
 
-/// What a client is doing.
+/// Phase of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Phase {
     /// It has no session yet.
@@ -13,7 +13,7 @@ pub enum Phase {
     Waiting,
     /// It was granted the lock.
     Holding,
-    /// It gives back what it has asked for, granted or not.
+    /// It withdraws its request, granted or not.
     Releasing,
     /// Its session is lost.
     Over,
@@ -27,7 +27,7 @@ impl Phase {
         !matches!(self, Phase::Over | Phase::Crashed)
     }
 
-    /// What the client is doing, in a word.
+    /// Returns the name of the phase.
     pub const fn name(self) -> &'static str {
         match self {
             Phase::Fresh => "fresh",
@@ -102,10 +102,10 @@ pub enum Wire {
 
 small!(Wire, 2 bits: 0 => None, 1 => Acquire, _ => Release);
 
-/// What a client that waits by a watch is about to do.
+/// Next step of a client that waits by a watch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Watch {
-    /// To look who is before it.
+    /// It is about to look up its predecessor.
     Looking,
     /// To sleep: the watch is set.
     Set,

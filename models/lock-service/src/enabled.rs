@@ -1,4 +1,4 @@
-//! Which actions are candidates: what is on its way may arrive, and clients may wish.
+//! Candidate actions: deliveries of messages in flight, and clients' requests.
 
 use super::{Action, Call, LockService, Master, Phase, Resource, Session, State, Watch, Wire};
 use proofmark_model_problems::mutual_exclusion::Mode;

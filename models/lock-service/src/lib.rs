@@ -15,7 +15,7 @@
 //! `server/lease/lessor.go`). A renewal makes the checkpoint void first, and the last tick of a lease has none. Here a
 //! checkpoint is due after every tick, in etcd after five minutes.
 //!
-//! What needs no commit, the answer to a `KeepAlive`, needs a **master lease**. The replicas renew that of the newest
+//! The answer to a `KeepAlive` needs no commit, but a **master lease**. The replicas renew that of the newest
 //! master, or do not, if it is cut off; as long as it lasts it answers, and no other master is elected. A master that
 //! was superseded may be alive and stalled. It tries to answer and to end sessions from the memory that it had, and its
 //! lease and its term keep it from that. Where no master is ever stalled, who was superseded is dead and answers
@@ -74,10 +74,9 @@ use proofmark_vocabulary::{Model, Property};
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a feature that is there or not")]
 pub struct LockService {
-    /// How many clients there are, at most [`MOST_CLIENTS`].
+    /// Number of clients, at most [`MOST_CLIENTS`].
     pub clients: usize,
-    /// How often each asks for the lock, at most [`MOST_ATTEMPTS`]; 0 for without end, and then there are no
-    /// sequencers.
+    /// Maximum number of requests of each client, at most [`MOST_ATTEMPTS`]; 0 is unlimited, without sequencers.
     pub attempts: u8,
     /// The session lease, in ticks; 0 where a session lasts as long as its client, and no time passes.
     pub lease: u8,
@@ -87,9 +86,9 @@ pub struct LockService {
     pub opening: bool,
     /// Whether the lock is asked for in shared mode too.
     pub shared: bool,
-    /// Whether a waiter waits by a watch on who is before it; else the master tells it.
+    /// Whether a waiter watches its predecessor; otherwise the master notifies it.
     pub watch: bool,
-    /// What the lock protects.
+    /// The resource that the lock protects.
     pub resource: Resource,
     /// Whether requests to the resource arrive before the second tick or never; else after any time.
     pub bounded: bool,
@@ -97,11 +96,11 @@ pub struct LockService {
     pub lock_delay: bool,
     /// Whether every request that was ever sent to the master may arrive again.
     pub duplicates: bool,
-    /// How many requests to the master and grants may be lost.
+    /// Maximum number of lost requests to the master and lost grants.
     pub losses: u8,
-    /// How many clients may crash.
+    /// Maximum number of clients that crash.
     pub crashes: usize,
-    /// How often there is a new master, at most [`MOST_FAILOVERS`].
+    /// Maximum number of failovers, at most [`MOST_FAILOVERS`].
     pub failovers: u8,
     /// Whether there may always be another new master. Terms are not counted then.
     pub endless_failovers: bool,
@@ -109,13 +108,13 @@ pub struct LockService {
     pub checkpoints: bool,
     /// Whether the last master is alive and stalled, and masters have leases.
     pub stalled: bool,
-    /// How many commands the log may have; 0 where what was committed is not kept.
+    /// Maximum number of commands in the log; 0 if the log is not kept.
     pub commands: usize,
     /// The bug.
     pub bug: Option<Bug>,
 }
 
-/// What the lock protects.
+/// The resource that the lock protects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Resource {
     /// Nothing that is modelled.
@@ -132,26 +131,26 @@ pub const MOST_CLIENTS: usize = 3;
 pub const MOST_ATTEMPTS: u8 = 2;
 /// The most failovers.
 pub const MOST_FAILOVERS: u8 = 2;
-/// How long a master lease is, in ticks. A tick would be too short to do harm: a master that is superseded gives no
+/// Duration of a master lease, in ticks. A tick would be too short to do harm: a master that is superseded gives no
 /// longer leases before the next tick than its successor has given already.
 const MASTER_LEASE: u8 = 2;
 /// The most generations, one for each attempt.
 const MOST_GENERATIONS: u8 = 7;
 
-/// The variables: the clients', what is on its way, the cell's, its masters', the resource's, and history.
+/// The variables: those of clients, messages in flight, the cell, its masters and the resource, and history.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct State {
-    /// What each client is doing.
+    /// Phase of each client.
     pub phase: Map<Phase, u32>,
     /// The number of its present attempt.
     pub attempt: Map<u8, u32>,
     /// The attempts that ask for shared mode, by [`attempt_of`].
     pub shared: Few,
-    /// How long it believes its lease to last, in ticks; at 0 it is in jeopardy.
+    /// Remaining ticks of its lease as the client sees it; at 0 it is in jeopardy.
     pub lease: Map<u8, u32>,
     /// The sequencer that it has been told.
     pub known: Map<Option<u8>, u32>,
-    /// What a client that waits by a watch is about to do.
+    /// Next step of a client that waits by a watch.
     pub watch: Map<Watch, u32>,
     /// Its `KeepAlive`.
     pub call: Map<Call, u32>,
@@ -159,11 +158,11 @@ pub struct State {
     pub wire: Map<Wire, u32>,
     /// The grant that is on its way to it, with its sequencer.
     pub grant: Map<Option<u8>, u32>,
-    /// The clients to whom it is on its way that what they watched is gone.
+    /// Clients with a notification in flight that their watched node is gone.
     pub fired: Few,
-    /// Whose node each client watches.
+    /// Owner of the node that each client watches.
     pub watched: Map<Option<u8>, u32>,
-    /// What the committed commands say.
+    /// State that results from the committed commands.
     pub cell: Cell,
     /// The newest master's term.
     pub term: u8,
@@ -171,11 +170,11 @@ pub struct State {
     pub granted: Map<Option<u8>, u32>,
     /// The newest master's memory: how long the lock-delay lasts.
     pub delay: u8,
-    /// How long the newest master's own lease lasts, in ticks; 0 where masters have none.
+    /// Remaining ticks of the newest master's own lease; 0 if masters have none.
     pub master_left: u8,
     /// The memory of the master before it, which is stalled.
     pub stalled: Map<Option<u8>, u32>,
-    /// How long that one's own lease lasts.
+    /// Remaining ticks of the stalled master's own lease.
     pub stalled_left: u8,
     /// The clients for whose sessions that one has asked the newest for the end: only with a bug.
     pub revokes: Few,
@@ -204,15 +203,15 @@ pub struct State {
     pub inherited: Few,
     /// Those of them that go on holding with a lease of the new master: a history variable.
     pub carried: Few,
-    /// How many messages were lost.
+    /// Number of lost messages.
     pub lost: u8,
     /// The commands that were committed.
     pub log: Prefix,
-    /// How many of them each master before the newest knew.
+    /// Number of those commands that each earlier master knew.
     pub knew: Map<u8, u32>,
 }
 
-/// Where it is kept what an attempt of a client asks for.
+/// Returns the index at which the mode of a client's attempt is kept.
 pub const fn attempt_of(c: usize, attempt: u8) -> usize {
     c * MOST_ATTEMPTS as usize + (attempt.saturating_sub(1)) as usize
 }
@@ -245,7 +244,7 @@ pub enum Action {
     Request(usize, Mode),
     /// A client waits no longer.
     Cancel(usize),
-    /// A client is through with the lock.
+    /// A client releases the lock.
     Release(usize),
     /// A client sends its request again.
     Resend(usize),
@@ -261,11 +260,11 @@ pub enum Action {
     LoseGrant(usize),
     /// A grant arrives.
     LearnGrant(usize),
-    /// A client looks who is before it, and sets a watch.
+    /// A client looks up its predecessor, and sets a watch.
     Look(usize),
     /// A client begins to sleep until its watch tells it.
     Sleep(usize),
-    /// A client is told that what it watched is gone.
+    /// A client is notified that its watched node is gone.
     Notify(usize),
     /// A client is told that it has given back.
     LearnRelease(usize),
@@ -303,7 +302,7 @@ guards! {
     MasterLease = "master-lease",
     /// The session has ended, if its client is told so.
     SessionEnded = "session-ended",
-    /// Where no sequencers are checked, the holder has no request to the resource on its way.
+    /// If sequencers are not checked, the holder has no request in flight to the resource.
     OperationsAnswered = "operations-answered",
     /// The session that asks for the lock lives.
     SessionLiveToAcquire = "session-live-to-acquire",
@@ -315,7 +314,7 @@ guards! {
     GrantOnItsWay = "grant-on-its-way",
     /// The node of the client that looks at the queue is still there.
     OwnNode = "own-node",
-    /// The release has arrived, and what was held or waited for is gone.
+    /// The release has arrived, and the grant or request is gone.
     Released = "released",
     /// The master's clock says that the lease is over.
     LeaseOver = "lease-over",
@@ -396,7 +395,7 @@ impl LockService {
 }
 
 impl State {
-    /// What an attempt of a client asks for.
+    /// Returns the mode that a client's attempt requests.
     fn mode(&self, c: usize, attempt: u8) -> Mode {
         if self.shared.contains(attempt_of(c, attempt)) { Mode::Shared } else { Mode::Exclusive }
     }
@@ -406,7 +405,7 @@ impl State {
         self.phase.get(c) == Phase::Holding && self.lease.get(c) > 0
     }
 
-    /// What history says of holdings is forgotten with them.
+    /// Forgets the history of grants that have ended.
     fn with_history_of_holdings(self) -> Self {
         let does = |phase: Phase| move |&c: &usize| self.cell.holds(c) && self.phase.get(c) == phase;
         Self {

@@ -1,4 +1,4 @@
-//! What is owed to whom: clients are alike, so the first stands for any.
+//! Liveness properties; clients are symmetric, so the first stands for all.
 
 use super::{Action, LockService, Master, Phase, State};
 use proofmark_model_parts::Map;
@@ -48,7 +48,7 @@ fn is_free(s: &State) -> bool {
     s.cell.sequencer == Map::default() && s.cell.line.first().is_none() && !s.cell.delayed
 }
 
-/// What clients wish for, and faults.
+/// Returns whether an action is a client's own choice or a fault.
 fn is_wish(action: &Action) -> bool {
     matches!(
         action,
@@ -61,7 +61,7 @@ fn is_wish(action: &Action) -> bool {
     )
 }
 
-/// What is asked arrives, for it is asked again.
+/// Returns the fairness of delivery: requests arrive, because they are repeated.
 fn delivers(c: usize) -> [Fairness<LockService>; 2] {
     [
         Fairness::weak(format!("Receive({c})"), move |a| *a == Action::Receive(c)),
@@ -87,8 +87,8 @@ impl LockService {
         vec![Fairness::strong(ends, is_end), Fairness::strong(checkpoint, move |a| *a == Action::Checkpoint(c))]
     }
 
-    /// All of it, and clients learn what they are told, and holders come to be through. A waiter that has lost its
-    /// session is told so. Nobody is owed the end of its grace period, its sleep or a cancellation.
+    /// Returns the fairness of the whole service: in addition, clients receive their messages and holders release. A
+    /// waiter that has lost its session learns so. Grace periods and sleeps need not end, and nobody has to cancel.
     fn all_move_on(&self) -> Vec<Fairness<Self>> {
         let mut fairness = vec![ticks(), Fairness::weak("LearnEnd(0)", |a| *a == Action::LearnEnd(0))];
         for c in 0..self.clients {

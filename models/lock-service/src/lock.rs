@@ -1,4 +1,4 @@
-//! Requests for the lock, what they commit, and how those who wait are told.
+//! Requests for the lock, their commands, and the notification of waiters.
 
 use super::{Bug, Command, Guard, LockService, Phase, Resource, Session, State, Watch, Wire, attempt_of};
 use proofmark_model_problems::mutual_exclusion::Mode;
@@ -16,13 +16,13 @@ impl LockService {
         }
     }
 
-    /// Who waits no longer gives back what it may have been granted meanwhile.
+    /// A client that stops waiting releases any grant that it has received meanwhile.
     pub(super) fn cancel(s: &State, c: usize) -> State {
         let after = State { phase: s.phase.with(c, Phase::Releasing), wire: s.wire.with(c, Wire::Release), ..*s };
         Self::waits_no_more(&after, c)
     }
 
-    /// A resource that checks no sequencers may be late with what it was asked.
+    /// A resource that checks no sequencers may execute an operation late.
     pub(super) fn release(&self, s: &State, c: usize) -> Result<State, Guard> {
         let answered = self.resource == Resource::Sequencers || s.operation.get(c).is_none();
         self.require(answered, Guard::OperationsAnswered)?;
@@ -73,7 +73,7 @@ impl LockService {
         })
     }
 
-    /// Connection loss is told to who has asked.
+    /// The requesting client learns of the lost connection.
     pub(super) fn lose_request(&self, s: &State, c: usize) -> State {
         let clears = self.bug == Some(Bug::ForgetsOnLoss) && s.phase.get(c) == Phase::Releasing;
         let phase = if clears { s.phase.with(c, Phase::Idle) } else { s.phase };
@@ -104,7 +104,7 @@ impl LockService {
         Ok(State { watch: s.watch.with(c, Watch::Set), watched: s.watched.with(c, before), ..*s })
     }
 
-    /// Who is told before it sleeps does not.
+    /// A client that is notified before it sleeps stays awake.
     pub(super) fn notify(&self, s: &State, c: usize) -> State {
         let missed = self.bug == Some(Bug::MissesWatch) && s.watch.get(c) == Watch::Set;
         let watch = if missed { s.watch } else { s.watch.with(c, Watch::Looking) };
@@ -118,7 +118,7 @@ impl LockService {
         Ok(State { phase: s.phase.with(c, Phase::Idle), ..*s })
     }
 
-    /// What the commit of a command changes: the cell, and what the master says then.
+    /// Returns the state after a command commits: the new cell, and the master's messages.
     pub(super) fn committed(&self, s: &State, command: Command) -> State {
         let mut after = State { cell: s.cell.apply(self, command), ..*s };
         if self.commands > 0 {
@@ -147,7 +147,7 @@ impl LockService {
         after
     }
 
-    /// The master tells who holds the lock and waits for it.
+    /// The master notifies a holder that is still waiting for its grant.
     pub(super) fn granting(&self, s: &State, c: usize) -> State {
         self.told(s, c, s.cell.sequencer.get(c))
     }

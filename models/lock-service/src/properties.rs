@@ -1,4 +1,4 @@
-//! What must be true of the lock service.
+//! Properties of the lock service.
 
 use super::refinement::{ExcludesMutually, MastersCommit};
 use super::{Action, Call, Guard, LockService, Phase, Resource, Session, State, Watch, Wire, answers, liveness, scene};
@@ -49,7 +49,7 @@ pub(super) fn of_states(m: &LockService) -> Vec<Property<LockService>> {
 }
 
 impl LockService {
-    /// What can happen where the constants allow it.
+    /// Returns the `can` properties that the constants allow.
     fn what_can_be(&self) -> Vec<Property<Self>> {
         let several = self.clients > 1;
         let fences = self.resource == Resource::Sequencers && several;
@@ -137,12 +137,12 @@ fn saved_in_grace(m: &LockService, s: &State) -> bool {
     (0..m.clients).any(|c| s.phase.get(c) == Phase::Holding && saved(c))
 }
 
-/// One who has stood in the queue is granted the lock, and will learn of it.
+/// A queued client is granted the lock, and will learn of it.
 fn granted_after_wait(m: &LockService, s: &State) -> bool {
     (0..m.clients).any(|c| s.served.contains(c) && s.cell.holds(c))
 }
 
-/// One who held and believed so under the last master has its lease from the new one, and the same holding.
+/// A client that knowingly held the lock under the last master keeps that grant, with a lease from the new master.
 fn fails_over_while_held(m: &LockService, s: &State) -> bool {
     (0..m.clients).any(|c| s.carried.contains(c) && s.believes(c) && s.cell.holds(c))
 }
@@ -156,7 +156,7 @@ fn waits_for_delay(m: &LockService, s: &State) -> bool {
     s.cell.delayed && (0..m.clients).any(|c| s.cell.line.first() == Some(c) && s.cell.is_compatible(m, c))
 }
 
-/// Two readers hold what a writer waits for.
+/// Two readers hold the lock while a writer waits.
 fn group_blocks(m: &LockService, s: &State) -> bool {
     let writes = |c: usize| !s.cell.shared.contains(c);
     s.cell.line.first().is_some_and(writes) && m.pairs().any(|(c, d)| both_hold(s, c, d))
@@ -177,7 +177,7 @@ fn sequencers_grow(m: &LockService, before: &State, _: &Action, after: &State) -
     })
 }
 
-/// Whose holdings a step begins.
+/// Returns the clients that acquire the lock in a step.
 fn began(m: &LockService, before: &State, after: &State) -> impl Iterator<Item = usize> {
     let (old, new) = (before.cell, after.cell);
     (0..m.clients).filter(move |&c| new.holds(c) && !old.holds(c))
@@ -216,7 +216,7 @@ fn no_herd(_: &LockService, before: &State, _: &Action, after: &State) -> bool {
     after.fired.iter().filter(|&c| !before.fired.contains(c)).count() <= 1
 }
 
-/// The release of what is over changes neither holdings nor queue.
+/// The release of an ended grant changes neither holders nor queue.
 fn release_idempotent(_: &LockService, before: &State, action: &Action, after: &State) -> bool {
     let (c, attempt) = match *action {
         Action::Receive(c) if before.wire.get(c) == Wire::Release => (c, before.attempt.get(c)),
@@ -232,7 +232,7 @@ fn no_return(m: &LockService, before: &State, _: &Action, after: &State) -> bool
     (0..m.clients).all(|c| !ended(before, c) || ended(after, c))
 }
 
-/// Who is granted the lock passes nobody who waits.
+/// No grant passes a waiter.
 fn no_barging(m: &LockService, before: &State, _: &Action, after: &State) -> bool {
     began(m, before, after).all(|c| {
         let mut ahead = before.cell.line.iter().take_while(|&other| other != c);

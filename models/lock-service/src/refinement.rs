@@ -1,11 +1,11 @@
-//! The lock service refines mutual exclusion, and what its masters know the replicated log.
+//! The lock service refines mutual exclusion, and its masters' logs refine the replicated log.
 
 use super::{Action, Cell, LockService, State};
 use proofmark_model_problems::mutual_exclusion::{self, Mode, MutualExclusion};
 use proofmark_model_problems::replicated_log::{self, Prefix, ReplicatedLog};
 use proofmark_vocabulary::{BitSet, Refinement};
 
-/// What the cell says of the lock. A session that ends gives back what it held.
+/// Maps the cell's lock to mutual exclusion. A session that ends releases its lock.
 pub(super) struct ExcludesMutually(MutualExclusion);
 
 impl ExcludesMutually {
@@ -45,7 +45,7 @@ impl Refinement for ExcludesMutually {
             && before.last_shared == after.last_shared
     }
 
-    /// What ended comes first.
+    /// Releases precede acquisitions.
     fn witness(&self, before: &State, _: &Action, after: &State) -> Vec<mutual_exclusion::Action> {
         let clients = 0..self.0.clients;
         let ended = clients.clone().filter(|&c| before.cell.holds(c) && !after.cell.holds(c));
@@ -57,8 +57,8 @@ impl Refinement for ExcludesMutually {
     }
 }
 
-/// A server of the log is the master of a term: it has committed what it knew when it was superseded, and the newest
-/// all that there is. One that has not come to be has committed nothing.
+/// Maps the master of each term to a server of the log. A superseded master has committed the commands that it knew
+/// then, the newest all commands, and a future one none.
 pub(super) struct MastersCommit(ReplicatedLog);
 
 impl MastersCommit {

@@ -1,4 +1,4 @@
-//! The lock service in words: its actions, its states, and who sends what to whom.
+//! Texts of actions and states, and scenes for diagrams.
 
 use super::liveness::RESTS;
 use super::properties::{
@@ -44,7 +44,7 @@ pub(super) const KINDS: &[&str] = &[
     "Checkpoint",
 ];
 
-/// Which of them an action is.
+/// Returns the index of an action's kind.
 pub(super) fn kind(action: &Action) -> usize {
     match action {
         Action::KeepAlive(_) => 0,
@@ -155,7 +155,8 @@ pub(super) fn processes(m: &LockService) -> Vec<String> {
     (0..m.clients).map(|c| format!("client {c}")).chain(others.map(Into::into)).collect()
 }
 
-/// Where a step happens, and what is said. Clients do not tell a stalled master from the newest one: both are the cell.
+/// Returns the process and the messages of a step. Clients do not tell a stalled master from the newest one: both are
+/// the cell.
 pub(super) fn of(m: &LockService, before: &State, action: Action, after: &State) -> Scene {
     let (cell, stalled, resource, clock) = (m.clients, m.clients + 1, m.clients + 2, m.clients + 3);
     let at = |master: Master| if master == Master::Newest { cell } else { stalled };

@@ -1,4 +1,4 @@
-//! Sessions and their leases, lock-delay and time, and what a new master knows of them.
+//! Sessions and their leases, lock-delay and time, and their recovery by a new master.
 
 use super::{Bug, Call, Cell, Command, Guard, LockService, MASTER_LEASE, Master, Phase, Session, State, Watch};
 use proofmark_model_parts::{Few, Map};
@@ -87,7 +87,8 @@ impl LockService {
         s.lease.get(c) > 0 || self.bug == Some(Bug::WaitsToBeTold)
     }
 
-    /// The client is told, its grace period ends, or it crashes: what it knows is gone, what it has sent is not.
+    /// Ends a session at the client, after a notification, the grace period or a crash. Its state is lost, but its
+    /// messages stay in flight.
     pub(super) fn parted(s: &State, c: usize, phase: Phase) -> State {
         let call = match s.call.get(c) {
             Call::Answered(_) => Call::None,
@@ -201,24 +202,24 @@ impl LockService {
         })
     }
 
-    /// Where no time passes, the lease of a client that has crashed is over at once.
+    /// If time is not modelled, the lease of a crashed client expires at once.
     pub(super) fn crash(&self, s: &State, c: usize) -> State {
         let parted = Self::parted(s, c, Phase::Crashed);
         let left = if self.lease == 0 { Some(0) } else { s.granted.get(c) };
         State { granted: s.granted.with(c, left), ..parted }
     }
 
-    /// What the cell is if these commands were committed.
+    /// Returns the cell that results from these commands.
     pub(super) fn replayed(&self, log: Prefix) -> Cell {
         log.iter().fold(Cell::start(self), |cell, value| cell.apply(self, Command::of_value(value)))
     }
 
-    /// How long a client believes in a lease, in ticks.
+    /// Returns the duration of a lease at the client, in ticks.
     pub(super) fn duration(&self) -> u8 {
         self.lease.max(1) + self.drift
     }
 
-    /// How long the master counts, in ticks.
+    /// Returns the duration of a lease at the master, in ticks.
     pub(super) fn master_lease(&self) -> u8 {
         if self.bug == Some(Bug::NoMargin) { self.duration() - self.drift } else { self.duration() }
     }

@@ -6,20 +6,20 @@ use proofmark_vocabulary::{
     Bound, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant, Profile, PropertySet,
 };
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
     Drop(Guard),
     /// A guard never holds.
     Never(Guard),
-    /// Who cancels forgets the grant that is on its way.
+    /// An owner that cancels forgets the grant in flight.
     CancelDropsGrant,
-    /// Who is granted at once stays in the queue.
+    /// An owner that is granted the lock at once stays in the queue.
     StaleWaiter,
     /// An upgrade is a release and a request.
     UpgradeReleases,
-    /// The graph of waits knows of no one who waits ahead.
+    /// The waits-for graph omits the waiters ahead in the queue.
     QueueNotInGraph,
     /// The release of a holding in U serves nobody.
     UpdateReleaseKeepsQuiet,
@@ -33,25 +33,25 @@ pub enum Bug {
     UpgradeWaitsForItself,
     /// One waiter is served, and not those behind it that are compatible.
     ServesOne,
-    /// Whether to wait is decided on what was seen before the last release.
+    /// The decision to wait uses the state from before the last release.
     DecidesOnStale,
-    /// What is compatible with the holders is granted, whoever waits.
+    /// A request that is compatible with the holders is granted despite waiters.
     Barges,
     /// An upgrade to X is granted though others hold the key.
     UpgradeShares,
     /// An upgrader joins the end of the queue.
     UpgradeQueues,
-    /// Who leaves lets nobody in.
+    /// No waiter is granted the lock when another leaves the queue.
     LeavesQuietly,
-    /// Who leaves stays in the queue.
+    /// An owner that leaves stays in the queue.
     StaysQueued,
-    /// Who leaves loses the holding that it was about to upgrade.
+    /// An owner that leaves loses the lock that it was about to upgrade.
     LeavesHoldingBehind,
     /// A downgrade serves nobody.
     DowngradeKeepsQuiet,
     /// Everyone on the cycle is a victim.
     AllAreVictims,
-    /// Who waits for another in two ways is taken to be on a cycle.
+    /// An owner that waits for another along two paths is taken to be deadlocked.
     TwoWaysAreACycle,
     /// The first waiter that is compatible is served, wherever it waits.
     ServesAny,
@@ -59,9 +59,9 @@ pub enum Bug {
     TryStays,
     /// A release ends all holdings of the key.
     ReleasesAll,
-    /// A release ends some holding of the key, whoever has it.
+    /// A release ends any owner's hold on the key.
     ReleaseCounts,
-    /// Who joins others has their generation.
+    /// An owner that joins other holders gets their generation.
     JoinerKeepsGeneration,
     /// A conversion keeps the holding's sequencer.
     ConversionKeepsSequencer,

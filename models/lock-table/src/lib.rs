@@ -38,28 +38,28 @@ use waits::is_on_cycle;
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct LockTable {
-    /// How many owners there are, at most [`MOST_OWNERS`], from the oldest.
+    /// Number of owners, at most [`MOST_OWNERS`], from the oldest.
     pub owners: usize,
-    /// How many keys there are, at most [`MOST_KEYS`].
+    /// Number of keys, at most [`MOST_KEYS`].
     pub keys: usize,
-    /// What is done about cycles of waits.
+    /// Policy for deadlocks.
     pub policy: Policy,
     /// The modes that are asked for.
     pub modes: &'static [Mode],
-    /// How many generations each key may have, at most [`MOST_GENERATIONS`]; none if sequencers are left out.
+    /// Maximum number of generations of each key, at most [`MOST_GENERATIONS`]; 0 omits sequencers.
     pub generations: u8,
     /// The bug.
     pub bug: Option<Bug>,
 }
 
-/// What is done about cycles of waits.
+/// Policy for deadlocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Policy {
-    /// One who waits in a cycle is chosen as victim.
+    /// A waiter in a cycle is chosen as the victim.
     Detect,
     /// Only the oldest may wait.
     WaitDie,
-    /// Who waits wounds the younger.
+    /// A waiter wounds younger owners.
     WoundWait,
 }
 
@@ -70,12 +70,12 @@ pub const MOST_KEYS: usize = 3;
 /// The most generations.
 pub const MOST_GENERATIONS: u8 = 14;
 
-/// The variables: the table's, the grants on their way, what owners know, and history.
+/// The variables: the table, the grants in flight, the owners' local state, and history.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct State {
     /// The table: the mode in which each owner holds each key, by [`place`].
     pub held: Map<Option<Mode>>,
-    /// The table: who waits for each key.
+    /// The table: the queue of each key.
     pub waiters: [Waiters; MOST_KEYS],
     /// The grant that is on its way to each owner.
     pub grant: Map<Option<Grant>>,
@@ -94,17 +94,17 @@ pub struct State {
     pub fresh: BitSet,
 }
 
-/// Where the holding of an owner and a key is kept.
+/// Returns the index of a pair of owner and key.
 pub const fn place(owner: usize, key: usize) -> usize {
     owner * MOST_KEYS + key
 }
 
-/// Where the greatest sequencer of a key in a mode is kept.
+/// Returns the index of the greatest sequencer of a key in a mode.
 pub const fn of_mode(key: usize, mode: Mode) -> usize {
     key * Mode::ALL.len() + mode as usize - 1
 }
 
-/// Where it is kept that a generation of a key was fresh.
+/// Returns the index of the flag that a key's generation was fresh.
 pub const fn of_generation(key: usize, generation: u8) -> usize {
     key * 16 + generation as usize
 }
@@ -124,9 +124,9 @@ pub enum Action {
     Release(usize, usize),
     /// Rule 6: a grant arrives.
     Learn(usize),
-    /// Rule 7: who has asked changes its mind.
+    /// Rule 7: an owner cancels its request.
     Cancel(usize),
-    /// Rule 7: who waits has waited too long.
+    /// Rule 7: a waiter times out.
     TimeOut(usize),
     /// Rule 8: the youngest on a cycle leaves.
     Victim(usize),
@@ -136,35 +136,35 @@ pub enum Action {
 
 guards! {
     LockTable, Never:
-    /// Who asks waits for nothing, as far as it knows.
+    /// The requesting owner knows of no pending request.
     NothingAsked = "nothing-asked",
-    /// Who asks is not wounded.
+    /// The requesting owner is not wounded.
     NotWounded = "not-wounded",
-    /// Who asks for a first holding has none.
+    /// An owner that asks for a new lock does not hold the key.
     NotHeld = "not-held",
-    /// Under wait-die, who has to wait is older than every other party of the key.
+    /// Under wait-die, an owner that must wait is older than every other holder or waiter of the key.
     OldEnough = "old-enough",
-    /// What is tried need not wait.
+    /// The tried request need not wait.
     Grantable = "grantable",
-    /// What is upgraded is held.
+    /// The upgraded lock is held.
     HeldToUpgrade = "held-to-upgrade",
     /// An upgrade is to a stronger mode.
     Stronger = "stronger",
-    /// What is downgraded is held.
+    /// The downgraded lock is held.
     HeldToDowngrade = "held-to-downgrade",
     /// A downgrade is to a weaker mode.
     Weaker = "weaker",
-    /// What is downgraded is not being upgraded, and no grant of it is on its way.
+    /// The downgraded lock is not being upgraded, and has no grant in flight.
     SettledToDowngrade = "settled-to-downgrade",
-    /// What is released is not being upgraded, and no grant of it is on its way.
+    /// The released lock is not being upgraded, and has no grant in flight.
     SettledToRelease = "settled-to-release",
     /// There is a grant to learn of.
     OnItsWay = "on-its-way",
-    /// Who times out was not granted what it waits for.
+    /// The request that times out has not been granted.
     StillWaiting = "still-waiting",
     /// The victim is the youngest on a cycle of waits.
     YoungestOnACycle = "youngest-on-a-cycle",
-    /// Who dies waits, and is wounded.
+    /// The victim is waiting and wounded.
     WoundedWaiter = "wounded-waiter",
 }
 
@@ -217,7 +217,7 @@ impl LockTable {
         Ok(if self.bug == Some(Bug::DowngradeKeepsQuiet) { weaker } else { self.grant_while(&weaker, k, |_| true) })
     }
 
-    /// To give back what one does not hold changes nothing, so that to hold it is no guard.
+    /// Releasing a lock that is not held changes nothing, so holding it is no guard.
     fn release(&self, s: &State, o: usize, k: usize) -> Result<State, Guard> {
         self.require(s.is_settled(o, k), Guard::SettledToRelease)?;
         let Some(mode) = s.mode(o, k) else {
@@ -247,7 +247,7 @@ impl LockTable {
         Ok(State { known, grant: s.grant.with(o, None), asking: s.asking.without(o), ..*s })
     }
 
-    /// Who has asked for nothing has nothing to cancel, so this has no guard.
+    /// Cancels a request; without one it changes nothing, so it has no guard.
     fn cancel(&self, s: &State, o: usize) -> State {
         let Some(Grant { key, before }) = s.grant.get(o) else { return self.left(s, o) };
         let told = State { grant: s.grant.with(o, None), asking: s.asking.without(o), ..*s };
@@ -311,7 +311,7 @@ impl LockTable {
     }
 }
 
-/// What the table does.
+/// Operations of the table.
 impl LockTable {
     /// Rule 1: there is no waiter, or rule 11 allows overtaking, and the mode is compatible with every holder's.
     fn is_grantable(&self, s: &State, o: usize, k: usize, mode: Mode) -> bool {
@@ -347,7 +347,8 @@ impl LockTable {
         if stale { Self::joined(&known, k, known.waiters[k].len(), o, mode) } else { known }
     }
 
-    /// Who has to wait is refused under wait-die unless it is the oldest, and wounds the younger under wound-wait.
+    /// Under wait-die, a request that must wait is refused unless its owner is the oldest; under wound-wait, it wounds
+    /// younger owners.
     fn wait(&self, s: &State, o: usize, k: usize, mode: Mode, at: usize) -> Result<State, Guard> {
         let parties = match self.bug {
             Some(Bug::LooksAtHolders) => self.holders(s, k).map(|(holder, _)| holder).collect(),
@@ -404,7 +405,7 @@ impl LockTable {
         }
     }
 
-    /// Rule 7: who waits leaves, an upgrader with the holding that it has, and the key is served.
+    /// Rule 7: the waiter leaves the queue, an upgrader keeps its lock, and the queue is served.
     fn left(&self, s: &State, o: usize) -> State {
         let mut after = State { asking: s.asking.without(o), ..*s };
         let Some(k) = s.waits(o) else { return after };
@@ -452,7 +453,7 @@ impl LockTable {
         State { held: s.held.with(at, None), sequencer: s.sequencer.with(at, None), known: s.known.without(at), ..*s }
     }
 
-    /// Wound-wait: who neither holds nor waits is healed.
+    /// Wound-wait: an owner that neither holds nor waits is healed.
     fn healed(&self, s: &State) -> State {
         let through = |&o: &usize| match self.bug {
             Some(Bug::NeverHeals) => false,

@@ -1,4 +1,4 @@
-//! What must be true of the lock table, and how its steps and states are told.
+//! Properties of the lock table, and descriptions of its steps and states.
 
 use super::fair::{FairTable, woken_in_vain};
 use super::refinement::ExcludesMutually;
@@ -63,7 +63,7 @@ pub(super) fn of_overtaking() -> Property<FairTable> {
 }
 
 impl LockTable {
-    /// What can happen where the constants allow it.
+    /// Returns the `can` properties that the constants allow.
     fn what_can_be<M: Table>(&self) -> Vec<Property<M>> {
         let has = |mode| self.modes.contains(&mode);
         let (many, shared) = (self.owners > 1, has(Mode::Shared));
@@ -139,7 +139,7 @@ fn upgraders_first(m: &LockTable, s: &State) -> bool {
         .all(|(k, waiters)| waiters.iter().skip_while(|w| s.mode(w.0, k).is_some()).all(|w| s.mode(w.0, k).is_none()))
 }
 
-/// Every holding has an owner who knows of it, or whom the grant is on its way to and who waits for it.
+/// Every holder knows of its lock, or waits for a grant that is in flight.
 fn grant_kept(m: &LockTable, s: &State) -> bool {
     m.every_holding(s).all(|(o, k, _)| {
         let comes = s.grant.get(o).is_some_and(|grant| grant.key == k);
@@ -151,7 +151,7 @@ fn known_is_held(_: &LockTable, s: &State) -> bool {
     s.known.iter().all(|at| s.held.get(at).is_some())
 }
 
-/// Who has asked waits in one place, or a grant is on its way to it; who has not is nowhere.
+/// An owner with a request is in exactly one queue or has a grant in flight; other owners have neither.
 fn no_lost_wakeup(m: &LockTable, s: &State) -> bool {
     (0..m.owners).all(|o| {
         let places = m.lines(s).flat_map(|(_, waiters)| waiters.iter()).filter(|(other, _)| *other == o).count();
@@ -176,7 +176,7 @@ fn intend(m: &LockTable, s: &State) -> bool {
     m.shares(s, |mode, other| mode == Mode::IntentionExclusive && other == mode)
 }
 
-/// Two readers hold what a writer waits for.
+/// Two readers hold a key while a writer waits.
 fn group_blocks(m: &LockTable, s: &State) -> bool {
     m.lines(s).any(|(k, waiters)| {
         waiters.first().is_some_and(|(_, mode)| mode == Mode::Exclusive)
@@ -236,7 +236,7 @@ fn conversion_alone(m: &LockTable, before: &State, action: Option<Action>, after
     })
 }
 
-/// Who upgrades keeps its holding until it has the stronger one, and nobody comes to hold the key meanwhile.
+/// An upgrading owner keeps its lock until it has the stronger one, and nobody acquires the key meanwhile.
 fn upgrade_is_atomic(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
     let begins = match action {
         Some(Action::Upgrade(o, k, _)) => before.mode(o, k).is_none() || after.mode(o, k).is_some(),
@@ -253,7 +253,7 @@ fn upgrade_is_atomic(m: &LockTable, before: &State, action: Option<Action>, afte
     begins && m.every_holding(before).all(kept)
 }
 
-/// To release what one does not hold changes nothing.
+/// Releasing a lock that is not held changes nothing.
 fn release_is_idempotent(_: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
     !matches!(action, Some(Action::Release(o, k)) if before.mode(o, k).is_none()) || before == after
 }
@@ -282,7 +282,7 @@ fn try_leaves_no_trace(_: &LockTable, before: &State, action: Option<Action>, af
     before == after || granted && quiet
 }
 
-/// Who leaves waits nowhere, and holds what it held before it asked.
+/// An owner that cancels is in no queue, and holds the same locks as before its request.
 fn cancel_leaves_no_trace(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
     let Some(Action::Cancel(o) | Action::TimeOut(o) | Action::Victim(o) | Action::Die(o)) = action else { return true };
     let had = |k| match before.grant.get(o) {
@@ -320,7 +320,7 @@ fn victim_was_wounded(_: &LockTable, before: &State, action: Option<Action>, _: 
     !matches!(action, Some(Action::Die(o)) if !before.wounded.contains(o))
 }
 
-/// A wounded owner gets nothing that it had not asked for before, and stays wounded until it is through.
+/// A wounded owner is granted only its earlier requests, and stays wounded until it neither holds nor waits.
 fn wounds_last(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
     let refused = match action {
         Some(Action::Request(o, ..) | Action::Try(o, ..) | Action::Upgrade(o, ..)) => !before.wounded.contains(o),

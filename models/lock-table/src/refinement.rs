@@ -5,9 +5,9 @@ use proofmark_model_problems::mutual_exclusion::{self, MutualExclusion};
 use proofmark_vocabulary::Refinement;
 use std::marker::PhantomData;
 
-/// What the table says of one key. X is exclusive, and every other mode is shared: that some shared ones conflict is
-/// more than the problem asks for. So is a generation that begins while the key is held, and the problem's sequencer is
-/// how many began before that did not.
+/// Maps one key of the table to mutual exclusion. X is exclusive, and every other mode is shared: that some shared ones
+/// conflict is more than the problem asks for. So is a generation that begins while the key is held, and the problem's
+/// sequencer is how many began before that did not.
 pub(super) struct ExcludesMutually<A> {
     problem: MutualExclusion,
     key: usize,
@@ -69,8 +69,8 @@ impl<A> Refinement for ExcludesMutually<A> {
         }
     }
 
-    /// What ended comes first, then the conversions, each a release and a new holding, and then what began: the actor's
-    /// before those that it was served for, and these as they waited.
+    /// Releases come first, then conversions (each a release and an acquisition), then acquisitions: the actor's, and
+    /// then those of the waiters in queue order.
     fn witness(&self, before: &State, _: &A, after: &State) -> Vec<mutual_exclusion::Action> {
         let k = self.key;
         let waiters = before.waiters[k];

@@ -1,4 +1,4 @@
-//! Who is granted what by whose step, and the parts of what must be true.
+//! Scenes of grants for diagrams, and the clauses of properties.
 
 use super::properties::RESTS;
 use super::{Action, LockTable, State, place};
@@ -10,8 +10,8 @@ pub(super) fn processes(m: &LockTable) -> Vec<String> {
     (0..m.owners).map(|o| format!("owner {o}")).chain(["table".into()]).collect()
 }
 
-/// A step is its owner's, and what it makes the table grant to those who wait is sent by the table. Who cancels finds
-/// its grant and gives it back.
+/// A step belongs to its owner, and the table sends the resulting grants to waiters. An owner that cancels receives its
+/// grant and releases it.
 pub(super) fn of(m: &LockTable, before: &State, action: Action, after: &State) -> Scene {
     let (owner, told) = match action {
         Action::Learn(o) | Action::Cancel(o) => (o, grant(m, before, o)),

@@ -12,7 +12,7 @@ struct Part {
     fresh: [bool; MOST_GENERATIONS as usize + 1],
 }
 
-/// What an owner has to do with a key.
+/// Relation of an owner to a key.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Holding {
     mode: Option<Mode>,

@@ -1,4 +1,4 @@
-//! Who waits for a key, and what is on its way to an owner.
+//! The queue of a key, and the grants in flight to an owner.
 
 use super::Mode;
 use proofmark_model_parts::{Optional, Small};
@@ -27,7 +27,7 @@ impl Waiters {
         })
     }
 
-    /// Who is granted next.
+    /// Returns the next waiter to be granted.
     #[inline]
     pub fn first(self) -> Option<(usize, Mode)> {
         self.iter().next()
@@ -39,13 +39,13 @@ impl Waiters {
         self.0 == 0
     }
 
-    /// How many wait.
+    /// Returns the number of waiters.
     #[inline]
     pub const fn len(self) -> usize {
         ((u32::BITS - (self.0 & !FLAGS).leading_zeros()).div_ceil(BITS)) as usize
     }
 
-    /// Where the owner is, from the front; `None` if it does not wait here.
+    /// Returns the owner's position from the front; `None` if it does not wait here.
     #[inline]
     pub fn place_of(self, owner: usize) -> Option<usize> {
         self.iter().position(|(other, _)| other == owner)
@@ -125,7 +125,7 @@ impl Waiters {
     }
 }
 
-/// Where there is no room left, nobody is added.
+/// Ignores waiters beyond the capacity.
 impl FromIterator<(usize, Mode)> for Waiters {
     fn from_iter<I: IntoIterator<Item = (usize, Mode)>>(waiters: I) -> Self {
         waiters.into_iter().fold(Self::default(), |all, (owner, mode)| all.with(all.len(), owner, mode))

@@ -1,4 +1,4 @@
-//! Who is party to a key, and who waits for whom.
+//! Holders and waiters of a key, and the waits-for graph.
 
 use super::{LockTable, Mode, State, place};
 use proofmark_vocabulary::BitSet;
@@ -24,7 +24,7 @@ impl LockTable {
         self.holders(s, k).chain(s.waiters[k].iter()).map(|(o, _)| o).collect()
     }
 
-    /// Rule 8: whom a waiter waits for.
+    /// Rule 8: returns the owners that a waiter waits for.
     pub(super) fn waits_for(&self, s: &State, o: usize) -> BitSet {
         let Some(k) = s.waits(o) else { return BitSet::new() };
         let ahead = s.waiters[k].iter().map(|(other, _)| other).take_while(|other| *other != o);

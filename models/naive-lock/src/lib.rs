@@ -31,11 +31,11 @@ pub struct NaiveLock {
     pub holder_table: bool,
     /// Whether the server answers before its replica knows.
     pub asynchronous: bool,
-    /// How many clients there are.
+    /// Number of clients.
     pub clients: usize,
-    /// How many of them may crash.
+    /// Maximum number of clients that crash.
     pub crashes: usize,
-    /// How often the replica may take over.
+    /// Maximum number of failovers to the replica.
     pub failovers: u8,
     /// The bug.
     pub bug: Option<Bug>,
@@ -44,17 +44,17 @@ pub struct NaiveLock {
 /// The variables. That a key has an owner is a history variable: no server knows it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct State {
-    /// What each client is doing.
+    /// Phase of each client.
     pub client: Map<Client>,
     /// The key at the server: absent, or created by this client.
     pub key: Option<u8>,
     /// The key at the replica.
     pub replica: Option<u8>,
-    /// How often the replica has taken over.
+    /// Number of failovers so far.
     pub failovers: u8,
 }
 
-/// What a client is doing.
+/// Phase of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Client {
     /// It has no use for the lock.
@@ -74,13 +74,13 @@ pub enum Action {
     Try(usize),
     /// A client finds no key and creates it.
     Acquire(usize),
-    /// A holder is through and deletes the key.
+    /// A holder finishes and deletes the key.
     Release(usize),
     /// A client waits no longer, and cleans up.
     GiveUp(usize),
     /// A client crashes.
     Crash(usize),
-    /// The replica learns what the server knows.
+    /// The replica copies the server's state.
     Replicate,
     /// The server is lost and the replica takes over.
     Failover,
@@ -120,7 +120,7 @@ impl NaiveLock {
         Ok(State { client: s.client.with(c, Client::Idle), ..deleted })
     }
 
-    /// `try { … } finally { delete(key) }` deletes the key of whoever has it.
+    /// `try { … } finally { delete(key) }` deletes the key even if another client holds it.
     fn give_up(&self, s: &State, c: usize) -> Result<State, Guard> {
         self.require(s.client.get(c) == Client::Waiting, Guard::StillWaiting)?;
         let looks = self.holder_table && self.bug != Some(Bug::ReleaseUnchecked);
@@ -169,7 +169,7 @@ impl NaiveLock {
 }
 
 impl Client {
-    /// What the client is doing, in a word.
+    /// Returns the name of the phase.
     pub const fn name(self) -> &'static str {
         match self {
             Client::Idle => "idle",
@@ -234,7 +234,7 @@ const REFINES: &str = "refines mutual-exclusion";
 const CRASHED_FREED: &str = "a crashed holder's lock is freed";
 const WAITER_ENDS: &str = "every waiter is granted, times out or is cancelled";
 
-/// Who has created the key knows it.
+/// The client that created the key knows that it did.
 fn grant_kept(_: &NaiveLock, s: &State) -> bool {
     s.key.is_none_or(|owner| s.client.get(owner.into()) == Client::Holding)
 }
@@ -243,7 +243,7 @@ fn holder_crashed(s: &State) -> bool {
     s.key.is_some_and(|owner| s.client.get(owner.into()) == Client::Crashed)
 }
 
-/// When a client makes the key disappear, it is the client that created it.
+/// A client deletes only the key that it created.
 fn only_the_owner(_: &NaiveLock, before: &State, action: &Action, after: &State) -> bool {
     match *action {
         Action::Release(c) | Action::GiveUp(c) if after.key.is_none() => {
@@ -385,7 +385,7 @@ impl Describe for NaiveLock {
     }
 }
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.

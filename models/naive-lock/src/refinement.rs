@@ -1,10 +1,10 @@
-//! Where nothing breaks it, a naive lock refines mutual exclusion without sequencers.
+//! Without faults, a naive lock refines mutual exclusion without sequencers.
 
 use super::{Action, Client, NaiveLock, State};
 use proofmark_model_problems::mutual_exclusion::{self, Mode, MutualExclusion};
 use proofmark_vocabulary::Refinement;
 
-/// Who believes that it holds the lock holds it. A crash ends a holding, although the key stays.
+/// Maps each client that believes that it holds the lock to a holder. A crash ends a holding, although the key stays.
 pub(super) struct ExcludesMutually(MutualExclusion);
 
 impl ExcludesMutually {

@@ -2,7 +2,7 @@
 
 use proofmark_vocabulary::Clause;
 
-/// A clause for each number below `count`: what it says, and whether it is true.
+/// Returns a clause for each number below `count`; `part` gives its text and its truth.
 pub fn each(count: usize, part: impl Fn(usize) -> (String, bool)) -> Vec<Clause> {
     (0..count).map(part).map(|(name, holds)| Clause::new(name, holds)).collect()
 }

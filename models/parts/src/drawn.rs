@@ -1,6 +1,6 @@
-//! What `Describe` says of a model that is drawn by a module of its own, `scene`.
+//! Methods of `Describe` for a model whose module `scene` draws it.
 
-/// The processes, what a step shows and the parts of claims: `scene::processes`, `scene::of` and `scene::clauses`.
+/// Implements `processes`, `scene` and `clauses` by `scene::processes`, `scene::of` and `scene::clauses`.
 #[macro_export]
 macro_rules! drawn {
     () => {

@@ -1,4 +1,4 @@
-//! Sets of numbers below eight, a byte each: quorums, and who has answered.
+//! Sets of numbers below eight in one byte, such as quorums.
 
 use crate::Small;
 use proofmark_vocabulary::Value;
@@ -73,7 +73,7 @@ impl Few {
         Self(self.0 & other.0)
     }
 
-    /// How many members it has.
+    /// Returns the number of members.
     #[inline]
     pub const fn len(self) -> usize {
         self.0.count_ones() as usize

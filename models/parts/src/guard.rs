@@ -14,7 +14,7 @@ macro_rules! guards {
         impl Guard {
             /// The names of all guards.
             pub const NAMES: &'static [&'static str] = &[$($name),+];
-            /// What each of them says, in the order of their names: the paper's condition.
+            /// The paper's condition of each guard, in the order of their names.
             pub const SAYS: &'static [&'static str] = &[$(concat!($($says),+)),+];
             /// All guards, in the order of their names.
             pub const ALL: &'static [Self] = &[$(Self::$guard),+];
@@ -63,8 +63,8 @@ macro_rules! conditions {
     };
 }
 
-/// What `Describe` says of a model that is written with [`guards!`] and whose `take` tells the guard that
-/// refuses an action.
+/// Implements the methods of `Describe` on guards, for a model that uses [`guards!`] and whose `take` returns the guard
+/// that refuses an action.
 #[macro_export]
 macro_rules! guarded {
     () => {

@@ -6,7 +6,7 @@ use zerocopy::{Immutable, IntoBytes};
 
 /// A value that fits in a few bits. The all-zero bits stand for the value that every variable starts with.
 pub trait Small: Copy {
-    /// How many bits.
+    /// Width in bits.
     const BITS: u32;
     /// The bits, all beyond [`Self::BITS`] zero.
     fn bits(self) -> u64;
@@ -16,7 +16,7 @@ pub trait Small: Copy {
 
 /// A value whose [`Option`] fits in a few bits, where zero stands for `None`.
 pub trait Optional: Copy {
-    /// How many bits the option has.
+    /// Width of the option in bits.
     const BITS: u32;
     /// The bits of `Some(self)`: not all zero, and all beyond [`Self::BITS`] zero.
     fn some_bits(self) -> u64;
@@ -61,7 +61,7 @@ impl<V: Small, W: Word> Map<V, W> {
     /// The first number that is beyond the domain.
     pub const CAPACITY: usize = size_of::<W>() * 8 / V::BITS as usize;
 
-    /// What `key` is mapped to.
+    /// Returns the value of `key`.
     ///
     /// # Panics
     /// When `key` is beyond [`Self::CAPACITY`].
@@ -125,7 +125,7 @@ impl<V, W: Default> Default for Map<V, W> {
     }
 }
 
-/// Shows what differs from the start: a map does not know how much of its domain is in use.
+/// Shows only entries that differ from their initial value: a map does not know how much of its domain is in use.
 impl<V: Small + fmt::Debug, W: Word> fmt::Debug for Map<V, W> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let changed = (0..Self::CAPACITY).filter(|&key| self.get(key).bits() != 0);

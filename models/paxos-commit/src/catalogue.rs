@@ -6,20 +6,20 @@ use proofmark_vocabulary::{
     Bound, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant, Profile, PropertySet,
 };
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
     Drop(Guard),
     /// A leader of a later ballot proposes `Aborted` and looks at no promise.
     PresumesAbort,
-    /// A leader proposes what is reported in the least ballot.
+    /// A leader proposes the value reported in the least ballot.
     AdoptsLowestReport,
     /// A promise reports nothing.
     ReportsNothing,
     /// A leader that is told of nothing waits for the resource manager, and proposes nothing.
     WaitsForTheManager,
-    /// A leader takes what a minority has accepted for chosen.
+    /// A leader treats a value that a minority has accepted as chosen.
     MinorityDecides,
     /// A leader aborts when it has waited for too long, without an instance to say so.
     AbortsOnSilence,
@@ -27,7 +27,7 @@ pub enum Bug {
     HeuristicDecision,
     /// An acceptor restarts with an empty disk.
     AcceptorForgets,
-    /// An acceptor writes down what it accepts, and not what it promises.
+    /// An acceptor makes its votes durable, but not its promises.
     PromiseInMemory,
     /// A resource manager that is prepared restarts as one that is working.
     VoteInMemory,

@@ -37,15 +37,15 @@ use proofmark_vocabulary::{BitSet, Model, Property};
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct PaxosCommit {
-    /// How many resource managers there are: the participants, and an instance of Paxos for each.
+    /// Number of resource managers: the participants, and an instance of Paxos for each.
     pub managers: usize,
-    /// How many acceptors there are, the same in every instance.
+    /// Number of acceptors, the same in every instance.
     pub acceptors: usize,
-    /// How many ballots there are, from 0.
+    /// Number of ballots, from 0.
     pub ballots: u8,
     /// Whether phase 1 and phase 2a are for all instances at once.
     pub bundled: bool,
-    /// How often a node may crash.
+    /// Maximum number of crashes.
     pub crashes: u8,
     /// The bug.
     pub bug: Option<Bug>,
@@ -66,11 +66,11 @@ pub struct State {
     pub msgs: Messages,
     /// The nodes that have crashed and not restarted.
     pub down: BitSet,
-    /// How many crashes there were.
+    /// Number of crashes so far.
     pub crashed: u8,
 }
 
-/// The value of an instance: what its resource manager is held to have said.
+/// The value of an instance: the vote of its resource manager.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Vote {
     /// It is prepared.
@@ -79,7 +79,7 @@ pub enum Vote {
     Aborted,
 }
 
-/// What a promise reports: the ballot and the value that the acceptor accepted last, if it has accepted any.
+/// Content of a promise: the ballot and value that the acceptor accepted last, if any.
 pub type Report = Option<(u8, Vote)>;
 
 /// A process, where it matters which crashes.
@@ -108,7 +108,7 @@ pub enum Action {
     Phase1a(u8, Few),
     /// The acceptor promises.
     Phase1b(usize, u8, Few),
-    /// The leader proposes what the promises of this majority leave it.
+    /// The leader proposes a value that the promises of this majority allow.
     Phase2a(u8, Few, Few),
     /// The acceptor accepts, in the ballot of the instance, the value.
     Phase2b(usize, u8, usize, Vote),
@@ -148,9 +148,9 @@ guards! {
     EveryInstancePrepared = "every-instance-prepared",
     /// `\E rm \in RM : Decided(rm, "aborted")`.
     SomeInstanceAborted = "some-instance-aborted",
-    /// Who does something, or crashes, is up.
+    /// A process that acts or crashes is up.
     Up = "up",
-    /// Who restarts is down.
+    /// The restarting process is down.
     Down = "down",
 }
 
@@ -219,8 +219,9 @@ impl PaxosCommit {
         Ok(after)
     }
 
-    /// What the majority reports in the greatest ballot may have been chosen. Where it reports nothing, nothing but
-    /// what this ballot proposes ever will be, and to propose that the resource manager is prepared would be a lie.
+    /// Proposes the value that the majority reports in the greatest ballot, since it may have been chosen. Where it
+    /// reports nothing, nothing but what this ballot proposes ever will be, and to propose that the resource manager is
+    /// prepared would be a lie.
     fn phase_2a(&self, s: &State, b: u8, instances: Few, majority: Few) -> Result<State, Guard> {
         let proposed = |rm| Vote::ALL.iter().any(|&vote| self.is_sent(s, Message::Accept(rm, b, vote)));
         let promised = |rm| majority.iter().all(|a| self.promise(s, rm, a, b).is_some());
@@ -331,15 +332,15 @@ impl PaxosCommit {
     }
 }
 
-/// What there is, and what the messages say.
+/// Queries of the constants and the messages.
 impl PaxosCommit {
-    /// Where an acceptor's variables of an instance are.
+    /// Returns the index of an acceptor's variables in an instance.
     #[inline]
     pub fn place(&self, rm: usize, a: usize) -> usize {
         rm * self.acceptors + a
     }
 
-    /// How many acceptors are a majority, the paper's `F + 1`.
+    /// Returns the size of a majority, the paper's `F + 1`.
     fn majority(&self) -> usize {
         self.acceptors / 2 + 1
     }
@@ -370,7 +371,7 @@ impl PaxosCommit {
         (0..self.managers).map(Node::Manager).chain((0..self.acceptors).map(Node::Acceptor))
     }
 
-    /// What the acceptor reports in its promise of the ballot, if it has made that promise.
+    /// Returns the content of the acceptor's promise of the ballot, if it has made that promise.
     fn promise(&self, s: &State, rm: usize, a: usize, b: u8) -> Option<Report> {
         let accepted = (0..=b).flat_map(|c| Vote::ALL.map(|vote| Some((c, vote))));
         let reports = [None].into_iter().chain(accepted);

@@ -62,7 +62,7 @@ impl PaxosCommit {
         all
     }
 
-    /// How many numbers of messages there are.
+    /// Returns the number of possible messages.
     pub(super) fn messages(&self) -> usize {
         self.first_of(self.managers)
     }

@@ -1,4 +1,4 @@
-//! What Paxos Commit must keep, and what must come to pass.
+//! Safety and liveness properties of Paxos Commit.
 
 use super::refinement::CommitsTransactions;
 use super::{Action, Guard, Message, Node, PaxosCommit, State, Vote, scene};
@@ -10,7 +10,7 @@ use proofmark_vocabulary::{Describe, Fairness, Property, Temporal};
 /// The properties of whole behaviours, whose check keeps the graph of all steps.
 pub(super) const LIVENESS: &[&str] = &["AC4", TERMINATION, NON_BLOCKING, STILL];
 pub(super) const TERMINATION: &str = "AC5 termination";
-/// What takes a majority of acceptors.
+/// Name of the property that needs a majority of acceptors.
 pub(super) const NON_BLOCKING: &str = "non-blocking";
 pub(super) const STILL: &str = "all can still decide";
 
@@ -72,7 +72,7 @@ impl PaxosCommit {
         s.down.contains(node.number())
     }
 
-    /// What the resource managers have come to.
+    /// Returns whether some resource manager is in this phase.
     pub(super) fn some(&self, s: &State, phase: Phase) -> bool {
         s.rm_state.values(self.managers).any(|found| found == phase)
     }
@@ -124,7 +124,7 @@ impl PaxosCommit {
         !(self.is_chosen(s, rm, Vote::Prepared) && self.is_chosen(s, rm, Vote::Aborted))
     }
 
-    /// What is accepted was proposed, and a yes is the resource manager's own.
+    /// Accepted values were proposed, and only the resource manager itself votes yes.
     pub(super) fn is_valid(&self, s: &State, rm: usize) -> bool {
         let own = |vote| vote == Vote::Aborted || self.voted(s, rm, Vote::Prepared);
         let proposed = |b, vote| self.is_sent(s, Message::Accept(rm, b, vote)) && own(vote);
@@ -169,7 +169,7 @@ impl PaxosCommit {
     }
 }
 
-/// All have aborted, nobody was suspected, so somebody refused; and who learned it voted yes.
+/// All have aborted without a suspicion, so one voted no; and one that voted yes has learned the outcome.
 fn can_abort_by_vote(m: &PaxosCommit, s: &State) -> bool {
     let yes = (0..m.managers).any(|rm| m.voted(s, rm, Vote::Prepared));
     let alone = m.managers == 1;
@@ -192,7 +192,7 @@ fn adopts_prepared(m: &PaxosCommit, s: &State) -> bool {
     (0..m.managers).any(adopted)
 }
 
-/// A resource manager's decision never changes. What leaders tell is what was chosen, which is stable.
+/// A resource manager's decision never changes. Leaders announce only the chosen outcome, which is stable.
 fn stability(m: &PaxosCommit, before: &State, _: &Action, after: &State) -> bool {
     let kept = |rm| !before.rm_state.get(rm).is_final() || before.rm_state.get(rm) == after.rm_state.get(rm);
     before.rm_state == after.rm_state || (0..m.managers).all(kept)
@@ -207,7 +207,7 @@ fn vote_is_stable(m: &PaxosCommit, before: &State, _: &Action, after: &State) ->
         && (before.rm_state == after.rm_state || (0..m.managers).all(bound))
 }
 
-/// What a resource manager that has finished is told changes nothing.
+/// Messages to a resource manager that has finished change nothing.
 fn late_messages(_: &PaxosCommit, before: &State, action: &Action, after: &State) -> bool {
     match *action {
         Action::RmRcvCommitMsg(rm) | Action::RmRcvAbortMsg(rm) => {
@@ -217,7 +217,7 @@ fn late_messages(_: &PaxosCommit, before: &State, action: &Action, after: &State
     }
 }
 
-/// Who is up acts or crashes; who is down restarts, and does nothing else.
+/// A running process acts or crashes; a crashed one only restarts.
 fn down_does_nothing(_: &PaxosCommit, before: &State, action: &Action, _: &State) -> bool {
     PaxosCommit::is_down(before, action.node()) == matches!(action, Action::Restart(_))
 }
@@ -242,7 +242,7 @@ fn chosen_is_stable(m: &PaxosCommit, before: &State, _: &Action, after: &State) 
     before.msgs == after.msgs || (0..m.managers).all(kept)
 }
 
-/// What must come to pass.
+/// Liveness properties.
 impl PaxosCommit {
     pub(super) fn liveness(&self) -> Vec<Temporal<Self>> {
         let faults: fn(&Action) -> bool = |action| matches!(action, Action::Crash(_));
@@ -263,7 +263,7 @@ impl PaxosCommit {
         self.is_aborted(s) || !s.down.is_empty() || (0..self.managers).any(|rm| self.is_suspected(s, rm))
     }
 
-    /// Who has decided, or is down and need not.
+    /// Returns whether a resource manager has decided or is down.
     pub(super) fn has_decided(s: &State, rm: usize) -> bool {
         s.rm_state.get(rm).is_final() || Self::is_down(s, Node::Manager(rm))
     }
@@ -272,7 +272,7 @@ impl PaxosCommit {
         Fairness::weak(name, includes)
     }
 
-    /// Each resource manager hears what was told.
+    /// Each resource manager receives the announced outcome.
     fn hears(&self) -> impl Iterator<Item = Fairness<Self>> {
         (0..self.managers).flat_map(|rm| {
             [
@@ -282,7 +282,7 @@ impl PaxosCommit {
         })
     }
 
-    /// Acceptors accept in that ballot what they are asked to.
+    /// Acceptors accept the proposals of that ballot.
     fn accepts(&self, b: u8) -> impl Iterator<Item = Fairness<Self>> {
         let each = (0..self.managers).flat_map(|rm| (0..self.acceptors).map(move |a| (rm, a)));
         each.map(move |(rm, a)| {

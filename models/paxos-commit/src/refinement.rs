@@ -1,4 +1,4 @@
-//! What the resource managers do refines transaction commit.
+//! Refinement of transaction commit by the resource managers.
 
 use super::{Action, State};
 use proofmark_model_problems::transaction_commit::{self, TransactionCommit};

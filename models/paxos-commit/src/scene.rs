@@ -1,4 +1,4 @@
-//! Who says what to whom, the state as it is shown, and the parts of what must be true.
+//! Scenes for diagrams, the displayed state, and the clauses of properties.
 
 use super::{Action, Message, Node, PaxosCommit, State, Vote};
 use proofmark_model_parts::{Few, each};
@@ -20,7 +20,7 @@ fn line(m: &PaxosCommit, node: Node) -> usize {
     }
 }
 
-/// What an action adds to the messages is sent, and what it finds among them is received: again, if it was before.
+/// Returns the scene of a step: it sends the messages that it adds, and receives those that it reads, perhaps again.
 pub(super) fn of(m: &PaxosCommit, before: &State, action: Action, after: &State) -> Scene {
     let actor = line(m, action.node());
     let all = m.all_messages();

@@ -1,4 +1,4 @@
-//! The acceptors: what they promise, accept and write down.
+//! Actions of the acceptors: promises, votes and writes.
 
 use super::{Bug, Disk, Guard, Paxos, Record, State, Vote};
 

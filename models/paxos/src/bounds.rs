@@ -1,4 +1,4 @@
-//! The bounds of multi-decree Paxos: what each has, and what an exhaustive search of it finds.
+//! Bounds of multi-decree Paxos, with their constants and recorded counts.
 
 use super::properties::LIVENESS;
 use proofmark_vocabulary::{Bound, Counts, Profile, PropertySet};

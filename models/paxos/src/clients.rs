@@ -12,7 +12,8 @@ impl Paxos {
         Ok(next)
     }
 
-    /// What the leader has proposed, and what it has yet to adopt, may have been chosen and answered for.
+    /// A read waits for all slots that the leader has proposed or has yet to adopt, since they may have been chosen and
+    /// answered.
     pub(super) fn begin_read(&self, s: &State, p: usize) -> Result<State, Guard> {
         self.require_up(s, p)?;
         let proposer = s.proposers[p];

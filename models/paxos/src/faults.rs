@@ -4,7 +4,7 @@ use super::{Bug, Guard, Log, Paxos, Proposer, Record, Replica, State, StateMachi
 use proofmark_model_parts::Few;
 
 impl Paxos {
-    /// What is in memory is lost: what is not synced, the ballot that is led, what is learned and not in a checkpoint.
+    /// A crash loses the memory: unsynced writes, the leader's ballot, and learned values that are in no checkpoint.
     pub(super) fn crash(&self, s: &State, server: usize) -> Result<State, Guard> {
         self.require_up(s, server)?;
         let mut next = State { down: s.down.with(server), crashed: s.crashed + 1, ..*s };
@@ -33,8 +33,8 @@ impl Paxos {
         Ok(next)
     }
 
-    /// A server whose disk is gone does not know what it has promised: it starts again as a replica that learns, and no
-    /// more. What it had applied stands as history.
+    /// A server that has lost its disk does not know its promises, so it restarts only as a replica that learns. Its
+    /// applied entries stay in the history.
     pub(super) fn lose_disk(&self, s: &State, server: usize) -> Result<State, Guard> {
         let mut next = self.crash(s, server)?;
         let history = s.replicas[server].history;

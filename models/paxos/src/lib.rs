@@ -38,25 +38,25 @@ use proofmark_vocabulary::{BitSet, Model, Property};
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a feature that is there or not")]
 pub struct Paxos {
-    /// How many servers there are, at most [`MOST_SERVERS`]; each is an acceptor.
+    /// Number of servers, at most [`MOST_SERVERS`]; each is an acceptor.
     pub servers: usize,
-    /// How many of them, the first ones, are proposers. Ballot `b` is that of proposer `b % proposers`.
+    /// Number of servers, from the first, that are proposers. Ballot `b` is that of proposer `b % proposers`.
     pub proposers: usize,
-    /// How many of them, the first ones, are replicas.
+    /// Number of servers, from the first, that are replicas.
     pub replicas: usize,
-    /// How many ballots there are, at most [`MOST_BALLOTS`], from 0.
+    /// Number of ballots, at most [`MOST_BALLOTS`], from 0.
     pub ballots: usize,
-    /// How many slots the log has, at most [`MOST_SLOTS`].
+    /// Number of slots of the log, at most [`MOST_SLOTS`].
     pub slots: usize,
-    /// How many commands clients have, at most [`MOST_COMMANDS`], from 1; 0 is [`NO_OP`].
+    /// Number of clients' commands, at most [`MOST_COMMANDS`], from 1; 0 is [`NO_OP`].
     pub commands: usize,
-    /// How many promises make a leader.
+    /// Number of promises that a leader needs.
     pub prepare_quorum: usize,
-    /// How many acceptors choose a value.
+    /// Number of acceptors that choose a value.
     pub accept_quorum: usize,
-    /// How many crashes there may be.
+    /// Maximum number of crashes.
     pub crashes: u8,
-    /// When what an acceptor writes is durable.
+    /// Durability of an acceptor's writes.
     pub disk: Disk,
     /// Whether a crash may take a disk with it: of one server, once.
     pub disk_loss: bool,
@@ -70,12 +70,12 @@ pub struct Paxos {
     pub bug: Option<Bug>,
 }
 
-/// When what an acceptor writes is durable.
+/// Durability of an acceptor's writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Disk {
     /// At once.
     Synchronous,
-    /// When it is synced, and then it is acknowledged.
+    /// A write is durable, and acknowledged, once it is synced.
     Asynchronous,
 }
 
@@ -93,17 +93,17 @@ pub const NO_OP: u8 = 0;
 /// The variables.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct State {
-    /// What each acceptor has on disk.
+    /// Durable record of each acceptor.
     pub disk: [Record; MOST_SERVERS],
-    /// What each acceptor has written, synced or not.
+    /// Record of each acceptor, including unsynced writes.
     pub memory: [Record; MOST_SERVERS],
     /// Messages: the ballots that have begun.
     pub prepares: Few,
     /// Messages: the promises.
     pub promises: Promises,
-    /// Messages: what was asked to be accepted.
+    /// Messages: the accept requests (2a).
     pub accepts: BitSet,
-    /// Messages: what each acceptor said that it accepted.
+    /// Messages: the votes of each acceptor (2b).
     pub accepted: [BitSet; MOST_SERVERS],
     /// The proposers.
     pub proposers: [Proposer; MOST_SERVERS],
@@ -121,7 +121,7 @@ pub struct State {
     pub stale: bool,
     /// The servers that have crashed and not restarted.
     pub down: Few,
-    /// How often servers have crashed.
+    /// Number of crashes so far.
     pub crashed: u8,
     /// The server whose disk was lost, which is neither acceptor nor proposer any more.
     pub lost: Few,
@@ -153,11 +153,11 @@ pub enum Action {
     Propose(u8, usize, u8),
     /// The acceptor accepts, in the ballot and for the slot, the value: phase 2b.
     Accept(usize, u8, usize, u8),
-    /// What the acceptor has written becomes durable, and is acknowledged.
+    /// The acceptor's writes become durable, and are acknowledged.
     Sync(usize),
     /// The replica learns of the slot that the value is chosen.
     Learn(usize, usize, u8),
-    /// The replica is told by another one what the slot's value is.
+    /// The replica learns the slot's value from another replica.
     CatchUp(usize, usize, usize),
     /// The replica applies the slot.
     Apply(usize, usize),
@@ -169,7 +169,7 @@ pub enum Action {
     Submit(u8),
     /// The command is sent on to the proposer.
     Forward(u8, usize),
-    /// A client asks the leader what has been applied.
+    /// A client asks the leader for a read.
     BeginRead(usize),
     /// The acceptor confirms to the leader that it has promised no later ballot.
     Confirm(usize),
@@ -201,7 +201,7 @@ guards! {
     NothingProposed = "nothing-proposed",
     /// No member of the leader's quorum has trimmed the slot.
     NotKnownTrimmed = "not-known-trimmed",
-    /// Of what the quorum reports for the slot, the value is that of the greatest ballot.
+    /// The value is that of the greatest ballot that the quorum reports for the slot.
     HighestAccepted = "highest-accepted",
     /// The quorum reports nothing for the slot, and something for a later one.
     Gap = "gap",
@@ -217,15 +217,15 @@ guards! {
     AcceptSent = "accept-sent",
     /// `b >= maxBal[a]`.
     NotBelowPromise = "not-below-promise",
-    /// Who accepts has not trimmed the slot.
+    /// The acceptor has not trimmed the slot.
     NotTrimmed = "not-trimmed",
     /// A quorum has accepted the value for the slot, in one ballot.
     QuorumAccepted = "quorum-accepted",
     /// The replica has not applied the slot.
     NotApplied = "not-applied",
-    /// The replica that is asked knows what is chosen for the slot.
+    /// The other replica knows the slot's chosen value.
     OtherKnows = "other-knows",
-    /// The replica knows what is chosen for the slot.
+    /// The replica knows the slot's chosen value.
     Learned = "learned",
     /// The slot is the one behind all that the replica has applied.
     NextToApply = "next-to-apply",
@@ -233,17 +233,17 @@ guards! {
     AppliedEverywhere = "applied-everywhere",
     /// A client has submitted the command.
     Submitted = "submitted",
-    /// Who confirms has promised no later ballot.
+    /// The confirming acceptor has promised no later ballot.
     StillFollows = "still-follows",
     /// So many have confirmed the leader that none can have promised a later ballot to enough before the read began.
     QuorumConfirmed = "quorum-confirmed",
     /// The leader has applied all that it had proposed, or was bound to, when the read began.
     InProgressApplied = "in-progress-applied",
-    /// Who does something, or crashes, is up.
+    /// A process that acts or crashes is up.
     Up = "up",
-    /// Who restarts is down.
+    /// The restarting process is down.
     Down = "down",
-    /// Who votes, or asks for votes, has the disk on which it wrote what it said.
+    /// A server that votes or asks for votes still has the disk with its promises and votes.
     HasItsDisk = "has-its-disk",
 }
 
@@ -268,7 +268,7 @@ impl Paxos {
         (0_u8..).take(self.values())
     }
 
-    /// What a quorum has accepted, by slot: the value, in any one ballot.
+    /// Returns the values that a quorum has accepted for the slot in a single ballot.
     pub fn chosen(&self, s: &State, slot: usize) -> Few {
         let by_quorum = self.accepted_by_quorum(s);
         if by_quorum.is_empty() {
@@ -340,7 +340,7 @@ impl Paxos {
         }
     }
 
-    /// The candidates of what a server does beside. To write down again what is on disk is nothing.
+    /// Lists the candidate actions of a server's upkeep, without writes that would not change the disk.
     fn upkeep(&self, s: &State, actions: &mut Vec<Action>) {
         if self.disk == Disk::Asynchronous {
             let behind = |a: &usize| s.disk[*a] != s.memory[*a];

@@ -1,9 +1,9 @@
-//! The bugs of multi-decree Paxos: what is planted in the model, and what must notice it.
+//! Mutants of multi-decree Paxos, and the properties that kill them.
 
 use super::Guard;
 use proofmark_vocabulary::Mutant;
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
@@ -12,11 +12,11 @@ pub enum Bug {
     StalePromiseCounted,
     /// An acceptor restarts with an empty log.
     LogLost,
-    /// What promises carry is put where it would be if all logs began at one's own first slot.
+    /// Votes in promises are merged as if all logs began at the proposer's own first slot.
     MergeOffset,
     /// The promises of so few are enough that they may miss a quorum that accepts.
     SmallPrepareQuorum,
-    /// An acceptor accepts only what it has promised.
+    /// An acceptor accepts only in the ballot that it has promised.
     AcceptNeedsEqualBallot,
     /// A proposer that restarts does not know which ballots it has begun.
     BallotNotPersisted,
@@ -24,15 +24,15 @@ pub enum Bug {
     ForwardsOnce,
     /// An acceptor's record has one place for the ballots that it promised and accepted, and the second overwrites it.
     BalOverwritten,
-    /// A read does not wait for what is proposed and not yet known to be chosen.
+    /// A read does not wait for proposals that are not yet known to be chosen.
     ReadsPastInProgress,
     /// A promise reports nothing.
     ReportsNothing,
     /// A leader takes over any value that is reported to it.
     AdoptsAnyReport,
-    /// An acceptor says what it has written before that is durable.
+    /// An acceptor acknowledges a write before it is durable.
     AcknowledgesBeforeSync,
-    /// What a replica has applied in memory counts as its checkpoint.
+    /// A replica's volatile applied state counts as its checkpoint.
     CheckpointInMemory,
     /// A server whose disk was lost votes again when it has seen one slot chosen that had not begun before.
     RebuildsByWatching,
@@ -40,9 +40,9 @@ pub enum Bug {
     CheckpointsIndexAlone,
     /// A replica executes a command for each slot that it is chosen for.
     ExecutesAgain,
-    /// A replica learns nothing from what acceptors say.
+    /// A replica ignores the acceptors' votes.
     IgnoresAccepted,
-    /// A replica that knows a slot ignores what it is told of earlier ones.
+    /// A replica that knows a slot ignores messages about earlier ones.
     IgnoresEarlierSlots,
 }
 

@@ -1,4 +1,4 @@
-//! What must be true of multi-decree Paxos, and how its steps and states are told.
+//! Properties of multi-decree Paxos, and descriptions of its steps and states.
 
 use super::refinement::ReplicasCommit;
 use super::{Action, Disk, Few, Guard, Log, NO_OP, Paxos, Phase, State, Vote, scene};
@@ -35,7 +35,7 @@ pub(super) fn of_states(m: &Paxos) -> Vec<Property<Paxos>> {
 }
 
 impl Paxos {
-    /// What can happen where the constants allow it.
+    /// Returns the `can` properties that the constants allow.
     fn what_can_be(&self) -> Vec<Property<Self>> {
         let (rivals, again) = (self.proposers > 1 && self.ballots > 1, self.ballots > 1);
         let candidates: [(bool, Property<Self>); 6] = [
@@ -82,7 +82,7 @@ pub(super) fn agrees(m: &Paxos, s: &State, slot: usize) -> bool {
     m.chosen(s, slot).len() <= 1
 }
 
-/// What is chosen was proposed for the slot, and a client submitted it unless it is a no-op.
+/// A chosen value was proposed for the slot, and is a no-op or was submitted by a client.
 pub(super) fn is_valid(m: &Paxos, s: &State, slot: usize) -> bool {
     let proposed = |v| m.all_ballots().any(|b| m.is_proposed(s, b, slot, v));
     let valid = |v: usize| proposed(v as u8) && (v == usize::from(NO_OP) || s.submitted.contains(v));
@@ -217,7 +217,7 @@ fn applied_in_order(m: &Paxos, before: &State, action: &Action, after: &State) -
     })
 }
 
-/// Who is down keeps what it has on disk, and starts from it.
+/// A crashed server keeps its disk, and restarts from it.
 fn down_does_nothing(m: &Paxos, before: &State, action: &Action, after: &State) -> bool {
     let restarts = |server| *action == Action::Restart(server);
     let same = |server: usize| {
@@ -260,7 +260,7 @@ impl Paxos {
         (0..self.replicas).any(knows)
     }
 
-    /// Who was down comes back, and what is written is synced.
+    /// Returns the fairness of recovery: crashed servers restart, and writes are synced.
     fn recovers(&self) -> Vec<Fairness<Self>> {
         let mut fairness = Vec::new();
         for server in 0..self.servers {
@@ -276,8 +276,9 @@ impl Paxos {
         fairness
     }
 
-    /// What each proposer asks reaches a quorum, and the answers reach it; commands reach it too. What it asks in the
-    /// two phases need not reach the same acceptors: the first are owed the one, the last the other.
+    /// Returns the fairness of delivery: each proposer's requests reach a quorum, and responses and commands reach it.
+    /// What it asks in the two phases need not reach the same acceptors: the first are owed the one, the last the
+    /// other.
     fn delivers(&self) -> Vec<Fairness<Self>> {
         let mut fairness = self.recovers();
         for b in self.all_ballots() {

@@ -1,4 +1,4 @@
-//! The proposers: a ballot, its promises, and what its leader proposes where.
+//! Actions of the proposers: ballots, promises and proposals.
 
 use super::{Bug, Guard, NO_OP, Paxos, Phase, Proposer, Record, State, Vote};
 use proofmark_model_parts::Few;
@@ -30,7 +30,7 @@ impl Paxos {
         Ok(next)
     }
 
-    /// What is reported in the greatest ballot may have been chosen; anything else reported cannot be.
+    /// Adopts the value reported in the greatest ballot; no other reported value can have been chosen.
     pub(super) fn adopt(&self, s: &State, b: u8, slot: usize, v: u8) -> Result<State, Guard> {
         self.require_open(s, b, slot)?;
         let reported = match self.bug {
@@ -43,7 +43,7 @@ impl Paxos {
         Ok(self.proposed(s, b, slot, v))
     }
 
-    /// Without the no-op, what is reported for later slots could never be applied.
+    /// Without the no-op, the values reported for later slots could never be applied.
     pub(super) fn fill_gap(&self, s: &State, b: u8, slot: usize) -> Result<State, Guard> {
         self.require_open(s, b, slot)?;
         let reported = |slot| self.highest(s, b, slot) != Vote::default();
@@ -101,7 +101,7 @@ impl Paxos {
         quorum.iter().filter_map(move |a| self.counted(s, b, a))
     }
 
-    /// What they report for the slot.
+    /// Returns the votes that the promises report for the slot.
     pub(super) fn reports(&self, s: &State, b: u8, slot: usize) -> impl Iterator<Item = Vote> {
         let own = usize::from(s.memory[self.owner(b)].floor);
         let place = move |promise: &Record| match self.bug {

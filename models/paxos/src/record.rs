@@ -1,4 +1,4 @@
-//! What the servers of multi-decree Paxos keep, each in a few bytes, and the numbers of its messages.
+//! Compact state of the servers of multi-decree Paxos, and the numbering of its messages.
 
 use super::{MOST_BALLOTS, MOST_SLOTS, NO_OP, Paxos, State};
 use proofmark_model_parts::Few;
@@ -34,13 +34,13 @@ impl fmt::Debug for Vote {
     }
 }
 
-/// What an acceptor has written down; a promise says all of it.
+/// An acceptor's record; a promise reports all of it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ByteHash, IntoBytes, Immutable)]
 #[repr(C)]
 pub struct Record {
     /// One more than the greatest ballot that it has promised or accepted in.
     promised: u8,
-    /// What it accepted last in each slot.
+    /// Last vote in each slot.
     pub votes: [Vote; MOST_SLOTS],
     /// The first slot that it has not trimmed.
     pub floor: u8,
@@ -81,7 +81,7 @@ impl Record {
     }
 }
 
-/// What is known of each slot: nothing, or a value.
+/// The value of each slot, if known.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, ByteHash, IntoBytes, Immutable)]
 #[repr(transparent)]
 pub struct Log([u8; MOST_SLOTS]);
@@ -106,7 +106,7 @@ impl Log {
         self.0.iter().map_while(|value| value.checked_sub(1))
     }
 
-    /// How many values there are up to the first slot that is not known.
+    /// Returns the number of values before the first unknown slot.
     pub fn len(&self) -> usize {
         self.values().count()
     }
@@ -139,7 +139,7 @@ impl fmt::Debug for Log {
     }
 }
 
-/// What a server remembers as a replica.
+/// State of a server as a replica.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ByteHash, IntoBytes, Immutable)]
 #[repr(C)]
 pub struct Replica {
@@ -149,7 +149,7 @@ pub struct Replica {
     pub applied: u8,
     /// On disk: how many slots its last checkpoint has.
     pub checkpoint: u8,
-    /// History: what it has ever applied.
+    /// History: all entries that it has ever applied.
     pub history: Log,
 }
 
@@ -164,21 +164,21 @@ pub struct StateMachine {
     pub checkpoint: Log,
 }
 
-/// What a server remembers as a proposer, in memory alone.
+/// Volatile state of a server as a proposer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ByteHash, IntoBytes, Immutable)]
 #[repr(C)]
 pub struct Proposer {
-    /// How far it is.
+    /// Phase of its ballot.
     pub phase: Phase,
     /// In which ballot.
     pub ballot: u8,
-    /// Whose promises made it the leader.
+    /// Acceptors whose promises made it the leader.
     pub quorum: Few,
     /// The slots that it has proposed something for.
     pub proposed: Few,
 }
 
-/// How far a proposer is in its ballot.
+/// Phase of a proposer in its ballot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, IntoBytes, Immutable)]
 #[repr(u8)]
 pub enum Phase {
@@ -198,7 +198,7 @@ pub struct Read {
     pub server: u8,
     /// The ballot that it led then.
     pub ballot: u8,
-    /// How many slots it must have applied before it answers.
+    /// Number of slots that it must apply before it answers.
     pub needs: u8,
     /// History: how many slots some replica had applied, and so may have answered for, when the read began.
     pub due: u8,
@@ -208,7 +208,7 @@ pub struct Read {
 
 /// The numbers of the messages that are kept as bits.
 impl Paxos {
-    /// How many values there are, the no-op included.
+    /// Returns the number of values, including the no-op.
     pub(super) fn values(&self) -> usize {
         self.commands + 1
     }
@@ -244,8 +244,8 @@ impl Paxos {
         s.accepts.insert(self.triple(ballot, slot, value));
     }
 
-    /// The acceptor says what it has written since `old`: the ballot that it has promised, and what it has accepted.
-    /// A promise that it has accepted in since needs no word, for its proposer has a quorum without it.
+    /// The acceptor acknowledges its writes since `old`: its promise and its votes. A promise of a ballot in which it
+    /// has since voted needs no message, because that proposer has a quorum without it.
     pub(super) fn acknowledge(&self, s: &mut State, a: usize, old: Record) {
         let new = s.memory[a];
         if let Some(b) = new.promised()

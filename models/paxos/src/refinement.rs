@@ -4,8 +4,8 @@ use super::{Action, NO_OP, Paxos, State};
 use proofmark_model_problems::replicated_log::{self, ReplicatedLog};
 use proofmark_vocabulary::Refinement;
 
-/// What each replica has ever applied is what it has committed. A no-op is a value as any other; one that a replica
-/// applies again after a crash is no news. Proposers and acceptors are how replicas come to agree.
+/// Maps all that each replica has ever applied to its committed log. A no-op is a value as any other; one that a
+/// replica applies again after a crash is no news. Proposers and acceptors are how replicas come to agree.
 pub(super) struct ReplicasCommit(ReplicatedLog);
 
 impl ReplicasCommit {

@@ -1,4 +1,4 @@
-//! The replicas: what they learn, apply and trim.
+//! Actions of the replicas: learning, applying and trimming.
 
 use super::{Bug, Guard, NO_OP, Paxos, Replica, State};
 
@@ -57,7 +57,7 @@ impl Paxos {
         Ok(next)
     }
 
-    /// What the replica has applied and the contents that result from it are one write.
+    /// Writes the replica's applied slots and the resulting contents atomically.
     pub(super) fn checkpoint(&self, s: &State, r: usize) -> Result<State, Guard> {
         self.require_up(s, r)?;
         let mut next = *s;
@@ -70,7 +70,7 @@ impl Paxos {
         Ok(next)
     }
 
-    /// What a server trims is gone from its record as acceptor and from what it knows as replica.
+    /// Removes the trimmed slots from the server's state as acceptor and as replica.
     pub(super) fn trim(&self, s: &State, a: usize) -> Result<State, Guard> {
         self.require_up(s, a)?;
         let floor = s.memory[a].floor;

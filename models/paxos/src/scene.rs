@@ -1,4 +1,4 @@
-//! Who says what to whom, the state as it is shown, and the parts of what must be true.
+//! Scenes for diagrams, the displayed state, and the clauses of properties.
 
 use super::properties::{
     agrees, applied_if_chosen, begins_first, have_same_contents, is_valid, keeps_no_trimmed, learns_chosen,
@@ -19,7 +19,7 @@ pub(super) fn value(v: u8) -> String {
     if v == NO_OP { "a no-op".to_owned() } else { format!("command {v}") }
 }
 
-/// What an action adds to the messages is sent, and what it finds among them is received: again, if it was before.
+/// Returns the scene of a step: it sends the messages that it adds, and receives those that it reads, perhaps again.
 pub(super) fn of(m: &Paxos, before: &State, action: Action, after: &State) -> Scene {
     let clients = m.servers;
     let mut scene = Scene::at(m.actor(&action).unwrap_or(clients));
@@ -60,7 +60,7 @@ pub(super) fn of(m: &Paxos, before: &State, action: Action, after: &State) -> Sc
     }
 }
 
-/// The scene, and what an acceptor says in it now that its record is durable.
+/// Adds the messages that an acceptor sends once its record is durable to the scene.
 fn acknowledged(m: &Paxos, before: &State, after: &State, mut scene: Scene) -> Scene {
     let Some(a) = scene.process else { return scene };
     for b in m.all_ballots().map(usize::from) {
@@ -137,7 +137,7 @@ fn checkpoint(slots: u8) -> String {
     format!("checkpoint of {slots} slots")
 }
 
-/// The state as named fields; what the constants switch off is left out.
+/// Returns the state as named fields, without those that the constants disable.
 pub(super) fn state(m: &Paxos, s: &State) -> Value {
     let of_each = |of: &dyn Fn(usize) -> Value| Value::list((0..m.servers).map(of));
     let promises = m.all_ballots().flat_map(|b| (0..m.servers).map(move |a| (b, a))).filter_map(|(b, a)| {

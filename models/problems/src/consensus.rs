@@ -13,7 +13,7 @@ use proofmark_vocabulary::{
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct Consensus {
-    /// How many values were proposed.
+    /// Number of proposed values.
     pub values: usize,
     /// The bug.
     pub bug: Option<Bug>,
@@ -130,7 +130,7 @@ impl Describe for Consensus {
     }
 }
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.

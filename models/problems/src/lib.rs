@@ -1,4 +1,4 @@
-//! Specifications: what must be true, whatever the algorithm. Algorithms refine them.
+//! Specifications of problems, which algorithms refine.
 
 #![forbid(unsafe_code)]
 

@@ -16,9 +16,9 @@ use proofmark_vocabulary::{
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct MutualExclusion {
-    /// How many clients there are.
+    /// Number of clients.
     pub clients: usize,
-    /// How often the lock goes from free to held; 0 for without end, and without sequencers: all are 0.
+    /// Maximum number of times that the lock goes from free to held; 0 is unlimited, and then all sequencers are 0.
     pub generations: u8,
     /// The bug.
     pub bug: Option<Bug>,
@@ -64,7 +64,7 @@ guards! {
 }
 
 impl MutualExclusion {
-    /// A lock that was free has a new generation; who joins a shared group has the group's.
+    /// A free lock starts a new generation; a client that joins a shared group gets the group's.
     fn acquire(&self, s: &State, client: usize, mode: Mode) -> Result<State, Guard> {
         let conflicts = |other: &usize| mode == Mode::Exclusive || s.exclusive.contains(*other);
         self.require(s.sequencer.get(client).is_none(), Guard::NotHolding)?;
@@ -89,7 +89,7 @@ impl MutualExclusion {
         })
     }
 
-    /// To give back what one does not hold changes nothing, so this has no guard.
+    /// Releasing a lock that is not held changes nothing, so this has no guard.
     fn release(&self, s: &State, client: usize) -> State {
         let mut after = *s;
         let ended = |other: &usize| *other == client || self.bug == Some(Bug::StrangerReleases);
@@ -287,16 +287,16 @@ impl Describe for MutualExclusion {
     }
 }
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
     Drop(Guard),
-    /// Who joins a shared group is given a generation of its own.
+    /// A client that joins a shared group gets a generation of its own.
     JoinerCounts,
     /// The generation counts the exclusive holdings alone.
     ExclusiveForgets,
-    /// A release frees the lock, whoever holds it.
+    /// A release frees the lock even if another client holds it.
     StrangerReleases,
 }
 

@@ -16,11 +16,11 @@ use proofmark_vocabulary::{
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct Ownership {
-    /// How many nodes there are, at most eight.
+    /// Number of nodes, at most eight.
     pub nodes: usize,
-    /// How many keys, at most [`MOST_KEYS`].
+    /// Number of keys, at most [`MOST_KEYS`].
     pub keys: usize,
-    /// How many writes, at most eight.
+    /// Number of writes, at most eight.
     pub writes: usize,
     /// The bug.
     pub bug: Option<Bug>,
@@ -34,7 +34,7 @@ pub const MOST_KEYS: usize = 4;
 pub struct State {
     /// The nodes that serve each key.
     pub serving: [Few; MOST_KEYS],
-    /// The writes that whoever serves their key has, or that are on their way to who will.
+    /// The writes that their key's owner has, or that are in transit to its next owner.
     pub written: BitSet,
     /// The writes that somebody was told are done.
     pub acknowledged: BitSet,
@@ -49,7 +49,7 @@ pub enum Action {
     Yield(usize, usize),
     /// A node takes a write of its key.
     Write(usize, usize),
-    /// Who asked for the write is told that it is done.
+    /// The write is acknowledged to its client.
     Acknowledge(usize),
     /// A write is lost.
     Lose(usize),
@@ -83,7 +83,7 @@ impl Ownership {
         Ok(after)
     }
 
-    /// To end what has not begun changes nothing, so this has no guard.
+    /// Ending a service that has not begun changes nothing, so this has no guard.
     fn end(s: &State, node: usize, key: usize) -> State {
         let mut after = *s;
         after.serving[key] = s.serving[key].without(node);
@@ -172,7 +172,7 @@ fn only_the_server(m: &Ownership, before: &State, action: &Action, after: &State
     new.all(|(write, serving)| serving.iter().any(|node| *action == Action::Write(node, write)))
 }
 
-/// What was said stays said.
+/// An acknowledgement is never revoked.
 fn not_taken_back(_: &Ownership, before: &State, _: &Action, after: &State) -> bool {
     before.acknowledged.is_subset(&after.acknowledged)
 }
@@ -245,12 +245,12 @@ impl Describe for Ownership {
     }
 }
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
     Drop(Guard),
-    /// Who takes a key over begins with nothing.
+    /// A node that takes a key over starts without its data.
     BeginsEmpty,
 }
 

@@ -17,13 +17,13 @@ use proofmark_vocabulary::{
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct Register {
-    /// How many clients there are.
+    /// Number of clients.
     pub clients: usize,
-    /// How many values can be written.
+    /// Number of values that can be written.
     pub values: u8,
-    /// How many writes there are at most.
+    /// Maximum number of writes.
     pub writes: usize,
-    /// How many gets begin at most.
+    /// Maximum number of gets.
     pub gets: u8,
     /// The bug.
     pub bug: Option<Bug>,
@@ -32,11 +32,11 @@ pub struct Register {
 /// The variables.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct State {
-    /// What was written, in order: the last of it is the register's value.
+    /// History of writes; the last is the register's value.
     pub written: Prefix,
-    /// How much of it was written when each client's get began, if one is going on.
+    /// Length of the history when each client's pending get began, if any.
     pub getting: [Option<u8>; MOST_CLIENTS],
-    /// How many gets have begun.
+    /// Number of gets that have begun.
     pub begun: u8,
 }
 
@@ -166,7 +166,7 @@ fn client_keeps(s: &State, client: usize) -> bool {
     s.getting[client].is_none_or(|began| usize::from(began) <= s.written.len())
 }
 
-/// What a get shows was the register's value at an instant between its beginning and its end.
+/// A get returns the register's value at some instant between its invocation and its response.
 fn gets_are_linearizable(_: &Register, before: &State, action: &Action, _: &State) -> bool {
     match *action {
         Action::EndGet(client, shown) => {
@@ -256,7 +256,7 @@ impl Describe for Register {
     }
 }
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.

@@ -2,8 +2,8 @@
 //! (Figure 3.2): servers commit the same values in the same order. Lamport, *Paxos Made Simple* (2001), section 3, asks
 //! the same of a sequence of instances of consensus.
 //!
-//! What a server has committed is history: it only grows, also where the server forgets it in a crash and learns it
-//! again. Left out: who proposes the values and how one is learned, which is the algorithm's affair. The length is a
+//! A server's committed log is a history variable: it only grows, even if the server forgets it in a crash and
+//! learns it again. Left out: how values are proposed and learned, which depends on the algorithm. The length is a
 //! budget: a log that has reached it grows no more.
 
 use proofmark_model_parts::{each_two, guarded, guards};
@@ -17,11 +17,11 @@ use std::fmt;
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct ReplicatedLog {
-    /// How many servers there are.
+    /// Number of servers.
     pub servers: usize,
-    /// How many values there are to commit.
+    /// Number of values that can be committed.
     pub values: u8,
-    /// How long the log may become.
+    /// Maximum length of the log.
     pub length: usize,
     /// The bug.
     pub bug: Option<Bug>,
@@ -30,14 +30,14 @@ pub struct ReplicatedLog {
 /// The variables.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct State {
-    /// What each server has ever committed, in order.
+    /// All entries that each server has ever committed, in order.
     pub committed: [Prefix; MOST_SERVERS],
 }
 
 /// The actions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// A server commits the value, behind what it has committed before.
+    /// A server appends the value to its committed log.
     Commit(usize, u8),
 }
 
@@ -94,7 +94,7 @@ impl Prefix {
         Self { places: values + (ones & places) }
     }
 
-    /// How many values it has.
+    /// Returns the number of values.
     #[inline]
     pub const fn len(&self) -> usize {
         (u64::BITS - self.places.leading_zeros()).div_ceil(u8::BITS) as usize
@@ -250,7 +250,7 @@ impl Describe for ReplicatedLog {
     }
 }
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.

@@ -13,7 +13,7 @@ use proofmark_vocabulary::{
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct TransactionCommit {
-    /// How many participants (the paper's resource managers) there are.
+    /// Number of participants (the paper's resource managers).
     pub participants: usize,
     /// The bug.
     pub bug: Option<Bug>,
@@ -26,7 +26,7 @@ pub struct State {
     pub phases: Map<Phase>,
 }
 
-/// How far a participant is.
+/// Phase of a participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Phase {
     /// It has not voted.
@@ -118,7 +118,7 @@ impl Phase {
         matches!(self, Phase::Committed | Phase::Aborted)
     }
 
-    /// What nobody may have decided if this is decided.
+    /// Returns the decision that conflicts with this one.
     pub const fn opposite(self) -> Option<Self> {
         match self {
             Phase::Committed => Some(Phase::Aborted),
@@ -248,7 +248,7 @@ impl Describe for TransactionCommit {
     }
 }
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.

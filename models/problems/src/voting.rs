@@ -15,13 +15,13 @@ use proofmark_vocabulary::{
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct Voting {
-    /// How many acceptors there are.
+    /// Number of acceptors.
     pub acceptors: usize,
-    /// How many values there are to vote for.
+    /// Number of values to vote for.
     pub values: usize,
-    /// How many ballots there are, from 0.
+    /// Number of ballots, from 0.
     pub ballots: usize,
-    /// How many acceptors are a quorum.
+    /// Size of a quorum.
     pub quorum: usize,
     /// The bug.
     pub bug: Option<Bug>,
@@ -32,7 +32,7 @@ pub struct Voting {
 pub struct State {
     /// `maxBal`: the ballot below which each acceptor votes no more.
     pub max_bal: Map<Option<u8>>,
-    /// `votes`: who voted in which ballot for which value, numbered by [`Voting::vote`].
+    /// `votes`: the triples of acceptor, ballot and value, numbered by [`Voting::vote`].
     pub votes: BitSet,
 }
 
@@ -203,8 +203,8 @@ impl Model for Voting {
 
 /// The parts of the claims.
 impl Voting {
-    /// Two values are chosen where a ballot chooses one unlike what itself or an earlier one does. A vote's safety is a
-    /// matter of its ballot and value, whoever casts it.
+    /// Returns the clauses of a property. Two values are chosen if a ballot chooses another value than it or an earlier
+    /// ballot does. The safety of a vote depends only on its ballot and value.
     fn parts(&self, claim: &str, s: &State) -> Vec<Clause> {
         let voted = |b, v| (0..self.acceptors).any(|a| self.voted_for(s, a, b, v));
         let of_ballot = |name: &str, holds: &dyn Fn(u8) -> bool| {
@@ -294,7 +294,7 @@ impl Describe for Voting {
     }
 }
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
@@ -383,7 +383,7 @@ impl Catalogued for Voting {
     }
 }
 
-/// Consensus is what voting does: a value is chosen when a quorum has voted for it in one ballot.
+/// Maps voting to consensus: a value is chosen when a quorum has voted for it in one ballot.
 struct VotesChoose(Voting, Consensus);
 
 impl Refinement for VotesChoose {

@@ -1,4 +1,4 @@
-//! Raft's bounds: what each has, and what an exhaustive search of it finds.
+//! Bounds of Raft, with their constants and recorded counts.
 
 use super::Raft;
 use super::liveness::{LEADS_TO, LIVENESS, REMOVED_STEPS_DOWN};

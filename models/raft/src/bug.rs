@@ -11,7 +11,7 @@ pub enum Bug {
     Never(Guard),
     /// A server that restarts knows neither its term nor its vote.
     VoteNotPersisted,
-    /// An answer is sent before the disk has what it promises.
+    /// A response is sent before the state that it promises is durable.
     AnswersBeforeSync,
     /// A pre-vote is kept as a vote is.
     PreVoteIsVote,
@@ -23,29 +23,29 @@ pub enum Bug {
     LogsNotCompared,
     /// A server that refuses a candidate remembers it as its vote, and gives that when it is asked again.
     SeenVoteGranted,
-    /// A candidate's log is compared with what is known to be committed.
+    /// A candidate's log is compared with the voter's committed entries.
     ComparesCommitIndex,
     /// A vote of an earlier term counts.
     StaleVoteCounted,
     /// Votes are counted and not voters.
     RepeatedVoteCounted,
-    /// Who comes to follow the leader of its own term forgets its vote.
+    /// A server that becomes a follower in its own term forgets its vote.
     VoteResetSameTerm,
     /// A message of an earlier leader lowers the term.
     LateAppendLowersTerm,
     /// Entries are appended whether or not the one before them matches.
     AppendsWithoutMatch,
-    /// A message without entries truncates what follows the entry that it names.
+    /// A message without entries truncates the log after the entry that it names.
     TruncatesEarly,
     /// New entries replace all that follow the one before them.
     ReplacesAll,
-    /// Where a follower's log may match is taken for where it does.
+    /// A follower's hint at a possible match is taken for its match index.
     HintIsMatch,
     /// A leader counts itself before its disk has the entry.
     UnsyncedCounted,
-    /// A leader sends entries also where what comes before them is gone.
+    /// A leader sends entries even if their predecessor is compacted.
     SendsWhatIsGone,
-    /// A follower takes what its snapshot has replaced for a conflict.
+    /// A follower treats entries that its snapshot has replaced as a conflict.
     GoneIsConflict,
     /// An entry that conflicts with a snapshot stays.
     SnapshotKeepsConflict,
@@ -65,7 +65,7 @@ pub enum Bug {
     ConfigurationAtApply,
     /// A server that knows itself to be no voter refuses its vote.
     LearnerRefuses,
-    /// A server that follows a new leader gives up what it does not know to be committed.
+    /// A server that follows a new leader discards the entries beyond its commit index.
     FollowerRollsBack,
     /// A leader takes the refusal of a later term for contact.
     RefusalIsContact,
@@ -73,7 +73,7 @@ pub enum Bug {
     LeadsUnheard,
     /// All reads have one number.
     ReadContextReused,
-    /// A leader answers a follower's read with the index of what it has applied.
+    /// A leader answers a follower's read with its applied index.
     AnswersApplied,
     /// A leader that told another to stand keeps its lease.
     TransferKeepsLease,

@@ -1,4 +1,4 @@
-//! What a server tells the client whose request it took.
+//! Responses of a server to the client whose request it accepted.
 //!
 //! The server remembers the index at which it appended the request. When it has applied that index, it compares the
 //! entry there with the request: if they are the same, the request is committed; if not, another leader has replaced
@@ -15,11 +15,11 @@ pub struct Proposal {
     pub request: u8,
     /// Index at which the server appended it.
     pub index: u8,
-    /// What the client was told.
+    /// Response to the client.
     pub answer: Answer,
 }
 
-/// What a client was told of its request.
+/// Response to a client's request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Answer {
     /// Nothing yet.

@@ -1,4 +1,4 @@
-//! How a leader is elected (thesis, sections 3.4 and 9.6), and how it steps down (section 6.2).
+//! Election of a leader (thesis, sections 3.4 and 9.6), and its stepping down (section 6.2).
 
 use super::{Bug, Command, Entry, Guard, Kind, Message, Raft, Role, Servers, State};
 
@@ -16,7 +16,7 @@ impl Raft {
         Ok(())
     }
 
-    /// Who stands of itself or because it is told to may be elected, and knows its configuration.
+    /// Checks that a server that campaigns, after a timeout or a transfer, is eligible and knows its configuration.
     pub(super) fn stands(&self, s: &State, i: usize) -> Result<(), Guard> {
         self.require(self.may_stand(s, i), Guard::IsVoter)?;
         self.require(!self.has_unapplied_change(s, i), Guard::NoUnappliedChange)
@@ -53,7 +53,7 @@ impl Raft {
         Ok(())
     }
 
-    /// A pre-vote changes nothing at who gives it.
+    /// A pre-vote does not change the voter's state.
     pub(super) fn handle_pre_vote(&self, s: &mut State, request: Message) {
         let (i, term) = (request.to(), s.current_term.get(request.to()));
         if self.keeps_to_leader(s, i) && request.term() > term {
@@ -171,7 +171,7 @@ impl Raft {
         }
     }
 
-    /// Check-quorum: whoever has heard from a leader within the least election timeout, or is the leader, takes no part
+    /// Check-quorum: the leader, and a server that has heard from it within the minimum election timeout, take no part
     /// in an election (section 4.2.3).
     pub(super) fn keeps_to_leader(&self, s: &State, i: usize) -> bool {
         self.check_quorum && (s.fresh.contains(i) || s.role.get(i) == Role::Leader)

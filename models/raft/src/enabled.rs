@@ -136,7 +136,7 @@ conditions! {
     ROOM_IN_NETWORK = "room-in-network",
     /// The message is in flight.
     IN_FLIGHT = "in-flight",
-    /// The message is sent: its sender's disk has what it promises.
+    /// The message is sent: the state that it promises is durable at its sender.
     SENDER_SYNCED = "sender-synced",
     /// The server has written something that its disk does not have yet.
     UNSYNCED_WRITE = "unsynced-write",

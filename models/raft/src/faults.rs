@@ -1,4 +1,4 @@
-//! Faults: crashes and a partition; and the sync of a disk, which decides what a crash leaves.
+//! Faults: crashes and a partition; and the sync of a disk, which decides the state after a crash.
 
 use super::{Bug, CRASHES, Message, PARTITIONS, Proposal, Raft, Role, State};
 

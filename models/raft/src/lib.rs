@@ -55,52 +55,52 @@ use zerocopy::{ByteHash, Immutable, IntoBytes};
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a feature that is there or not")]
 pub struct Raft {
-    /// How many servers there are.
+    /// Number of servers.
     pub servers: usize,
     /// The greatest term.
     pub terms: u8,
-    /// How many requests clients make.
+    /// Number of clients' requests.
     pub requests: u8,
-    /// How many messages can be in flight.
+    /// Maximum number of messages in flight.
     pub messages: usize,
-    /// How often a message is received and stays in flight.
+    /// Maximum number of duplications: a message is received and stays in flight.
     pub duplicates: u8,
-    /// How often a server crashes.
+    /// Maximum number of crashes.
     pub crashes: u8,
-    /// How many entries a message can have.
+    /// Maximum number of entries in a message.
     pub batch: u8,
     /// Whether a leader begins its term with a blank entry.
     pub blank: bool,
     /// Whether a follower whose log does not match says where it may.
     pub hints: bool,
-    /// Who asks for pre-votes.
+    /// Servers that ask for pre-votes.
     pub pre_vote: Servers,
-    /// Whether a leader that hears from no quorum steps down, and whoever hears from a leader keeps to it.
+    /// Whether a leader that hears from no quorum steps down, and a server that hears from a leader ignores elections.
     pub check_quorum: bool,
-    /// Whether what is written is on disk only when it is synced.
+    /// Whether writes are durable only after a sync.
     pub async_disk: bool,
-    /// How often a server compacts its log.
+    /// Maximum number of log compactions.
     pub compactions: u8,
-    /// Whether what is committed is applied some time later.
+    /// Whether committed entries are applied in a later step.
     pub apply_lag: bool,
-    /// How members change.
+    /// Method of membership change.
     pub change: Change,
     /// Whether a configuration is in force when it is applied, and not when it is appended. Then the commit index is
-    /// durable, as etcd's is: whoever does not know what is committed does not know what is in force.
+    /// durable, as etcd's is: without it, a server would not know its configuration.
     pub at_apply: bool,
-    /// How often a change of members is begun.
+    /// Maximum number of membership changes.
     pub changes: u8,
     /// The configurations that are not joint, the initial one first.
     pub configurations: Vec<Configuration>,
-    /// How often a leader begins to hand over.
+    /// Maximum number of leadership transfers.
     pub transfers: u8,
-    /// How often a client reads.
+    /// Maximum number of reads.
     pub reads: u8,
     /// Whether a leader that a quorum keeps to answers reads at once.
     pub leases: bool,
     /// Whether it is followers that take reads.
     pub follower_reads: bool,
-    /// How many appends to a follower are in flight at most; 0 is no window, and whatever a follower lacks is sent.
+    /// Maximum number of appends in flight to a follower; with 0 there is no window, and all missing entries are sent.
     pub window: u8,
     /// Whether the network is cut at some time, and the links that are left are a bridge's.
     pub bridge: bool,
@@ -119,11 +119,11 @@ pub struct Raft {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, ByteHash, IntoBytes, Immutable)]
 #[repr(C)]
 pub struct State {
-    /// What each server is.
+    /// Role of each server.
     pub role: PerServer<Role>,
     /// The latest term that each has seen.
     pub current_term: PerServer<u8>,
-    /// For whom each voted in that term.
+    /// Each server's vote in that term.
     pub voted_for: PerServer<Option<u8>>,
     /// The votes, or pre-votes, that a candidate has counted.
     pub votes: PerServer<Servers>,
@@ -131,10 +131,10 @@ pub struct State {
     pub log: [Log; MOST_SERVERS],
     /// Up to where each knows its log to be committed.
     pub commit_index: PerServer<u8>,
-    /// Check-quorum: from whom a leader has heard since it looked last. With `async_disk`, the leader itself is among
-    /// them if its disk had nothing to sync then, or has synced since.
+    /// Check-quorum: the servers that a leader has heard from since its last check. With `async_disk`, the leader
+    /// itself is among them if its disk had nothing to sync then, or has synced since.
     pub active: PerServer<Servers>,
-    /// What a leader knows of the others.
+    /// Each leader's progress for the other servers.
     pub progress: [Progress; MOST_SERVERS],
     /// Apply lag: up to where each has applied its log.
     pub applied: PerServer<u8>,
@@ -144,23 +144,23 @@ pub struct State {
     pub configuration: PerServer<u8>,
     /// The number of the one that is in each server's snapshot.
     pub snapshot_configuration: PerServer<u8>,
-    /// Transfer: to whom a leader hands over.
+    /// Transfer: the target of each leader's transfer.
     pub transferee: PerServer<Option<u8>>,
     /// `ReadIndex`: the number of the read that a leader confirms.
     pub reading: PerServer<u8>,
-    /// What it will show: all up to this index. A follower has none until it is answered.
+    /// Index up to which the read will reflect the log. A follower has none until it is answered.
     pub read_index: PerServer<u8>,
     /// The follower for which a leader confirms it.
     pub read_for: PerServer<Option<u8>>,
-    /// What was committed when it began: a history variable.
+    /// Commit index when the read began: a history variable.
     pub read_floor: PerServer<u8>,
-    /// Who has answered since it began.
+    /// Servers that have responded since the read began.
     pub read_acks: PerServer<Servers>,
     /// Follower reads: the server that each has heard from as the leader of its term.
     pub leader: PerServer<Option<u8>>,
     /// Leases: the servers whose promise not to vote a leader counts on.
     pub lease: PerServer<Servers>,
-    /// Check-quorum: who has heard from a leader within the least election timeout.
+    /// Check-quorum: the servers that have heard from a leader within the minimum election timeout.
     pub fresh: Servers,
     /// The candidates that were told to stand.
     pub ordered: Servers,
@@ -168,7 +168,7 @@ pub struct State {
     pub yielded: Servers,
     /// Nothing: it fills the words.
     pub filler: [u8; 5],
-    /// What is on the disks, where writing is not to sync.
+    /// Durable state, if writes are not synced at once.
     pub disk: Disk,
     /// The messages in flight.
     pub network: Network,
@@ -176,15 +176,15 @@ pub struct State {
     pub committed: Log,
     /// In which term each of them was committed.
     pub committed_in: Map<u8>,
-    /// Who has led in each term: a history variable.
+    /// Leaders of each term: a history variable.
     pub leaders: Map<Servers, u32>,
-    /// What is used up of each budget.
+    /// Used part of each budget.
     pub spent: Map<u8, u32>,
-    /// Answers: the latest request that each server took from a client, and what the client was told.
+    /// Answers: the latest request that each server accepted from a client, and its response.
     pub proposals: Map<Proposal>,
 }
 
-/// What a server finds when it restarts.
+/// Durable state from which a server restarts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoBytes, Immutable)]
 #[repr(C)]
 pub struct Disk {
@@ -224,7 +224,7 @@ pub enum Action {
     ClientRequest(usize),
     /// A leader sends a server the entries that it lacks, or none.
     Replicate(usize, usize),
-    /// A leader commits what a quorum has.
+    /// A leader commits the entries that a quorum has.
     AdvanceCommit(usize),
     /// The least election timeout passes at a server that hears from no leader.
     Expire(usize),
@@ -266,7 +266,7 @@ pub enum Action {
     ReportUnreachable(usize, usize),
     /// The transport tells a leader whether the snapshot to a server was sent.
     ReportSnapshot(usize, usize, bool),
-    /// A server's disk has what was written.
+    /// A server's writes become durable.
     Sync(usize),
     /// A server crashes.
     Crash(usize),
@@ -314,7 +314,7 @@ guards! {
     CaughtUp = "caught-up",
     /// The leader has committed an entry of its own term, so that its commit index is no less than any before.
     ReadInOwnTerm = "read-in-own-term",
-    /// A quorum has answered what was sent after the read began.
+    /// A quorum has answered messages sent after the read began.
     ReadConfirmed = "read-confirmed",
     /// All that the read is to show is applied.
     ReadApplied = "read-applied",
@@ -331,7 +331,7 @@ guards! {
 /// Effects that several actions share. An action changes the state in place, after its guards, so that the state is
 /// copied once a step.
 impl Raft {
-    /// The server forgets what a candidate or a leader knows.
+    /// Clears the server's state as a candidate or leader.
     fn become_idle(s: &mut State, i: usize, role: Role) {
         s.role.set(i, role);
         s.leader.set(i, None);
@@ -374,7 +374,8 @@ impl Raft {
         }
     }
 
-    /// An answer, held back until the disk has what it promises. It takes the place of the message that it answers.
+    /// Sends a response, which is held back until the state that it promises is durable. It replaces the message that
+    /// it answers.
     fn answer(&self, s: &mut State, message: Message) {
         let held = self.async_disk && self.bug != Some(Bug::AnswersBeforeSync) && !self.is_synced(s, message.from());
         s.network.insert(message.held(held));
@@ -458,7 +459,7 @@ impl Raft {
     }
 }
 
-/// What can be said of a server.
+/// Queries of a server's state.
 impl Raft {
     /// All servers.
     pub fn all(&self) -> impl Iterator<Item = usize> + use<> {
@@ -496,7 +497,7 @@ impl Raft {
         }
     }
 
-    /// How far a server's log is on its disk.
+    /// Returns the last durable index of a server's log.
     #[inline]
     fn synced_to(&self, s: &State, i: usize) -> u8 {
         if self.async_disk { s.log[i].common(s.disk.log[i]) } else { s.log[i].last_index() }

@@ -1,5 +1,5 @@
-//! What comes to pass in Raft, in the greatest term: there nobody can stand any more, as in a term after which faults
-//! have stopped. Whoever is in the way of what is claimed makes its premise false, and then nothing is claimed.
+//! Liveness of Raft in the greatest term, in which no further election can start, as after faults have stopped. A
+//! server that obstructs a property's goal makes its premise false.
 
 use super::{Action, Change, Kind, Message, ProgressState, Raft, Role, Servers, State};
 use proofmark_vocabulary::{Fairness, Temporal};
@@ -191,10 +191,10 @@ impl Raft {
         self.all().find(leads).filter(|&i| self.in_force(s, i).is_quorum(self.reached(s, i)) && is_stable(i))
     }
 
-    /// Where the premise stays true, the conclusion comes true. What is sent again and again arrives again and again,
-    /// and what a server can do for itself it does; nobody owes a timeout, a request or a fault. Heartbeats go on, and
-    /// each that is answered lets something be sent again, so both are one. Under a bridge leaders look whether they
-    /// hear from a quorum, and the least election timeout passes.
+    /// Returns the property that the conclusion becomes true if the premise stays true. What is sent again and again
+    /// arrives again and again, and what a server can do for itself it does; nobody owes a timeout, a request or a
+    /// fault. Heartbeats go on, and each that is answered lets something be sent again, so both are one. Under a bridge
+    /// leaders look whether they hear from a quorum, and the least election timeout passes.
     fn leads_to(
         &self,
         name: &'static str,

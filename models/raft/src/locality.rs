@@ -10,7 +10,8 @@ use proofmark_vocabulary::{Catalogued, Constants, Model, Profile};
 const WALKS: usize = 40;
 const STEPS: usize = 80;
 
-/// What a server holds, the budgets, and a message that it receives. All else is as at the start.
+/// Returns the part of the state that a server sees: its own variables, the budgets, and a received message. All else
+/// is as at the start.
 fn seen_by(s: &State, i: usize, received: Option<Message>) -> State {
     let mut seen = State { spent: s.spent, ..State::default() };
     macro_rules! copy {

@@ -3,12 +3,12 @@
 use std::fmt;
 use zerocopy::{Immutable, IntoBytes};
 
-/// An entry: the term in which a leader received it, and what it holds. The term's three bits come first, so that
-/// entries are in the order of their terms.
+/// An entry: the term in which a leader received it, and its command. The term's three bits come first, so that entries
+/// are ordered by term.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Entry(u8);
 
-/// What an entry holds.
+/// Content of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Command {
     /// Nothing: a leader appends it when its term begins (thesis, section 6.4, step 1).
@@ -53,7 +53,7 @@ impl Entry {
         self.0 / KINDS
     }
 
-    /// What it holds.
+    /// Returns the entry's command.
     #[inline]
     pub const fn command(self) -> Command {
         match self.0 % KINDS {
@@ -150,7 +150,7 @@ impl Log {
         if index >= MOST_ENTRIES { self } else { Self(self.0 & !(u64::MAX << (index as u32 * u8::BITS))) }
     }
 
-    /// The log from an index on; what is before is gone.
+    /// Returns the log from an index on.
     #[inline]
     #[must_use]
     pub const fn from(self, index: u8) -> Self {
@@ -189,7 +189,8 @@ impl Log {
         self.0
     }
 
-    /// How far two logs have the same entries. Those that are gone from either are committed, and so the same.
+    /// Returns the length of the common prefix of two logs. Those that are gone from either are committed, and so the
+    /// same.
     #[inline]
     pub const fn common(self, other: Self) -> u8 {
         let (mine, theirs) = (self.first_index(), other.first_index());
@@ -259,7 +260,7 @@ pub(super) const MOST_ENTRIES: u8 = 8;
 pub(super) const MOST_REQUESTS: u8 = FIRST_CONFIGURATION - 1;
 /// A word whose every byte is 1.
 const ONES: u64 = u64::from_le_bytes([1; MOST_ENTRIES as usize]);
-/// How many kinds of entry a term has.
+/// Number of kinds of entry in a term.
 const KINDS: u8 = 32;
 const FIRST_CONFIGURATION: u8 = 8;
 

@@ -1,16 +1,16 @@
-//! How members change: by joint consensus (thesis, section 4.3) or one server at a time (section 4.1), with learners
+//! Membership changes: by joint consensus (thesis, section 4.3) or one server at a time (section 4.1), with learners
 //! (section 4.2.1, where they are non-voting members), in force when appended (section 4.1) or when applied (etcd).
 
 use super::{Bug, CHANGES, Command, Entry, Guard, Progress, Raft, Role, Servers, State};
 
-/// Who votes and who only learns.
+/// Voters and learners.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Configuration {
-    /// Those of whom a majority is asked.
+    /// The voters, of which a majority is needed.
     pub voters: Servers,
-    /// In a joint configuration the voters of the old one, of whom a majority is asked too.
+    /// In a joint configuration, the old voters, of which a majority is needed too.
     pub outgoing: Servers,
-    /// Those who get the log and are not asked.
+    /// The learners, which get the log and do not vote.
     pub learners: Servers,
 }
 
@@ -32,13 +32,13 @@ impl Configuration {
         self.voters.has_majority_in(servers) && self.outgoing.has_majority_in(servers)
     }
 
-    /// All who are asked.
+    /// Returns the voters of both configurations.
     #[inline]
     pub const fn all_voters(self) -> Servers {
         self.voters.union(self.outgoing)
     }
 
-    /// All who get the log.
+    /// Returns all voters and learners.
     #[inline]
     pub const fn members(self) -> Servers {
         self.all_voters().union(self.learners)
@@ -50,7 +50,7 @@ impl Configuration {
     }
 }
 
-/// How members change.
+/// Method of membership change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Change {
     /// Not at all.
@@ -78,7 +78,7 @@ impl Raft {
         self.configuration(s.configuration.get(i))
     }
 
-    /// The number of the configuration that follows from a server's log: the latest in it, or of what it has applied.
+    /// Returns the number of the latest configuration in a server's log, or in its applied part.
     #[inline]
     pub(super) fn configuration_by_log(&self, s: &State, i: usize) -> u8 {
         let up_to = if self.at_apply { self.applied(s, i) } else { s.log[i].last_index() };
@@ -202,7 +202,7 @@ impl Raft {
         self.change != Change::None && self.configurations.iter().take(reached).any(shrinks)
     }
 
-    /// Who can ever be a member: single changes go through the configurations in their order.
+    /// Returns the servers that can ever be members; single changes go through the configurations in order.
     pub(super) fn can_be_members(&self) -> Servers {
         let reached =
             if self.change == Change::Single { usize::from(self.changes) + 1 } else { self.configurations.len() };
@@ -210,14 +210,14 @@ impl Raft {
         members.fold(Servers::NONE, Servers::union)
     }
 
-    /// Whether a change that a server knows to be committed is not in force at it yet: then it must not stand, for its
-    /// quorums may not meet those of who acts by the change (etcd-io/etcd#7280).
+    /// Returns whether a server knows of a committed change that it has not applied. Then it must not campaign, since
+    /// its quorums may not intersect those of the new configuration (etcd-io/etcd#7280).
     pub(super) fn has_unapplied_change(&self, s: &State, i: usize) -> bool {
         self.at_apply && s.log[i].configuration(self.applied(s, i), s.commit_index.get(i)).is_some()
     }
 
-    /// What a leader may ask for: one of the other configurations that are not joint, and of single changes one that
-    /// adds or removes one voter, or makes a learner one.
+    /// Returns the configurations that a leader may propose: any other that is not joint or, with single changes, one
+    /// that adds, removes or promotes one voter.
     pub(super) fn targets(&self, s: &State, i: usize) -> impl Iterator<Item = u8> {
         let current = s.configuration.get(i);
         let voters = self.in_force(s, i).voters;

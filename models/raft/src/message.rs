@@ -47,8 +47,8 @@ const KINDS: [Kind; 10] = [
     Kind::ReadIndexResponse,
 ];
 
-/// Where a field stands in the word: its first bit, and how many it has. The kind comes last, and is one more than
-/// its number, so that no message is all zeros.
+/// Position of a field in the word: its first bit and its width. The kind comes last, and is one more than its number,
+/// so that no message is all zeros.
 type Field = (u32, u32);
 const ENTRIES: Field = (0, 32);
 const INDEX: Field = (32, 4);
@@ -64,7 +64,7 @@ const LIVE: Field = (58, 1);
 const KIND: Field = (59, 5);
 
 impl Message {
-    /// A message without anything but who sends it to whom in which term.
+    /// Returns a message with only a kind, a sender, a receiver and a term.
     #[inline]
     pub fn new(kind: Kind, from: usize, to: usize, term: u8) -> Self {
         let empty = Self::default().set(KIND, kind as u64 + 1).set(FROM, from as u64).set(TO, to as u64);
@@ -77,8 +77,8 @@ impl Message {
         self.set(FROM, from as u64).set(TO, to as u64)
     }
 
-    /// The same with the index and the term of an entry: a candidate's last one; what comes before those that are
-    /// appended; the one up to which logs match, or where they do not.
+    /// Sets the index and term of an entry: a candidate's last one, the one before the appended entries, or the one at
+    /// which logs match or differ.
     #[inline]
     #[must_use]
     pub fn entry(self, index: u8, log_term: u8) -> Self {
@@ -107,7 +107,7 @@ impl Message {
         self.set(YES, yes.into())
     }
 
-    /// The same, held back until its sender's disk has what it says, or let go.
+    /// Holds the message back until its sender has synced, or releases it.
     #[inline]
     #[must_use]
     pub fn held(self, held: bool) -> Self {
@@ -207,7 +207,7 @@ impl Message {
         entries.take_while(|&bits| bits != 0).enumerate().map(move |(at, bits)| (first + at as u8, Entry::of(bits)))
     }
 
-    /// How many entries it has.
+    /// Returns the number of entries.
     #[inline]
     pub const fn count(self) -> u8 {
         (u64::BITS - self.get(ENTRIES).leading_zeros()).div_ceil(u8::BITS) as u8
@@ -284,7 +284,7 @@ pub struct Network {
 }
 
 impl Network {
-    /// How many there are.
+    /// Returns the number of messages.
     #[inline]
     pub fn len(&self) -> usize {
         self.messages.iter().position(|message| *message == Message::default()).unwrap_or(MOST_MESSAGES)

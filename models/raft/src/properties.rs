@@ -1,4 +1,4 @@
-//! What must be true of Raft.
+//! Properties of Raft.
 
 use super::clients::{Answer, answers_truly};
 use super::refinement::{CommitsOneLog, ReadsOneRegister};
@@ -117,7 +117,7 @@ fn terms_never_fall(m: &Raft, s: &State) -> bool {
     m.all().all(|i| s.log[i].iter().map(|(_, entry)| entry.term()).is_sorted())
 }
 
-/// Judged by what is committed, and not by the server's own log, from which it may have gone.
+/// Compares with the committed log, since the server's own may be compacted.
 fn snapshots_configuration(m: &Raft, s: &State) -> bool {
     m.all().all(|i| {
         let latest = s.committed.configuration(0, s.log[i].snapshot_index());
@@ -125,8 +125,8 @@ fn snapshots_configuration(m: &Raft, s: &State) -> bool {
     })
 }
 
-/// What a leader of one term committed is in the log of every leader of a later one. What counts is the term of who
-/// committed it, not the entry's own: of that it is false.
+/// Entries committed in a term are in the log of every leader of a later term. This is the term of the commit; for the
+/// entry's own term it is false.
 pub(super) fn leads_completely(s: &State, i: usize) -> bool {
     let later = |index: u8| s.current_term.get(i) > s.committed_in.get(index.into());
     s.role.get(i) != Role::Leader
@@ -143,7 +143,7 @@ pub(super) fn commits_what_is_committed(s: &State, i: usize) -> bool {
         && s.log[i].agrees_up_to(s.committed, commit)
 }
 
-/// Who would be elected, were it to stand now, has all that is committed.
+/// A server that could be elected now has all committed entries.
 pub(super) fn lacks_or_loses(m: &Raft, s: &State, i: usize) -> bool {
     s.log[i].has_all(s.committed) || !m.is_electable(s, i, Servers::below(m.servers))
 }
@@ -162,7 +162,7 @@ pub(super) fn knows_what_matches(m: &Raft, s: &State, i: usize) -> bool {
         })
 }
 
-/// What a leader of this term has in flight are entries of its log, behind one that it has, as far as it has committed.
+/// The appends in flight of this term's leader match its log: their entries, previous entry and commit index.
 pub(super) fn appends_own_log(s: &State, i: usize) -> bool {
     let log = s.log[i];
     let is_own = |message: &Message| {
@@ -226,7 +226,7 @@ fn snapshot_is_installed(m: &Raft, s: &State) -> bool {
     without > usize::from(s.spent.get(super::COMPACTIONS))
 }
 
-/// When a commit index advances by counting, the entries are on the disks of a quorum.
+/// If a commit index advances by counting replicas, the entries are on the disks of a quorum.
 fn commit_is_durable(m: &Raft, before: &State, action: &Action, after: &State) -> bool {
     let Action::AdvanceCommit(i) = *action else { return true };
     let commit = after.commit_index.get(i);
@@ -323,7 +323,7 @@ fn reads_are_linearizable(m: &Raft, before: &State, action: &Action, _: &State) 
     }
 }
 
-/// Who is told to stand has all that the leader has.
+/// The target of a leadership transfer has the leader's whole log.
 fn transferee_is_caught_up(_: &Raft, before: &State, action: &Action, _: &State) -> bool {
     match *action {
         Action::TimeoutNow(i, j) => before.log[j].common(before.log[i]) == before.log[i].last_index(),
@@ -350,7 +350,7 @@ fn stands_as_voter(m: &Raft, before: &State, _: &Action, after: &State) -> bool 
     before.role == after.role || m.all().filter(begins).all(|i| m.has_voted(before, i))
 }
 
-/// Who stands after asking has been told by a quorum that it would be elected.
+/// A server that campaigns after a pre-vote has the pre-votes of a quorum.
 fn stands_when_electable(m: &Raft, before: &State, action: &Action, _: &State) -> bool {
     match *action {
         Action::BecomeCandidate(i) => m.is_quorum(before, i, before.votes.get(i)),
@@ -404,7 +404,7 @@ fn commit_never_falls(m: &Raft, before: &State, action: &Action, after: &State) 
     unchanged || m.all().all(|i| before.commit_index.get(i) <= after.commit_index.get(i) || crashes(i))
 }
 
-/// A leader forgets what it knows of a server that is no longer a member.
+/// A leader forgets the progress of a server that is no longer a member.
 fn match_never_falls(m: &Raft, before: &State, _: &Action, after: &State) -> bool {
     if before.progress == after.progress {
         return true;
@@ -416,7 +416,7 @@ fn match_never_falls(m: &Raft, before: &State, _: &Action, after: &State) -> boo
     leaders.all(|i| m.all().all(|j| !after.progress[i].has(j) || !falls(i, j)))
 }
 
-/// A crash takes what is not on disk, also where a quorum of others has it; nothing else takes what is committed.
+/// Only a crash removes committed entries, and only those that are not yet on this server's disk.
 fn committed_stays(m: &Raft, before: &State, action: &Action, after: &State) -> bool {
     if before.log == after.log {
         return true;
@@ -428,7 +428,7 @@ fn committed_stays(m: &Raft, before: &State, action: &Action, after: &State) -> 
     })
 }
 
-/// What a leader counts is of its own term: entries of earlier ones are committed with one of those.
+/// A leader counts replicas only for entries of its own term, which commit the earlier ones.
 fn commits_own_term(_: &Raft, before: &State, action: &Action, after: &State) -> bool {
     match *action {
         Action::AdvanceCommit(i) => after.log[i].term(after.commit_index.get(i)) == before.current_term.get(i),
@@ -446,7 +446,7 @@ fn pre_vote_changes_nothing(_: &Raft, before: &State, action: &Action, after: &S
 }
 
 impl Raft {
-    /// Up to where a read shows what is committed, at least: what it is to show, if that is applied.
+    /// Returns the index up to which a read reflects the log at least: its read index, if that is applied.
     pub(super) fn shown(&self, s: &State, i: usize) -> u8 {
         self.applied(s, i).min(s.read_index.get(i))
     }

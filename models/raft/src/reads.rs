@@ -26,8 +26,8 @@ impl Raft {
         s.read_floor.set(i, s.committed.last_index());
     }
 
-    /// A quorum has answered what was sent after the read began, or the leader has told so; and what the read is to
-    /// show is applied.
+    /// A quorum has answered messages sent after the read began, or the leader has confirmed that; and the read index
+    /// is applied.
     pub(super) fn serve_read(&self, s: &mut State, i: usize) -> Result<(), Guard> {
         let is_confirmed = s.role.get(i) == Role::Follower || self.is_quorum(s, i, s.read_acks.get(i));
         self.require(is_confirmed, Guard::ReadConfirmed)?;
@@ -36,7 +36,8 @@ impl Raft {
         Ok(())
     }
 
-    /// What a follower may do for reads. It asks the leader that it has heard from; what is lost is not asked again.
+    /// Lists a follower's candidate actions for reads. It asks the leader that it has heard from, and does not repeat a
+    /// lost request.
     pub(super) fn reads_of_follower(&self, s: &State, j: usize, has_room: bool, actions: &mut Vec<Action>) {
         if s.read_index.get(j) > 0 {
             actions.push(Action::ServeRead(j));
@@ -123,7 +124,8 @@ impl Raft {
         s.role.get(i) == Role::Leader && (s.lease.get(i).contains(j) || s.network.iter().any(extends))
     }
 
-    /// The least election timeout is over since the leader sent what the server has answered, or is answering.
+    /// The minimum election timeout has passed since the leader sent the message that the server has answered, or is
+    /// answering.
     pub(super) fn expire_lease(s: &mut State, i: usize, j: usize) {
         s.lease.set(i, s.lease.get(i).without(j));
         let late = |answer: Message| if (answer.from(), answer.to()) == (j, i) { answer.live(false) } else { answer };

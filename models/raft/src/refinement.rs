@@ -5,7 +5,7 @@ use proofmark_model_problems::register::{self, Register};
 use proofmark_model_problems::replicated_log::{self, Prefix, ReplicatedLog};
 use proofmark_vocabulary::Refinement;
 
-/// What a server has committed is what its log has up to its commit index; and what it forgot in a crash is as it was
+/// Maps a server's log up to its commit index to its committed log; entries whose commit it forgot in a crash stay
 /// committed. A value is an entry: of one index and one term there is one only.
 pub(super) struct CommitsOneLog(Raft, ReplicatedLog);
 

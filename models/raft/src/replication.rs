@@ -1,4 +1,4 @@
-//! How a leader replicates its log and commits it (thesis, section 3.5 and 3.6).
+//! Log replication and commitment (thesis, sections 3.5 and 3.6).
 
 use super::{Bug, Command, Guard, Kind, Log, Message, ProgressState, REQUESTS, Raft, Role, Servers, State};
 
@@ -12,8 +12,8 @@ impl Raft {
         Ok(())
     }
 
-    /// What the server is thought to lack. It may be nothing: then the message tells who leads, and what is committed.
-    /// If the window is full, it is nothing: that finds out what became of what is in flight.
+    /// Sends the entries that the follower is thought to lack. Without entries, the message is a heartbeat with the
+    /// commit index. If the window is full it has none, and probes whether the appends in flight have arrived.
     pub(super) fn replicate(&self, s: &mut State, i: usize, j: usize) -> Result<(), Guard> {
         let (log, progress) = (s.log[i], s.progress[i]);
         self.require(!progress.is_paused(j), Guard::NotPaused)?;
@@ -64,7 +64,7 @@ impl Raft {
         self.answer(s, response.entry(last, 0).saying(true));
     }
 
-    /// Who hears from a leader follows it, and keeps to it for a while.
+    /// A server that hears from a leader follows it, and stays with it for a while.
     pub(super) fn hear(&self, s: &mut State, message: Message) {
         let (i, term) = (message.to(), message.term());
         let (same_term, role) = (term == s.current_term.get(i), s.role.get(i));
@@ -87,8 +87,8 @@ impl Raft {
         }
     }
 
-    /// An entry that conflicts with a new one goes, and all that follow it; one that does not stays, and so does what
-    /// follows it: the message may be an old one.
+    /// Returns the log after an append. An entry that conflicts with a new one is removed with all that follow it.
+    /// Otherwise all entries stay, since the message may be old.
     fn appended(&self, log: Log, message: Message) -> Log {
         let mut after = match self.bug {
             Some(Bug::ReplacesAll) => log.up_to(message.index()),
@@ -152,7 +152,8 @@ impl Raft {
         };
     }
 
-    /// Where to look next: behind the leader's latest entry whose term is not beyond that of the hint; or one before.
+    /// Returns the next index to probe: after the leader's last entry whose term is at most the hint's, or else one
+    /// earlier.
     fn next_probe(&self, log: Log, refusal: Message) -> u8 {
         if !self.hints {
             return refusal.index().max(1);
@@ -192,7 +193,7 @@ impl Raft {
         }
     }
 
-    /// What is committed is applied with that, unless it is applied some time later.
+    /// Advances the commit index, and applies the entries unless they are applied in a later step.
     pub(super) fn commit_up_to(&self, s: &mut State, i: usize, commit: u8) {
         s.commit_index.set(i, commit);
         s.learned.set(i, s.learned.get(i).max(commit));

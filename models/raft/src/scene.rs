@@ -1,4 +1,4 @@
-//! The words for what Raft does, who says what to whom, and the parts of what must be true.
+//! Texts of actions, scenes for diagrams, and the clauses of properties.
 
 use super::clients::answers_truly;
 use super::properties::{
@@ -200,7 +200,8 @@ pub(super) fn processes(m: &Raft) -> Vec<String> {
     m.all().map(|i| format!("server {i}")).collect()
 }
 
-/// What is held back is not sent yet. A message is lost where it would arrive.
+/// Returns the scene of a step; messages that are held back do not count as sent. A message is lost where it would
+/// arrive.
 pub(super) fn of(_: &Raft, before: &State, action: Action, after: &State) -> Scene {
     let (process, received, lost, fault) = match action {
         Action::Timeout(i)

@@ -1,10 +1,10 @@
-//! What a server is, and what a leader knows of each.
+//! Roles of servers, and a leader's progress for each.
 
 use proofmark_model_parts::{Few, Map, Small};
 use std::fmt;
 use zerocopy::{Immutable, IntoBytes};
 
-/// What a server is.
+/// Role of a server.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Role {
     /// It answers, and times out.
@@ -53,10 +53,11 @@ pub type Servers = Few;
 /// A variable that every server has.
 pub type PerServer<V> = Map<V, u32>;
 
-/// How a leader sends to a follower (etcd raft, `tracker/state.go`). Where there is no window, it probes for ever.
+/// Mode in which a leader sends to a follower (etcd raft, `tracker/state.go`). Where there is no window, it probes for
+/// ever.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ProgressState {
-    /// One message at a time, since nobody knows what the follower has.
+    /// One message at a time, since the follower's log is unknown.
     #[default]
     Probe,
     /// As many messages as the window allows: the follower is thought to have all that was sent.
@@ -120,7 +121,7 @@ impl Progress {
         self.set(server, MATCH, matched)
     }
 
-    /// The same with, for a server, what another one is known for.
+    /// Copies another server's progress to a server.
     #[must_use]
     pub(super) const fn with_server(self, server: usize, other: Self, known: usize) -> Self {
         let all = (1 << WIDTH) - 1;
@@ -129,7 +130,7 @@ impl Progress {
         Self(self.0 & !(all << to | lost(server)) | (other.0 >> from & all) << to | mark)
     }
 
-    /// How the leader sends to the server.
+    /// Returns the mode in which the leader sends to the server.
     #[inline]
     pub const fn state(self, server: usize) -> ProgressState {
         match self.get(server, STATE) {
@@ -185,7 +186,7 @@ impl Progress {
         self.set(server, PAUSED, paused as u8)
     }
 
-    /// `BecomeProbe` and `BecomeReplicate`: the same in another state, from behind what is known to match.
+    /// `BecomeProbe` and `BecomeReplicate`: changes the state, and continues after the match index.
     #[inline]
     #[must_use]
     pub const fn becoming(self, server: usize, state: ProgressState) -> Self {
@@ -225,7 +226,7 @@ impl Progress {
     }
 }
 
-/// Where a field of one server stands, and how many bits it has.
+/// Position and width in bits of one server's field.
 const NEXT: (u32, u32) = (0, 4);
 const MATCH: (u32, u32) = (4, 4);
 const STATE: (u32, u32) = (8, 2);

@@ -1,4 +1,4 @@
-//! How entries are applied and a log is compacted (thesis, chapter 5).
+//! Application of entries and log compaction (thesis, chapter 5).
 
 use super::{Bug, COMPACTIONS, Guard, Kind, Log, Message, Raft, State};
 
@@ -21,7 +21,7 @@ impl Raft {
         Ok(())
     }
 
-    /// What is applied is in the state machine, whose snapshot takes the place of the entries.
+    /// Replaces applied entries by a snapshot of the state machine.
     pub(super) fn compact(&self, s: &mut State, i: usize, index: u8) -> Result<(), Guard> {
         self.require(index <= self.applied(s, i), Guard::Applied)?;
         let log = s.log[i];

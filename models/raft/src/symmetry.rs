@@ -13,8 +13,8 @@ impl Raft {
         all_vote && self.candidates == all && !self.bridge && (self.pre_vote.is_empty() || self.pre_vote == all)
     }
 
-    /// The least of the states that the servers' names can make of this one, with the servers in the order of what they
-    /// are. That order names no server, so two states of one orbit have the same representative.
+    /// Returns the least permutation of this state among those that sort the servers by their variables. That order
+    /// names no server, so two states of one orbit have the same representative.
     pub(super) fn representative(&self, s: &State) -> State {
         let rank = |i: usize| (s.log[i], s.current_term.get(i), s.role.get(i), s.commit_index.get(i));
         let mut order: Vec<usize> = self.all().collect();

@@ -1,4 +1,4 @@
-//! How much a leader sends before it is answered: etcd raft's progress (`tracker/progress.go`, `raft.go`).
+//! Flow control of appends: etcd raft's progress (`tracker/progress.go`, `raft.go`).
 //!
 //! A follower is *probed* until the leader knows where its log matches; then *replicated* to: `nextIndex` advances with
 //! what is sent, as long as the window has room; or it is sent a *snapshot*, and nothing until that is answered or
@@ -11,7 +11,7 @@
 use super::{Action, Bug, Log, Message, Progress, ProgressState, Raft, Servers, State};
 
 impl Raft {
-    /// How many more entries can be in flight. A probe has one.
+    /// Returns the number of further entries that can be in flight. A probe has one.
     #[inline]
     pub(super) fn room(&self, progress: Progress, j: usize) -> u8 {
         match progress.state(j) {
@@ -21,7 +21,7 @@ impl Raft {
         }
     }
 
-    /// `SentEntries`: what is sent is thought to arrive, and is in flight; a probe with an entry is the only one.
+    /// `SentEntries`: sent entries are assumed to arrive, and are in flight; a probe with an entry is the only one.
     #[inline]
     pub(super) fn sent_entries(&self, progress: Progress, j: usize, count: u8) -> Progress {
         match progress.state(j) {
@@ -56,7 +56,7 @@ impl Raft {
         }
     }
 
-    /// What was sent did not arrive: all that is in flight is sent again, from where the logs are known to match.
+    /// Returns the progress after a loss: all entries in flight are sent again, from the match index.
     #[inline]
     pub(super) fn rejected(&self, progress: Progress, j: usize) -> Progress {
         if self.bug == Some(Bug::RejectionIgnored) { progress } else { progress.becoming(j, ProgressState::Probe) }
@@ -67,8 +67,8 @@ impl Raft {
         s.progress[i] = s.progress[i].becoming(j, ProgressState::Probe);
     }
 
-    /// If the snapshot was sent, what comes next is behind it, and else what came next before. Either waits for a sign
-    /// of life.
+    /// If the snapshot was sent, the next index follows it; otherwise it stays. In both cases the leader waits for a
+    /// response.
     pub(super) fn report_snapshot(s: &mut State, i: usize, j: usize, finished: bool) {
         let progress = s.progress[i];
         let probing =
@@ -76,7 +76,7 @@ impl Raft {
         s.progress[i] = probing.pausing(j, true);
     }
 
-    /// What a leader may be told of the servers that it sends to.
+    /// Lists the reports that a leader may get about the servers that it sends to.
     pub(super) fn reports_to(s: &State, i: usize, others: Servers, actions: &mut Vec<Action>) {
         let progress = s.progress[i];
         for j in others.iter() {

@@ -15,8 +15,8 @@ impl Sharding {
         Ok(s.with_role(node, arc, phase, view))
     }
 
-    /// What is copied is what is durable: else a crash of the donor leaves the receiver with more than the donor
-    /// has, and of two copies the newer one could not be told.
+    /// Copies only durable writes; otherwise a crash of the donor would leave the receiver with more than the donor
+    /// has, and the newer of two copies would be unknown.
     pub(super) fn copy(&self, s: &State, node: usize, key: usize) -> Result<State, Guard> {
         self.require_up(s, node)?;
         let arc = self.arc_of(key);
@@ -45,7 +45,7 @@ impl Sharding {
         Ok(after)
     }
 
-    /// A receiver may have deleted since what it had of an earlier handoff.
+    /// A receiver may since have deleted its data from an earlier handoff.
     pub(super) fn count(&self, s: &State, node: usize, view: usize, content: usize) -> Result<State, Guard> {
         let (key, writes) = self.of_content(content);
         self.require_up(s, node)?;
@@ -56,13 +56,13 @@ impl Sharding {
         Ok(after)
     }
 
-    /// When too little is left to be worth waiting, which is the donor's choice: there is no guard.
+    /// Freezes the arc when little is left to copy; that is the donor's choice, so no guard requires it.
     pub(super) fn freeze(&self, s: &State, node: usize, arc: usize) -> Result<State, Guard> {
         self.require_up(s, node)?;
         Ok(s.with_role(node, arc, Phase::Frozen, s.roles[node][arc].view))
     }
 
-    /// From here on the arc is the receiver's, whoever crashes: the donor writes that down before it says so.
+    /// From here on the receiver owns the arc, despite any crash: the donor makes that durable before it announces it.
     pub(super) fn switch(&self, s: &State, node: usize, arc: usize) -> Result<State, Guard> {
         self.require_up(s, node)?;
         self.require(self.keys_of(arc).all(|key| s.counted[node].contains(key)), Guard::AllCounted)?;
@@ -116,7 +116,7 @@ impl Sharding {
         Ok(s.with_role(node, arc, Phase::Gone, view as u8))
     }
 
-    /// What is deleted is the data: what the node has on record says that it knows.
+    /// Deletes the data; the node keeps its record of the arc.
     pub(super) fn clean_up(&self, s: &State, node: usize, arc: usize) -> Result<State, Guard> {
         let role = s.roles[node][arc];
         // To look only at what one serves now is to forget what is pending.
@@ -135,7 +135,7 @@ impl Sharding {
         Ok(after)
     }
 
-    /// What a donor copies of a key.
+    /// Returns the writes that a donor copies for a key.
     #[inline]
     pub(super) fn to_copy(&self, s: &State, node: usize, key: usize) -> Few {
         if self.bug == Some(Bug::CopiesUnsynced) { s.data[node][key] } else { s.disk[node][key] }

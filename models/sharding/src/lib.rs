@@ -43,25 +43,25 @@ use proofmark_vocabulary::{Model, Property};
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct Sharding {
-    /// How many nodes there are, at most [`NODES`].
+    /// Number of nodes, at most [`NODES`].
     pub nodes: usize,
-    /// How many arcs, at most [`ARCS`]. In the first view arc `a` is node `a`'s.
+    /// Number of arcs, at most [`ARCS`]. In the first view arc `a` is node `a`'s.
     pub arcs: usize,
-    /// How many keys all arcs have together, at most [`KEYS`]. Key `k` is of arc `k` modulo the number of arcs.
+    /// Total number of keys in all arcs, at most [`KEYS`]. Key `k` is of arc `k` modulo the number of arcs.
     pub keys: usize,
-    /// How many views there may be, at most [`VIEWS`].
+    /// Maximum number of views, at most [`VIEWS`].
     pub views: usize,
-    /// How many routers, at most [`ROUTERS`].
+    /// Number of routers, at most [`ROUTERS`].
     pub routers: usize,
-    /// How many writes clients have, at most [`WRITES`]. Write `w` is of key `w` modulo the number of keys.
+    /// Number of clients' writes, at most [`WRITES`]. Write `w` is of key `w` modulo the number of keys.
     pub writes: usize,
-    /// How many crashes there may be.
+    /// Maximum number of crashes.
     pub crashes: u8,
-    /// Whether what a node takes and receives is durable at once, or when it is synced.
+    /// Whether a node's writes and received copies are durable at once, or only after a sync.
     pub synchronous: bool,
-    /// How many reads of all keys may begin.
+    /// Maximum number of reads, over all keys.
     pub reads: u8,
-    /// Whether nodes delete what they have handed off.
+    /// Whether nodes delete arcs that they have handed off.
     pub clean_up: bool,
     /// The bug.
     pub bug: Option<Bug>,
@@ -88,11 +88,11 @@ pub struct State {
     pub published: [u16; VIEWS],
     /// The newest view that each router knows.
     pub routers: [u8; ROUTERS],
-    /// What each node has on record of each arc.
+    /// Each node's recorded role for each arc.
     pub roles: [[Role; ARCS]; NODES],
     /// The writes that each node has of each key.
     pub data: [[Few; KEYS]; NODES],
-    /// What of that is durable.
+    /// The durable part of those writes.
     pub disk: [[Few; KEYS]; NODES],
     /// The keys that each donor knows the receiver to have as they are. In memory alone.
     pub counted: [Few; NODES],
@@ -112,15 +112,15 @@ pub struct State {
     pub acknowledged: Few,
     /// The nodes that have crashed and not restarted.
     pub down: Few,
-    /// How many crashes there were.
+    /// Number of crashes so far.
     pub crashed: u8,
-    /// Which nodes have ever crashed while which arc was on its way to them, `n * ARCS + a`: a history variable.
+    /// Nodes that have crashed while receiving an arc, as `n * ARCS + a`: a history variable.
     pub interrupted: Few,
-    /// How many reads have begun.
+    /// Number of reads that have begun.
     pub begun: u8,
     /// The read under way.
     pub read: Read,
-    /// Whether a read has missed what it should have seen: a history variable.
+    /// Whether a read has missed an acknowledged write: a history variable.
     pub missed: bool,
 }
 
@@ -131,7 +131,7 @@ pub enum Action {
     Publish(usize, usize),
     /// A router is told of a view.
     Learn(usize, usize),
-    /// A router sends a write to whom it believes to be the owner.
+    /// A router sends a write to the owner in its view.
     Send(usize, usize),
     /// A node takes a write that names a view, and acknowledges it.
     Serve(usize, usize, usize),
@@ -141,7 +141,7 @@ pub enum Action {
     Copy(usize, usize),
     /// A receiver gets a copy in a view, of that content.
     Receive(usize, usize, usize),
-    /// What a node has in memory becomes durable.
+    /// A node's writes in memory become durable.
     Sync(usize),
     /// A donor counts the receipt of a copy.
     Count(usize, usize, usize),
@@ -157,7 +157,7 @@ pub enum Action {
     Abort(usize, usize),
     /// A receiver learns that the handoff in a view was aborted.
     GiveUp(usize, usize, usize),
-    /// A node deletes what it has of an arc.
+    /// A node deletes its data of an arc.
     CleanUp(usize, usize),
     /// A node stops, and loses what is in memory.
     Crash(usize),
@@ -185,7 +185,7 @@ guards! {
     SameView = "same-view",
     /// The receiver has not had the arc in this view or a later one.
     Expected = "expected",
-    /// The copy is not older than what the receiver has.
+    /// The copy is not older than the receiver's data.
     NewerCopy = "newer-copy",
     /// The receipt is of this handoff.
     SameHandoff = "same-handoff",
@@ -207,9 +207,9 @@ guards! {
     NotOwned = "not-owned",
     /// The arc is neither on its way to the node nor, as far as it knows, from it.
     NotOnItsWay = "not-on-its-way",
-    /// Who does something, or crashes, is up.
+    /// A process that acts or crashes is up.
     Up = "up",
-    /// Who restarts is down.
+    /// The restarting process is down.
     Down = "down",
     /// The read names the view that the arc is in.
     ReadsSameView = "reads-same-view",
@@ -227,7 +227,7 @@ impl Sharding {
         Ok(after)
     }
 
-    /// What a router is told may be late: it asks any replica of the configuration.
+    /// A router may learn a stale view, since it asks any replica of the configuration.
     fn learn(&self, s: &State, router: usize, view: usize) -> Result<State, Guard> {
         let is_ignored = self.bug == Some(Bug::RouterLearnsOnce) && s.routers[router] > 0;
         self.require(view > s.routers[router].into() && !is_ignored, Guard::NewerView)?;
@@ -274,8 +274,8 @@ impl Sharding {
         Ok(after)
     }
 
-    /// What was counted is in memory, and that a handoff has begun or writes are refused; so is what was not
-    /// synced. What the node has on record of an arc beside that is on disk.
+    /// A crash loses the counts, the start of a handoff, the refusal of writes, and all unsynced writes. What the node
+    /// has on record of an arc beside that is on disk.
     fn crash(&self, s: &State, node: usize) -> Result<State, Guard> {
         self.require_up(s, node)?;
         let mut after = State { down: s.down.with(node), crashed: s.crashed + 1, ..*s };
@@ -375,7 +375,7 @@ impl Sharding {
         (key..self.writes).step_by(self.keys)
     }
 
-    /// The number of what can be copied of a key, below eight: each key has as many as its writes have subsets.
+    /// Returns the number, below eight, of a possible copy of a key: each key has one for each subset of its writes.
     pub fn content(&self, key: usize, writes: Few) -> usize {
         let before: usize = (0..key).map(|other| 1 << self.writes_of(other).count()).sum();
         let bits = self.writes_of(key).enumerate().filter(|(_, write)| writes.contains(*write));
@@ -439,7 +439,7 @@ impl Sharding {
         map
     }
 
-    /// What a node does of itself for an arc.
+    /// Lists a node's own candidate actions for an arc.
     fn of_arc(&self, s: &State, node: usize, arc: usize, actions: &mut Vec<Action>) {
         let role = s.roles[node][arc];
         match role.phase {
@@ -463,7 +463,7 @@ impl Sharding {
         }
     }
 
-    /// What a node does when a message comes.
+    /// Lists a node's candidate actions on messages.
     fn of_messages(&self, s: &State, node: usize, actions: &mut Vec<Action>) {
         for view in 0..=s.latest() {
             let requests = Self::about(s.requests[view].into(), node);

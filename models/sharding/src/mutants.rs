@@ -1,4 +1,4 @@
-//! The bugs of sharding: what is planted in the model, and what must notice it.
+//! Mutants of sharding, and the properties that kill them.
 
 use super::Guard;
 use super::properties::{
@@ -7,20 +7,20 @@ use super::properties::{
 };
 use proofmark_vocabulary::Mutant;
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
     Drop(Guard),
     /// A second map is published under the newest number, and of the two that of the greater nodes is believed.
     NumberTaken,
-    /// Clean-up spares what the node serves, and not what is pending.
+    /// Clean-up spares the arcs that the node serves, but not pending ones.
     PendingCleaned,
     /// An old owner that restarts finds its own number at the new owner's, and the lesser node is believed.
     OldOwnerReturns,
     /// A read pairs its snapshot with the view that the router has learned since.
     SnapshotPairedWithNewView,
-    /// What is written to a key that has been copied is not copied again.
+    /// A key that is written after it was copied is not copied again.
     WritesUnlogged,
     /// That the arc was given away is not written down.
     SwitchInMemory,
@@ -28,15 +28,15 @@ pub enum Bug {
     CopiesInMemory,
     /// A node acknowledges a write before that is durable.
     AcknowledgesBeforeSync,
-    /// A donor copies what is not durable.
+    /// A donor copies writes that are not durable.
     CopiesUnsynced,
-    /// What was counted in a handoff that was aborted counts in the next one.
+    /// The counts of an aborted handoff carry over to the next one.
     CountedOverAbort,
     /// That a handoff was aborted is not written down.
     AbortInMemory,
     /// A donor that refuses writes aborts no more.
     FrozenForGood,
-    /// Who has aborted a handoff goes on once its receiver is up again.
+    /// A donor that has aborted a handoff continues only when its receiver is up again.
     AbortWaits,
     /// Nobody is told that a handoff was aborted.
     AbortUnsaid,
@@ -44,7 +44,7 @@ pub enum Bug {
     NewOwnerForgets,
     /// A router that has learned of a view ignores all later ones.
     RouterLearnsOnce,
-    /// A node shows a read what is not durable.
+    /// A read returns writes that are not durable.
     ReadsUnsynced,
 }
 

@@ -1,4 +1,4 @@
-//! What must be true of sharding.
+//! Properties of sharding.
 
 use super::refinement::ServesKeys;
 use super::{ARCS, Action, Guard, NODES, Phase, Role, Sharding, State, scene};
@@ -218,7 +218,7 @@ fn shows_what_is_durable(m: &Sharding, before: &State, action: &Action, _: &Stat
     m.keys_of(arc).all(|key| m.shown(before, node, key).iter().all(|write| before.disk[node][key].contains(write)))
 }
 
-/// What a donor has of an arc stays as it is from the moment that it refuses writes.
+/// A donor's data of an arc does not change once it refuses writes.
 fn no_write_lands(m: &Sharding, before: &State, _: &Action, after: &State) -> bool {
     let closed = |role: Role| matches!(role.phase, Phase::Frozen | Phase::Switched);
     let same = |node: usize, arc: usize| m.keys_of(arc).all(|key| before.data[node][key] == after.data[node][key]);
@@ -234,7 +234,7 @@ fn views_only_grow(m: &Sharding, before: &State, _: &Action, after: &State) -> b
     kept && routers && (before.roles == after.roles || records())
 }
 
-/// Who has given an arc away has to do with it again in a later view alone.
+/// A node that has handed an arc off gets a role for it again only in a later view.
 fn not_taken_back(m: &Sharding, before: &State, _: &Action, after: &State) -> bool {
     let gave = |role: Role| matches!(role.phase, Phase::Switched | Phase::Gone | Phase::Away);
     before.roles == after.roles
@@ -244,7 +244,7 @@ fn not_taken_back(m: &Sharding, before: &State, _: &Action, after: &State) -> bo
         })
 }
 
-/// What is deleted is not served here, not on its way here, and has come to where it went.
+/// Deleted data is neither served here nor in transit to here, and has reached its new owner.
 fn spares(m: &Sharding, before: &State, action: &Action, after: &State) -> bool {
     let Action::CleanUp(node, arc) = *action else { return true };
     let role = before.roles[node][arc];
@@ -253,7 +253,7 @@ fn spares(m: &Sharding, before: &State, action: &Action, after: &State) -> bool 
     before.data == after.data || matches!(role.phase, Phase::Switched | Phase::Gone) && has_arrived()
 }
 
-/// Who is up acts or crashes; who is down restarts, and does nothing else.
+/// A running process acts or crashes; a crashed one only restarts.
 fn down_does_nothing(_: &Sharding, before: &State, action: &Action, _: &State) -> bool {
     action.node().is_none_or(|node| before.down.contains(node) == matches!(action, Action::Restart(_)))
 }
@@ -288,7 +288,7 @@ impl Action {
 }
 
 impl Sharding {
-    /// What each node has on record of each arc.
+    /// Returns each node's recorded role for each arc.
     fn roles(&self, s: &State) -> impl Iterator<Item = (usize, usize, Role)> {
         let (nodes, arcs, roles) = (self.nodes, self.arcs, s.roles);
         (0..nodes).flat_map(move |node| (0..arcs).map(move |arc| (node, arc, roles[node][arc])))
@@ -343,8 +343,8 @@ impl Sharding {
         s.routers[..self.routers].iter().all(|view| usize::from(*view) == s.latest())
     }
 
-    /// What ends a handoff: each node does what it has to for each arc, what was sent arrives, and who is down
-    /// restarts. Crashes are finitely many, so weak fairness will do.
+    /// Returns the fairness that ends a handoff: each node takes its steps for each arc, messages arrive, and crashed
+    /// nodes restart. Crashes are finitely many, so weak fairness will do.
     fn handoff(&self) -> Vec<Fairness<Self>> {
         let mut classes = Vec::new();
         for node in 0..self.nodes {
@@ -380,7 +380,7 @@ impl Sharding {
         classes
     }
 
-    /// Each donor aborts what it can, and goes on from there: nothing is owed by who is down.
+    /// Each donor aborts the handoffs that it can, and continues; crashed nodes need not act.
     fn aborting(&self) -> Vec<Fairness<Self>> {
         let each = (0..self.nodes).flat_map(|node| (0..self.arcs).map(move |arc| (node, arc)));
         each.flat_map(|(node, arc)| {
@@ -390,7 +390,7 @@ impl Sharding {
         .collect()
     }
 
-    /// Each node hears of an abort, and who is down restarts.
+    /// Each node hears of an abort, and crashed nodes restart.
     fn giving_up(&self) -> Vec<Fairness<Self>> {
         let mut classes = Vec::new();
         for node in 0..self.nodes {
@@ -405,7 +405,7 @@ impl Sharding {
         classes
     }
 
-    /// Which contents are of a key.
+    /// Returns the predicate that selects the contents of a key.
     fn contents(&self, key: usize) -> impl Fn(usize) -> bool + Send + Sync + use<> {
         let m = self.clone();
         move |content| m.of_content(content).0 == key
@@ -417,7 +417,7 @@ impl Sharding {
         (0..self.routers).map(|router| Fairness::weak(format!("Learn({router})"), learns(router))).collect()
     }
 
-    /// A router sends each write, and what was sent comes to be answered.
+    /// A router sends each write, and each sent write is eventually answered.
     fn writing(&self) -> Vec<Fairness<Self>> {
         let mut classes = Vec::new();
         for write in 0..self.writes {

@@ -16,7 +16,7 @@ pub struct Read {
     pub versions: [u8; ARCS],
     /// The node that each arc was at: history, too.
     pub holders: [u8; ARCS],
-    /// What was acknowledged at that moment.
+    /// Writes that were acknowledged at that moment.
     pub due: Few,
 }
 
@@ -47,8 +47,8 @@ impl Sharding {
         State { read, begun: s.begun + 1, ..*s }
     }
 
-    /// A node keeps old versions of what it has: a snapshot is what it had then. What it got since was not here
-    /// then, and so it refuses a read of a moment at which it did not have the arc.
+    /// A node keeps old versions of its data, and reads the snapshot at that moment. It refuses a read of a moment at
+    /// which it did not have the arc.
     pub(super) fn read_arc(&self, s: &State, arc: usize) -> Result<State, Guard> {
         let (node, named) = self.reads_at(s, arc);
         let role = s.roles[node][arc];

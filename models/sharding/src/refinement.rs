@@ -5,8 +5,8 @@ use proofmark_model_parts::Few;
 use proofmark_model_problems::ownership::{self, Ownership};
 use proofmark_vocabulary::Refinement;
 
-/// A node that serves an arc serves its keys. What is written of a key is what all have that serve it; between two
-/// servers, what the donor has.
+/// A node that serves an arc serves its keys. A key's writes are those that all its servers have or, between two
+/// servers, those of the donor.
 pub(super) struct ServesKeys(Sharding, Ownership);
 
 impl ServesKeys {
@@ -16,7 +16,7 @@ impl ServesKeys {
 }
 
 impl Sharding {
-    /// The nodes whose data of an arc count: those that serve it, or else who was the last to.
+    /// Returns the nodes whose data of an arc count: those that serve it, or else the last one that did.
     pub(super) fn holders(&self, s: &State, arc: usize) -> Few {
         let serving: Few = (0..self.nodes).filter(|&node| s.roles[node][arc].serves()).collect();
         if !serving.is_empty() {
@@ -26,7 +26,7 @@ impl Sharding {
         (0..self.nodes).filter(gives).max_by_key(|&node| s.roles[node][arc].view).into_iter().collect()
     }
 
-    /// Whether whoever counts has the write.
+    /// Returns whether the nodes whose data count have the write.
     pub(super) fn keeps(&self, s: &State, write: usize) -> bool {
         let key = write % self.keys;
         let holders = self.holders(s, self.arc_of(key));

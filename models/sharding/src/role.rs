@@ -1,15 +1,15 @@
-//! What a node has on record of an arc.
+//! A node's recorded role for an arc.
 
-/// How far a node is with an arc, and in which view.
+/// A node's phase for an arc, and its view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Role {
-    /// How far.
+    /// The phase.
     pub phase: Phase,
     /// The view: of a handoff, the one in which the arc is the receiver's.
     pub view: u8,
 }
 
-/// How far a node is with an arc.
+/// Phase of a node for an arc.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Phase {
     /// It has nothing of it.
@@ -25,7 +25,7 @@ pub enum Phase {
     Frozen,
     /// It has given the arc away, and does not know whether that was heard.
     Switched,
-    /// Another node has it; what is still here is of no use.
+    /// Another node has it; the local data is obsolete.
     Gone,
 }
 

@@ -1,4 +1,4 @@
-//! Sharding in words, who says what to whom, and the parts of what must be true.
+//! Texts of actions, scenes for diagrams, and the clauses of properties.
 
 use super::properties::{
     ABORTS, ACKNOWLEDGED, CAN_END, ENDS, GIVES_UP, LEARNS, NEVER_LOST, ONE_SERVES, ONE_VIEW, is_kept, one_serves,
@@ -150,7 +150,7 @@ fn donor_of(s: &State, view: usize, arc: usize) -> usize {
     s.owner(came.unwrap_or(0), arc)
 }
 
-/// What a step sends and receives.
+/// Returns the messages that a step sends and receives.
 pub(super) fn of(m: &Sharding, before: &State, action: Action, after: &State) -> Scene {
     let donor = |view: usize, arc: usize| line(donor_of(before, view, arc));
     let arc_of = |content: usize| m.arc_of(m.of_content(content).0);

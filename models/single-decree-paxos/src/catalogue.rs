@@ -6,7 +6,7 @@ use proofmark_vocabulary::{
     Bound, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant, Profile, PropertySet,
 };
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
@@ -19,7 +19,7 @@ pub enum Bug {
     BalOverwritten,
     /// The promises of so few are enough that they may miss a quorum.
     SmallPrepareQuorum,
-    /// An acceptor accepts only what it has promised.
+    /// An acceptor accepts only in the ballot that it has promised.
     AcceptNeedsEqualBallot,
     /// A promise reports nothing.
     ReportsNothing,

@@ -26,13 +26,13 @@ use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Property, Refineme
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct SingleDecreePaxos {
-    /// How many acceptors there are.
+    /// Number of acceptors.
     pub acceptors: usize,
-    /// How many values there are to propose.
+    /// Number of values to propose.
     pub values: usize,
-    /// How many ballots there are, from 0.
+    /// Number of ballots, from 0.
     pub ballots: usize,
-    /// How many acceptors are a quorum.
+    /// Size of a quorum.
     pub quorum: usize,
     /// The bug.
     pub bug: Option<Bug>,
@@ -100,7 +100,7 @@ impl SingleDecreePaxos {
         Ok(State { max_bal: s.max_bal.with(a, Some(b)), msgs: self.sent(s, Message::Promise(a, b, report)), ..*s })
     }
 
-    /// What the quorum has accepted in the greatest ballot may have been chosen; anything else cannot be.
+    /// Proposes the value that the quorum accepted in its greatest ballot; no other can have been chosen.
     fn phase_2a(&self, s: &State, b: u8, v: u8) -> Result<State, Guard> {
         let quorum = match self.bug {
             Some(Bug::SmallPrepareQuorum) => self.acceptors - self.quorum,
@@ -129,7 +129,7 @@ impl SingleDecreePaxos {
         })
     }
 
-    /// The acceptor comes back with what its record holds.
+    /// The acceptor restarts from its record.
     fn restart(&self, s: &State, a: usize) -> State {
         match self.bug {
             Some(Bug::LogLost) => State {
@@ -154,7 +154,7 @@ impl SingleDecreePaxos {
     }
 }
 
-/// What the messages say.
+/// Queries of the messages.
 impl SingleDecreePaxos {
     /// The ballots, from the least.
     fn all_ballots(&self) -> impl Iterator<Item = u8> + use<> {
@@ -186,7 +186,7 @@ impl SingleDecreePaxos {
         }
     }
 
-    /// Those whom a proposer of ballot `b` counts as having promised it.
+    /// Returns the acceptors whose promises the proposer of ballot `b` counts.
     fn counted(&self, s: &State, b: u8) -> BitSet {
         (0..self.acceptors).filter(|&a| self.all_reports().any(|report| self.counts(s, a, b, report))).collect()
     }
@@ -447,8 +447,8 @@ const ORDERS: [[u8; 3]; 6] = [[0, 1, 2], [1, 0, 2], [0, 2, 1], [2, 1, 0], [1, 2,
 /// The most acceptors that the model can have.
 const MOST_ACCEPTORS: usize = 5;
 
-/// Voting is what the acceptors do; to accept is to vote. The proposers' part, and every message but `2b`, is
-/// how they come to know what in Voting all can see.
+/// Maps the acceptors to Voting: to accept is to vote. The proposers, and all messages but `2b`, only convey state that
+/// is global in Voting.
 struct AcceptorsVote(SingleDecreePaxos, Voting);
 
 impl SingleDecreePaxos {

@@ -59,17 +59,17 @@ impl SingleDecreePaxos {
         usize::from(b) * self.values + usize::from(v)
     }
 
-    /// How many pairs of a ballot and a value there are.
+    /// Returns the number of pairs of a ballot and a value.
     fn votes(&self) -> usize {
         self.ballots * self.values
     }
 
-    /// How many promises one acceptor can make.
+    /// Returns the number of promises that one acceptor can make.
     fn promises(&self) -> usize {
         self.ballots * (1 + self.votes())
     }
 
-    /// How many messages one acceptor can send.
+    /// Returns the number of messages that one acceptor can send.
     pub(super) fn of_one(&self) -> usize {
         self.promises() + self.votes()
     }

@@ -1,4 +1,4 @@
-//! Who says what to whom, and the parts of what must be true.
+//! Scenes for diagrams, and the clauses of properties.
 
 use super::{Action, Bug, Message, SingleDecreePaxos, State};
 use proofmark_vocabulary::{BitSet, Clause, Describe, Fault, Message as Arrow, Scene};
@@ -9,7 +9,7 @@ pub(super) fn processes(m: &SingleDecreePaxos) -> Vec<String> {
     proposers.chain((0..m.acceptors).map(|a| format!("acceptor {a}"))).collect()
 }
 
-/// What an action adds to the messages is sent, and what it finds among them is received: again, if it was before.
+/// Returns the scene of a step: it sends the messages that it adds, and receives those that it reads, perhaps again.
 pub(super) fn of(m: &SingleDecreePaxos, before: &State, action: Action, after: &State) -> Scene {
     let (process, read) = match action {
         Action::Phase1a(b) => (proposer(b), Vec::new()),
@@ -35,7 +35,7 @@ fn acceptor(m: &SingleDecreePaxos, a: usize) -> usize {
     m.ballots + a
 }
 
-/// Both 2a and 2b are for everybody; who learns of a choice by the latter is left out.
+/// Both 2a and 2b are broadcast; the learners that receive 2b are omitted.
 fn arrow(m: &SingleDecreePaxos, message: Message) -> Arrow {
     let (from, to, text) = match message {
         Message::Prepare(b) => (proposer(b), None, format!("1a ballot {b}")),

@@ -5,7 +5,7 @@ use proofmark_vocabulary::{
     Bound, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant, Profile, PropertySet,
 };
 
-/// What can be planted in the model.
+/// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A guard is dropped.
@@ -24,9 +24,9 @@ pub enum Bug {
     TwoRecords,
     /// The coordinator keeps its decision in memory alone.
     StateInMemory,
-    /// A participant recovers what it had prepared, and not what became of it.
+    /// A participant recovers a prepared transaction, but not its outcome.
     OrphanPrepared,
-    /// To cancel what was not yet tried leaves no trace.
+    /// A cancellation that arrives before its request is not recorded.
     EmptyCancel,
     /// The coordinator answers as if it had forgotten a commit that every participant has carried out.
     AnswersBeforeTheEnd,
@@ -35,7 +35,7 @@ pub enum Bug {
 /// The properties of whole behaviours, whose check keeps the graph of all steps.
 const LIVENESS: &[&str] = &["AC4", "AC5 termination", NON_BLOCKING];
 
-/// What a single coordinator cannot give.
+/// Name of the property that a single coordinator violates.
 const NON_BLOCKING: &str = "non-blocking";
 
 impl Catalogued for TwoPhase {

@@ -30,9 +30,9 @@ use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Property, Refineme
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 pub struct TwoPhase {
-    /// How many participants (the paper's resource managers) there are, at most [`MOST`].
+    /// Number of participants (the paper's resource managers), at most [`MOST`].
     pub participants: usize,
-    /// Whether nodes crash and restart, and the coordinator forgets what has ended.
+    /// Whether nodes crash and restart, and the coordinator forgets ended transactions.
     pub crashes: bool,
     /// The bug.
     pub bug: Option<Bug>,
@@ -47,7 +47,7 @@ pub const MOST: usize = 16;
 pub struct State {
     /// `rmState`: how far each participant is.
     pub rm_state: Map<Phase>,
-    /// `tmState`: what the coordinator has decided.
+    /// `tmState`: the coordinator's decision.
     pub tm_state: Decision,
     /// `tmPrepared`: the participants whose yes votes the coordinator has counted.
     pub tm_prepared: BitSet,
@@ -58,7 +58,7 @@ pub struct State {
     pub down: BitSet,
 }
 
-/// What the coordinator has decided.
+/// Decision of the coordinator.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Decision {
     /// Nothing yet: the paper's `init`.
@@ -104,7 +104,7 @@ pub enum Action {
     RmRcvAbortMsg(usize),
     /// The coordinator forgets a commit that every participant has acknowledged.
     TmEnd,
-    /// The coordinator tells who asks about a transaction that it has no record of.
+    /// The coordinator answers an inquiry about an unknown transaction.
     TmAnswer,
     /// A node stops, and loses what is not on disk.
     Crash(usize),
@@ -132,15 +132,15 @@ guards! {
     CommitSent = "commit-sent",
     /// `[type |-> "Abort"] \in msgs`.
     AbortSent = "abort-sent",
-    /// Who has committed takes no notice of an answer that comes late.
+    /// A participant that has committed ignores a late answer.
     NotCommitted = "not-committed",
     /// Every participant has acknowledged the commit.
     EveryCommitAcknowledged = "every-commit-acknowledged",
     /// The coordinator has no record of the transaction, and is not collecting votes.
     NothingOnRecord = "nothing-on-record",
-    /// Who does something, or crashes, is up.
+    /// A process that acts or crashes is up.
     Up = "up",
-    /// Who restarts is down.
+    /// The restarting process is down.
     Down = "down",
 }
 
@@ -229,7 +229,7 @@ impl TwoPhase {
         Ok(State { tm_state: Decision::Ended, ..*s })
     }
 
-    /// What is committed and not forgotten it need not say again: to be heard late is to be heard.
+    /// A commit that is not yet forgotten need not be sent again, since the earlier message can still arrive.
     fn tm_answer(&self, s: &State) -> Result<State, Guard> {
         let unknown = self.has_no_record(s);
         self.require(unknown, Guard::NothingOnRecord)?;
@@ -339,7 +339,7 @@ fn commit_validity(m: &TwoPhase, s: &State) -> bool {
     !committed || m.all_voted_yes(s)
 }
 
-/// Who voted yes aborts only because the coordinator gave up: there was a no, or it suspected a fault.
+/// A participant that voted yes aborts only if the coordinator aborted, after a no vote or a suspected fault.
 fn abort_validity(m: &TwoPhase, s: &State) -> bool {
     let aborted = |p| s.msgs.contains(p) && s.rm_state.get(p) == Phase::Aborted;
     s.tm_state == Decision::Aborted || !(0..m.participants).any(aborted)
@@ -374,7 +374,7 @@ fn can_abort_by_timeout(m: &TwoPhase, s: &State) -> bool {
     m.all_voted_yes(s) && m.all(s, |phase| phase == Phase::Aborted)
 }
 
-/// It is decided, and nobody who voted knows.
+/// The transaction is decided, and no participant that voted knows it.
 fn can_be_in_doubt(m: &TwoPhase, s: &State) -> bool {
     s.tm_state != Decision::Open && m.all(s, |phase| phase == Phase::Prepared)
 }
@@ -390,14 +390,14 @@ fn stability(m: &TwoPhase, before: &State, _: &Action, after: &State) -> bool {
     decision_kept && (before.rm_state == after.rm_state || (0..m.participants).all(kept))
 }
 
-/// A yes is not taken back, and who has aborted without a vote never comes to vote yes.
+/// A yes vote is never withdrawn, and a participant that aborted without voting never votes yes.
 fn vote_is_stable(m: &TwoPhase, before: &State, _: &Action, after: &State) -> bool {
     let refused = |p| before.rm_state.get(p) == Phase::Aborted && !before.msgs.contains(p);
     before.msgs == after.msgs
         || before.msgs.is_subset(&after.msgs) && !(0..m.participants).any(|p| refused(p) && after.msgs.contains(p))
 }
 
-/// What a coordinator that has decided, or a participant that has finished, receives changes nothing.
+/// Messages to a coordinator that has decided, or to a participant that has finished, change nothing.
 fn late_messages(_: &TwoPhase, before: &State, action: &Action, after: &State) -> bool {
     let late = match *action {
         Action::TmRcvPrepared(_) => before.tm_state != Decision::Open,
@@ -407,7 +407,7 @@ fn late_messages(_: &TwoPhase, before: &State, action: &Action, after: &State) -
     !late || before == after
 }
 
-/// Who is up acts or crashes; who is down restarts, and does nothing else.
+/// A running process acts or crashes; a crashed one only restarts.
 fn down_does_nothing(_: &TwoPhase, before: &State, action: &Action, _: &State) -> bool {
     before.down.contains(action.node()) == matches!(action, Action::Restart(_))
 }
@@ -485,8 +485,8 @@ impl TwoPhase {
         Temporal::leads_to("AC4", |_, _| true, move |m, s| all_committed(m, s) || given_up(m, s), fairness)
     }
 
-    /// What lets every participant decide but for the coordinator's restart: it gives up in the end, or tells who
-    /// asks, messages arrive, and participants restart.
+    /// Returns the fairness that lets every participant decide, without the coordinator's restart: the coordinator
+    /// eventually aborts or answers, messages arrive, and participants restart.
     fn decisive(&self) -> Vec<Fairness<Self>> {
         let mut fairness =
             self.fair(&[("RMRcvCommitMsg", Action::RmRcvCommitMsg), ("RMRcvAbortMsg", Action::RmRcvAbortMsg)]);

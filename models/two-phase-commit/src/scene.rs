@@ -1,4 +1,4 @@
-//! Who says what to whom, and the parts of what must be true.
+//! Scenes for diagrams, and the clauses of properties.
 
 use super::{
     ABORT, Action, COMMIT, COORDINATOR, Decision, MOST, Phase, State, TwoPhase, acknowledgement, given_up,
@@ -30,7 +30,7 @@ pub(super) fn processes(m: &TwoPhase) -> Vec<String> {
     std::iter::once("coordinator".into()).chain(participants).collect()
 }
 
-/// What an action adds to the messages is sent, and what it finds among them is received: again, if it was before.
+/// Returns the scene of a step: it sends the messages that it adds, and receives those that it reads, perhaps again.
 pub(super) fn of(m: &TwoPhase, before: &State, action: Action, after: &State) -> Scene {
     let read: BitSet = match action {
         Action::TmRcvPrepared(p) => BitSet::new().with(p),

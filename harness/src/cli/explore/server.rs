@@ -40,7 +40,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Explore, explorer: Explorer
     Ok(exit::OK)
 }
 
-/// Listens where it was told, or else on the usual port or, if that is taken, on any.
+/// Listens on the given address, or else on the default port or, if that is taken, on any.
 fn listen(address: Option<SocketAddr>) -> Result<Server, Failure> {
     let usual = SocketAddr::from(([127, 0, 0, 1], PORT));
     let server = match Server::bind(address.unwrap_or(usual)) {
@@ -52,7 +52,7 @@ fn listen(address: Option<SocketAddr>) -> Result<Server, Failure> {
     server.map_err(|cause| Failure::Usage(format!("cannot listen on {}: {cause}", address.unwrap_or(usual))))
 }
 
-/// Where a page is found when nobody says otherwise.
+/// Default port of the server.
 const PORT: u16 = 7070;
-/// How often it is asked whether to stop.
+/// Interval between checks for a request to stop.
 const LOOK: Duration = Duration::from_millis(50);

@@ -1,4 +1,4 @@
-//! What is refused, and what survives, is told with what can be done.
+//! Refusals and surviving mutants come with advice.
 
 use super::{Chain, ends};
 use crate::cli::check::{refuse_symmetry, survival};
@@ -147,7 +147,7 @@ fn a_refused_symmetry_names_the_bounds_that_take_it() {
     );
 }
 
-/// A value is refused with its constant alone; only of an unknown name all constants are told.
+/// The error for a wrong value names only its constant; that for an unknown name lists all constants.
 #[test]
 fn a_constant_is_refused_with_what_helps() {
     let registry = registry();
@@ -173,7 +173,7 @@ fn a_constant_is_refused_with_what_helps() {
     assert_eq!(unfit, "pair: counters that are alike count to eight");
 }
 
-/// What is told of the mutant, at a bound with something set.
+/// Returns the hint for the mutant at a bound with changed constants.
 fn survives(
     mutant: &MutantEntry,
     link: Link,
@@ -208,7 +208,7 @@ fn a_mutant_that_nothing_notices_is_said_to_survive() {
     assert_eq!(ends(self::registry(), &["check", "pair", "--mutant", "goes-to-two", "--bound", "ci"]), exit::OK);
 }
 
-/// The engine has a bit for each class and predicate; only what is beyond is told.
+/// The engine has a bit for each class and predicate; only an excess is reported.
 #[test]
 fn too_many_claims_of_behaviours_are_refused_by_the_limit_alone() {
     fn claims<const NUMBER: usize>() -> Vec<Property<Chain>> {

@@ -1,4 +1,4 @@
-//! What `verify` selects, and when it fails.
+//! Tests of the selection and the exit codes of `verify`.
 
 use super::{Counter, ends, registry};
 use crate::cli::exit;

@@ -1,4 +1,4 @@
-//! What `verify` has checked and what it has left out, for people.
+//! Summary of the checks that `verify` ran and skipped.
 
 use super::Work;
 use crate::cli::args::Verify;
@@ -145,7 +145,7 @@ fn conforms(Conformance { system, link, verdict, steps, .. }: &Conformance) -> O
         .then(|| format!("code: {system} conforms to its model: {}, {}", format::link(*link), judged(*link, *steps)))
 }
 
-/// Lists what the options have excluded from the checks of the selected models and systems.
+/// Lists the checks of the selected models and systems that the options have excluded.
 fn left_out(asked: &Verify, work: &Work<'_>) -> Vec<String> {
     let systems = || work.systems.iter().map(|planned| planned.system);
     let models = work.cases.chunk_by(|(one, _), (other, _)| one.name == other.name).map(|of_model| of_model[0].0);
