@@ -87,7 +87,7 @@ fn run_process(registry: Registry, added: &[clap::Command], arguments: &[OsStrin
     let registry = Arc::new(registry);
     let code = match panics::catch(|| run(&registry, added, arguments)) {
         Ok(code) => code,
-        Err(said) => tell(&Failure::Internal(said)),
+        Err(message) => report_failure(&Failure::Internal(message)),
     };
     // The registry outlives every thread that may still look at it.
     drop(registry);
@@ -97,7 +97,7 @@ fn run_process(registry: Registry, added: &[clap::Command], arguments: &[OsStrin
 fn run(registry: &Arc<Registry>, added: &[clap::Command], arguments: &[OsString]) -> u8 {
     if cases::is_child(arguments) {
         let ended = registry.validate().map_err(Failure::from).and_then(|()| cases::run_here(registry, arguments));
-        return ended.unwrap_or_else(|failure| tell(&failure));
+        return ended.unwrap_or_else(|failure| report_failure(&failure));
     }
     let program = arguments.first().and_then(|path| Path::new(path).file_stem());
     let program = program.map_or_else(|| "proofmark".to_owned(), |name| name.to_string_lossy().into_owned());
@@ -117,12 +117,12 @@ fn run(registry: &Arc<Registry>, added: &[clap::Command], arguments: &[OsString]
     let command = format!("{program} {}", typed.join(" ")).trim_end().to_owned();
     let mut session = Session::new(registry, cli.everywhere, &program, command);
     let report = matches!(cli.command, None | Some(Command::Verify(_))).then_some(Path::new(verify::DEFAULT_REPORT));
-    let ended =
-        panics::catch(|| execute(&mut session, cli.command, added)).unwrap_or_else(|said| Err(Failure::Internal(said)));
+    let ended = panics::catch(|| execute(&mut session, cli.command, added))
+        .unwrap_or_else(|message| Err(Failure::Internal(message)));
     let code = ended.unwrap_or_else(|failure| {
-        let code = tell(&failure);
-        if let Failure::Internal(said) = failure {
-            session.broke(&said, report);
+        let code = report_failure(&failure);
+        if let Failure::Internal(message) = failure {
+            session.broke(&message, report);
         }
         code
     });
@@ -159,7 +159,7 @@ fn show_clap(shown: &clap::Error) -> u8 {
     if out.failed() { exit::INTERNAL } else { exit::OK }
 }
 
-fn tell(failure: &Failure) -> u8 {
+fn report_failure(failure: &Failure) -> u8 {
     use output::BAD;
     match failure {
         Failure::Usage(text) => {

@@ -34,7 +34,7 @@ pub(super) struct Cli {
     #[command(subcommand)]
     pub(super) command: Option<Command>,
     #[command(flatten)]
-    pub(super) everywhere: Everywhere,
+    pub(super) everywhere: GlobalArgs,
 }
 
 /// The commands.
@@ -324,7 +324,7 @@ enum FingerprintArg {
 /// Options of all commands.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Output")]
-pub(super) struct Everywhere {
+pub(super) struct GlobalArgs {
     /// Output format
     #[arg(long, global = true, value_enum, default_value_t)]
     pub(super) format: Format,
@@ -426,8 +426,9 @@ fn setting(text: &str) -> Result<(String, String), String> {
 
 fn address(text: &str) -> Result<SocketAddr, String> {
     let here = |port| SocketAddr::from(([127, 0, 0, 1], port));
-    let told = text.parse().ok().or_else(|| text.strip_prefix("localhost:")?.parse().ok().map(here));
-    told.or_else(|| text.parse().ok().map(here))
+    let message = text.parse().ok().or_else(|| text.strip_prefix("localhost:")?.parse().ok().map(here));
+    message
+        .or_else(|| text.parse().ok().map(here))
         .ok_or_else(|| "write an address with its port, such as 127.0.0.1:8080, or a port of this machine".to_owned())
 }
 

@@ -12,35 +12,35 @@ use proofmark_registry::labels;
 use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry};
 use proofmark_vocabulary::Bound;
 
-pub(super) fn run(session: &mut Session<'_>, asked: &Check) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, args: &Check) -> Ended {
     let registry = session.registry;
-    if asked.models.is_empty() && !asked.all {
+    if args.models.is_empty() && !args.all {
         let names: Vec<_> = registry.models().iter().map(|row| row.name).collect();
         return Err(Failure::Usage(format!("name a model, or use --all\n  available: {}", names.join(", "))));
     }
-    let rows = rows(registry, &asked.models)?;
-    let Variant { bound, set, mutant } = &asked.variant;
+    let rows = rows(registry, &args.models)?;
+    let Variant { bound, set, mutant } = &args.variant;
     let mut cases = Vec::new();
     for row in rows {
         let Some(case) = session.case(row, bound.as_deref(), set, mutant.as_deref())? else { continue };
-        if asked.symmetry {
+        if args.symmetry {
             refuse_symmetry(row, &case)?;
         }
-        if let Some(option) = asked.scale.option() {
+        if let Some(option) = args.scale.option() {
             refuse_liveness(option, row, &case)?;
         }
         cases.push((row, case));
     }
-    if let Some(option) = asked.scale.option().filter(|&option| option != "--spill" && cases.len() > 1) {
+    if let Some(option) = args.scale.option().filter(|&option| option != "--spill" && cases.len() > 1) {
         return Err(Failure::Usage(format!("{option} is for one model; name only one")));
     }
     session.refuse_unwritable()?;
-    session.limits = asked.limits();
-    session.exact = asked.exact;
+    session.limits = args.limits();
+    session.exact = args.exact;
 
-    let options = asked.options();
+    let options = args.options();
     let settings = session.settings(&options);
-    let large = asked.scale.option().map(|_| Large::connect(&asked.scale, &options)).transpose();
+    let large = args.scale.option().map(|_| Large::connect(&args.scale, &options)).transpose();
     if large.is_err() && interrupt::by_user() {
         return Ok(exit::INTERRUPTED);
     }
@@ -57,7 +57,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Check) -> Ended {
             session.out.line("");
         }
         done += 1;
-        let checked = session.check_with(row, case, |watch| match (&mut large, asked.walks()) {
+        let checked = session.check_with(row, case, |watch| match (&mut large, args.walks()) {
             (Some(large), _) => large.check(case, &options, watch),
             (None, Some(walks)) => simulate::check(case, &options, &walks, watch),
             (None, None) => in_memory(case, &settings, watch),

@@ -19,23 +19,23 @@ use proofmark_report::format::{self, count, duration, plural};
 use proofmark_report::write_atomically;
 use std::path::Path;
 
-pub(super) fn run(session: &mut Session<'_>, asked: &Conform) -> Ended {
-    if !asked.trace.is_empty() {
-        return traces(session, asked);
+pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> Ended {
+    if !args.trace.is_empty() {
+        return traces(session, args);
     }
-    session.exact = asked.exact;
+    session.exact = args.exact;
     let registry = session.registry;
     let mut systems: Vec<&SystemEntry> = Vec::new();
-    for name in asked.systems.iter().filter(|name| services::names(registry).all(|known| known != *name)) {
+    for name in args.systems.iter().filter(|name| services::names(registry).all(|known| known != *name)) {
         let system = named(registry, name)?;
         if systems.iter().all(|known| known.name != system.name) {
             systems.push(system);
         }
     }
-    if asked.all {
+    if args.all {
         systems.extend(registry.systems());
     }
-    let suites = services::plan(registry, asked)?;
+    let suites = services::plan(registry, args)?;
     if systems.is_empty() && suites.is_empty() {
         let names: Vec<_> =
             registry.systems().iter().map(|system| system.name).chain(services::names(registry)).collect();
@@ -43,20 +43,20 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Conform) -> Ended {
             if names.is_empty() { "there are none".to_owned() } else { format!("available: {}", names.join(", ")) };
         return Err(Failure::Usage(format!("name a system, or use --all\n  {there}")));
     }
-    let mut links: Vec<Link> = asked.link.iter().copied().map(Link::from).collect();
+    let mut links: Vec<Link> = args.link.iter().copied().map(Link::from).collect();
     if links.contains(&Link::L6) {
-        refuse_without_cases(&systems, asked.all)?;
+        refuse_without_cases(&systems, args.all)?;
     }
     if links.is_empty() {
-        links = if asked.seed.is_some() { vec![Link::L2, Link::L5] } else { Link::OF_CODE.to_vec() };
+        links = if args.seed.is_some() { vec![Link::L2, Link::L5] } else { Link::OF_CODE.to_vec() };
     }
-    let seeds = asked.seed.map_or(0..asked.seeds, |seed| seed..seed + 1);
-    let (mutant, set) = (asked.mutant.as_deref(), asked.set.as_slice());
+    let seeds = args.seed.map_or(0..args.seeds, |seed| seed..seed + 1);
+    let (mutant, set) = (args.mutant.as_deref(), args.set.as_slice());
     let plan = Plan { mutant, set, seeds, shrink: true, ..Plan::default() };
     let planned = systems.iter().map(|system| Planned::new(system, Depth::Ci, &links, plan.clone()));
     let planned = planned.collect::<Result<Vec<_>, InputError>>()?;
     session.refuse_unwritable()?;
-    if let (Some(file), Some(seed)) = (&asked.record, asked.seed) {
+    if let (Some(file), Some(seed)) = (&args.record, args.seed) {
         record(session, &planned, seed, file)?;
     }
     let (code, _) = conform(session, &planned, Shown::Each);
@@ -161,20 +161,20 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
         drop(watcher);
         for (mut found, kept) in found {
             excuse_coverage(planned.depth, &mut found);
-            code = exit::worse(code, tell(session, (found, kept), shown)?);
+            code = exit::worse(code, store_and_print(session, (found, kept), shown)?);
         }
     }
     if planned.links.contains(&Link::L3) && !interrupt::requested() {
         let watcher = session.watcher(planned.system.name.to_owned());
         let linkage = caught(planned.system, || planned.system.links.drive(&planned.plan, &watcher))?;
         drop(watcher);
-        code = exit::worse(code, tell(session, linkage, shown)?);
+        code = exit::worse(code, store_and_print(session, linkage, shown)?);
     }
     if planned.links.contains(&Link::L6)
         && !interrupt::requested()
         && let Some(found) = cases::run(session, planned)?
     {
-        code = exit::worse(code, tell(session, (found, None), shown)?);
+        code = exit::worse(code, store_and_print(session, (found, None), shown)?);
     }
     Ok(code)
 }
@@ -228,7 +228,7 @@ fn explore(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Re
 }
 
 /// Stores the counterexample of a link, if it has one, and prints the link's result.
-fn tell(
+fn store_and_print(
     session: &mut Session<'_>,
     (found, kept): proofmark_conform::links::LinkResult,
     shown: Shown,
@@ -253,22 +253,22 @@ pub(super) fn told(session: &mut Session<'_>, found: Conformance, shown: Shown) 
 }
 
 /// Judges recorded traces.
-fn traces(session: &mut Session<'_>, asked: &Conform) -> Ended {
+fn traces(session: &mut Session<'_>, args: &Conform) -> Ended {
     session.refuse_unwritable()?;
     let mut code = exit::OK;
-    for path in &asked.trace {
+    for path in &args.trace {
         let text = input::read(path).map_err(|error| Failure::Usage(error.to_string()))?;
         let system = proofmark_registry::trace::system_of(session.registry, &text).map_err(|wrong| {
             // Whoever names a model may believe that it judges the traces of other programs.
-            let without = asked.systems.iter().filter_map(|name| named(session.registry, name).err());
+            let without = args.systems.iter().filter_map(|name| named(session.registry, name).err());
             refuse(&wrong.with(without.map(|error| error.to_string().replace('\n', "\n  "))), path, &text)
         })?;
-        if !asked.systems.is_empty() && asked.systems.iter().all(|name| name != system.name) {
+        if !args.systems.is_empty() && args.systems.iter().all(|name| name != system.name) {
             return Err(Failure::Usage(format!(
                 "{} is a trace of {}, not of {}",
                 path.display(),
                 system.name,
-                asked.systems.join(", ")
+                args.systems.join(", ")
             )));
         }
         code = exit::worse(code, judge_trace(session, system, path, &text)?);

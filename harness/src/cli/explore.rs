@@ -15,9 +15,9 @@ use serde_json::json;
 use std::path::Path;
 use std::sync::Arc;
 
-pub(super) fn run(session: &mut Session<'_>, asked: &Explore) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, args: &Explore) -> Ended {
     session.refuse_outputs("explore")?;
-    let (start, saved) = start(session, asked)?;
+    let (start, saved) = start(session, args)?;
     let opened = start.asked();
     let counterexample = start.counterexample.clone();
     let explorer =
@@ -28,10 +28,10 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Explore) -> Ended {
     }
     // What cannot be opened is refused here and not in the page.
     explorer.open(&opened).map_err(refuse)?;
-    match &asked.export {
+    match &args.export {
         Some(directory) => export(session, &explorer, &opened, counterexample.as_deref(), directory),
         #[cfg(feature = "explorer")]
-        None => server::run(session, asked, explorer, &opened),
+        None => server::run(session, args, explorer, &opened),
         #[cfg(not(feature = "explorer"))]
         None => Err(Failure::Usage(
             "this program was built without the explorer's server; enable the feature `explorer` of \
@@ -42,19 +42,19 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Explore) -> Ended {
 }
 
 /// Returns the start view of a page without a link, and its counterexample.
-fn start(session: &Session<'_>, asked: &Explore) -> Result<(StartView, Option<Saved>), Failure> {
-    let Some(named) = &asked.at else {
-        let model = match &asked.model {
+fn start(session: &Session<'_>, args: &Explore) -> Result<(StartView, Option<Saved>), Failure> {
+    let Some(named) = &args.at else {
+        let model = match &args.model {
             Some(name) => session.registry.find(name)?.name,
             None => session.registry.models_and_clusters().next().map_or("", |row| row.name),
         };
-        let Variant { bound, set, mutant } = asked.variant.clone();
+        let Variant { bound, set, mutant } = args.variant.clone();
         let set = set.into_iter().collect();
         return Ok((StartView { model: model.to_owned(), bound, set, mutant, counterexample: None }, None));
     };
     let path = replay::find(session, named)?;
     let (saved, _) = load(session.registry, &path).map_err(|error| Failure::Usage(error.to_string()))?;
-    if let Some(model) = asked.model.as_ref().filter(|model| **model != saved.model) {
+    if let Some(model) = args.model.as_ref().filter(|model| **model != saved.model) {
         let file = Path::new(named).display();
         return Err(Failure::Usage(format!("--at {file} is a counterexample of {}, and not of {model}", saved.model)));
     }
@@ -85,7 +85,7 @@ fn export(
 
 fn refuse(refused: RequestError) -> Failure {
     match refused {
-        RequestError::Broken(said) => Failure::Internal(said),
+        RequestError::Broken(message) => Failure::Internal(message),
         refused => Failure::Usage(refused.to_string()),
     }
 }

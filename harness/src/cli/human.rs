@@ -113,15 +113,15 @@ pub(crate) fn title(judgement: &Judgement) -> String {
 }
 
 fn constants(judgement: &Judgement) -> String {
-    let told: Vec<_> =
+    let text: Vec<_> =
         judgement.constants.iter().map(|(name, value): (_, &Value)| format!("{name} = {value}")).collect();
-    if told.is_empty() { String::new() } else { format!(": {}", told.join(", ")) }
+    if text.is_empty() { String::new() } else { format!(": {}", text.join(", ")) }
 }
 
 fn figures(judgement: &Judgement) -> String {
     let Judgement { distinct, generated, depth, seconds, peak_memory_bytes, symmetry, .. } = judgement;
     let what = if *symmetry { "orbits of states" } else { "distinct states" };
-    let mut told = format!(
+    let mut text = format!(
         "{} {what}, {} generated, depth {}, {}, {}",
         count(*distinct),
         count(*generated),
@@ -131,9 +131,9 @@ fn figures(judgement: &Judgement) -> String {
     );
     // A rate over a few milliseconds is noise.
     if *seconds >= 0.1 {
-        let _ = write!(told, ", {} generated/s", rate(*generated, *seconds));
+        let _ = write!(text, ", {} generated/s", rate(*generated, *seconds));
     }
-    told
+    text
 }
 
 /// Returns the remarks that qualify the figures.
@@ -156,7 +156,7 @@ fn remarks(judgement: &Judgement) -> Vec<String> {
             ));
         }
     }
-    if judgement.collision_probability >= WORTH_TELLING {
+    if judgement.collision_probability >= REPORTING_THRESHOLD {
         let p = probability(judgement.collision_probability);
         remarks.push(format!("probability of a missed state: {p}"));
     }
@@ -229,7 +229,7 @@ fn failure(
 /// Returns the verdict in a sentence; an unknown result is never *ok*.
 pub(crate) fn verdict(judgement: &Judgement) -> String {
     let (style, word) = style_of(judgement.verdict);
-    let said = match judgement.verdict {
+    let message = match judgement.verdict {
         Verdict::Ok => holds(judgement),
         Verdict::Vacuous => plain(&labels::in_sentence(&judgement.vacuities.join("; "))),
         Verdict::Incomplete => incomplete(judgement),
@@ -239,7 +239,7 @@ pub(crate) fn verdict(judgement: &Judgement) -> String {
             format!("{}{rest}", plain(&violated.join(", ")))
         }
     };
-    format!("{style}{word}{style:#}: {said}")
+    format!("{style}{word}{style:#}: {message}")
 }
 
 fn holds(judgement: &Judgement) -> String {
@@ -293,4 +293,4 @@ fn style_of(verdict: Verdict) -> (Style, &'static str) {
 }
 
 /// The least probability of a collision that a reader hears of.
-const WORTH_TELLING: f64 = 1e-9;
+const REPORTING_THRESHOLD: f64 = 1e-9;

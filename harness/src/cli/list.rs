@@ -23,7 +23,7 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> End
             return Err(InputError::unknown("model or system", name, known).into());
         }
     }
-    let is_asked = |name: &str| names.is_empty() || names.iter().any(|asked| asked == name);
+    let is_asked = |name: &str| names.is_empty() || names.iter().any(|args| args == name);
     let in_full = all || !names.is_empty();
     let width = known(registry).map(str::len).max().unwrap_or(0);
     let (rows, systems) = (registry.models(), registry.systems());
@@ -139,16 +139,16 @@ pub(super) fn mutants_of(out: &mut Output, mutants: &[MutantEntry]) {
         let width = mutants.iter().map(|mutant| mutant.name.len()).max().unwrap_or(0);
         for mutant in mutants {
             let expected = mutant.expected.iter().map(|(link, evidence)| (link, label(evidence)));
-            let told = expected.map(|(link, evidence)| match link {
+            let message = expected.map(|(link, evidence)| match link {
                 Link::Model => format!("{evidence} at {}", mutant.bound),
                 Link::L1 => format!("L1: {evidence} at {}", mutant.bound),
                 link => format!("{link}: {evidence}"),
             });
-            let told = match told.collect::<Vec<_>>().join("; ") {
+            let message = match message.collect::<Vec<_>>().join("; ") {
                 nothing if nothing.is_empty() => "no link notices it".to_owned(),
-                told => format!("killed by {told}"),
+                message => format!("killed by {message}"),
             };
-            out.line(format_args!("    {:width$}  {told}", mutant.name));
+            out.line(format_args!("    {:width$}  {message}", mutant.name));
         }
     }
 }

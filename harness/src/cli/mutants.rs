@@ -42,8 +42,8 @@ pub(super) fn run(session: &mut Session<'_>, targets: &[String]) -> Ended {
         let style = if killed == plan.planted() { GOOD } else { BAD };
         session.out.line("");
         session.out.line(format_args!("{style}{killed} killed{style:#} of {of}"));
-        if let Some(told) = by_stress(session.mutants()) {
-            session.out.line(told);
+        if let Some(message) = by_stress(session.mutants()) {
+            session.out.line(message);
         }
     }
     session.write_reports(None);

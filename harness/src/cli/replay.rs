@@ -40,7 +40,7 @@ fn kept(session: &mut Session<'_>, path: &Path, text: &str) -> Ended {
     let (saved, case) =
         parse_named(session.registry, &shown, text).map_err(|error| Failure::Usage(error.to_string()))?;
     let replayed = panics::catch(|| case.subject.replay(&saved))
-        .map_err(|said| Failure::Internal(format!("while replaying {shown}: {said}")))?;
+        .map_err(|reason| Failure::Internal(format!("while replaying {shown}: {reason}")))?;
     let code = match &replayed {
         // Of code, a step that is none of the model's is a divergence.
         Replay::Reproduced(_) if saved.kind == "refinement" && is_code(session, &saved.model) => exit::DIVERGED,
@@ -68,8 +68,8 @@ fn recorded(session: &mut Session<'_>, path: &Path, text: &str) -> Ended {
     let system = system_of(session.registry, text).map_err(|wrong| conform::refuse(&wrong, path, text))?;
     if !session.json() && !session.everywhere.quiet {
         let shown = path.display().to_string();
-        let told = system.links.tell(&shown, text).map_err(|error| Failure::Usage(error.to_string()))?;
-        for (at, (event, fields)) in told.iter().enumerate() {
+        let message = system.links.tell(&shown, text).map_err(|error| Failure::Usage(error.to_string()))?;
+        for (at, (event, fields)) in message.iter().enumerate() {
             session.out.line(format_args!("  {:>4}  {event}", at + 1));
             for field in fields {
                 session.out.line(format_args!("        {FAINT}{field}{FAINT:#}"));
@@ -84,7 +84,7 @@ fn recorded(session: &mut Session<'_>, path: &Path, text: &str) -> Ended {
 fn scripted(session: &mut Session<'_>, path: &Path, text: &str) -> Ended {
     let shown = path.display().to_string();
     let stepped = panics::catch(|| replay::run_text(session.registry, &shown, text))
-        .map_err(|said| Failure::Internal(format!("while stepping {shown}: {said}")))?;
+        .map_err(|reason| Failure::Internal(format!("while stepping {shown}: {reason}")))?;
     let stepped = stepped.map_err(|error| Failure::Usage(error.to_string()))?;
     let (case, played) = stepped.main_run();
     if session.json() {
@@ -116,9 +116,9 @@ fn show_script(session: &mut Session<'_>, case: &Case, stepped: &ReplayedScript)
         }
         out.line("");
     }
-    let told = stepped.planted.as_ref().map(|(_, played)| ("with the bug: ", played));
-    let without = if told.is_some() { "without the bug: " } else { "" };
-    for (which, played) in std::iter::once((without, &stepped.played)).chain(told) {
+    let message = stepped.planted.as_ref().map(|(_, played)| ("with the bug: ", played));
+    let without = if message.is_some() { "without the bug: " } else { "" };
+    for (which, played) in std::iter::once((without, &stepped.played)).chain(message) {
         let (style, says) = ending(played);
         out.line(format_args!("{which}{style}{says}{style:#}{}", refusals(played)));
     }

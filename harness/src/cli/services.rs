@@ -31,37 +31,37 @@ pub(super) fn select<'a>(registry: &'a Registry, names: &[String]) -> Vec<&'a dy
 }
 
 /// Plans the suites that `conform` names, and refuses options that they cannot honour.
-pub(super) fn plan<'a>(registry: &'a Registry, asked: &'a Conform) -> Result<Vec<Planned<'a>>, InputError> {
-    let (mut suites, named) = (select(registry, &asked.systems), asked.systems.join(", "));
+pub(super) fn plan<'a>(registry: &'a Registry, args: &'a Conform) -> Result<Vec<Planned<'a>>, InputError> {
+    let (mut suites, named) = (select(registry, &args.systems), args.systems.join(", "));
     if !suites.is_empty() {
-        if !asked.set.is_empty() || asked.record.is_some() {
+        if !args.set.is_empty() || args.record.is_some() {
             return Err(InputError::new("a service takes neither --set nor --record"));
         }
-        if let Some(name) = &asked.mutant {
+        if let Some(name) = &args.mutant {
             let known: Vec<_> = suites.iter().flat_map(|suite| suite.mutants()).map(|mutant| mutant.name).collect();
             suites.retain(|suite| suite.mutants().iter().any(|mutant| mutant.name == name));
             if suites.is_empty() {
                 return Err(InputError::unknown(&format!("mutant of {named}"), name, known.into_iter()));
             }
         }
-        let mut links = asked.link.iter().copied().map(Link::from);
+        let mut links = args.link.iter().copied().map(Link::from);
         if let Some(link) = links.find(|link| suites.iter().all(|suite| !suite.links().contains(link))) {
             return Err(InputError::new(format!("{named} has no {}; `list` shows its links", format::link(link))));
         }
     }
-    if asked.duration.is_some() && !suites.iter().any(|suite| suite.is_timed()) {
+    if args.duration.is_some() && !suites.iter().any(|suite| suite.is_timed()) {
         return Err(InputError::new("--duration applies only to services that run as real processes"));
     }
-    let planned = suites.into_iter().map(|suite| (suite, plan_of(suite, asked)));
+    let planned = suites.into_iter().map(|suite| (suite, plan_of(suite, args)));
     Ok(planned.filter(|(_, plan)| !plan.links.is_empty()).collect())
 }
 
-fn plan_of<'a>(suite: &dyn Suite, asked: &'a Conform) -> Plan<'a> {
-    let is_asked = |link: &Link| asked.link.is_empty() || asked.link.iter().any(|&asked| Link::from(asked) == *link);
-    let seed = asked.seed.or_else(|| suite.is_timed().then(|| RandomState::new().hash_one(()) % 1_000_000_000));
-    let seeds = seed.map_or(0..asked.seeds, |seed| seed..seed + 1);
+fn plan_of<'a>(suite: &dyn Suite, args: &'a Conform) -> Plan<'a> {
+    let is_asked = |link: &Link| args.link.is_empty() || args.link.iter().any(|&args| Link::from(args) == *link);
+    let seed = args.seed.or_else(|| suite.is_timed().then(|| RandomState::new().hash_one(()) % 1_000_000_000));
+    let seeds = seed.map_or(0..args.seeds, |seed| seed..seed + 1);
     let mut plan = Plan::new(suite.links().iter().copied().filter(is_asked).collect(), seeds);
-    (plan.duration, plan.mutant, plan.keeps_recordings) = (asked.duration, asked.mutant.as_deref(), true);
+    (plan.duration, plan.mutant, plan.keeps_recordings) = (args.duration, args.mutant.as_deref(), true);
     plan
 }
 

@@ -1,10 +1,10 @@
 //! State of one run of the program, which all commands share.
 
-use super::args::{Everywhere, Format};
+use super::args::{Format, GlobalArgs};
 use super::human::Extra;
 use super::output::{BAD, DOUBT, Output, note, plain};
 use super::watch::Watcher;
-use super::{Failure, exit, human, interrupt, panics, tell};
+use super::{Failure, exit, human, interrupt, panics, report_failure};
 use proofmark_check::judgement::Judgement;
 use proofmark_check::{Compared, Comparison, Options, Settings};
 use proofmark_conform::interleave::CaseResult;
@@ -25,7 +25,7 @@ use std::time::{Instant, SystemTime};
 /// One run.
 pub(super) struct Session<'a> {
     pub(super) registry: &'a Arc<Registry>,
-    pub(super) everywhere: Everywhere,
+    pub(super) everywhere: GlobalArgs,
     pub(super) out: Output,
     /// The name by which the program was called.
     pub(super) program: String,
@@ -35,7 +35,7 @@ pub(super) struct Session<'a> {
     clock: Instant,
     pub(super) store: Store,
     /// Whether the user was warned that counterexamples cannot be stored.
-    told_not_kept: bool,
+    warned_not_stored: bool,
     /// Whether an output that was asked for could not be written.
     lost: bool,
     /// The worst exit code of the parts that failed while the run continued.
@@ -56,7 +56,7 @@ pub(super) struct Session<'a> {
 }
 
 impl<'a> Session<'a> {
-    pub(super) fn new(registry: &'a Arc<Registry>, everywhere: Everywhere, program: &str, command: String) -> Self {
+    pub(super) fn new(registry: &'a Arc<Registry>, everywhere: GlobalArgs, program: &str, command: String) -> Self {
         Self {
             registry,
             out: Output::new(everywhere.color),
@@ -66,7 +66,7 @@ impl<'a> Session<'a> {
             started: SystemTime::now(),
             clock: Instant::now(),
             store: Store::within(Path::new("")),
-            told_not_kept: false,
+            warned_not_stored: false,
             lost: false,
             failed: exit::OK,
             checks: Vec::new(),
@@ -244,10 +244,10 @@ impl<'a> Session<'a> {
         match tried {
             Ok(done) => Some(done),
             Err(failure) => {
-                self.failed = exit::worse(self.failed, tell(&failure));
+                self.failed = exit::worse(self.failed, report_failure(&failure));
                 self.leave_undone(match failure {
-                    Failure::Usage(said) | Failure::Lost(said) => said,
-                    Failure::Internal(said) => format!("an internal error {said}"),
+                    Failure::Usage(message) | Failure::Lost(message) => message,
+                    Failure::Internal(message) => format!("an internal error {message}"),
                 });
                 None
             }
@@ -303,9 +303,9 @@ impl<'a> Session<'a> {
 
     fn tell_if_not_kept(&mut self, written: Result<(), WriteError>) {
         if let Err(error) = written
-            && !self.told_not_kept
+            && !self.warned_not_stored
         {
-            self.told_not_kept = true;
+            self.warned_not_stored = true;
             note(format_args!("warning: counterexamples are not kept, so `replay` will not find them: {error}"));
         }
     }
@@ -322,14 +322,14 @@ impl<'a> Session<'a> {
     }
 
     /// Writes the reports after an internal error, with the results so far, and marks them as incomplete.
-    pub(super) fn broke(&mut self, said: &str, default: Option<&Path>) {
-        self.leave_undone(format!("internal error {said}"));
+    pub(super) fn broke(&mut self, message: &str, default: Option<&Path>) {
+        self.leave_undone(format!("internal error {message}"));
         self.write_reports(default);
     }
 
     /// Refuses outputs that cannot be written, before anything runs. Nothing is left behind.
     pub(super) fn refuse_unwritable(&self) -> Result<(), Failure> {
-        let Everywhere { report, junit, itf, .. } = &self.everywhere;
+        let GlobalArgs { report, junit, itf, .. } = &self.everywhere;
         for (option, directory) in [("--report", report), ("--itf", itf)] {
             if let Some(directory) = directory {
                 writable(directory)
@@ -381,7 +381,7 @@ impl<'a> Session<'a> {
 
     /// Refuses the options for reports, in a command that checks nothing.
     pub(super) fn refuse_outputs(&self, command: &str) -> Result<(), Failure> {
-        let Everywhere { report, junit, itf, github, .. } = &self.everywhere;
+        let GlobalArgs { report, junit, itf, github, .. } = &self.everywhere;
         let given = [
             ("--report", report.is_some()),
             ("--junit", junit.is_some()),
@@ -438,16 +438,16 @@ impl<'a> Session<'a> {
         for (id, saved) in of_checks.chain(of_links) {
             // One at a time: a desk keeps the states of what is open.
             let start = StartView::of(&saved);
-            let asked = start.asked();
+            let request = start.asked();
             let desk = ExplorerState::new(Arc::clone(self.registry), self.store.clone(), self.program.clone(), start);
             desk.offer(id.clone(), saved);
-            let unwritten = match panics::catch(|| desk.page(&asked, Some(&id))) {
+            let unwritten = match panics::catch(|| desk.page(&request, Some(&id))) {
                 Ok(Ok(page)) => {
                     pages.insert(id, page);
                     continue;
                 }
                 Ok(Err(refused)) => refused.to_string(),
-                Err(said) => said,
+                Err(message) => message,
             };
             note(format_args!("warning: no page shows {id}: {unwritten}"));
         }

@@ -103,7 +103,7 @@ fn what_checks_nothing_is_vacuous() {
                 if unknown { Verdict::Incomplete } else { Verdict::Vacuous },
                 "{judgement:?}"
             );
-            assert!(judgement.vacuities.iter().any(|said| said == why), "{judgement:?}");
+            assert!(judgement.vacuities.iter().any(|message| message == why), "{judgement:?}");
             assert!(judgement.properties.iter().all(|p| p.verdict != PropertyVerdict::Holds), "{judgement:?}");
         }
         assert_eq!(ends(registry, &["check", "chain", "--quiet"]), exit::VACUOUS);
@@ -163,27 +163,27 @@ fn a_model_that_panics_is_an_internal_error_and_no_verdict() {
 fn a_model_that_panics_costs_no_other_its_verdict() {
     let here = tempfile::tempdir().unwrap();
     let (file, page) = (here.path().join("results.xml"), here.path().join("report"));
-    let asked = ["check", "--all", "--quiet", "--junit", file.to_str().unwrap(), "--report", page.to_str().unwrap()];
+    let args = ["check", "--all", "--quiet", "--junit", file.to_str().unwrap(), "--report", page.to_str().unwrap()];
     std::fs::write(&file, "stale").unwrap();
-    assert_eq!(ends(registry(), &asked), exit::INTERNAL);
+    assert_eq!(ends(registry(), &args), exit::INTERNAL);
     let results = std::fs::read_to_string(&file).unwrap();
-    for told in
+    for text in
         ["counts at ci", "an internal error while checking breaks at ci: the model panicked", "the counter broke"]
     {
-        assert!(results.contains(told), "{results}");
-        assert!(std::fs::read_to_string(page.join("index.html")).unwrap().contains(told));
+        assert!(results.contains(text), "{results}");
+        assert!(std::fs::read_to_string(page.join("index.html")).unwrap().contains(text));
     }
 
     let first = Registry::new().plain("first", "", || Counter { breaks: true });
     let silent = first.plain("silent", "", || Chain { initial: vec![0], end: 9, claims: || panic!("no claims") });
     let last = Arc::new(silent.plain("last", "", || Counter { breaks: false }));
-    for command in [&asked[..], &[&["verify"], &asked[2..]].concat()] {
+    for command in [&args[..], &[&["verify"], &args[2..]].concat()] {
         assert_eq!(ends(Arc::clone(&last), command), exit::INTERNAL);
         let results = std::fs::read_to_string(&file).unwrap();
-        for told in
+        for text in
             ["while checking first at ci: the model panicked", "while constructing silent: no claims", "last at ci"]
         {
-            assert!(results.contains(told), "{told}: {results}");
+            assert!(results.contains(text), "{text}: {results}");
         }
     }
 }
@@ -236,8 +236,8 @@ fn a_plain_line_of_progress_comes_every_ten_seconds() {
     );
     watcher.progress(&at(40, 1, 1));
     // Stateright's checker does not tell how long its queue is.
-    let told = watcher.renewed(&Progress { queue: None, ..at(50, 40_000, 0) }, every).unwrap();
-    assert_eq!(told, "toy at ci: 40,000 states, 333 states/s, depth 4, 300 MiB, 50.0 s");
+    let text = watcher.renewed(&Progress { queue: None, ..at(50, 40_000, 0) }, every).unwrap();
+    assert_eq!(text, "toy at ci: 40,000 states, 333 states/s, depth 4, 300 MiB, 50.0 s");
 }
 
 /// An unexpected violation is reported once, as soon as the search runs long; an expected one is not.
@@ -253,8 +253,8 @@ fn a_violation_is_told_while_the_search_goes_on() {
         watcher.new_violations(&details)
     };
     assert!(told_after(1).is_empty());
-    let told = told_after(3);
-    assert!(told.len() == 1 && told[0].contains("after 3.00 s: safe; the search continues"), "{told:?}");
+    let text = told_after(3);
+    assert!(text.len() == 1 && text[0].contains("after 3.00 s: safe; the search continues"), "{text:?}");
     assert!(told_after(5).is_empty());
 }
 

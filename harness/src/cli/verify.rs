@@ -18,22 +18,22 @@ use proofmark_registry::{Case, InputError, ModelEntry, Registry};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
-pub(super) fn run(session: &mut Session<'_>, asked: &Verify) -> Ended {
-    if let Some(time) = asked.timeout {
+pub(super) fn run(session: &mut Session<'_>, args: &Verify) -> Ended {
+    if let Some(time) = args.timeout {
         interrupt::limit(time);
     }
-    session.exact = asked.exact;
+    session.exact = args.exact;
     let registry = session.registry;
-    let work = Work::plan(session, registry, asked)?;
+    let work = Work::plan(session, registry, args)?;
     session.refuse_unwritable()?;
 
-    let (mut code, checked) = check(session, &work.cases, asked.profile)?;
+    let (mut code, checked) = check(session, &work.cases, args.profile)?;
     let (of_code, conformed) = conform::conform(session, &work.systems, conform::Shown::Brief);
     code = exit::worse(code, of_code);
     let (of_mutants, killed) = mutants::plant(session, &work.mutants, &defaults(), Shown::Odd)?;
     code = exit::worse(code, of_mutants);
     code = exit::worse(code, replay_corpus(session, &work.pinned)?);
-    if asked.check_counts && session.has_other_counts() {
+    if args.check_counts && session.has_other_counts() {
         code = exit::worse(code, exit::OTHER_COUNTS);
         session.leave_undone("the recorded counts could not be confirmed".to_owned());
     }
@@ -49,7 +49,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Verify) -> Ended {
     }
     let code = exit::ended(session.with_failures(code), all);
     if !session.json() {
-        summary::show(session, asked, &work, code);
+        summary::show(session, args, &work, code);
     }
     session.write_reports(Some(Path::new(DEFAULT_REPORT)));
     let code = session.ended(code);
@@ -80,29 +80,29 @@ struct Work<'a> {
 
 impl<'a> Work<'a> {
     /// Selects the work, and refuses wrong names before anything runs.
-    fn plan(session: &mut Session<'_>, registry: &'a Registry, asked: &Verify) -> Result<Self, InputError> {
-        refuse_unknown(registry, &asked.names)?;
+    fn plan(session: &mut Session<'_>, registry: &'a Registry, args: &Verify) -> Result<Self, InputError> {
+        refuse_unknown(registry, &args.names)?;
         let mut cases = Vec::new();
-        for row in registry.models().iter().filter(|row| asked.includes(row.name)) {
-            for bound in asked.profile.bounds(row) {
+        for row in registry.models().iter().filter(|row| args.includes(row.name)) {
+            for bound in args.profile.bounds(row) {
                 cases.extend(session.case(row, Some(bound.name), &[], None)?.map(|case| (row, case)));
             }
         }
-        let plan = || Plan { seeds: 0..asked.profile.seeds(), shrink: true, ..Plan::default() };
-        let systems = registry.systems().iter().filter(|system| asked.includes(system.name));
-        let systems = systems.map(|system| Planned::new(system, asked.profile, &Link::OF_CODE, plan()));
+        let plan = || Plan { seeds: 0..args.profile.seeds(), shrink: true, ..Plan::default() };
+        let systems = registry.systems().iter().filter(|system| args.includes(system.name));
+        let systems = systems.map(|system| Planned::new(system, args.profile, &Link::OF_CODE, plan()));
         let systems = systems.collect::<Result<_, _>>()?;
 
-        let effort = if asked.skips_misses() { Effort::Kill } else { Effort::Check };
-        let mut mutants = mutants::Plan::new(registry, &asked.names, effort)?;
+        let effort = if args.skips_misses() { Effort::Kill } else { Effort::Check };
+        let mut mutants = mutants::Plan::new(registry, &args.names, effort)?;
         let all_mutants = mutants.planted();
-        if !asked.mutant.is_empty() {
-            mutants.keep_named(&asked.mutant)?;
-        } else if asked.profile == Depth::Quick {
+        if !args.mutant.is_empty() {
+            mutants.keep_named(&args.mutant)?;
+        } else if args.profile == Depth::Quick {
             mutants.keep_quick();
         }
         let other_mutants = all_mutants - mutants.planted();
-        let (pinned, others) = pinned(registry, asked)?;
+        let (pinned, others) = pinned(registry, args)?;
         Ok(Self { cases, systems, mutants, other_mutants, pinned, other_pinned: others.len() })
     }
 }
@@ -136,9 +136,9 @@ fn refuse_unknown(registry: &Registry, names: &[String]) -> Result<(), InputErro
 
 /// Returns the pinned counterexamples of the models and systems that are checked, with those that cannot be read, and
 /// then the others.
-fn pinned(registry: &Registry, asked: &Verify) -> Result<(Vec<PathBuf>, Vec<PathBuf>), InputError> {
-    let files = corpus::files(asked.corpus.as_deref().unwrap_or(Path::new(CORPUS)));
-    if let Some(directory) = asked.corpus.as_ref().filter(|_| files.is_empty()) {
+fn pinned(registry: &Registry, args: &Verify) -> Result<(Vec<PathBuf>, Vec<PathBuf>), InputError> {
+    let files = corpus::files(args.corpus.as_deref().unwrap_or(Path::new(CORPUS)));
+    if let Some(directory) = args.corpus.as_ref().filter(|_| files.is_empty()) {
         let why = if directory.is_dir() { "it has no pinned counterexamples" } else { "this is not a directory" };
         return Err(InputError::new(format!("--corpus {}: {why}", directory.display())));
     }
@@ -146,9 +146,7 @@ fn pinned(registry: &Registry, asked: &Verify) -> Result<(Vec<PathBuf>, Vec<Path
         let (saved, _) = panics::catch(|| load(registry, file)).ok()?.ok()?;
         Some(registry.find(&saved.model).ok()?.target.0)
     };
-    Ok(files
-        .into_iter()
-        .partition(|file| asked.names.is_empty() || target(file).is_none_or(|name| asked.includes(name))))
+    Ok(files.into_iter().partition(|file| args.names.is_empty() || target(file).is_none_or(|name| args.includes(name))))
 }
 
 /// Checks the models. Returns their exit code, and the number of bounds that were tried.
@@ -188,7 +186,7 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> Ended {
             .map_err(|panicked| Failure::Internal(format!("while replaying {}: {panicked}", file.display())))
             .and_then(|judged| judged.map_err(|error| Failure::Usage(error.to_string())));
         let Some(judged) = session.attempt(judged) else { continue };
-        let (found, told) = match judged {
+        let (found, text) = match judged {
             PinnedResult::Holds => continue,
             PinnedResult::Fails { property, kind, why } => {
                 let why = why.map_or_else(String::new, |why| format!(": {why}"));
@@ -197,11 +195,11 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> Ended {
             PinnedResult::Blind(why) => (exit::SURVIVED, format!("its planted bug is no longer caught: {why}")),
         };
         code = exit::worse(code, found);
-        session.leave_undone(format!("the pinned counterexample {} did not pass: {told}", file.display()));
+        session.leave_undone(format!("the pinned counterexample {} did not pass: {text}", file.display()));
         if session.json() {
-            session.json_line(&json!({ "pinned": file.display().to_string(), "failure": told }))?;
+            session.json_line(&json!({ "pinned": file.display().to_string(), "failure": text }))?;
         } else {
-            session.out.line(format_args!("{BAD}pinned{BAD:#}      {}: {told}", file.display()));
+            session.out.line(format_args!("{BAD}pinned{BAD:#}      {}: {text}", file.display()));
         }
     }
     Ok(code)

@@ -29,8 +29,8 @@ pub(super) struct Watcher {
 struct Violated {
     elapsed: Duration,
     /// Time of the last query for violations.
-    asked: Duration,
-    told: BTreeSet<&'static str>,
+    polled: Duration,
+    reported: BTreeSet<&'static str>,
 }
 
 enum Shown {
@@ -69,21 +69,21 @@ impl Watcher {
     pub(super) fn new_violations(&self, details: &dyn Fn() -> Details) -> Vec<String> {
         let Some(expected) = self.expected else { return Vec::new() };
         let mut last = self.violated.lock().unwrap_or_else(PoisonError::into_inner);
-        if last.elapsed < WORTH_TELLING || last.elapsed < last.asked + ON_A_TERMINAL {
+        if last.elapsed < REPORTING_THRESHOLD || last.elapsed < last.polled + ON_A_TERMINAL {
             return Vec::new();
         }
-        last.asked = last.elapsed;
+        last.polled = last.elapsed;
         let fails = |&(name, holds): &(&'static str, bool)| !holds && !expected.contains(&name);
-        let found = details().decided.into_iter().filter(fails).filter(|(name, _)| last.told.insert(name));
+        let found = details().decided.into_iter().filter(fails).filter(|(name, _)| last.reported.insert(name));
         let found: Vec<_> = found.map(|(name, _)| plain(name)).collect();
         let after = duration(last.elapsed.as_secs_f64());
-        let told = |name| {
+        let line = |name| {
             format!(
                 "{}: {BAD}violated{BAD:#} after {after}: {name}; the search continues, and Ctrl-C stops it and shows the trace",
                 self.label
             )
         };
-        found.into_iter().map(told).collect()
+        found.into_iter().map(line).collect()
     }
 
     /// Returns the progress line, if enough time has passed since the previous one.
@@ -167,6 +167,6 @@ impl Drop for Watcher {
 }
 
 /// A search that ends sooner shows its violations itself.
-const WORTH_TELLING: Duration = Duration::from_secs(2);
+const REPORTING_THRESHOLD: Duration = Duration::from_secs(2);
 const ON_A_TERMINAL: Duration = Duration::from_millis(250);
 const ELSEWHERE: Duration = Duration::from_secs(10);

@@ -12,10 +12,10 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-pub(super) fn run(session: &mut Session<'_>, asked: &Explore, explorer: ExplorerState, opened: &AskedCase) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, args: &Explore, explorer: ExplorerState, opened: &AskedCase) -> Ended {
     let shown =
         format!("{}{}", opened.model, opened.bound.as_ref().map_or_else(String::new, |bound| format!(" at {bound}")));
-    let server = listen(asked.listen)?;
+    let server = listen(args.listen)?;
     let access = Access::to(server.address()).map_err(Failure::Internal)?;
     let url = access.url();
     if session.json() {
@@ -24,7 +24,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Explore, explorer: Explorer
         session.out.line(format_args!("{shown}: {url}"));
         session.out.line("Press Ctrl-C to stop.");
     }
-    if asked.open
+    if args.open
         && let Err(cause) = open::that_detached(&url)
     {
         note(format_args!("no browser could be opened: {cause}"));

@@ -191,12 +191,13 @@ fn survives(
 fn a_mutant_that_nothing_notices_is_said_to_survive() {
     let registry = registry();
     let mutant = registry.find("pair").unwrap().mutant("goes-to-two").unwrap();
-    let told = |bound: &str, set: &[(String, String)]| survives(mutant, Link::Model, bound, set, &Options::default());
+    let message =
+        |bound: &str, set: &[(String, String)]| survives(mutant, Link::Model, bound, set, &Options::default());
     let here = "goes-to-two survives here: no property fails; `small` must catch it";
-    assert_eq!(told("ci", &[]).unwrap(), format!("{here} at the bound `one`"));
-    assert_eq!(told("one", &set("most", "2")).unwrap(), format!("{here} at `one` without --set"));
+    assert_eq!(message("ci", &[]).unwrap(), format!("{here} at the bound `one`"));
+    assert_eq!(message("one", &set("most", "2")).unwrap(), format!("{here} at `one` without --set"));
     // Where it is killed, and where the search was cut, it does not survive.
-    assert_eq!(told("one", &[]), None);
+    assert_eq!(message("one", &[]), None);
     let cut = Options { max_states: Some(2), ..Options::default() };
     assert_eq!(survives(mutant, Link::Model, "ci", &[], &cut), None);
     // A mutant of code that this link must miss.

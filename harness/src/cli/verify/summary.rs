@@ -34,11 +34,11 @@ pub(super) fn show_model(session: &mut Session<'_>, first: usize, bounds: usize)
 }
 
 /// Shows the summary of a run that ends with `code`.
-pub(super) fn show(session: &mut Session<'_>, asked: &Verify, work: &Work<'_>, code: u8) {
-    let is_quick = asked.profile == Depth::Quick;
+pub(super) fn show(session: &mut Session<'_>, args: &Verify, work: &Work<'_>, code: u8) {
+    let is_quick = args.profile == Depth::Quick;
     let judgements: Vec<_> = session.checks().iter().map(|check| &check.judgement).collect();
     let models: Vec<_> = judgements.chunk_by(|one, other| one.model == other.model).collect();
-    let mut lines = if asked.mutant.is_empty() { Vec::new() } else { kills(session.mutants()) };
+    let mut lines = if args.mutant.is_empty() { Vec::new() } else { kills(session.mutants()) };
     lines.push(String::new());
     lines.push(format!(
         "{STRONG}{}{STRONG:#}: {} at {}, {} distinct states, in {}",
@@ -64,7 +64,7 @@ pub(super) fn show(session: &mut Session<'_>, asked: &Verify, work: &Work<'_>, c
     if !work.pinned.is_empty() {
         lines.push(format!("corpus: {}", plural(work.pinned.len(), "pinned counterexample", "pinned counterexamples")));
     }
-    let left_out = left_out(asked, work);
+    let left_out = left_out(args, work);
     if !left_out.is_empty() {
         lines.push(fill("left out: ", &left_out.join("; "), "  "));
     }
@@ -146,14 +146,14 @@ fn conforms(Conformance { system, link, verdict, steps, .. }: &Conformance) -> O
 }
 
 /// Lists the checks of the selected models and systems that the options have excluded.
-fn left_out(asked: &Verify, work: &Work<'_>) -> Vec<String> {
+fn left_out(args: &Verify, work: &Work<'_>) -> Vec<String> {
     let systems = || work.systems.iter().map(|planned| planned.system);
     let models = work.cases.chunk_by(|(one, _), (other, _)| one.name == other.name).map(|of_model| of_model[0].0);
     let rows = models.chain(systems().map(|system| &system.cluster));
-    let bounds = rows.map(|row| Depth::Ci.bounds(row).count().saturating_sub(asked.profile.bounds(row).count())).sum();
+    let bounds = rows.map(|row| Depth::Ci.bounds(row).count().saturating_sub(args.profile.bounds(row).count())).sum();
     let cases = systems().map(|system| {
         let cases: Vec<_> = system.cases().into_iter().filter(|case| case.profile == Profile::Ci).collect();
-        cases.len() - asked.profile.cases(cases).len()
+        cases.len() - args.profile.cases(cases).len()
     });
     let numbers = [
         (bounds, "larger bound", "larger bounds"),
@@ -163,11 +163,11 @@ fn left_out(asked: &Verify, work: &Work<'_>) -> Vec<String> {
     ];
     let numbers = numbers.into_iter().filter(|(number, ..)| *number > 0);
     let mut parts: Vec<_> = numbers.map(|(number, one, many)| plural(number, one, many)).collect();
-    if !work.systems.is_empty() && asked.profile == Depth::Quick {
+    if !work.systems.is_empty() && args.profile == Depth::Quick {
         parts.push(format!("{} seeds of each system", Depth::Ci.seeds() - Depth::Quick.seeds()));
         parts.push("whether the code shows every action and fault".to_owned());
     }
-    if !work.systems.is_empty() && asked.skips_misses() {
+    if !work.systems.is_empty() && args.skips_misses() {
         parts.push("the links that are expected to miss a mutant".to_owned());
     }
     parts
