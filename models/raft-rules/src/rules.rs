@@ -142,17 +142,22 @@ impl RaftRules {
     pub fn act(&self, s: &mut State, action: Action) -> Result<(), Refused> {
         let (Action::Timeout(i, _) | Action::Vote(i, ..) | Action::Accept(i, ..) | Action::SeeTerm(i, _)) = action
         else {
-            return self.take(s, action);
+            return self.act_keeping_messages(s, action);
         };
         let term = s.servers[i].current_term;
-        self.take(s, action)?;
+        self.act_keeping_messages(s, action)?;
         if s.servers[i].current_term != term {
             forget(s);
         }
         Ok(())
     }
 
-    fn take(&self, s: &mut State, action: Action) -> Result<(), Refused> {
+    /// Takes an action like [`act`](Self::act), but keeps the messages of terms that the servers have left. They matter
+    /// again if a server loses its latest term in a crash.
+    ///
+    /// # Errors
+    /// The name of the rule that forbids it. Then the state is unchanged.
+    pub fn act_keeping_messages(&self, s: &mut State, action: Action) -> Result<(), Refused> {
         match action {
             Action::Timeout(i, term) => self.timeout(s, i, term),
             Action::Vote(i, candidate, term) => self.vote(s, i, candidate, term),
