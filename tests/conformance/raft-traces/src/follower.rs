@@ -25,6 +25,10 @@ pub(crate) struct Follower {
     committed: Log,
     /// Servers that do not know the initial configuration yet.
     strangers: BitSet,
+    /// Whether the model keeps the messages of terms that the servers have left.
+    keeps_messages: bool,
+    /// The latest term whose messages were dropped to bound the memory.
+    forgotten_term: Option<u64>,
     latest: Latest,
     started: Instant,
 }
@@ -65,10 +69,17 @@ impl Follower {
             different: Vec::new(),
             committed: Log::default(),
             strangers: BitSet::new(),
+            keeps_messages: false,
+            forgotten_term: None,
             latest: Latest::default(),
             started: Instant::now(),
             model,
         }
+    }
+
+    /// Keeps the messages of terms that the servers have left, for programs in which a crash can lower the term.
+    pub(crate) fn keeping_messages(self) -> Self {
+        Self { keeps_messages: true, ..self }
     }
 
     pub(crate) fn server(&self, i: usize) -> &Server {
@@ -122,8 +133,36 @@ impl Follower {
 
     /// Notes that a term has begun before the trace.
     pub(crate) fn begin_term(&mut self, term: u64) {
+        self.term_mut(term);
+    }
+
+    /// Returns the messages of a term, to be changed. The term begins if it has not yet.
+    pub(crate) fn term_mut(&mut self, term: u64) -> &mut Term {
         let servers = self.names.len();
-        self.state.terms.entry(term).or_insert_with(|| Arc::new(Term::new(servers)));
+        Arc::make_mut(self.state.terms.entry(term).or_insert_with(|| Arc::new(Term::new(servers))))
+    }
+
+    /// Drops the messages of all terms but the latest [`KEPT_TERMS`] and those that a server is in.
+    pub(crate) fn forget_old_terms(&mut self) {
+        let State { servers, terms } = &mut self.state;
+        if terms.len() <= KEPT_TERMS + servers.len() {
+            return;
+        }
+        let old = terms.keys().rev().skip(KEPT_TERMS).copied();
+        let old: Vec<_> = old.filter(|&term| servers.iter().all(|server| server.current_term != term)).collect();
+        for term in old {
+            terms.remove(&term);
+            self.forgotten_term = self.forgotten_term.max(Some(term));
+        }
+    }
+
+    /// Turns a divergence into an undecided result if it depends on a term whose messages may have been dropped.
+    pub(crate) fn unless_forgotten(&self, term: u64, unexplained: Unexplained) -> Unexplained {
+        if !unexplained.is_certain || self.forgotten_term.is_none_or(|forgotten| term > forgotten) {
+            return unexplained;
+        }
+        let (term, why) = (self.names.term(term), unexplained.why);
+        Unexplained::undecided(format!("term {term} is older than the {KEPT_TERMS} terms that are remembered: {why}"))
     }
 
     /// A server that restarts acts by these voters again, until it has applied later configurations. If several had the
@@ -168,7 +207,8 @@ impl Follower {
         }
     }
 
-    /// Forgets what a server has appended as leader behind this entry, if it has lost that in a crash. Nobody has seen it.
+    /// Forgets what a server has appended as leader behind this entry, if it has lost that in a crash. Nobody has seen
+    /// it.
     pub(crate) fn forget_entries(&mut self, i: usize, sent: u64) {
         let Server { current_term, .. } = *self.server(i);
         let kept = self.server(i).log.last_index().max(sent);
@@ -209,7 +249,11 @@ impl Follower {
 
     /// Takes an action of the model. Returns the name of the rule that forbids it, if one does.
     pub(crate) fn attempt(&mut self, action: Action) -> Result<(), &'static str> {
-        self.model.act(&mut self.state, action)?;
+        if self.keeps_messages {
+            self.model.act_keeping_messages(&mut self.state, action)?;
+        } else {
+            self.model.act(&mut self.state, action)?;
+        }
         self.latest.takes(action);
         *self.witnessed.entry(self.model.action_kinds()[self.model.action_kind(&action)]).or_default() += 1;
         Ok(())
@@ -221,6 +265,22 @@ impl Follower {
             let says = self.model.guard_says(rule).unwrap_or_default();
             Unexplained::new(rule, format!("{}: {says} ({rule})", self.names.words(action)))
         })
+    }
+
+    /// Takes an action that an earlier event stood for, once the trace has shown its arguments. `then` is the server at
+    /// that event. The current state stays as it is.
+    pub(crate) fn take_in_retrospect(&mut self, i: usize, then: Server, action: Action) -> Result<(), Unexplained> {
+        let mut past = self.model.start();
+        past.servers[i] = Arc::new(then);
+        let present = std::mem::replace(&mut self.state, past);
+        let result = self.take(action);
+        self.state = present;
+        result
+    }
+
+    /// Returns the names of voters, as they are in the trace.
+    pub(crate) fn voters(&self, configuration: Configuration) -> String {
+        self.names.voters(configuration)
     }
 
     /// Compares a variable that the program recorded with the model's.
@@ -304,3 +364,6 @@ impl Follower {
         followed
     }
 }
+
+/// Number of the latest terms whose messages are remembered.
+const KEPT_TERMS: usize = 256;

@@ -37,7 +37,7 @@ impl Traces for RaftTraces {
 
     fn judge_inputs(&self, inputs: &[Input<'_>]) -> Result<Followed, FileError> {
         match writer_of(inputs)? {
-            Some(Writer::Etcd) => Source::with_texts(inputs, etcd::judge)?,
+            Some(Writer::Etcd) => etcd::judge(inputs),
             Some(Writer::Any) | None => events::judge(inputs),
         }
     }
