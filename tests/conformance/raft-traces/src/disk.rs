@@ -51,6 +51,10 @@ impl Disk {
         self.has_writes = true;
         let next = self.written.back().map_or(1, |(last, _)| last + 1);
         let image = self.image(state, i);
+        // Without syncs, no event removes the earlier writes, and none needs them.
+        if !self.has_syncs {
+            self.written.clear();
+        }
         self.written.push_back((number.unwrap_or(next), image));
     }
 

@@ -155,6 +155,17 @@ impl Run {
     }
 
     fn take(&mut self, read: &Read, causality: Causality) -> Result<(), Unexplained> {
+        let before = self.follower.server(read.node).current_term;
+        let result = self.explain(read, causality).map_err(|unexplained| {
+            let messages = read.sent.iter().chain(&read.received).filter(|message| message.has_term_of_sender());
+            let own = read.variables.current_term.unwrap_or(before);
+            self.follower.unless_forgotten(messages.map(|message| message.term).fold(own, u64::min), unexplained)
+        });
+        self.follower.forget_old_terms();
+        result
+    }
+
+    fn explain(&mut self, read: &Read, causality: Causality) -> Result<(), Unexplained> {
         let is_sent = match causality {
             Causality::Holds => true,
             Causality::NeverSent => false,
