@@ -209,7 +209,8 @@ fn accept(title: &str, judgement: &Judgement, next: &str) {
     panic!("{title} is {}\n{next}", without_colour(&human::verdict(judgement)));
 }
 
-/// Returns the first violated property with the behaviour that violates it, and the names of the others.
+/// Returns the first violated property with the behaviour that violates it, and the names of the others. It shows no
+/// labels, since users' tests expect the names in `should_panic`.
 fn violation(title: &str, judgement: &Judgement) -> String {
     let mut text = String::new();
     let mut violated = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
@@ -217,7 +218,7 @@ fn violation(title: &str, judgement: &Judgement) -> String {
         let _ = writeln!(text, "{title} violates `{}` ({}):", property.name, property.kind);
         if let Some(kept) = &property.counterexample {
             if let Some(explanation) = &kept.behaviour.explanation {
-                let _ = writeln!(text, "{explanation}");
+                let _ = writeln!(text, "{}", format::explanation(explanation));
             }
             text += &behaviour(&kept.behaviour.steps, kept.behaviour.back_to);
         }
@@ -251,7 +252,7 @@ fn accept_link((found, kept): &LinkResult, next: &str) {
     };
     let mut text = format!("{system} violates `{}` in {link}, at {}:\n", divergence.property, divergence.at);
     if let Some(explanation) = &divergence.explanation {
-        let _ = writeln!(text, "{explanation}");
+        let _ = writeln!(text, "{}", format::explanation(explanation));
     }
     match kept {
         Some((_, saved)) => text += &behaviour(&saved.steps, saved.back_to),

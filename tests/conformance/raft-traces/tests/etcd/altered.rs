@@ -1,6 +1,6 @@
 //! The check is sharp: a correct run in which one value of one event is altered does not conform.
 //!
-//! With `PROOFMARK_DEEP` and `--nocapture`, these tests print the figures of `docs/guides/etcd.md`.
+//! With `PROOFMARK_DEEP` and `--nocapture`, these tests print the figures of `docs/how-to/etcd.md`.
 
 use super::{Trace, is_deep, judge, own_runs, server_of, shared_runs};
 use proofmark_conform::outcome::ConformVerdict;
