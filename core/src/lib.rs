@@ -19,9 +19,10 @@ use std::hash::Hash;
 use std::ops::{Add, Sub};
 use std::time::Duration;
 
-/// A node of a protocol: a deterministic value that accepts every input.
+/// The code of one node: a deterministic state machine without I/O.
 ///
-/// Two cores that are equal behave alike from there on: nothing that matters is left out of `Eq` and `Hash`.
+/// Equal cores must behave alike, so derive `Eq` and `Hash`. Use [`Never`] for the messages, records or timers of a
+/// core that has none.
 pub trait Core: Clone + Debug + Eq + Hash + Send + Sync + 'static {
     /// Configuration of a node, such as its identity and its timeouts.
     type Config: Clone + Debug + Send + Sync + 'static;
@@ -36,8 +37,8 @@ pub trait Core: Clone + Debug + Eq + Hash + Send + Sync + 'static {
     /// Names of timers.
     type Timer: Part;
 
-    /// Rebuilds a node from its durable records, in the order in which they were written. A first start is a
-    /// recovery from none. No timer is armed but those that the effects arm.
+    /// Rebuilds a node from its durable records, in the order in which they were written. On the first start there
+    /// are none. A crash cancels all timers, so the effects must arm those that the node needs.
     fn recover(config: &Self::Config, records: &[Self::Record]) -> (Self, Effects<Self>);
 
     /// Takes one input. Any input may come at any time, and none is an error.

@@ -8,13 +8,11 @@
 //! ```
 
 use proofmark_core::{Core, Effects, Input, NodeId, Time, Wait};
-use proofmark_harness::cluster::Envelope;
 use proofmark_harness::links::{CodeMutant, Link};
-use proofmark_harness::registry::{Registry, SystemEntry};
-use proofmark_harness::steps::{Event, Node as Held, Protocol, Run, Scenario, TAKES_ALL};
+use proofmark_harness::registry::Registry;
+use proofmark_harness::steps::{Envelope, Event, Node as Held, Protocol, Run, Scenario, TAKES_ALL, bound};
 use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Describe, Domain, Model, Mutant, Profile, Property,
-    PropertySet, Scene, Value,
+    Bound, Catalogued, Constant, ConstantError, Constants, Describe, Domain, Model, Mutant, Property, Scene, Value,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -157,17 +155,12 @@ impl Catalogued for StopAndWait {
     }
 
     fn bounds() -> Vec<Bound> {
-        vec![bound("three items", vec![("items", 3_i64.into())])]
+        vec![bound("ci", "three items", &[("items", 3)])]
     }
 
     fn new(constants: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {
         Ok(Self { items: constants.number("items") as u8 })
     }
-}
-
-fn bound(about: &'static str, constants: Vec<(&'static str, Value)>) -> Bound {
-    let properties = PropertySet::All;
-    Bound { name: "ci", about, profile: Profile::Ci, constants, properties, expected: &[], counts: None }
 }
 
 // The code.
@@ -306,7 +299,7 @@ impl Protocol for Cluster {
     }
 
     fn bounds() -> Vec<Bound> {
-        vec![bound("three items, and a crash", vec![("items", 3_i64.into())])]
+        vec![bound("ci", "three items, and a crash", &[("items", 3)])]
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -329,8 +322,7 @@ impl Protocol for Cluster {
 
     /// Sets the variables that a node holds. A node that is down holds what it will recover from its disk.
     fn holds(&self, state: &mut State, node: NodeId, held: &Held<Node>) {
-        let recovered = || Node::recover(&(node, None), held.disk()).0;
-        match held.core().cloned().unwrap_or_else(recovered) {
+        match held.core_or_recovered(&(node, None)) {
             Node::Sender { sent, acknowledged, .. } => {
                 (state.sent, state.acknowledged) = (sent as u8, acknowledged as u8);
             }
@@ -377,7 +369,7 @@ impl Protocol for Cluster {
 
 /// The command line over this model and this code.
 fn registry() -> Registry {
-    Registry::new().model::<StopAndWait>().system_entry(SystemEntry::of_protocol::<Cluster>())
+    Registry::new().protocol::<Cluster>()
 }
 
 fn main() -> ExitCode {

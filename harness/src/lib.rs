@@ -18,10 +18,14 @@ pub use proofmark_conform::{
     alignment, cluster, cover, explain, history, interleave, links, mapping, outcome as conform, outside, sim, steps,
     trace,
 };
+pub use proofmark_core as node;
 pub use proofmark_explore as explore;
 pub use proofmark_input::excerpt;
 pub use proofmark_registry::{corpus, itf, mutants, replay, service, store};
 pub use proofmark_report as report;
+pub use proofmark_vocabulary as vocabulary;
+/// For messages and records in a crate that does not depend on serde: `#[serde(crate = "proofmark_harness::serde")]`.
+pub use serde;
 
 /// Searches the states of a model and judges its properties.
 pub mod check {

@@ -7,7 +7,8 @@
 //! | [`check_exactly`] | the same, and compares all states with `==` even if they are many |
 //! | [`check_bounds`] | a [`Catalogued`] model, at all bounds of the profile `ci` |
 //! | [`check_bound`] | the same, at one bound |
-//! | [`conform`] | code against its model |
+//! | [`conform_protocol`] | code against its model |
+//! | [`conform`] | the same, for code that implements [`Linked`] |
 //! | [`trace`] | what any program has recorded against a model |
 //!
 //! Each function panics unless the verdict is *ok*: a violation, a vacuous and an incomplete check fail the test. The
@@ -22,9 +23,10 @@ use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{Options, Settings, Step, memory, panics};
 use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
+use proofmark_conform::steps::Protocol;
 use proofmark_export::write_trace_page;
 use proofmark_registry::trace::{case_for, follow_inputs, open};
-use proofmark_registry::{ModelEntry, Registry};
+use proofmark_registry::{ModelEntry, Registry, SystemEntry};
 use proofmark_report::format;
 use proofmark_vocabulary::{Catalogued, Checkable, Profile};
 use std::fmt::{Display, Write as _};
@@ -100,6 +102,18 @@ pub fn check_bound<M: Catalogued>(bound: &str) {
     accept(&human::title(&judgement), &judgement, &next);
 }
 
+/// Checks a protocol's code against its model, as `proofmark conform` does: refinement at all bounds of the profile
+/// `ci`, trace validation, model-driven tests, and client histories if it has [`Protocol::RUN_PROPERTIES`].
+///
+/// The model's own properties are not checked. Use [`check`] or [`check_bounds`] for them.
+///
+/// # Panics
+/// Unless the code conforms by each of these links.
+#[track_caller]
+pub fn conform_protocol<P: Protocol>() {
+    conform_system(&SystemEntry::of_protocol::<P>());
+}
+
 /// Checks code against its model by the links L1, L2, L3 and L5, as `proofmark conform` does.
 ///
 /// The interleavings of concurrent code (L6) are not checked. They need a process each, which a test executable cannot
@@ -109,9 +123,13 @@ pub fn check_bound<M: Catalogued>(bound: &str) {
 /// Unless the code conforms by each of these links.
 #[track_caller]
 pub fn conform<S: Linked>() {
-    let registry = Registry::new().system::<S>();
-    let system = &registry.systems()[0];
-    let next = in_a_program("system", &format!("conform {}", S::NAME));
+    conform_system(&SystemEntry::of::<S>());
+}
+
+#[track_caller]
+fn conform_system(system: &SystemEntry) {
+    let name = system.name;
+    let next = in_a_program("system", &format!("conform {name}"));
     let bounds = system.cluster.bounds.iter().filter(|bound| bound.profile == Profile::Ci);
     let mut explored = Vec::new();
     for bound in bounds {
@@ -119,14 +137,16 @@ pub fn conform<S: Linked>() {
         accept(&human::title(&judgement), &judgement, &next);
         explored.push(judgement);
     }
-    accept_link(&(Conformance::of_clusters(S::NAME, &explored), None), &next);
+    accept_link(&(Conformance::of_clusters(name, &explored), None), &next);
 
     let plan = Plan { seeds: 0..SEEDS, shrink: true, ..Plan::default() };
-    let of_runs = in_turn(S::NAME, || system.links.simulate(&plan, &[Link::L2, Link::L5], &()));
+    let mut links = system.links.offered();
+    links.retain(|link| matches!(link, Link::L2 | Link::L5));
+    let of_runs = in_turn(name, || system.links.simulate(&plan, &links, &()));
     for found in &of_runs {
         accept_link(found, &next);
     }
-    accept_link(&in_turn(S::NAME, || system.links.drive(&plan, &())), &next);
+    accept_link(&in_turn(name, || system.links.drive(&plan, &())), &next);
 }
 
 /// Checks a recorded trace as `proofmark trace` does, in the same formats. The events may be spread over several files.

@@ -31,6 +31,7 @@ use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Catalogued, Temporal, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
+use std::fmt::Debug;
 
 /// A planted bug in a system's code, with the expected result of each link.
 #[derive(Clone, Copy, Debug)]
@@ -74,7 +75,7 @@ pub enum GuardMutation {
     Tightened,
 }
 
-/// A system that is tied to a model by links.
+/// A system whose whole state is mapped to a model. For new code, implement [`Protocol`](crate::steps::Protocol).
 pub trait Linked: System {
     /// The mapping from the code to its model.
     type Mapping: Mapping<Core = Self::Core>;
@@ -254,7 +255,9 @@ fn judge_history<S: Linked>(service: &S::Service, observation: &Observation<S>) 
     };
     match linearize(service, &observation.history, BUDGET) {
         Linearizability::Linearizable(_) => Ok(()),
-        Linearizability::NotLinearizable { stuck } => Err(failure(in_words::<S>(&stuck, &observation.history), true)),
+        Linearizability::NotLinearizable { stuck } => {
+            Err(failure(why_not_linearizable(&stuck, &observation.history), true))
+        }
         Linearizability::Unknown => {
             Err(failure("the search for an order of the operations reached its limit".to_owned(), false))
         }
@@ -268,7 +271,7 @@ fn draw_history<S: Linked>(service: &S::Service, observation: &Observation<S>) -
 }
 
 /// Explains why a history is not linearizable.
-fn in_words<S: Linked>(stuck: &Stuck, history: &History<RequestOf<S>, ReplyOf<S>>) -> String {
+pub(crate) fn why_not_linearizable<O: Debug, R: Debug>(stuck: &Stuck, history: &History<O, R>) -> String {
     let describe = |id: OperationId| match (history.operation(id), history.response(id)) {
         (Some(operation), Some(response)) => format!("{operation:?} -> {response:?}"),
         (Some(operation), None) => format!("{operation:?} (pending)"),
@@ -296,7 +299,7 @@ fn judge_trace<S: Linked>(mapping: &S::Mapping, observation: &Observation<S>) ->
 }
 
 /// Maximum number of configurations in a linearizability check.
-const BUDGET: u64 = 1_000_000;
+pub(crate) const BUDGET: u64 = 1_000_000;
 
 // Former names, which released programs use.
 #[doc(hidden)]

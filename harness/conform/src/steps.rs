@@ -1,17 +1,23 @@
 //! Checks code against its model step by step.
 //!
-//! Each step of the code happens at one node. The check takes what the node held before, the event, what the node holds
-//! afterwards, and the messages that it sent. Some actions of the model must lead from the first to the last. So a
-//! model can have variables that no node holds, such as budgets and history variables, and the protocol need not
-//! terminate.
+//! Implement [`Protocol`] to link a [`Core`] to a model. `docs/tutorials/check-code.md` does so from an empty crate,
+//! and `docs/how-to/link-code.md` explains each method.
 //!
-//! This is sound if each action of the model reads and changes only what one server holds, the message that it
-//! receives, and variables that no action reads.
+//! Each step of the code happens at one node, and is checked without the other nodes:
 //!
-//! `harness/examples/stop_and_wait.rs` is a complete protocol in one file.
+//! 1. The check starts from the model's initial state. [`Protocol::holds`] overwrites the node's variables with their
+//!    values before the step, and [`Protocol::brings`] adds the message that it receives.
+//! 2. [`Protocol::explanations`] lists the sequences of actions that may explain the step.
+//! 3. One sequence must be enabled, give the node's variables their values after the step, and send every message that
+//!    the node sent. It may send more, since the network could have lost those.
+//!
+//! So a model can have variables that no node holds, such as budgets and history variables, and the protocol need not
+//! terminate. The check is sound if each action of the model reads and changes only one node's variables, the message
+//! that it receives, and variables that no action reads.
 
 mod alignment;
 mod cache;
+mod clients;
 mod cluster;
 mod code;
 mod event;
@@ -22,51 +28,64 @@ mod links;
 mod missing;
 mod node;
 mod nodes;
+mod plain;
 mod runs;
 mod scenario;
 mod shared;
 mod trace;
 
+pub use crate::cluster::Envelope;
+pub use clients::{ObservedEvent, Run};
 pub use cluster::{Cluster, State};
 pub use event::Event;
 pub use links::links_of;
 pub use node::Node;
-pub use runs::{FAULT_FREE_PERIOD, NO_MESSAGE_STORM, ObservedEvent, Run};
+pub use plain::{Described, PlainModel};
+pub use runs::{FAULT_FREE_PERIOD, NO_MESSAGE_STORM};
 pub use scenario::Scenario;
 pub use trace::Recorder;
 
-use crate::cluster::Envelope;
 use crate::links::CodeMutant;
 use crate::sim::Checkpoint;
 use proofmark_core::{Core, NodeId, Time};
-use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Model, Temporal, Value};
+use proofmark_vocabulary::{
+    Bound, Catalogued, Constant, ConstantError, Constants, Model, Profile, PropertySet, Temporal, Value,
+};
 
-/// The code of a protocol, and how it is compared with its model.
+/// The link between the code of a protocol and its model.
+///
+/// The required methods are [`new`](Self::new), [`scenario`](Self::scenario), [`model`](Self::model),
+/// [`holds`](Self::holds), [`sends`](Self::sends) and [`explanations`](Self::explanations).
 pub trait Protocol: Clone + Send + Sync + 'static {
     /// The code of a node.
     type Core: Core;
-    /// The model.
+    /// The model. For a plain Stateright model `M`, implement [`PlainModel`] and use [`Described<M>`].
     type Model: Catalogued;
-    /// A bug that can be planted in the code.
+    /// A bug that can be planted in the code; [`Never`](proofmark_core::Never) if there are no mutants.
     type Bug: Copy + Send + Sync + 'static;
 
     /// The name on the command line.
     const NAME: &'static str;
     /// A description in one or two sentences.
-    const ABOUT: &'static str;
+    const ABOUT: &'static str = "";
     /// The mutants of the code, each with the evidence that must catch it.
-    const MUTANTS: &'static [CodeMutant<Self::Bug>];
+    const MUTANTS: &'static [CodeMutant<Self::Bug>] = &[];
 
     /// The kinds of the model's actions that the code does not have, each with the reason.
     const ABSENT: &'static [(&'static str, &'static str)] = &[];
-    /// The names of the properties that [`Self::judge_run`] checks.
+    /// The names of the properties that [`Self::judge_run`] checks. If there are none, that method is not called.
     const RUN_PROPERTIES: &'static [&'static str] = &[];
 
-    /// The constants.
-    fn constants() -> Vec<Constant>;
+    /// Returns the constants that bounds and `--set` choose, such as the number of nodes. By default there are none.
+    fn constants() -> Vec<Constant> {
+        Vec::new()
+    }
 
-    /// The bounds at which a cluster is explored. The first is `ci`.
-    fn bounds() -> Vec<Bound>;
+    /// Returns the bounds at which the cluster is explored: see [`bound`]. The first is named `ci`, and each gives
+    /// every constant a value. The default is one bound, for a protocol without constants.
+    fn bounds() -> Vec<Bound> {
+        vec![bound("ci", "the scenario as it is", &[])]
+    }
 
     /// Returns the protocol with these constants, and with a planted bug if one is named.
     ///
@@ -74,27 +93,31 @@ pub trait Protocol: Clone + Send + Sync + 'static {
     /// If the constants do not fit together.
     fn new(constants: &Constants, bug: Option<Self::Bug>) -> Result<Self, ConstantError>;
 
-    /// The nodes of a cluster, and what can happen to them.
+    /// Returns the nodes, the clients' requests, the faults, and the limits of the exhaustive search.
     fn scenario(&self) -> Scenario<Self::Core>;
 
-    /// The model with the constants that fit the cluster.
+    /// Returns the model for this cluster. Its actions must allow the longer simulated runs too, so limit its own
+    /// search in [`Model::within_boundary`], which the links ignore.
     fn model(&self) -> Self::Model;
 
-    /// Sets the variables of the model that `node` holds. Variables that no node holds stay as they are.
+    /// Overwrites the model's variables that belong to `node`, and no others. It is also called for a node that is
+    /// down: see [`Node::core_or_recovered`].
     fn holds(&self, state: &mut ModelState<Self>, node: NodeId, held: &Node<Self::Core>);
 
-    /// Adds a message to those in flight.
+    /// Adds a message of the code to the model's network. Adding it twice must equal adding it once, as in a set.
     fn sends(&self, state: &mut ModelState<Self>, message: &Envelope<MessageOf<Self>>);
 
-    /// Adds what the environment brings to a node with an event: by default the message that the node receives.
+    /// Adds an event's input to the model's state before the step. By default, that is the message that is received.
     fn brings(&self, state: &mut ModelState<Self>, event: &Event<Self::Core>) {
         if let Event::Receive(message) = event {
             self.sends(state, message);
         }
     }
 
-    /// The sequences of actions that can explain an event, after which the node sent these messages. `from` is the
-    /// model's state before the event. An empty sequence allows the node to do nothing that the model can see.
+    /// Returns the sequences of actions that may explain an event; one of them must fit. `from` is the model's state
+    /// before the event, and `sent` has the messages that the node sent.
+    ///
+    /// `vec![vec![]]` allows only a stuttering step, which changes no variable of the model. `vec![]` allows nothing.
     fn explanations(
         &self,
         from: &ModelState<Self>,
@@ -102,7 +125,7 @@ pub trait Protocol: Clone + Send + Sync + 'static {
         sent: &[Envelope<MessageOf<Self>>],
     ) -> Vec<Vec<ModelAction<Self>>>;
 
-    /// Returns the reason if the code intentionally does not take this step of the model.
+    /// Exempts a step of the model from the model-driven tests (L3): returns the reason why the code never takes it.
     fn leaves_out(&self, state: &ModelState<Self>, action: &ModelAction<Self>) -> Option<&'static str> {
         let _ = (state, action);
         None
@@ -115,33 +138,34 @@ pub trait Protocol: Clone + Send + Sync + 'static {
         true
     }
 
-    /// Returns whether a node takes the steps of a process of the model. By default, each runs the one with its number.
+    /// Returns whether a node implements a process of the model. By default, node `i` implements process `i`.
     fn runs(&self, node: NodeId, process: usize) -> bool {
         node.index() == process
     }
 
-    /// The constants of the cluster in which the code must take every step of the model (L3), as changes to those of
-    /// the first bound.
+    /// Returns the constants for the model-driven tests (L3), as changes to those of the first bound.
     fn driven() -> Vec<(&'static str, Value)> {
         Vec::new()
     }
 
-    /// The guards of the model that the code has, by name, each with a model that lacks it and one in which it never
-    /// holds. `mutants` checks that the links notice both.
+    /// Returns the names of the guards that the code implements, each with a model that lacks the guard and one in
+    /// which it never holds. `mutants` checks that the links notice both.
     fn wrong_guards(&self) -> Vec<(&'static str, [Self::Model; 2])> {
         Vec::new()
     }
 
-    /// The constants for the simulated run of a seed, as changes to those of the first bound.
+    /// Returns the constants for the simulated run of a seed, as changes to those of the first bound.
     fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
         let _ = seed;
         Vec::new()
     }
 
-    /// Returns the protocol with a view of the nodes that fits the model for one step. Runs are long, and models have
-    /// room for small numbers. `None` if the step does not fit. Runs count it as undecided; an exhaustive
-    /// search ends with an error. `now` is the node's clock in runs of a scenario that
-    /// [relies on clocks](Scenario::relies_on_clocks). Otherwise it stands still.
+    /// Returns a copy of the protocol whose mapping suits one step. Override it if the model stores small numbers, so
+    /// that the terms or indices of a long run must be shifted into their range.
+    ///
+    /// `None` means that the step exceeds the range. A simulated run counts it as undecided, and an exhaustive search
+    /// ends with an error. `now` is the node's clock in simulated runs of a scenario that
+    /// [relies on clocks](Scenario::relies_on_clocks), and zero otherwise.
     fn fitted(
         &self,
         now: Time,
@@ -162,7 +186,7 @@ pub trait Protocol: Clone + Send + Sync + 'static {
         None
     }
 
-    /// Judges a simulated run by what clients and applications see (L5).
+    /// Checks the requests and replies of a simulated run (L5), for example with [`Run::check_linearizable`].
     ///
     /// # Errors
     /// The property that is violated, one of [`Self::RUN_PROPERTIES`], and why.
@@ -171,10 +195,16 @@ pub trait Protocol: Clone + Send + Sync + 'static {
         Ok(())
     }
 
-    /// Properties of the cluster, in addition to the refinement of the model.
+    /// Returns further properties for the exhaustive search, such as invariants of state that the model lacks.
     fn properties(&self) -> Vec<Temporal<Cluster<Self>>> {
         Vec::new()
     }
+}
+
+/// Returns a bound with these integer constants. It checks all properties, and belongs to the profile `ci`.
+pub fn bound(name: &'static str, about: &'static str, constants: &[(&'static str, i64)]) -> Bound {
+    let constants = constants.iter().map(|&(name, value)| (name, value.into())).collect();
+    Bound { name, about, profile: Profile::Ci, constants, properties: PropertySet::All, expected: &[], counts: None }
 }
 
 /// A state of a protocol's model.

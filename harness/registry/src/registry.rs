@@ -57,6 +57,16 @@ impl Registry {
         self
     }
 
+    /// Adds the code of a protocol, and its model unless a model of that name was added before.
+    #[must_use]
+    #[track_caller]
+    pub fn protocol<P: Protocol>(mut self) -> Self {
+        if self.models.iter().all(|entry| entry.name != P::Model::NAME) {
+            self = self.model::<P::Model>();
+        }
+        self.system_entry(SystemEntry::of_protocol::<P>())
+    }
+
     /// Adds a system: code that is tied to its model by links.
     #[must_use]
     #[track_caller]

@@ -122,7 +122,10 @@ impl<P: Protocol> Model for Cluster<P> {
             events.extend(state.network().cloned().map(Event::Lose));
         }
         for (to, request) in &self.scenario().requests {
-            if state.node(*to).core().is_some_and(|core| (self.scenario().accepts)(core, request)) {
+            let node = state.nodes.get(to.index()).unwrap_or_else(|| {
+                panic!("there is no node {to} for the request {request:?}: add its configuration to `Scenario::new`")
+            });
+            if node.core().is_some_and(|core| (self.scenario().accepts)(core, request)) {
                 events.push(Event::Request(*to, request.clone()));
             }
         }
@@ -176,10 +179,11 @@ fn value_of<C: Core>(node: &Node<C>, config: &C::Config) -> Value {
     ])
 }
 
-/// Returns the fields of a value, except those that equal `omitted`.
+/// Returns the fields of a value, except those that equal the struct `omitted`.
 fn fields_without(value: &dyn Debug, omitted: &dyn Debug) -> Value {
     let [mut value, omitted] = [value, omitted].map(|what| structured(&format!("{what:#?}")));
-    if let Value::Record(fields) = &mut value {
+    // A configuration that is just a number, such as the node's ID, can equal any field by chance.
+    if let (Value::Record(fields), Value::Record(_)) = (&mut value, &omitted) {
         fields.retain(|_, field| *field != omitted);
     }
     value

@@ -99,7 +99,11 @@ impl<C: Core> Framed<C> {
 
 /// A protocol's cluster for the simulator.
 #[derive(Clone)]
-pub(super) struct Simulated<P>(pub(super) P);
+pub(super) struct Simulated<P: Protocol> {
+    pub(super) protocol: P,
+    /// The requests of the run in order, if the scenario numbers them.
+    pub(super) numbered: Option<Vec<(NodeId, <P::Core as Core>::Request)>>,
+}
 
 impl<P: Protocol> System for Simulated<P> {
     type Core = Framed<P::Core>;
@@ -118,21 +122,24 @@ impl<P: Protocol> System for Simulated<P> {
     }
 
     fn new(constants: &Constants, bug: Option<P::Bug>) -> Result<Self, ConstantError> {
-        P::new(constants, bug).map(Self)
+        P::new(constants, bug).map(|protocol| Self { protocol, numbered: None })
     }
 
     fn configs(&self) -> Vec<(NodeId, <P::Core as Core>::Config, bool)> {
-        let scenario = self.0.scenario();
+        let scenario = self.protocol.scenario();
         let config = |(id, config)| (id, config, scenario.syncs_later);
         (0..).map(NodeId).zip(scenario.configs).map(config).collect()
     }
 
     fn requests(&self) -> Vec<(NodeId, <P::Core as Core>::Request)> {
-        self.0.scenario().requests
+        self.numbered.clone().unwrap_or_else(|| self.protocol.scenario().requests)
     }
 
     /// Clients also ask nodes that refuse.
     fn at_any_time(&self) -> Option<RequestFilter<Self::Core>> {
+        if self.numbered.is_some() {
+            return None;
+        }
         Some(|framed, request| framed.node.core().is_none_or(|core| P::is_possible(core, request)))
     }
 

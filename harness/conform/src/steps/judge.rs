@@ -45,7 +45,8 @@ type Explained = Result<Vec<&'static str>, Divergence>;
 
 impl<P: Protocol> Judge<P> {
     pub(super) fn new(protocol: P, model: P::Model) -> Self {
-        let initial = model.init_states().swap_remove(0);
+        let initial = model.init_states().into_iter().next();
+        let initial = initial.expect("the model has no initial state: return one from `init_states`");
         Self { code: Code::new(protocol), model, initial, explained: Cache::new(), options: Cache::new() }
     }
 

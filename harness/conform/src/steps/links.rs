@@ -46,8 +46,8 @@ pub(super) fn build<P: Protocol>(
     Ok((Cluster::judged_by(protocol, model), constants))
 }
 
-/// Shortens the run of a seed, and keeps it as a counterexample of the cluster. `None` if it needs a clock, which
-/// clusters do not have.
+/// Shortens the run of a seed, and keeps it as a counterexample of the cluster. `None` if it needs a clock or
+/// numbered requests, which clusters do not have.
 fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Option<Shrunk>, InputError> {
     let (cluster, constants) = build::<P>(plan, P::simulated(seed))?;
     let mut state = cluster.init_states().swap_remove(0);
@@ -55,6 +55,9 @@ fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Opti
     let mut why = None;
     for event in shortest(&cluster, seed) {
         if matches!(&event, Event::Receive(message) if state.network().all(|sent| sent != message)) {
+            return Ok(None);
+        }
+        if matches!(event, Event::Request(..)) && cluster.scenario().number.is_some() {
             return Ok(None);
         }
         let node = state.shared(event.node());

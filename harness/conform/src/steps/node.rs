@@ -61,6 +61,12 @@ impl<C: Core> Node<C> {
         self.core.as_ref()
     }
 
+    /// Returns the code of the node or, while it is down, the code as it will recover from its disk. So in
+    /// [`Protocol::holds`](super::Protocol::holds) a crash loses the volatile state, and a restart changes nothing.
+    pub fn core_or_recovered(&self, config: &C::Config) -> C {
+        self.core.clone().unwrap_or_else(|| C::recover(config, &self.disk).0)
+    }
+
     /// Returns the records on its disk.
     pub fn disk(&self) -> &[C::Record] {
         &self.disk

@@ -4,7 +4,7 @@ use super::framed::{Alarm, Framed, Simulated};
 use super::judge::Judge;
 use super::node::{Step, sent};
 use super::nodes::Nodes;
-use super::{Cluster, Event, ModelAction, Node, Protocol, REFINES};
+use super::{Cluster, Event, ModelAction, Node, ObservedEvent, Protocol, REFINES, Run};
 use crate::cluster::{Cluster as SimulatedCluster, Envelope, Event as ClusterEvent};
 use crate::links::{Link, Tally, options};
 use crate::outcome::FoundDivergence;
@@ -13,32 +13,6 @@ use proofmark_core::{Core, Output, Time};
 use proofmark_vocabulary::Divergence;
 use std::ops::ControlFlow;
 use std::time::Duration;
-
-/// A run of the simulator, as clients and applications see it.
-pub struct Run<C: Core> {
-    steps: Vec<ObservedEvent<C>>,
-    nodes: Vec<Node<C>>,
-}
-
-/// An event of a run, with the answers to clients that it led to.
-pub struct ObservedEvent<C: Core> {
-    /// The event.
-    pub event: Event<C>,
-    /// The answers, in order.
-    pub replies: Vec<C::Reply>,
-}
-
-impl<C: Core> Run<C> {
-    /// Returns the events.
-    pub fn steps(&self) -> &[ObservedEvent<C>] {
-        &self.steps
-    }
-
-    /// Returns the nodes at the end. By then, faults have ceased for [`FAULT_FREE_PERIOD`].
-    pub fn nodes(&self) -> &[Node<C>] {
-        &self.nodes
-    }
-}
 
 /// The name of the property that messages do not multiply. Protocols with properties of runs have it too.
 pub const NO_MESSAGE_STORM: &str = "messages do not multiply";
@@ -166,7 +140,8 @@ pub(super) fn run<P: Protocol>(
     };
     // The nodes have started before the first event of the simulator.
     let _ = starts.map(|start| take(Time::default(), start)).try_for_each(|flow| flow);
-    let simulated = SimulatedCluster::of(Simulated(cluster.protocol().clone()));
+    let numbered = cluster.scenario().numbered_requests(seed);
+    let simulated = SimulatedCluster::of(Simulated { protocol: cluster.protocol().clone(), numbered });
     let requests = cluster.scenario().requests_per_run;
     let mut options = sim::Options {
         most_events: MAX_EVENTS,
@@ -218,7 +193,10 @@ pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link]
     } else if summary.total() >= MAX_EVENTS {
         Err((NO_MESSAGE_STORM, format!("the run has {MAX_EVENTS} events after {} s", summary.duration.as_secs())))
     } else {
-        cluster.protocol().judge_run(&Run { steps, nodes })
+        let run = Run::new(steps, nodes);
+        let verdict = cluster.protocol().judge_run(&run);
+        found.incomplete.extend(run.is_incomplete().then_some(Link::L5));
+        verdict
     };
     if let Err((evidence, why)) = of_clients {
         let events = found.steps;

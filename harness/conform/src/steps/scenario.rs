@@ -2,6 +2,7 @@
 
 use super::Node;
 use super::runs::REQUESTS;
+use crate::sim::SimRng;
 use proofmark_core::{Core, NodeId, Symmetric};
 use std::sync::Arc;
 
@@ -13,6 +14,7 @@ pub struct Scenario<C: Core> {
     pub(super) requests: Vec<(NodeId, C::Request)>,
     pub(super) accepts: fn(&C, &C::Request) -> bool,
     pub(super) requests_per_run: usize,
+    pub(super) number: Option<Number<C>>,
     pub(super) crashes: u32,
     pub(super) messages: Option<usize>,
     pub(super) within: Arc<dyn Fn(&C) -> bool + Send + Sync>,
@@ -20,6 +22,9 @@ pub struct Scenario<C: Core> {
     pub(super) relies_on_clocks: bool,
     pub(super) rename: Option<Rename<C>>,
 }
+
+/// A function that puts a number into a request.
+type Number<C> = fn(&<C as Core>::Request, u64) -> <C as Core>::Request;
 
 /// Functions that rename the nodes in a node and in a message.
 #[derive(Clone)]
@@ -29,7 +34,8 @@ pub(super) struct Rename<C: Core> {
 }
 
 impl<C: Core> Scenario<C> {
-    /// Returns a scenario with a node for each configuration, without faults or requests.
+    /// Returns a scenario in which node `i` has the configuration `configs[i]`. The network may lose, repeat and
+    /// reorder messages. There are no requests, and the exhaustive search has no crashes.
     pub fn new(configs: Vec<C::Config>) -> Self {
         Self {
             configs,
@@ -37,6 +43,7 @@ impl<C: Core> Scenario<C> {
             requests: Vec::new(),
             accepts: |_, _| true,
             requests_per_run: REQUESTS,
+            number: None,
             crashes: 0,
             messages: None,
             within: Arc::new(|_| true),
@@ -46,44 +53,66 @@ impl<C: Core> Scenario<C> {
         }
     }
 
-    /// This number of further nodes never start. They have the next IDs, and messages to them are lost.
+    /// Adds this number of nodes that never start. They have the next IDs, and messages to them are lost.
     #[must_use]
     pub fn absent(mut self, nodes: usize) -> Self {
         self.absent = nodes;
         self
     }
 
-    /// Clients make these requests, any number of times, whenever `accepts` is true for the node.
+    /// Lets clients send each of these requests to its node, any number of times. The exhaustive search tries a request
+    /// only if `accepts` is true for the node; simulated runs ignore `accepts`.
     #[must_use]
     pub fn requests(mut self, requests: Vec<(NodeId, C::Request)>, accepts: fn(&C, &C::Request) -> bool) -> Self {
         (self.requests, self.accepts) = (requests, accepts);
         self
     }
 
-    /// Clients make this number of requests in a simulated run; by default 20.
+    /// Sets the number of requests in a simulated run; by default 20.
     #[must_use]
     pub fn requests_in_run(mut self, number: usize) -> Self {
         self.requests_per_run = number;
         self
     }
 
-    /// Allows up to this number of crashes.
+    /// Makes each request of a simulated run unique, so that a reply can name its request. `number` gets one of the
+    /// scenario's requests and a number that counts from 1, and returns the request to send.
+    ///
+    /// Such runs ignore [`Protocol::is_possible`](super::Protocol::is_possible). A divergence in them is reproduced by
+    /// its seed, because the cluster of a stored counterexample does not have these requests.
+    #[must_use]
+    pub fn numbered(mut self, number: fn(&C::Request, u64) -> C::Request) -> Self {
+        self.number = Some(number);
+        self
+    }
+
+    /// Draws the requests for the run of a seed, if they are numbered.
+    pub(super) fn numbered_requests(&self, seed: u64) -> Option<Vec<(NodeId, C::Request)>> {
+        let (number, mut rng) = (self.number?, SimRng::of(seed, "requests"));
+        let draw = |count| {
+            let (to, request) = &self.requests[rng.index(self.requests.len())?];
+            Some((*to, number(request, count)))
+        };
+        (1..=self.requests_per_run as u64).map(draw).collect()
+    }
+
+    /// Allows up to this number of crashes in the exhaustive search. Simulated runs have any number.
     #[must_use]
     pub fn crashes(mut self, most: u32) -> Self {
         self.crashes = most;
         self
     }
 
-    /// Up to this number of messages are in flight or wait for a disk. Each is received once or lost. Without this
-    /// limit, every message that was ever sent can arrive at any time, any number of times.
+    /// Limits the exhaustive search to this number of messages in flight or waiting for a disk. Each is received once
+    /// or lost. Without this limit, every message that was ever sent can arrive at any time, any number of times.
     #[must_use]
     pub fn messages(mut self, most: usize) -> Self {
         self.messages = Some(most);
         self
     }
 
-    /// The search does not continue from a state in which this is false for a node. It bounds what grows forever, such
-    /// as terms.
+    /// Limits the exhaustive search to states in which `within` is true for every running node. Use it for each number
+    /// that can grow for ever, such as a term, or the search does not end.
     #[must_use]
     pub fn within(mut self, within: impl Fn(&C) -> bool + Send + Sync + 'static) -> Self {
         self.within = Arc::new(within);
@@ -105,7 +134,7 @@ impl<C: Core> Scenario<C> {
         self
     }
 
-    /// The nodes are alike, and `--symmetry` makes use of it.
+    /// Declares that the nodes are interchangeable, which `--symmetry` exploits.
     #[must_use]
     pub fn symmetric(mut self) -> Self
     where
