@@ -30,12 +30,16 @@ fn the_map_has_every_model() {
 #[test]
 fn quoted_code_is_in_its_source() {
     let read = |path: &str| fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap();
+    let project = ["link", "main", "model", "register", "replica"];
+    let project = project.map(|name| format!("examples/primary-backup/src/{name}.rs")).join(" ");
     for (page, sources) in [
         ("docs/concepts/models.md", "models/two-phase-commit/src/lib.rs models/problems/src/consensus.rs"),
+        ("docs/how-to/link-code.md", format!("{project} harness/examples/stop_and_wait.rs").as_str()),
         ("docs/operating/lock-service.md", "impl/src/locks/client.rs"),
         ("docs/reference/ring.md", "ring/src/lib.rs"),
         ("docs/reference/store-api.md", "impl/src/kv/client.rs"),
         ("docs/reference/wal.md", "impl/src/wal.rs"),
+        ("docs/tutorials/check-code.md", format!("{project} harness/tests/protocol.rs").as_str()),
         ("docs/tutorials/replicated-log.md", "examples/key-value/src/lib.rs"),
     ] {
         let text = read(page);

@@ -7,6 +7,7 @@ mod engines_agree;
 mod mutex;
 mod one_node;
 mod partial_hash;
+mod protocol;
 mod sim;
 mod tally;
 mod testing;

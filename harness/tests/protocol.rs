@@ -1,0 +1,200 @@
+//! The project of `docs/tutorials/check-code.md`, with the bugs and mistakes that the manual describes.
+
+// The project is a program of its own, and each bug compiles its link again.
+#![allow(unreachable_pub, clippy::duplicate_mod)]
+
+use proofmark_harness::node::{Never, NodeId};
+use proofmark_harness::registry::Registry;
+use proofmark_harness::steps::{Described, Envelope, Event, Node, Protocol, Run, Scenario};
+use proofmark_harness::testing::conform_protocol;
+use proofmark_harness::vocabulary::{ConstantError, Constants};
+use std::panic::catch_unwind;
+use unchanged::link::PrimaryBackup;
+use unchanged::model::{Action, Design, State};
+use unchanged::replica::{BACKUP, Message, PRIMARY, Replica, Request};
+
+/// Defines a module with the project's model and link, and with a replica that runs `$before` before each step. If
+/// `$arms` is false, it arms no timer when it recovers.
+macro_rules! variant {
+    ($name:ident, $arms:expr, $before:expr) => {
+        #[path = "../../examples/primary-backup/src"]
+        mod $name {
+            #[path = "replica.rs"]
+            mod correct;
+            pub mod link;
+            pub mod model;
+            mod register;
+
+            pub mod replica {
+                use super::correct;
+                pub use super::correct::{BACKUP, Message, PRIMARY, Reply, Request};
+                use proofmark_harness::node::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
+
+                #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+                pub struct Replica(correct::Replica);
+
+                impl std::ops::Deref for Replica {
+                    type Target = correct::Replica;
+
+                    fn deref(&self) -> &correct::Replica {
+                        &self.0
+                    }
+                }
+
+                impl Core for Replica {
+                    type Config = NodeId;
+                    type Message = Message;
+                    type Record = (u64, u64);
+                    type Request = Request;
+                    type Reply = Reply;
+                    type Timer = ();
+
+                    fn recover(id: &NodeId, records: &[(u64, u64)]) -> (Self, Effects<Self>) {
+                        let (replica, effects) = correct::Replica::recover(id, records);
+                        (Self(replica), if $arms { convert(effects) } else { Effects::none() })
+                    }
+
+                    fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self> {
+                        let mut input = match input {
+                            Input::Receive { from, message } => Input::Receive { from, message },
+                            Input::Request(request) => Input::Request(request),
+                            Input::Fired(()) => Input::Fired(()),
+                        };
+                        let before: fn(&mut correct::Replica, &mut Input<correct::Replica>) = $before;
+                        before(&mut self.0, &mut input);
+                        convert(self.0.step(now, input))
+                    }
+
+                    fn compact(records: &mut Vec<(u64, u64)>) {
+                        correct::Replica::compact(records);
+                    }
+                }
+
+                fn convert(effects: Effects<correct::Replica>) -> Effects<Replica> {
+                    let mut log = MemoryLog::new();
+                    let outputs = effects.release(&mut log).unwrap();
+                    let written = log.durable().iter().copied().fold(Effects::none(), Effects::write);
+                    outputs.into_iter().fold(written, |effects, output| match output {
+                        Output::Send { to, message } => effects.send(to, message),
+                        Output::Reply(reply) => effects.reply(reply),
+                        Output::Arm { timer: (), wait } => effects.arm((), wait),
+                        Output::Disarm(()) => effects.disarm(()),
+                    })
+                }
+            }
+        }
+    };
+}
+
+variant!(unchanged, true, |_, _| ());
+// The backup stores every update, like the tutorial's first attempt:
+// self.store(version, value).send(from, Message::Ack { version })
+variant!(stores_old_version, true, |replica, input| {
+    if let Input::Receive { message: Message::Update { .. }, .. } = input {
+        replica.version = 0;
+    }
+});
+variant!(forgets_timer, false, |_, _| ());
+variant!(drops_value, true, |_, input| {
+    if let Input::Receive { message: Message::Update { value, .. }, .. } = input {
+        *value = 0;
+    }
+});
+// The backup answers reads with an ID that no request has.
+variant!(loses_id, true, |_, input| {
+    if let Input::Request(Request::Read { id }) = input {
+        *id = 0;
+    }
+});
+
+/// The project's link without numbered requests. It checks client histories only if `CLIENTS` is true.
+#[derive(Clone)]
+struct Unnumbered<const CLIENTS: bool>;
+
+impl<const CLIENTS: bool> Protocol for Unnumbered<CLIENTS> {
+    type Core = Replica;
+    type Model = Described<Design>;
+    type Bug = Never;
+
+    const NAME: &str = "unnumbered";
+    const RUN_PROPERTIES: &[&str] = if CLIENTS { PrimaryBackup::RUN_PROPERTIES } else { &[] };
+
+    fn new(_: &Constants, _: Option<Never>) -> Result<Self, ConstantError> {
+        Ok(Self)
+    }
+
+    fn model(&self) -> Described<Design> {
+        Described(Design)
+    }
+
+    fn scenario(&self) -> Scenario<Replica> {
+        let scenario = Scenario::new(vec![PRIMARY, BACKUP]).crashes(1).within(|replica: &Replica| replica.version <= 1);
+        scenario.requests(vec![(PRIMARY, Request::Write { value: 1 })], |_, _| true)
+    }
+
+    fn holds(&self, state: &mut State, id: NodeId, node: &Node<Replica>) {
+        PrimaryBackup.holds(state, id, node);
+    }
+
+    fn sends(&self, state: &mut State, sent: &Envelope<Message>) {
+        PrimaryBackup.sends(state, sent);
+    }
+
+    fn explanations(&self, from: &State, event: &Event<Replica>, sent: &[Envelope<Message>]) -> Vec<Vec<Action>> {
+        PrimaryBackup.explanations(from, event, sent)
+    }
+
+    fn judge_run(&self, run: &Run<Replica>) -> Result<(), (&'static str, String)> {
+        PrimaryBackup.judge_run(run)
+    }
+}
+
+fn failure(check: fn()) -> String {
+    *catch_unwind(check).expect_err("the check passes").downcast().unwrap()
+}
+
+#[test]
+fn the_tutorial_quotes_the_divergence() {
+    let said = failure(conform_protocol::<stores_old_version::link::PrimaryBackup>);
+    let page = include_str!("../../docs/tutorials/check-code.md");
+    let quoted = page.split("```").find_map(|block| block.strip_prefix("text\n")).unwrap();
+    for part in quoted.lines().flat_map(|line| line.split("...")) {
+        assert!(said.contains(part.trim()), "check-code.md quotes `{part}`, but the output is:\n{said}");
+    }
+}
+
+#[test]
+fn a_timer_that_recovery_does_not_arm_is_found() {
+    let said = failure(conform_protocol::<forgets_timer::link::PrimaryBackup>);
+    assert!(said.contains("can take every step") && said.contains("node 0 restarts"), "{said}");
+}
+
+#[test]
+fn a_wrong_value_is_found_although_the_model_has_none() {
+    let said = failure(conform_protocol::<drops_value::link::PrimaryBackup>);
+    assert!(said.contains("`linearizable`") && said.contains("value: 0 } is impossible"), "{said}");
+}
+
+#[test]
+fn a_reply_without_a_request_is_a_violation() {
+    let said = failure(conform_protocol::<loses_id::link::PrimaryBackup>);
+    assert!(said.contains("answers no request"), "{said}");
+}
+
+#[test]
+fn a_reply_to_several_requests_is_refused_with_advice() {
+    let said = failure(conform_protocol::<Unnumbered<true>>);
+    assert!(said.contains("`Scenario::numbered`"), "{said}");
+}
+
+#[test]
+fn client_histories_are_optional() {
+    conform_protocol::<Unnumbered<false>>();
+}
+
+#[test]
+fn a_model_that_two_protocols_share_is_registered_once() {
+    let registry = Registry::new().protocol::<PrimaryBackup>().protocol::<Unnumbered<false>>();
+    registry.validate().unwrap();
+    assert_eq!((registry.models().len(), registry.systems().len()), (1, 2));
+}
