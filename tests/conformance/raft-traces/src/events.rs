@@ -515,10 +515,9 @@ impl Run {
         let state = self.follower.state();
         let known = state.terms.get(&term).map_or(0, |said| said.matched[i]);
         let Server { current_term, commit_index, .. } = *self.follower.server(i);
-        let is_led = state
-            .terms
-            .get(&term)
-            .is_some_and(|said| said.leaders.iter().any(|leader| self.follower.server(leader).current_term == term));
+        // A crash can return a deposed leader to its term, as a follower. The model has forgotten the matches by then.
+        let leads = |server: &Server| server.current_term == term && server.role == Role::Leader;
+        let is_led = state.terms.get(&term).is_some_and(|said| said.leaders.iter().any(|j| leads(&state.servers[j])));
         if term < current_term && !is_led {
             return Ok(());
         }

@@ -221,3 +221,21 @@ fn a_long_log_of_tracing_shows_the_latest_events_before_a_divergence() {
     assert_eq!(followed.found.divergence.unwrap().at, "log:1003");
     assert_eq!(followed.skipped.unwrap().first, "log:1");
 }
+
+#[test]
+fn an_acknowledgement_may_leave_after_its_leader_has_restarted_in_that_term() {
+    let answer = |index: u64| {
+        let answer = json!({
+            "type": "AppendEntriesResponse", "from": "c", "to": "a", "term": 1, "success": true, "match_index": index,
+        });
+        json!({ "node": "c", "sent": [answer] })
+    };
+    let mut events = committed();
+    events.insert(4, json!({ "node": "a", "action": "Sync" }));
+    events.extend(voted_with("c", "a", 2, (1, 1)));
+    // While `a` leads term 1, an acknowledgement of that term must be true.
+    let (campaign, _) = events.split_at(events.len() - 1);
+    assert_eq!(evidence(&[campaign, &[answer(2)]].concat()).as_deref(), Some("match_index"));
+    events.extend([json!({ "node": "a", "action": "Start", "state": { "current_term": 1 } }), answer(1)]);
+    assert_eq!(evidence(&events), None);
+}
