@@ -11,7 +11,7 @@
 //! | another encoding | refused, with the place or the encoding |
 //! | lines that end in CR LF or CR | as if they ended in LF |
 //! | a pipe or a device | up to the limit |
-//! | more than [`LARGEST`] bytes | refused, without reading them where the size is known; [`Input`](crate::Input) reads more |
+//! | more than [`LARGEST`] bytes | refused, unread if the size is known; [`Input`](crate::Input) reads more |
 //! | JSON that is nested more than [`DEEPEST`] levels deep | refused by the parser |
 
 use crate::decode::{Decoder, with_line_feeds};

@@ -1,13 +1,13 @@
 //! Reads the events of a trace of any size in causal order, in bounded memory.
 //!
-//! A first pass, [`Stream::scan`], validates every line and counts the events of each node. [`Stream::events`] then reads
-//! the inputs again. It returns the first event in the files whose message has been sent, so the order of the files is
-//! kept wherever it is causal. Two things would grow with the trace, and are bounded:
+//! A first pass, [`Stream::scan`], validates every line and counts the events of each node. [`Stream::events`] then
+//! reads the inputs again. It returns the first event in the files whose message has been sent, so the order of the
+//! files is kept wherever it is causal. Two things would grow with the trace, and are bounded:
 //!
-//! - **Events that wait behind a blocked one.** Each file has one reader. When the waiting events exceed the window, the
-//!   node with most of them drops them and gets a reader of its own, which starts behind its blocked event.
-//! - **Messages that were sent.** Only the latest are remembered. If every node is blocked, the inputs are read once more
-//!   to find out whether one waits for a forgotten message.
+//! - **Events that wait behind a blocked one.** Each file has one reader. When the waiting events exceed the window,
+//!   the node with most of them drops them and gets a reader of its own, which starts behind its blocked event.
+//! - **Messages that were sent.** Only the latest are remembered. If every node is blocked, the inputs are read once
+//!   more to find out whether one waits for a forgotten message.
 
 use super::line::{Format, Line};
 use super::order::{Merge, Queued, fingerprint};
@@ -153,8 +153,8 @@ impl<'a, F: Format> Stream<'a, F> {
         self.skipped.clone()
     }
 
-    /// Returns the events from the start, in an order in which each message is sent before it is received. The events of
-    /// a node keep their order.
+    /// Returns the events from the start, in an order in which each message is sent before it is received. The events
+    /// of a node keep their order.
     pub fn events(&self) -> Events<'_, F> {
         let mut readers: Vec<_> = (0..self.inputs.len()).map(|file| Reader::at(Place { file, line: 1 })).collect();
         self.totals.iter().for_each(|total| readers[total.first_input].starved += 1);
@@ -188,8 +188,8 @@ impl<'a, F: Format> Stream<'a, F> {
         self.messages += F::sent(event).len();
     }
 
-    /// Returns the rank of a line. Lines rank in the order of the files, unless each node has its own and there are more
-    /// messages than are remembered. Then the files advance in proportion, so that no receiver falls far behind.
+    /// Returns the rank of a line. Lines rank in the order of the files, unless each node has its own and there are
+    /// more messages than are remembered. Then the files advance in proportion, so that no receiver falls far behind.
     fn rank(&self, place: Place) -> Rank {
         if !self.has_input_per_node || self.messages <= self.limits.messages {
             return (0, place);
@@ -239,8 +239,8 @@ impl<F: Format> Events<'_, F> {
         let messages = self.stream.limits.messages;
         self.is_in_doubt.then(|| {
             format!(
-                "no explanation, but an earlier event may have been delayed wrongly: its message was not among the last \
-                 {messages} that were sent, and older ones are not remembered"
+                "no explanation, but an earlier event may have been delayed wrongly: its message was not among the \
+                 last {messages} that were sent, and older ones are not remembered"
             )
         })
     }
