@@ -78,7 +78,8 @@ pub fn header_of(input: &Input<'_>) -> Result<Option<Header>, FileError> {
     while let Some((number, line)) = lines.next_line()? {
         match format.read(line) {
             Ok(Line::Header) => return Ok(serde_json::from_str(line).ok()),
-            Ok(Line::Other) if number < LAST_HEADER_LINE => {}
+            // Without the model's names, another line of the log may look like a damaged event.
+            Ok(Line::Other) | Err(_) if number < LAST_HEADER_LINE => {}
             _ => break,
         }
     }

@@ -1,7 +1,7 @@
 //! Reads the lines of the general format: events as any program writes them, or as `tracing-subscriber` logs them.
 //!
 //! A skipped event can change the verdict either way. So a line that may be a damaged event is an error, and only a
-//! line without any sign of an event is skipped. `docs/TRACES.md` lists the rules.
+//! line without any sign of an event is skipped. `docs/reference/traces.md` lists the rules.
 
 use super::event::{Event, Header, VERSION};
 use super::follow::variable;
@@ -128,7 +128,7 @@ impl GeneralFormat {
             Some(target) if is_misspelling(target, TARGET) => {
                 return Err(wrong_field(line, target, format!("unknown target; did you mean `{TARGET}`?")));
             }
-            Some(_) => return Ok(Line::Other),
+            Some(target) => return self.of_other_target(line, target, &outer),
             None => false,
         };
         // `span` is the innermost span, and `spans` starts with the outermost.
@@ -169,6 +169,17 @@ impl GeneralFormat {
             }
         }
         Ok(Line::Event(event))
+    }
+
+    /// Skips a line of another target, unless it has a node and an action that the model declares.
+    fn of_other_target(&self, line: &str, target: &str, outer: &Fields) -> Result<Line<Event>, Wrong> {
+        let fields = outer.get("fields").and_then(Json::as_object).unwrap_or(outer);
+        let action = fields.get("action").and_then(Json::as_str).filter(|_| !self.actions.is_empty());
+        if fields.contains_key("node") && action.is_some_and(|action| self.is_action(action)) {
+            let label = format!("this line has an action of the model, but its target is not `{TARGET}`");
+            return Err(wrong_field(line, target, label));
+        }
+        Ok(Line::Other)
     }
 
     fn is_variable(&self, path: &str) -> bool {

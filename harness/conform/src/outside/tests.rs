@@ -136,3 +136,9 @@ fn events_are_shown_beside_a_behaviour() {
     let actions: Vec<_> = beside.events.iter().map(|event| event.instances[0].actions.clone()).collect();
     assert_eq!(actions, [vec!["Acquire(0)"], vec!["Release(0)", "Acquire(1)"]]);
 }
+
+#[test]
+fn the_header_may_follow_other_lines_of_the_log() {
+    let text = "{\"action\":\"login\",\"user\":\"x\"}\n{\"trace\":3,\"model\":\"lock\"}";
+    assert_eq!(super::header(text).unwrap().model.as_deref(), Some("lock"));
+}

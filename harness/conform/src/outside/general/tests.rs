@@ -76,7 +76,7 @@ fn lines_without_a_sign_of_an_event_are_skipped() {
         r#"{"level":"info","action":"login","user":"ann"}"#,
         r#"{"level":"info","state":"ready","code":200,"sent":12}"#,
         r#"{"trace":"4bf92f35","msg":"request"}"#,
-        r#"{"level":"INFO","fields":{"node":"a","action":"Vote"},"target":"shop"}"#,
+        r#"{"level":"INFO","fields":{"node":"a","action":"Buy"},"target":"shop"}"#,
         r#"{"level":"INFO","node":"a","state":"ready","target":"proofmark_impl::raft"}"#,
         r#"{"level":"INFO","fields":{"message":"listening"},"span":{"node":"a"}}"#,
     ] {
@@ -101,6 +101,7 @@ fn what_may_be_a_damaged_event_is_an_error() {
         (r#"web | {"node":"a","action":"Vote"}"#, "the line does not start with `{`"),
         (r#"{node:"a","action":"Vote"}"#, "key must be a string"),
         (r#"{"level":"INFO","fields":{"node":"a"},"target":"proofmrak"}"#, "did you mean `proofmark`?"),
+        (r#"{"level":"INFO","fields":{"node":"a","action":"Vote"},"target":"shop"}"#, "its target is not"),
         (r#"{"level":"INFO","fields":{"nod":"a"},"target":"proofmark"}"#, "nor its spans have the field `node`"),
         (r#"{"trace":3,"modle":"vote"}"#, "unknown field `modle`"),
         (r#"{"trace":1}"#, "unsupported version"),

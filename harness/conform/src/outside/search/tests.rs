@@ -143,7 +143,7 @@ fn symmetry_keeps_the_one_explanation() {
 fn a_choice_before_the_window_is_revised() {
     let workers = || Workers { count: 2, is_symmetric: false };
     let mut events = vec![(BEGIN, None)];
-    events.extend([(IDLE, None); 1_500]);
+    events.extend(std::iter::repeat_n((IDLE, None), 1_500));
     events.push((FINISH, Some((1, 2))));
     assert_eq!(check(workers(), &events, 100_000), (ConformVerdict::Ok, 1_502));
     events.push((FINISH, None));

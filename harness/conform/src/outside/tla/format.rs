@@ -138,11 +138,9 @@ impl Format for TlaFormat {
             return Ok(Line::Header);
         }
         let is_foreign = |name: &str| !FIELDS.contains(&name) && self.variable(name).is_none();
-        let typed: [(_, fn(&Json) -> bool); 3] =
-            [("event", Json::is_string), ("event_args", Json::is_array), ("clock", Json::is_u64)];
-        for (known, fits) in typed.into_iter().filter(|(known, _)| !fields.contains_key(*known)) {
+        for known in FIELDS[..3].iter().filter(|known| !fields.contains_key(**known)) {
             let is_meant =
-                |(name, json): &(&String, &Json)| is_foreign(name) && fits(json) && is_misspelling(name, known);
+                |(name, json): &(&String, &Json)| is_foreign(name) && fits(known, json) && is_misspelling(name, known);
             if let Some((name, _)) = fields.iter().find(is_meant) {
                 return Err(wrong_field(line, name, format!("unknown field `{name}`; did you mean `{known}`?")));
             }
@@ -168,6 +166,15 @@ impl Format for TlaFormat {
 
     fn received(_: &TlaLine) -> Option<&Value> {
         None
+    }
+}
+
+/// Returns whether a value has the type of a field.
+fn fits(field: &str, json: &Json) -> bool {
+    match field {
+        "event" => json.is_string(),
+        "event_args" => json.is_array(),
+        _ => json.is_u64(),
     }
 }
 

@@ -97,7 +97,7 @@ impl Update {
             }
             (Operator::AppendElement, [member, ..], Value::List(members)) => members.push(member.clone()),
             (Operator::AppendElement, [member, ..], target) if is_empty(target) => {
-                *target = Value::list([member.clone()])
+                *target = Value::list([member.clone()]);
             }
             (Operator::Add, [Value::Integer(more), ..], Value::Integer(sum)) => *sum = sum.checked_add(*more)?,
             (Operator::Sub, [Value::Integer(less), ..], Value::Integer(sum)) => *sum = sum.checked_sub(*less)?,
