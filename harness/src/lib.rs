@@ -15,8 +15,8 @@ pub mod testing;
 
 pub use proofmark_check::{judgement, memory, place};
 pub use proofmark_conform::{
-    alignment, cluster, cover, explain, history, interleave, links, mapping, outcome as conform, outside, sim, steps,
-    trace,
+    alignment, cluster, cover, explain, external_trace, history, interleave, links, mapping, outcome as conform, sim,
+    steps, trace,
 };
 pub use proofmark_core as node;
 pub use proofmark_explore as explore;
@@ -59,3 +59,5 @@ struct OwnModel;
 // Former names, which released programs use.
 #[doc(hidden)]
 pub use self::alignment as beside;
+#[doc(hidden)]
+pub use self::external_trace as outside;

@@ -19,12 +19,12 @@ pub mod cluster;
 mod counts;
 pub mod cover;
 pub mod explain;
+pub mod external_trace;
 pub mod history;
 pub mod interleave;
 pub mod links;
 pub mod mapping;
 pub mod outcome;
-pub mod outside;
 pub mod sim;
 mod step;
 pub mod steps;
@@ -33,3 +33,5 @@ pub mod trace;
 // Former names, which released programs use.
 #[doc(hidden)]
 pub use self::alignment as beside;
+#[doc(hidden)]
+pub use self::external_trace as outside;

@@ -3,9 +3,9 @@
 use crate::InputError;
 use crate::service::ServiceEntry;
 use proofmark_conform::cluster::Cluster;
+use proofmark_conform::external_trace::{Event, Format, GeneralFormat, Line, Traces, header};
 use proofmark_conform::interleave::{self, Interleavings};
 use proofmark_conform::links::{CodeMutant, Link, Linked, Links, links_of};
-use proofmark_conform::outside::{Event, Format, GeneralFormat, Line, Traces, header};
 use proofmark_conform::steps::{self, Protocol};
 use proofmark_row::{BuildResult, ModelEntry, MutantEntry};
 use proofmark_vocabulary::{

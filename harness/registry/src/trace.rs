@@ -1,7 +1,7 @@
 //! Recorded traces: of a system, or of any program and a model.
 
-use crate::{Case, InputError, Registry, Row, SystemRow};
-use proofmark_conform::outside::{self, FileError, Followed, Input, Source, VERSION};
+use crate::{Case, InputError, Registry, Row, SystemEntry};
+use proofmark_conform::external_trace::{self, FileError, Input, Source, TraceResult, VERSION};
 use proofmark_conform::trace::{Header, header, in_header};
 use proofmark_input as input;
 use proofmark_input::excerpt::Wrong;
@@ -31,7 +31,7 @@ pub fn case_for(
     set: &[(String, String)],
     mutant: Option<&str>,
 ) -> Result<Case, InputError> {
-    let header = inputs.first().map(outside::header_of).transpose();
+    let header = inputs.first().map(external_trace::header_of).transpose();
     let header = header.map_err(|error| InputError::new(error.to_string().trim_start_matches("error: ")))?;
     let header = header.flatten().filter(|header| header.model.as_deref() == Some(row.name));
     let constants = header.map(|header| header.set()).unwrap_or_default();
@@ -84,7 +84,7 @@ impl Files {
 /// # Errors
 /// When the text is no trace of this program's format, with what it is instead and an example of the format; or when
 /// there is no such system.
-pub fn system_of<'a>(registry: &'a Registry, text: &str) -> Result<&'a SystemRow, Wrong> {
+pub fn system_of<'a>(registry: &'a Registry, text: &str) -> Result<&'a SystemEntry, Wrong> {
     let header = header(text).map_err(|wrong| wrong.with(format(registry)))?;
     registry.find_system(&header.system).map_err(|error| in_header(text, "system", &error.to_string()))
 }
@@ -93,7 +93,12 @@ pub fn system_of<'a>(registry: &'a Registry, text: &str) -> Result<&'a SystemRow
 ///
 /// # Errors
 /// If a file is no such trace, or names what the model does not have.
-pub fn follow(registry: &Registry, case: &Case, sources: &[Source<'_>], states: usize) -> Result<Followed, FileError> {
+pub fn follow(
+    registry: &Registry,
+    case: &Case,
+    sources: &[Source<'_>],
+    states: usize,
+) -> Result<TraceResult, FileError> {
     follow_inputs(registry, case, &Source::inputs(sources), states)
 }
 
@@ -106,13 +111,13 @@ pub fn follow_inputs(
     case: &Case,
     inputs: &[Input<'_>],
     states: usize,
-) -> Result<Followed, FileError> {
+) -> Result<TraceResult, FileError> {
     for traces in registry.trace_formats(case.model) {
         if traces.recognises_inputs(inputs)? {
             return traces.judge_inputs(inputs);
         }
     }
-    outside::follow_inputs(case.model, &case.subject.model(), inputs, states)
+    external_trace::follow_inputs(case.model, &case.subject.model(), inputs, states)
 }
 
 /// Returns the model that the trace of any program is of: the one that its first line names, with its constants, or the
@@ -121,8 +126,8 @@ pub fn follow_inputs(
 /// # Errors
 /// If there is no such model, or it does not have these constants.
 pub fn case_of(registry: &Registry, text: &str) -> Result<Option<Case>, InputError> {
-    let header = outside::header(text);
-    let set = header.as_ref().map(outside::Header::set).unwrap_or_default();
+    let header = external_trace::header(text);
+    let set = header.as_ref().map(external_trace::Header::set).unwrap_or_default();
     let named = header.and_then(|header| header.model);
     let model = named.as_deref().or_else(|| registry.format_of(text));
     model.map(|model| registry.find(model)?.case(None, &set, None)).transpose()
@@ -136,7 +141,7 @@ pub fn header_of(registry: &Registry, case: &Case) -> Result<String, InputError>
     let first = registry.find(case.model)?.case(None, &[], None)?.constants;
     let constants = case.constants.iter().filter(|constant| first.iter().all(|other| other != *constant));
     let constants = constants.map(|(name, value)| (name.to_owned(), value.clone())).collect();
-    let header = outside::Header { trace: VERSION, model: Some(case.model.to_owned()), constants };
+    let header = external_trace::Header { trace: VERSION, model: Some(case.model.to_owned()), constants };
     Ok(serde_json::to_string(&header).unwrap_or_default())
 }
 

@@ -3,9 +3,9 @@
 use super::output::{FAINT, Output, STRONG};
 use super::session::Session;
 use super::{Ended, exit, panics, services};
+use proofmark_conform::external_trace::value;
 use proofmark_conform::interleave::{Case, Explorer};
 use proofmark_conform::links::Link;
-use proofmark_conform::outside::value;
 use proofmark_registry::labels::label;
 use proofmark_registry::{InputError, ModelEntry, MutantEntry, Registry, SystemEntry};
 use proofmark_report::format::{self, count, plural};

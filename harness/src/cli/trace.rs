@@ -5,9 +5,9 @@ use super::conform::{Shown, code_of, told};
 use super::output::{FAINT, note, plain_lines};
 use super::session::Session;
 use super::{Ended, Failure, panics};
-use proofmark_conform::beside::Beside;
+use proofmark_conform::alignment::AlignedRun;
+use proofmark_conform::external_trace::{Input, Skipped, Source, TraceResult, shrink};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
-use proofmark_conform::outside::{Followed, Input, Skipped, Source, shrink};
 use proofmark_export::trace_page;
 use proofmark_registry::trace::{case_for, follow, follow_inputs, header_of, open};
 use proofmark_registry::{Case, Registry};
@@ -28,7 +28,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> Ended {
     let judged = judged.map_err(|said| Failure::Internal(format!("while following the trace: {said}")))?;
     let followed = judged?;
     let before: Vec<_> = followed.before().into_iter().map(ToOwned::to_owned).collect();
-    let Followed { found, missing, beside, skipped, .. } = followed;
+    let TraceResult { found, missing, beside, skipped, .. } = followed;
     let verdict = found.verdict;
     let page = match &asked.page {
         Some(file) => Some((file, page_of(&found, &inputs, beside)?)),
@@ -95,7 +95,7 @@ fn write_shorter(
     Ok(format!("shortened to {events} events{cut}: {}", file.display()))
 }
 
-fn page_of(found: &Conformance, inputs: &[Input<'_>], beside: Option<Beside>) -> Result<String, Failure> {
+fn page_of(found: &Conformance, inputs: &[Input<'_>], beside: Option<AlignedRun>) -> Result<String, Failure> {
     let missing = || Failure::Usage(format!("--page: traces of {} cannot be shown", found.system));
     let names: Vec<_> = inputs.iter().map(Input::name).collect();
     trace_page(found, &names.join(", "), beside.ok_or_else(missing)?)

@@ -1,9 +1,9 @@
 //! The message of a failed test, and the files that it refers to.
 
 use crate::Finding;
-use proofmark_conform::beside::{BesideEvent, BesideVerdict};
+use proofmark_conform::alignment::{AlignedEvent, AlignmentVerdict};
+use proofmark_conform::external_trace::{Source, TraceResult, Traces, VERSION};
 use proofmark_conform::outcome::{ConformVerdict, FoundDivergence};
-use proofmark_conform::outside::{Followed, Source, Traces, VERSION};
 use proofmark_export::write_trace_page;
 use proofmark_mapping_raft_traces::RaftTraces;
 use std::fs;
@@ -46,7 +46,7 @@ pub(crate) fn report(trace: &str, finding: Option<&Finding>, file: &Path) -> Opt
 }
 
 /// Adds a finding to a valid trace as its last event, so that the report and the page show it like a broken rule.
-fn end_with(followed: &mut Followed, Finding { evidence, explanation }: &Finding) {
+fn end_with(followed: &mut TraceResult, Finding { evidence, explanation }: &Finding) {
     followed.found.verdict = ConformVerdict::Diverged;
     followed.found.divergence = Some(FoundDivergence {
         at: "the end of the trace".to_owned(),
@@ -57,10 +57,10 @@ fn end_with(followed: &mut Followed, Finding { evidence, explanation }: &Finding
         ..FoundDivergence::default()
     });
     if let Some(beside) = &mut followed.beside {
-        beside.verdict = BesideVerdict::Diverges(beside.events.len(), explanation.clone());
+        beside.verdict = AlignmentVerdict::Diverges(beside.events.len(), explanation.clone());
         #[expect(clippy::default_trait_access, reason = "the type is in a crate that this one does not name")]
         let scene = Default::default();
-        beside.events.push(BesideEvent { event: LAST_EVENT.to_owned(), scene, instances: Vec::new() });
+        beside.events.push(AlignedEvent { event: LAST_EVENT.to_owned(), scene, instances: Vec::new() });
     }
 }
 

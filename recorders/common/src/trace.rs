@@ -1,8 +1,8 @@
 //! The place that events are written to.
 
 use crate::report::report;
+use proofmark_conform::external_trace::{FileError, Source, Traces};
 use proofmark_conform::outcome::Conformance;
-use proofmark_conform::outside::{FileError, Source, Traces};
 use proofmark_mapping_raft_traces::RaftTraces;
 use serde::Serialize;
 use std::fs::{self, File, OpenOptions};

@@ -1,6 +1,6 @@
 //! Faults of the network, from a seed.
 
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -15,7 +15,7 @@ use std::time::Duration;
 pub struct Faults(Arc<Mutex<Plan>>);
 
 struct Plan {
-    dice: Dice,
+    dice: SimRng,
     rates: Rates,
     /// Pairs of nodes between which nothing gets through, in that direction.
     cut: BTreeSet<(String, String)>,
@@ -58,7 +58,7 @@ pub(crate) struct Fate {
 impl Faults {
     /// Returns a network whose faults a seed decides.
     pub fn new(seed: u64, rates: Rates) -> Self {
-        let plan = Plan { dice: Dice::of(seed, "network"), rates, cut: BTreeSet::new(), counts: Counts::default() };
+        let plan = Plan { dice: SimRng::of(seed, "network"), rates, cut: BTreeSet::new(), counts: Counts::default() };
         Self(Arc::new(Mutex::new(plan)))
     }
 

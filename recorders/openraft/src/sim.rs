@@ -7,7 +7,7 @@ pub use run::{Counts, Run};
 
 use crate::recorder::Recorder;
 use cluster::Cluster;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::Trace;
 use run::SETTLING;
 use std::cell::RefCell;
@@ -65,9 +65,9 @@ pub(crate) trait Driver: Send + Sync + 'static {
     /// Makes these nodes the members. Returns whether that was done.
     fn change(node: &Self::Node, members: BTreeSet<u64>, keeps_learners: bool) -> impl Future<Output = bool> + Send;
 
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8>;
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8>;
 
-    fn query(&self, dice: &mut Dice) -> Vec<u8>;
+    fn query(&self, dice: &mut SimRng) -> Vec<u8>;
 
     fn write(&self, node: &Self::Node, command: Vec<u8>) -> impl Future<Output = Option<Vec<u8>>> + Send;
 
@@ -140,7 +140,7 @@ impl Simulation {
     }
 
     pub(crate) fn drive(&self, driver: impl Driver, seed: u64) -> Run {
-        RANDOM.set(Dice::of(seed, "nodes"));
+        RANDOM.set(SimRng::of(seed, "nodes"));
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
         let runtime = runtime.expect("a runtime without threads and files can be built");
         let trace = Trace::in_memory();
@@ -158,7 +158,7 @@ impl Simulation {
 }
 
 thread_local! {
-    static RANDOM: RefCell<Dice> = RefCell::new(Dice::of(0, "nodes"));
+    static RANDOM: RefCell<SimRng> = RefCell::new(SimRng::of(0, "nodes"));
 }
 
 /// Returns a random number for a node, from the seed of the run.

@@ -1,6 +1,6 @@
 //! The parts of a node that its user writes: storage, transport and state machine.
 
-pub use proofmark_conform::sim::Dice;
+pub use proofmark_conform::sim::SimRng;
 pub use proofmark_raft_runs::Machine;
 use raft::eraftpb::{Message, Snapshot};
 use raft::{Ready, Storage};
@@ -67,8 +67,8 @@ pub trait System {
     fn machine(&self, id: u64) -> Self::Machine;
 
     /// Returns the next command of a client. The number is different for each.
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8>;
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8>;
 
     /// Returns the next query of a client.
-    fn query(&self, dice: &mut Dice) -> Vec<u8>;
+    fn query(&self, dice: &mut SimRng) -> Vec<u8>;
 }

@@ -8,7 +8,7 @@ pub use proofmark_raft_runs::{REGISTERS, Registers};
 pub use transport::SampleTransport;
 
 use crate::parts::System;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 
 /// The system of the samples.
 #[derive(Clone, Copy, Debug, Default)]
@@ -31,11 +31,11 @@ impl System for Sample {
         Registers::default()
     }
 
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8> {
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8> {
         Registers::write(dice.below(REGISTERS as u64) as u8, number)
     }
 
-    fn query(&self, dice: &mut Dice) -> Vec<u8> {
+    fn query(&self, dice: &mut SimRng) -> Vec<u8> {
         vec![dice.below(REGISTERS as u64) as u8]
     }
 }

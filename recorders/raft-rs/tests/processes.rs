@@ -3,7 +3,7 @@
 use crate::stores::journal::InFile;
 use crate::stores::table::TableStore;
 use proofmark_conform::outcome::ConformVerdict;
-use proofmark_raft_rs::parts::Dice;
+use proofmark_raft_rs::parts::SimRng;
 use proofmark_raft_rs::sample::Sample;
 use proofmark_raft_rs::{Recorder, Simulation, Store, StoreResult, Trace};
 use protobuf::Message as _;
@@ -137,9 +137,9 @@ fn nodes_are_recorded_across_kills_and_restarts() {
     }
     let directory = TempDir::new().unwrap();
     let mut nodes = [1, 2, 3].map(|id| Process::start(id, directory.path()));
-    let (mut dice, mut network, mut kills) = (Dice::of(0, "processes"), Vec::<Vec<u8>>::new(), 0);
+    let (mut dice, mut network, mut kills) = (SimRng::of(0, "processes"), Vec::<Vec<u8>>::new(), 0);
     for step in 1.. {
-        let (at, input) = match dice.place(network.len()).map(|at| network.remove(at)) {
+        let (at, input) = match dice.index(network.len()).map(|at| network.remove(at)) {
             Some(bytes) => (Message::parse_from_bytes(&bytes).unwrap().to - 1, Input::Message(bytes)),
             None => (dice.below(3), if dice.per_mille(200) { Input::Propose } else { Input::Tick }),
         };

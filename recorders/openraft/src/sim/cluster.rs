@@ -5,7 +5,7 @@ use super::{Driver, Peers, Settings};
 use crate::faults::{Faults, Rates};
 use crate::recorder::Recorder;
 use proofmark_conform::history::History;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::{Operation, Trace};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -22,7 +22,7 @@ pub(super) struct Cluster<D: Driver> {
     network: Faults,
     rates: Rate,
     removes_leaders: bool,
-    dice: Dice,
+    dice: SimRng,
     clients: Clients,
     changes: Arc<Changes>,
     counts: Counts,
@@ -59,7 +59,7 @@ const LONGEST_CHANGE: Duration = Duration::from_secs(1);
 
 impl<D: Driver> Cluster<D> {
     pub(super) async fn new(driver: D, seed: u64, [removes_leaders, leads_on]: [bool; 2], trace: &Trace) -> Self {
-        let mut dice = Dice::of(seed, "cluster");
+        let mut dice = SimRng::of(seed, "cluster");
         let settings = Settings {
             times: [50, 150, ELECTION_TIMEOUT.as_millis() as u64],
             entries_in_message: 1 + dice.below(20),
@@ -86,7 +86,7 @@ impl<D: Driver> Cluster<D> {
             network: Faults::new(seed, rates.network),
             rates,
             removes_leaders,
-            dice: Dice::of(seed, "faults"),
+            dice: SimRng::of(seed, "faults"),
             clients: Arc::default(),
             changes: Arc::default(),
             counts: Counts::default(),

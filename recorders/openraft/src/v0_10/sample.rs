@@ -12,7 +12,7 @@ use crate::disk::{Change, Disk};
 use crate::sim::Peers;
 use crate::{LogStore, StateMachine};
 use openraft::ReadPolicy;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::{Machine as _, REGISTERS, Registers};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -79,11 +79,11 @@ impl System for Sample {
         SampleNetwork(peers.clone())
     }
 
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8> {
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8> {
         Registers::write(dice.below(REGISTERS as u64) as u8, number)
     }
 
-    fn query(&self, dice: &mut Dice) -> Vec<u8> {
+    fn query(&self, dice: &mut SimRng) -> Vec<u8> {
         vec![dice.below(REGISTERS as u64) as u8]
     }
 

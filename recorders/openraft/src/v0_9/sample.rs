@@ -23,7 +23,7 @@ use super::openraft;
 use super::sim::{SeededRuntime, System};
 use crate::sim::Peers;
 use openraft::Raft;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::{Machine as _, REGISTERS, Registers};
 use std::collections::BTreeMap;
 use std::io::Cursor;
@@ -117,11 +117,11 @@ impl System for Sample {
         SampleNetwork { peers: peers.clone(), flaws: Arc::clone(&self.flaws) }
     }
 
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8> {
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8> {
         Registers::write(dice.below(REGISTERS as u64) as u8, number)
     }
 
-    fn query(&self, dice: &mut Dice) -> Vec<u8> {
+    fn query(&self, dice: &mut SimRng) -> Vec<u8> {
         vec![dice.below(REGISTERS as u64) as u8]
     }
 

@@ -8,7 +8,7 @@ use super::{Counts, Simulation};
 use crate::Recorder;
 use crate::parts::System;
 use proofmark_conform::history::History;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::{Operation, Trace};
 use raft::eraftpb::{ConfChangeType, ConfChangeV2, MessageType};
 use raft::{Config, INVALID_ID, NO_LIMIT, ReadOnlyOption, SnapshotStatus, Storage};
@@ -22,11 +22,11 @@ pub(super) struct Cluster<'a, S: System> {
     network: Network,
     clients: Clients,
     rates: Rates,
-    faults: Dice,
+    faults: SimRng,
     disk_faults: DiskFaults,
     /// The nodes' election timeout, in ticks of their own.
     election_tick: u64,
-    requests: Dice,
+    requests: SimRng,
     now: u64,
     counts: Counts,
 }
@@ -56,7 +56,7 @@ impl<'a, S: System> Cluster<'a, S> {
         disk_faults: DiskFaults,
         trace: &Trace,
     ) -> Self {
-        let mut dice = Dice::of(seed, "cluster");
+        let mut dice = SimRng::of(seed, "cluster");
         let is_pipelined = dice.per_mille(500);
         let (check_quorum, pre_vote) = (reads_by_lease || dice.per_mille(500), dice.per_mille(500));
         let drawn = Config {
@@ -100,10 +100,10 @@ impl<'a, S: System> Cluster<'a, S> {
             network: Network::new(seed, faults),
             clients: Clients::default(),
             rates,
-            faults: Dice::of(seed, "faults"),
+            faults: SimRng::of(seed, "faults"),
             disk_faults,
             election_tick: config.election_tick as u64,
-            requests: Dice::of(seed, "requests"),
+            requests: SimRng::of(seed, "requests"),
             now: 0,
             counts: Counts::default(),
         }

@@ -1,7 +1,7 @@
 //! Faults of the disks: slow syncs, and crashes inside storage calls.
 
 use super::Simulation;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use raft::Ready;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 pub(crate) struct DiskFaults(Arc<Mutex<State>>);
 
 struct State {
-    dice: Dice,
+    dice: SimRng,
     /// Slow writes of a thousand.
     slow: u16,
     has_crashes: bool,
@@ -32,7 +32,7 @@ pub(crate) enum Risk {
 
 impl DiskFaults {
     pub(crate) fn of(seed: u64) -> Self {
-        let mut dice = Dice::of(seed, "disks");
+        let mut dice = SimRng::of(seed, "disks");
         let slow = if dice.per_mille(600) { 10 + dice.below(200) as u16 } else { 0 };
         let has_crashes = dice.per_mille(600);
         Self(Arc::new(Mutex::new(State { dice, slow, has_crashes, risk: Risk::None, has_crashed: false })))

@@ -2,13 +2,13 @@
 
 use super::Simulation;
 use crate::parts::Envelope;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use raft::SnapshotStatus;
 use raft::eraftpb::MessageType;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) struct Network {
-    dice: Dice,
+    dice: SimRng,
     now: u64,
     /// Messages on their way, by the time of their arrival and a number.
     underway: BTreeMap<(u64, u64), Delivery>,
@@ -66,7 +66,7 @@ impl Delivery {
 impl Network {
     pub(super) fn new(seed: u64, faults: Faults) -> Self {
         Self {
-            dice: Dice::of(seed, "network"),
+            dice: SimRng::of(seed, "network"),
             now: 0,
             underway: BTreeMap::new(),
             number: 0,

@@ -4,7 +4,7 @@ use super::disk_faults::{DiskFaults, Risk};
 use crate::parts::{Disk, Envelope, Machine, System, Transport};
 use crate::recorder::Recorder;
 use crate::trace::NodeTrace;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::Trace;
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChangeV2, ConfState, Entry, EntryType, Message, Snapshot};
@@ -38,7 +38,7 @@ pub(super) struct Node<S: System> {
     /// Reads that wait for the state machine.
     reads: Vec<ReadState>,
     /// Decides how long the node waits for a leader.
-    patience: Dice,
+    patience: SimRng,
     wait: (u64, StateRole, usize),
     pub(super) done: Done,
 }
@@ -82,7 +82,7 @@ impl<S: System> Node<S> {
             delay: 0,
             blocked_on: None,
             reads: Vec::new(),
-            patience: Dice::of(seed, &format!("patience of {id}")),
+            patience: SimRng::of(seed, &format!("patience of {id}")),
             wait: (0, StateRole::Follower, 0),
             done: Done::default(),
             config,

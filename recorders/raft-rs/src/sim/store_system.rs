@@ -1,7 +1,7 @@
 //! A user's [`Store`] as a [`System`], with the sample transport and state machine.
 
 use super::DiskFaults;
-use crate::parts::{Dice, Disk, Machine, System};
+use crate::parts::{Disk, Machine, SimRng, System};
 use crate::sample::{Registers, Sample, SampleTransport};
 use crate::store::{Store, StoreContext, StoreResult};
 use raft::eraftpb::{Entry, HardState, Snapshot};
@@ -31,7 +31,7 @@ pub(super) struct StoreDisk<'a, S> {
 
 impl<'a, S> StoreSystem<'a, S> {
     pub(super) fn new(open: Open<'a, S>, seed: u64, faults: DiskFaults) -> Self {
-        let mut dice = Dice::of(seed, "first index");
+        let mut dice = SimRng::of(seed, "first index");
         let boundary = BOUNDARIES[dice.below(BOUNDARIES.len() as u64) as usize];
         Self { open, faults, first_index: boundary.saturating_sub(1 + dice.below(15)).max(1) }
     }
@@ -62,11 +62,11 @@ impl<'a, S: Store> System for StoreSystem<'a, S> {
         Sample.machine(id)
     }
 
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8> {
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8> {
         Sample.command(number, dice)
     }
 
-    fn query(&self, dice: &mut Dice) -> Vec<u8> {
+    fn query(&self, dice: &mut SimRng) -> Vec<u8> {
         Sample.query(dice)
     }
 }

@@ -6,7 +6,7 @@ mod transport;
 
 use disk::FlawedDisk;
 use machine::FlawedMachine;
-use proofmark_raft_rs::parts::{Dice, System};
+use proofmark_raft_rs::parts::{SimRng, System};
 use proofmark_raft_rs::sample::{Registers, Sample, SampleDisk, SampleTransport};
 use raft::eraftpb::{ConfState, HardState};
 use transport::FlawedTransport;
@@ -79,11 +79,11 @@ impl System for Flawed {
         FlawedMachine { bug: self.0, id, sample: Registers::default() }
     }
 
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8> {
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8> {
         Sample.command(number, dice)
     }
 
-    fn query(&self, dice: &mut Dice) -> Vec<u8> {
+    fn query(&self, dice: &mut SimRng) -> Vec<u8> {
         Sample.query(dice)
     }
 }

@@ -5,9 +5,9 @@
 //! that the rules ignore can be left out.
 
 use crate::recording::TRACE_FILE;
+use proofmark_conform::external_trace::{Source, Traces};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::Conformance;
-use proofmark_conform::outside::{Source, Traces};
 use proofmark_core::NodeId;
 use proofmark_impl::drive::Observer;
 use proofmark_impl::kv::{Entry, RaftNode};

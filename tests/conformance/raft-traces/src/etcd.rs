@@ -17,7 +17,9 @@ use crate::follower::Unexplained;
 use crate::shown::{MOST, Shown};
 use census::Census;
 use event::{EtcdFormat, Event, Id};
-use proofmark_conform::outside::{Causality, FileError, Followed, Format, Input, Line, Ordered, Place, Stream};
+use proofmark_conform::external_trace::{
+    Causality, FileError, Format, Input, Line, Ordered, Place, Stream, TraceResult,
+};
 use proofmark_vocabulary::{Scene, Value};
 use run::Run;
 use std::cell::OnceCell;
@@ -32,7 +34,7 @@ pub(crate) fn recognises(line: &str) -> bool {
 }
 
 /// Checks a trace.
-pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<Followed, FileError> {
+pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
     let (started, mut census, substitutes) = (Instant::now(), Census::default(), OnceCell::new());
     let format = EtcdFormat { substitutes: Some(&substitutes) };
     let stream = Stream::scan(format, inputs, |place, event| census.count(place, &event))?;
@@ -57,7 +59,7 @@ fn follow(
     inputs: &[Input<'_>],
     census: Census,
     mut known: Option<Divergence>,
-) -> Result<(Followed, Option<Divergence>), FileError> {
+) -> Result<(TraceResult, Option<Divergence>), FileError> {
     let mut run = Run::new(census);
     // The events that can be shown, and the number of those before them.
     let (mut latest, mut dropped, mut end) = (VecDeque::new(), 0, None);

@@ -10,8 +10,8 @@ use crate::names::Names;
 use crate::shown::MOST;
 use crate::variables::{KNOWN, Variables, Vote};
 use digests::Digests;
-use proofmark_conform::outside::{
-    Causality, Event, FileError, Followed, GeneralFormat, Input, Ordered, Stream, in_words,
+use proofmark_conform::external_trace::{
+    Causality, Event, FileError, GeneralFormat, Input, Ordered, Stream, TraceResult, in_words,
 };
 use proofmark_model_raft_rules::{Action, Role, Server, State};
 use proofmark_vocabulary::Scene;
@@ -53,7 +53,7 @@ const STEPS: [(&str, Step); 5] =
     [("Start", Step::Start), ("Write", Step::Write), ("Sync", Step::Sync), ("Store", Step::Store), ("Gap", Step::Gap)];
 
 /// Checks a trace.
-pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<Followed, FileError> {
+pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
     let (started, mut survey) = (Instant::now(), Survey::new());
     let format = GeneralFormat::new(STEPS.map(|(name, _)| name), KNOWN);
     let stream = Stream::scan(format, inputs, |_, event| survey.add(&event))?;

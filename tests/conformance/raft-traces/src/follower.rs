@@ -2,9 +2,9 @@
 
 use crate::names::Names;
 use crate::shown::{Latest, Shown};
+use proofmark_conform::external_trace::TraceResult;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use proofmark_conform::outside::Followed;
 use proofmark_model_raft_rules::{Action, Configuration, Log, RaftRules, Role, Server, State, Term};
 use proofmark_vocabulary::{BitSet, Describe};
 use std::collections::BTreeMap;
@@ -339,8 +339,8 @@ impl Follower {
         end: Option<(String, usize, Unexplained)>,
         missing: Vec<String>,
         show: impl Fn(usize) -> Shown,
-    ) -> Followed {
-        let mut found = Conformance::begun("raft", Link::L2, 1, events as u64);
+    ) -> TraceResult {
+        let mut found = Conformance::new("raft", Link::L2, 1, events as u64);
         let reason = end.as_ref().map(|(_, before, end)| (*before, end.why.clone(), end.is_certain));
         let beside = self.latest.beside(&self.names, reason, &show);
         if let Some((at, before, Unexplained { evidence, why, is_certain })) = end {
@@ -359,7 +359,7 @@ impl Follower {
         found.witnessed = self.witnessed.into_iter().filter(|(_, times)| *times > 0).collect();
         found.compared = self.compared;
         found.seconds = self.started.elapsed().as_secs_f64();
-        let mut followed = Followed::new(found, missing);
+        let mut followed = TraceResult::new(found, missing);
         followed.beside = Some(beside);
         followed
     }

@@ -16,7 +16,7 @@ mod names;
 mod shown;
 mod variables;
 
-use proofmark_conform::outside::{FileError, Followed, Format, GeneralFormat, Input, Line, Source, Traces};
+use proofmark_conform::external_trace::{FileError, Format, GeneralFormat, Input, Line, Source, TraceResult, Traces};
 
 /// Traces of Raft implementations.
 #[derive(Clone, Copy, Debug)]
@@ -27,7 +27,7 @@ impl Traces for RaftTraces {
         self.recognises_inputs(&[Input::text("", text)]).unwrap_or(false)
     }
 
-    fn judge(&self, sources: &[Source<'_>]) -> Result<Followed, FileError> {
+    fn judge(&self, sources: &[Source<'_>]) -> Result<TraceResult, FileError> {
         self.judge_inputs(&Source::inputs(sources))
     }
 
@@ -35,7 +35,7 @@ impl Traces for RaftTraces {
         Ok(writer_of(inputs)?.is_some())
     }
 
-    fn judge_inputs(&self, inputs: &[Input<'_>]) -> Result<Followed, FileError> {
+    fn judge_inputs(&self, inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
         match writer_of(inputs)? {
             Some(Writer::Etcd) => etcd::judge(inputs),
             Some(Writer::Any) | None => events::judge(inputs),

@@ -1,6 +1,6 @@
 //! The nodes and terms of a trace, and the numbers that the model has for them.
 
-use proofmark_conform::outside::Event;
+use proofmark_conform::external_trace::Event;
 use proofmark_model_raft_rules::{Action, Configuration, Server, variables, words};
 use proofmark_vocabulary::{BitSet, Value};
 use std::collections::BTreeSet;

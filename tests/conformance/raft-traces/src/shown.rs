@@ -1,7 +1,7 @@
 //! The latest events of a trace beside the model, for the explorer.
 
 use crate::names::Names;
-use proofmark_conform::beside::{Beside, BesideEvent, BesideInstance, BesideVerdict};
+use proofmark_conform::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdict};
 use proofmark_model_raft_rules::{Action, Server};
 use proofmark_vocabulary::{Scene, Value};
 use std::collections::{BTreeMap, VecDeque};
@@ -53,14 +53,14 @@ impl Latest {
         names: &Names,
         end: Option<(usize, String, bool)>,
         show: impl Fn(usize) -> Shown,
-    ) -> Beside {
+    ) -> AlignedRun {
         let event = |at, actions: Vec<String>, model| {
             let (event, scene, code) = show(at);
             let instance = scene.process.unwrap_or_default();
-            BesideEvent {
+            AlignedEvent {
                 event,
                 scene,
-                instances: vec![BesideInstance { instance, code, actions, model, allowed: Vec::new() }],
+                instances: vec![AlignedInstance { instance, code, actions, model, allowed: Vec::new() }],
             }
         };
         let explained = self.events.into_iter().map(|Explained { at, actions, after }| {
@@ -69,15 +69,19 @@ impl Latest {
         });
         let mut events: Vec<_> = explained.collect();
         let verdict = match end {
-            None => BesideVerdict::Explained,
+            None => AlignmentVerdict::Explained,
             Some((at, why, is_certain)) => {
                 let last = events.len();
                 events.push(event(at, Vec::new(), None));
-                if is_certain { BesideVerdict::Diverges(last, why) } else { BesideVerdict::Undecided(Some(last), why) }
+                if is_certain {
+                    AlignmentVerdict::Diverges(last, why)
+                } else {
+                    AlignmentVerdict::Undecided(Some(last), why)
+                }
             }
         };
         let begins = names.variables(&Server::default());
         let instances = (0..names.len()).map(|i| (names.server(i), begins.clone())).collect();
-        Beside { nodes: (0..names.len()).map(|i| names.server(i)).collect(), instances, events, verdict }
+        AlignedRun { nodes: (0..names.len()).map(|i| names.server(i)).collect(), instances, events, verdict }
     }
 }

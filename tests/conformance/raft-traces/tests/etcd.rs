@@ -6,8 +6,8 @@ mod recorded;
 mod rules;
 mod writer;
 
+use proofmark_conform::external_trace::{FileError, Input, Source, TraceResult, Traces};
 use proofmark_conform::outcome::Conformance;
-use proofmark_conform::outside::{FileError, Followed, Input, Source, Traces};
 use proofmark_mapping_raft_traces::RaftTraces;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -18,7 +18,7 @@ use std::process::Command;
 type Trace = (String, String);
 
 /// Checks the files of a trace, which are named `0`, `1` and so on.
-fn try_judge(texts: &[impl AsRef<str>]) -> Result<Followed, FileError> {
+fn try_judge(texts: &[impl AsRef<str>]) -> Result<TraceResult, FileError> {
     let names: Vec<_> = (0..texts.len()).map(|file| file.to_string()).collect();
     let sources: Vec<_> = names.iter().zip(texts).map(|(name, text)| Source { name, text: text.as_ref() }).collect();
     RaftTraces.judge(&sources)

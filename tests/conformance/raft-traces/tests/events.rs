@@ -1,7 +1,7 @@
 //! Traces in the format that any program can write: servers `a`, `b` and `c`.
 
+use proofmark_conform::external_trace::{Source, Traces};
 use proofmark_conform::outcome::ConformVerdict;
-use proofmark_conform::outside::{Source, Traces};
 use proofmark_mapping_raft_traces::RaftTraces;
 use serde_json::{Value, json};
 

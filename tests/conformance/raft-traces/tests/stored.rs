@@ -1,7 +1,7 @@
 //! Traces that have what servers store instead of the messages that they receive. A term belongs to the server that can
 //! lead it, and the latest configuration is in force.
 
-use proofmark_conform::outside::{Source, Traces};
+use proofmark_conform::external_trace::{Source, Traces};
 use proofmark_mapping_raft_traces::RaftTraces;
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! The facts about a whole trace that the first pass over it collects.
 
 use super::event::{Dependency, EtcdFormat, Event, Id, Kind};
-use proofmark_conform::outside::{FileError, Format, Input, Place, Stream};
+use proofmark_conform::external_trace::{FileError, Format, Input, Place, Stream};
 use proofmark_vocabulary::BitSet;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

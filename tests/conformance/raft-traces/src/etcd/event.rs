@@ -1,6 +1,6 @@
 //! The lines of a trace: `TracingEvent` of the library's `state_trace.go`, in the field `event`.
 
-use proofmark_conform::outside::{Format, Line, Wrong, json_object, parse_line};
+use proofmark_conform::external_trace::{Format, Line, Wrong, json_object, parse_line};
 use proofmark_model_raft_rules::Role;
 use serde::Deserialize;
 use serde::de::{Deserializer, Error, Unexpected, Visitor};

@@ -12,7 +12,7 @@ use super::start::{Origin, Phase};
 use super::storage::Storage;
 use crate::follower::{Follower, Unexplained};
 use crate::names::Names;
-use proofmark_conform::outside::Place;
+use proofmark_conform::external_trace::Place;
 use proofmark_model_raft_rules::{Action, Configuration, Log, Role, Server, Term};
 use proofmark_vocabulary::{BitSet, Value};
 use std::collections::HashMap;

@@ -3,7 +3,7 @@
 use super::Step;
 use crate::names::{Names, term_pairs};
 use crate::variables::known;
-use proofmark_conform::outside::{Event, FileError};
+use proofmark_conform::external_trace::{Event, FileError};
 use proofmark_vocabulary::{BitSet, Value};
 use std::collections::BTreeSet;
 

@@ -23,7 +23,7 @@ const FIRST_SYMMETRY: usize = 4_096;
 const SYMMETRY_RATIO: usize = 16;
 
 /// The search for one trace.
-pub(in crate::outside) struct Search<'a> {
+pub(in crate::external_trace) struct Search<'a> {
     model: &'a AnyModel,
     hidden: &'a Hidden,
     thoroughness: Thoroughness,
@@ -53,7 +53,7 @@ pub(super) enum Thoroughness {
 
 /// The reason why a search stopped at an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::outside) enum Stop {
+pub(in crate::external_trace) enum Stop {
     /// No behaviour of the model has the events up to this one.
     NoBehaviour,
     /// No behaviour continues the explanations that were chosen for the events before the window.
@@ -63,7 +63,7 @@ pub(in crate::outside) enum Stop {
 }
 
 /// An explained event, with the actions that explain it and the state after it.
-pub(in crate::outside) type Explained<'a> = (&'a dyn Observation, Vec<&'a AnyAction>, &'a AnyState);
+pub(in crate::external_trace) type Explained<'a> = (&'a dyn Observation, Vec<&'a AnyAction>, &'a AnyState);
 
 /// The states that are possible before an event.
 struct Layer {
@@ -137,7 +137,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns a behaviour with the explained events of the window.
-    pub(in crate::outside) fn behaviour(&self) -> Vec<Explained<'_>> {
+    pub(in crate::external_trace) fn behaviour(&self) -> Vec<Explained<'_>> {
         let explained = self.layers.iter().rposition(|layer| !layer.origins.is_empty()).unwrap_or(0);
         let (mut steps, mut index) = (Vec::new(), 0);
         for at in (0..explained).rev() {
@@ -162,16 +162,16 @@ impl<'a> Search<'a> {
         Stop::Limit
     }
 
-    pub(in crate::outside) const fn model(&self) -> &AnyModel {
+    pub(in crate::external_trace) const fn model(&self) -> &AnyModel {
         self.model
     }
 
-    pub(in crate::outside) fn latest_event(&self) -> Option<&dyn Observation> {
+    pub(in crate::external_trace) fn latest_event(&self) -> Option<&dyn Observation> {
         self.events.back().map(|event| &**event)
     }
 
     /// Returns the steps that came nearest to explaining the latest event.
-    pub(in crate::outside) const fn nearest(&self) -> &Nearest {
+    pub(in crate::external_trace) const fn nearest(&self) -> &Nearest {
         &self.nearest
     }
 

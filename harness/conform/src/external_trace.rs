@@ -27,7 +27,7 @@ pub use search::value;
 pub use shrink::shrink;
 pub use stream::{Causality, Events, Ordered, Skipped, Stream};
 
-use crate::beside::{Beside, BesideVerdict};
+use crate::alignment::{AlignedRun, AlignmentVerdict};
 use crate::outcome::Conformance;
 use serde::de::DeserializeOwned;
 
@@ -52,18 +52,18 @@ pub struct Place {
 /// The result for a trace.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Followed {
+pub struct TraceResult {
     /// The verdict, and the first event that is not explained.
     pub found: Conformance,
     /// Variables of the model that the trace does not have.
     pub missing: Vec<String>,
     /// The latest events beside the model, for the explorer.
-    pub beside: Option<Beside>,
+    pub beside: Option<AlignedRun>,
     /// The lines that are not events, if there are any.
     pub skipped: Option<Skipped>,
 }
 
-impl Followed {
+impl TraceResult {
     /// Returns the result for a trace that does not have these variables.
     pub const fn new(found: Conformance, missing: Vec<String>) -> Self {
         Self { found, missing, beside: None, skipped: None }
@@ -71,8 +71,8 @@ impl Followed {
 
     /// Returns the last events before the one that is not explained, in words. Empty if all are explained.
     pub fn before(&self) -> Vec<&str> {
-        let Some(Beside { events, verdict, .. }) = &self.beside else { return Vec::new() };
-        let (BesideVerdict::Diverges(at, _) | BesideVerdict::Undecided(Some(at), _)) = verdict else {
+        let Some(AlignedRun { events, verdict, .. }) = &self.beside else { return Vec::new() };
+        let (AlignmentVerdict::Diverges(at, _) | AlignmentVerdict::Undecided(Some(at), _)) = verdict else {
             return Vec::new();
         };
         events[at.saturating_sub(BEFORE)..*at].iter().map(|event| event.event.as_str()).collect()
@@ -100,7 +100,7 @@ pub trait Traces: Send + Sync {
     ///
     /// # Errors
     /// If a file is no trace of a known format, or a line is damaged.
-    fn judge(&self, sources: &[Source<'_>]) -> Result<Followed, FileError>;
+    fn judge(&self, sources: &[Source<'_>]) -> Result<TraceResult, FileError>;
 
     /// Returns whether the inputs are such a trace. The default passes the text of the first one to
     /// [`recognises`](Self::recognises), so it is limited to 64 MiB.
@@ -116,7 +116,7 @@ pub trait Traces: Send + Sync {
     ///
     /// # Errors
     /// If an input cannot be read or is no trace of a known format, or a line is damaged.
-    fn judge_inputs(&self, inputs: &[Input<'_>]) -> Result<Followed, FileError> {
+    fn judge_inputs(&self, inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
         Source::with_texts(inputs, |sources| self.judge(sources))?
     }
 }
@@ -154,3 +154,7 @@ impl<'a> Source<'a> {
 
 /// Number of events that are told before one that is not explained.
 const BEFORE: usize = 8;
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::TraceResult as Followed;

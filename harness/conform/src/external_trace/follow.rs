@@ -5,7 +5,7 @@
 //! behaviour of the model if some behaviour has the recorded events in their order.
 
 use super::search::{Attempt, Hidden, Observation, Step, Steps, Valued, kind_of, variables};
-use super::{Causality, Event, FileError, Followed, GeneralFormat, Input, Ordered, Source, Stream, tla};
+use super::{Causality, Event, FileError, GeneralFormat, Input, Ordered, Source, Stream, TraceResult, tla};
 use crate::trace::Difference;
 use proofmark_check::AnyModel;
 use proofmark_input::names::InputError;
@@ -18,7 +18,7 @@ use std::time::Instant;
 ///
 /// # Errors
 /// If a file is no such trace, or names an action or a variable that the model does not have.
-pub fn follow(name: &str, model: &AnyModel, sources: &[Source<'_>], states: usize) -> Result<Followed, FileError> {
+pub fn follow(name: &str, model: &AnyModel, sources: &[Source<'_>], states: usize) -> Result<TraceResult, FileError> {
     follow_inputs(name, model, &Source::inputs(sources), states)
 }
 
@@ -26,7 +26,12 @@ pub fn follow(name: &str, model: &AnyModel, sources: &[Source<'_>], states: usiz
 ///
 /// # Errors
 /// If an input is no such trace, or names an action or a variable that the model does not have.
-pub fn follow_inputs(name: &str, model: &AnyModel, inputs: &[Input<'_>], states: usize) -> Result<Followed, FileError> {
+pub fn follow_inputs(
+    name: &str,
+    model: &AnyModel,
+    inputs: &[Input<'_>],
+    states: usize,
+) -> Result<TraceResult, FileError> {
     let started = Instant::now();
     let check = if tla::recognises(inputs)? { tla::follow } else { follow_general };
     let mut followed = check(name, model, inputs, states)?;
@@ -34,7 +39,7 @@ pub fn follow_inputs(name: &str, model: &AnyModel, inputs: &[Input<'_>], states:
     Ok(followed)
 }
 
-fn follow_general(name: &str, model: &AnyModel, inputs: &[Input<'_>], states: usize) -> Result<Followed, FileError> {
+fn follow_general(name: &str, model: &AnyModel, inputs: &[Input<'_>], states: usize) -> Result<TraceResult, FileError> {
     let (variables, kinds) = (variables(model), model.action_kinds());
     let (mut actions, mut recorded) = (BTreeSet::new(), BTreeSet::new());
     let format = GeneralFormat::new(kinds.iter().copied(), variables.iter().map(String::as_str));

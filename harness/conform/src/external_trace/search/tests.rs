@@ -1,7 +1,7 @@
 //! The search, compared with one that keeps every state.
 
+use crate::external_trace::{Source, follow};
 use crate::outcome::ConformVerdict;
-use crate::outside::{Source, follow};
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Describe, Model, Plain, Value};
 use proptest::prelude::*;

@@ -1,6 +1,6 @@
 //! The questions that the search asks about the events of a trace, whatever their format.
 
-use crate::outside::Event;
+use crate::external_trace::Event;
 use crate::trace::Difference;
 use proofmark_check::state_text::structured;
 use proofmark_check::{AnyAction, AnyModel, AnyState};
@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 
 /// The facts that a trace has recorded about one step.
-pub(in crate::outside) trait Observation: Display {
+pub(in crate::external_trace) trait Observation: Display {
     /// Returns the step as an event of the general format.
     fn event(&self) -> &Event;
 
@@ -53,7 +53,7 @@ pub(in crate::outside) trait Observation: Display {
 }
 
 /// A state with its variables, which are computed when they are first needed.
-pub(in crate::outside) struct Valued<'a> {
+pub(in crate::external_trace) struct Valued<'a> {
     model: &'a AnyModel,
     state: AnyState,
     value: OnceCell<Value>,
@@ -72,7 +72,7 @@ impl<'a> Valued<'a> {
         self.state
     }
 
-    pub(in crate::outside) fn value(&self) -> &Value {
+    pub(in crate::external_trace) fn value(&self) -> &Value {
         self.value.get_or_init(|| value(self.model, &self.state))
     }
 }
@@ -86,7 +86,7 @@ pub fn value(model: &AnyModel, state: &AnyState) -> Value {
 }
 
 /// The actions that may happen without an event.
-pub(in crate::outside) enum Hidden {
+pub(in crate::external_trace) enum Hidden {
     /// Each step has an event.
     None,
     /// The kinds of action for which this list is true.
@@ -97,7 +97,7 @@ pub(in crate::outside) enum Hidden {
 
 impl Hidden {
     /// Returns the actions that a trace with these names never records.
-    pub(in crate::outside) fn all_but(model: &AnyModel, recorded: BTreeSet<String>) -> Self {
+    pub(in crate::external_trace) fn all_but(model: &AnyModel, recorded: BTreeSet<String>) -> Self {
         match model.action_kinds() {
             [] => Self::AllBut(recorded),
             kinds => Self::Kinds(kinds.iter().map(|kind| !recorded.contains(*kind)).collect()),
@@ -129,7 +129,7 @@ fn begins_with_name(text: &str, name: &str) -> bool {
 }
 
 /// Returns the name of an action without its arguments, if it has the form `Complete(0, 2)`.
-pub(in crate::outside) fn kind_of(action: &str) -> &str {
+pub(in crate::external_trace) fn kind_of(action: &str) -> &str {
     let end = action.find(|next: char| !next.is_alphanumeric() && next != '_').unwrap_or(action.len());
     if action[end..].starts_with(['(', '{']) || action[end..].starts_with(" {") { &action[..end] } else { action }
 }

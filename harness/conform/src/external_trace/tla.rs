@@ -13,7 +13,7 @@ mod update;
 pub(super) use format::recognises;
 
 use super::search::{Attempt, Hidden, Observation, Step, Steps, Valued, initial_value, kind_of};
-use super::{Event, FileError, Followed, Input, Ordered, Place, Skipped, Stream};
+use super::{Event, FileError, Input, Ordered, Place, Skipped, Stream, TraceResult};
 use crate::trace::Difference;
 use format::{STUTTERING, TlaFormat, TlaLine};
 use matching::{Matcher, Numbering, numbered_name};
@@ -30,7 +30,12 @@ const MOST_UNSORTED: usize = 200_000;
 const MOST_PREFIXES: usize = 1_000;
 
 /// Decides whether a trace is a behaviour of a model.
-pub(super) fn follow(name: &str, model: &AnyModel, inputs: &[Input<'_>], states: usize) -> Result<Followed, FileError> {
+pub(super) fn follow(
+    name: &str,
+    model: &AnyModel,
+    inputs: &[Input<'_>],
+    states: usize,
+) -> Result<TraceResult, FileError> {
     let trace = Trace::scan(name, model, inputs)?;
     let initial = Rc::new(initial_value(model));
     let attempt = |numbering| {

@@ -1,5 +1,5 @@
 use super::*;
-use crate::outside::{GeneralFormat, Source, ordered, read_events};
+use crate::external_trace::{GeneralFormat, Source, ordered, read_events};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::json;

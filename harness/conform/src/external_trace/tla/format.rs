@@ -2,9 +2,9 @@
 
 use super::matching::Matcher;
 use super::update::Update;
-use crate::outside::line::wrong_field;
-use crate::outside::search::variables;
-use crate::outside::{Event, FileError, Format, GeneralFormat, Input, Line, Wrong, is_misspelling, json_object};
+use crate::external_trace::line::wrong_field;
+use crate::external_trace::search::variables;
+use crate::external_trace::{Event, FileError, Format, GeneralFormat, Input, Line, Wrong, is_misspelling, json_object};
 use proofmark_check::AnyModel;
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Describe, Value};
@@ -42,7 +42,7 @@ pub(super) struct TlaFormat {
 }
 
 /// Returns whether the inputs are a TLA+ trace. A log in the general format may have other lines with a field `event`.
-pub(in crate::outside) fn recognises(inputs: &[Input<'_>]) -> Result<bool, FileError> {
+pub(in crate::external_trace) fn recognises(inputs: &[Input<'_>]) -> Result<bool, FileError> {
     let mut has_event = false;
     for input in inputs {
         let mut lines = input.lines()?;

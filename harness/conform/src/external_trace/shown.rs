@@ -2,7 +2,7 @@
 
 use super::event::{Event, in_words};
 use super::search::{Failure, Observation, Search, initial_value, value};
-use crate::beside::{Beside, BesideEvent, BesideInstance, BesideVerdict};
+use crate::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdict};
 use crate::outcome::ConformVerdict;
 use proofmark_vocabulary::{Describe, Scene, Value};
 use std::collections::BTreeMap;
@@ -11,28 +11,28 @@ use std::collections::BTreeMap;
 const MOST_SHOWN: usize = 400;
 
 /// Returns the latest events, each beside a step of the model.
-pub(super) fn beside(search: &Search<'_>, nodes: &[Value], failure: Option<&Failure>) -> Beside {
+pub(super) fn beside(search: &Search<'_>, nodes: &[Value], failure: Option<&Failure>) -> AlignedRun {
     let model = search.model();
     let mut scenes = Scenes { numbers: nodes.iter().cloned().zip(0..).collect(), sent: Vec::new() };
     let mut show = |event: &dyn Observation, actions, model, allowed| {
-        let of_model = BesideInstance { instance: 0, code: event.event().state.clone(), actions, model, allowed };
-        BesideEvent { event: event.to_string(), scene: scenes.of(event.event()), instances: vec![of_model] }
+        let of_model = AlignedInstance { instance: 0, code: event.event().state.clone(), actions, model, allowed };
+        AlignedEvent { event: event.to_string(), scene: scenes.of(event.event()), instances: vec![of_model] }
     };
     let (behaviour, mut events) = (search.behaviour(), Vec::new());
     for (event, actions, state) in &behaviour[behaviour.len().saturating_sub(MOST_SHOWN)..] {
         let actions = actions.iter().map(|action| model.action_in_words(action)).collect();
         events.push(show(*event, actions, Some(value(model, state)), Vec::new()));
     }
-    let mut verdict = BesideVerdict::Explained;
+    let mut verdict = AlignmentVerdict::Explained;
     if let (Some(failure), Some(event)) = (failure, search.latest_event()) {
         verdict = match failure.verdict {
-            ConformVerdict::Diverged => BesideVerdict::Diverges(events.len(), failure.why.clone()),
-            _ => BesideVerdict::Undecided(Some(events.len()), failure.why.clone()),
+            ConformVerdict::Diverged => AlignmentVerdict::Diverges(events.len(), failure.why.clone()),
+            _ => AlignmentVerdict::Undecided(Some(events.len()), failure.why.clone()),
         };
         events.push(show(event, Vec::new(), None, search.nearest().allowed.iter().cloned().collect()));
     }
     let nodes = nodes.iter().map(ToString::to_string).collect();
-    Beside { nodes, instances: vec![("model".to_owned(), initial_value(model))], events, verdict }
+    AlignedRun { nodes, instances: vec![("model".to_owned(), initial_value(model))], events, verdict }
 }
 
 /// Events as a diagram shows them.

@@ -1,6 +1,6 @@
 //! Shortens a trace that a model does not explain.
 
-use super::{FileError, Followed, Source};
+use super::{FileError, Source, TraceResult};
 use crate::outcome::ConformVerdict;
 use proofmark_check::shrink::{self, Attempt, Schedule};
 use std::time::{Duration, Instant};
@@ -14,11 +14,11 @@ pub fn shrink(
     header: &str,
     sources: &[Source<'_>],
     limit: Duration,
-    judge: impl Fn(&[Source<'_>]) -> Result<Followed, FileError>,
+    judge: impl Fn(&[Source<'_>]) -> Result<TraceResult, FileError>,
 ) -> Result<Option<(String, bool)>, FileError> {
     let started = Instant::now();
     let text = |lines: &[&str]| [&[header], lines].concat().join("\n") + "\n";
-    let evidence = |followed: Followed| {
+    let evidence = |followed: TraceResult| {
         let divergence = followed.found.divergence.filter(|_| followed.found.verdict == ConformVerdict::Diverged);
         divergence.map(|divergence| (divergence.evidence, divergence.event, divergence.explanation))
     };

@@ -1,7 +1,7 @@
 //! Traces of a small model.
 
 use super::follow::at;
-use super::{FileError, Followed, Source, follow, shrink};
+use super::{FileError, Source, TraceResult, follow, shrink};
 use crate::outcome::ConformVerdict;
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Model, Plain, Value};
@@ -50,7 +50,7 @@ impl Model for Lock {
     }
 }
 
-fn followed(sources: &[Source<'_>], states: usize) -> Result<Followed, FileError> {
+fn followed(sources: &[Source<'_>], states: usize) -> Result<TraceResult, FileError> {
     follow("lock", &AnyModel::new(Arc::new(Plain(Lock))), sources, states)
 }
 

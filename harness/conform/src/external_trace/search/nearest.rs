@@ -1,7 +1,7 @@
 //! The steps that come nearest to explaining an event.
 
 use super::observation::Valued;
-use crate::trace::{Allowed, Difference};
+use crate::trace::{AllowedState, Difference};
 use proofmark_check::{AnyAction, AnyModel, AnyState};
 use proofmark_vocabulary::Describe;
 
@@ -10,9 +10,9 @@ const MOST_DISABLED: usize = 3;
 
 /// The reasons why the steps that were tried do not explain an event.
 #[derive(Default)]
-pub(in crate::outside) struct Nearest {
+pub(in crate::external_trace) struct Nearest {
     /// The step whose state differs least.
-    pub(in crate::outside) allowed: Option<Allowed>,
+    pub(in crate::external_trace) allowed: Option<AllowedState>,
     /// Actions of the event's name that are disabled, each with its guard.
     disabled: Vec<String>,
     /// The reason why a step could not be compared with the event.
@@ -43,7 +43,7 @@ impl Nearest {
             Ok(differences) => {
                 if self.allowed.as_ref().is_none_or(|nearest| differences.len() < nearest.differences.len()) {
                     let actions = action.map(|action| model.action_in_words(action)).into_iter().collect();
-                    self.allowed = Some(Allowed { actions, value: after.value().clone(), differences });
+                    self.allowed = Some(AllowedState { actions, value: after.value().clone(), differences });
                 }
             }
             Err(why) => self.incomparable = self.incomparable.take().or(Some(why)),

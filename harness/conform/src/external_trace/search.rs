@@ -16,7 +16,7 @@ pub(super) use observation::{Hidden, Observation, Valued, kind_of};
 pub(super) use window::Search;
 
 use super::shown::beside;
-use super::{FileError, Followed, Input, Place};
+use super::{FileError, Input, Place, TraceResult};
 use crate::links::Link;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_check::AnyModel;
@@ -129,9 +129,9 @@ impl<'a> Attempt<'a> {
         events: usize,
         nodes: &[Value],
         recorded: &BTreeSet<String>,
-    ) -> Followed {
+    ) -> TraceResult {
         let Self { search, explained, failure } = self;
-        let mut found = Conformance::begun(name, Link::L2, 1, events as u64);
+        let mut found = Conformance::new(name, Link::L2, 1, events as u64);
         if let (Some(failure), Some(event)) = (&failure, search.latest_event()) {
             found.verdict = failure.verdict;
             found.divergence = Some(FoundDivergence {
@@ -146,7 +146,7 @@ impl<'a> Attempt<'a> {
         }
         found.witnessed = search.witnessed();
         let missing = variables(search.model()).into_iter().filter(|variable| !recorded.contains(variable));
-        let mut followed = Followed::new(found, missing.collect());
+        let mut followed = TraceResult::new(found, missing.collect());
         followed.beside = Some(beside(&search, nodes, failure.as_ref()));
         followed
     }
