@@ -88,3 +88,22 @@ fn replay_does_not_guess_the_model_of_a_log() {
     let (code, _, err) = run(&samples(), &["replay", "tracing-json.jsonl"], b"");
     assert!(code == 2 && err.contains("names its model in the first line"), "{err}");
 }
+
+#[cfg(unix)]
+#[test]
+fn the_first_interrupt_ends_a_check_that_waits_for_input() {
+    use rustix::process::{Pid, Signal, kill_process};
+
+    let mut command = Command::new(env!("CARGO_BIN_EXE_proofmark"));
+    let mut child = command.args(["trace", "two-phase-commit", "-"]).stdin(Stdio::piped()).spawn().unwrap();
+    let mut input = child.stdin.take().unwrap();
+    // This exceeds the pipe's buffer, so the program is reading when the write returns.
+    input.write_all("starting up\n".repeat(50_000).as_bytes()).unwrap();
+    kill_process(Pid::from_child(&child), Signal::INT).unwrap();
+    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
+    while child.try_wait().unwrap().is_none() && std::time::Instant::now() < deadline {
+        std::thread::sleep(std::time::Duration::from_millis(10));
+    }
+    drop(input);
+    assert_eq!(child.wait().unwrap().code(), Some(130));
+}

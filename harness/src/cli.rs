@@ -52,7 +52,7 @@ enum Failure {
     Lost(String),
 }
 
-type Ended = Result<u8, Failure>;
+type CommandResult = Result<u8, Failure>;
 
 /// Runs the command line of this process for the models of `registry`.
 pub fn main(registry: Registry) -> ExitCode {
@@ -112,10 +112,10 @@ fn run(registry: &Arc<Registry>, added: &[clap::Command], arguments: &[OsString]
         Ok(cli) => cli,
         Err(shown) => return show_clap(&shown),
     };
-    output::choose_colors(cli.everywhere.color);
+    output::choose_colors(cli.global.color);
     let typed: Vec<_> = arguments.iter().skip(1).map(|argument| argument.to_string_lossy()).collect();
     let command = format!("{program} {}", typed.join(" ")).trim_end().to_owned();
-    let mut session = Session::new(registry, cli.everywhere, &program, command);
+    let mut session = Session::new(registry, cli.global, &program, command);
     let report = matches!(cli.command, None | Some(Command::Verify(_))).then_some(Path::new(verify::DEFAULT_REPORT));
     let ended = panics::catch(|| execute(&mut session, cli.command, added))
         .unwrap_or_else(|message| Err(Failure::Internal(message)));
@@ -129,7 +129,7 @@ fn run(registry: &Arc<Registry>, added: &[clap::Command], arguments: &[OsString]
     session.ended(code)
 }
 
-fn execute(session: &mut Session<'_>, command: Option<Command>, added: &[clap::Command]) -> Ended {
+fn execute(session: &mut Session<'_>, command: Option<Command>, added: &[clap::Command]) -> CommandResult {
     session.registry.validate()?;
     match command {
         None => verify::run(session, &args::Verify::default()),

@@ -34,7 +34,7 @@ pub(super) struct Cli {
     #[command(subcommand)]
     pub(super) command: Option<Command>,
     #[command(flatten)]
-    pub(super) everywhere: GlobalArgs,
+    pub(super) global: GlobalArgs,
 }
 
 /// The commands.

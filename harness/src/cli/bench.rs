@@ -2,7 +2,7 @@
 
 use super::output::{FAINT, STRONG, note};
 use super::session::Session;
-use super::{Ended, Failure, exit, interrupt};
+use super::{CommandResult, Failure, exit, interrupt};
 use serde::Deserialize;
 use serde_json::Value as Json;
 use std::collections::BTreeMap;
@@ -26,10 +26,10 @@ struct Measurement {
     high: f64,
 }
 
-pub(super) fn run(session: &mut Session<'_>, names: &[String]) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, names: &[String]) -> CommandResult {
     session.refuse_outputs("bench")?;
     let manifest = manifest()?;
-    let mut child = start(&manifest, names, session.everywhere.quiet)?;
+    let mut child = start(&manifest, names, session.global.quiet)?;
     let measured = listen(session, &mut child);
     let ended = child.wait().map_err(|cause| Failure::Internal(format!("the benchmarks were lost: {cause}")))?;
     if !session.json() {

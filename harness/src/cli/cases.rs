@@ -4,7 +4,7 @@ use super::conform::{Planned, style_of};
 use super::depth::Depth;
 use super::output::{DOUBT, FAINT, Output, STRONG, plain};
 use super::session::Session;
-use super::{Ended, Failure, exit, interrupt, panics};
+use super::{CommandResult, Failure, exit, interrupt, panics};
 use proofmark_conform::interleave::{
     self, Case, CaseResult, CaseResults, HistorySelector, Interleavings, RUN_CASE, Runner,
 };
@@ -26,7 +26,7 @@ pub(super) fn is_child(arguments: &[OsString]) -> bool {
 ///
 /// # Errors
 /// When no such case is there.
-pub(super) fn run_here(registry: &Registry, arguments: &[OsString]) -> Ended {
+pub(super) fn run_here(registry: &Registry, arguments: &[OsString]) -> CommandResult {
     let mut words: Vec<_> = arguments.iter().skip(2).map(|argument| argument.to_str().unwrap_or_default()).collect();
     let wanted = words.last().and_then(|last| HistorySelector::of_argument(last));
     words.truncate(words.len() - usize::from(wanted.is_some()));

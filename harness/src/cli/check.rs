@@ -4,7 +4,7 @@ use super::args::{Check, Variant};
 use super::human::Extra;
 use super::large::Large;
 use super::session::Session;
-use super::{Ended, Failure, exit, interrupt, simulate};
+use super::{CommandResult, Failure, exit, interrupt, simulate};
 use proofmark_check::judgement::{Judgement, PropertyVerdict};
 use proofmark_check::{Cut, Settings, Watch};
 use proofmark_conform::links::Link;
@@ -12,7 +12,7 @@ use proofmark_registry::labels;
 use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry};
 use proofmark_vocabulary::Bound;
 
-pub(super) fn run(session: &mut Session<'_>, args: &Check) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
     let registry = session.registry;
     if args.models.is_empty() && !args.all {
         let names: Vec<_> = registry.models().iter().map(|row| row.name).collect();
@@ -53,7 +53,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> Ended {
         if interrupt::requested() {
             break;
         }
-        if done > 0 && !session.json() && !session.everywhere.quiet {
+        if done > 0 && !session.json() && !session.global.quiet {
             session.out.line("");
         }
         done += 1;

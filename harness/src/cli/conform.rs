@@ -4,7 +4,7 @@ use super::args::{Conform, defaults};
 use super::depth::Depth;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain_lines};
 use super::session::Session;
-use super::{Ended, Failure, cases, exit, interrupt, panics, services};
+use super::{CommandResult, Failure, cases, exit, interrupt, panics, services};
 use anstyle::Style;
 use proofmark_check::Options;
 use proofmark_check::judgement::{Judgement, Verdict};
@@ -19,7 +19,7 @@ use proofmark_report::format::{self, count, duration, plural};
 use proofmark_report::write_atomically;
 use std::path::Path;
 
-pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
     if !args.trace.is_empty() {
         return traces(session, args);
     }
@@ -205,7 +205,7 @@ fn explore(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Re
             break;
         }
         let judgement = session.explore(&planned.system.cluster, case, &options(case))?;
-        if !session.json() && !session.everywhere.quiet && (shown == Shown::Each || judgement.verdict != Verdict::Ok) {
+        if !session.json() && !session.global.quiet && (shown == Shown::Each || judgement.verdict != Verdict::Ok) {
             session.show_briefly(&judgement, 0, case);
         }
         judgements.push(judgement);
@@ -223,7 +223,7 @@ fn explore(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Re
         ConformVerdict::Incomplete | ConformVerdict::Violated => of_claims,
         verdict => code_of(verdict),
     };
-    told(session, found, shown)?;
+    record_link(session, found, shown)?;
     Ok(code)
 }
 
@@ -237,15 +237,15 @@ fn store_and_print(
     if let Some((id, saved)) = kept {
         session.keep_one(&id, &saved);
     }
-    told(session, found, shown)?;
+    record_link(session, found, shown)?;
     Ok(code)
 }
 
-pub(super) fn told(session: &mut Session<'_>, found: Conformance, shown: Shown) -> Result<(), Failure> {
+pub(super) fn record_link(session: &mut Session<'_>, found: Conformance, shown: Shown) -> Result<(), Failure> {
     if session.json() {
         session.json_line(&found)?;
     } else {
-        let shown = if session.everywhere.quiet { Shown::Brief } else { shown };
+        let shown = if session.global.quiet { Shown::Brief } else { shown };
         show(&mut session.out, &session.program, &found, shown);
     }
     session.remember_conformance(found);
@@ -253,7 +253,7 @@ pub(super) fn told(session: &mut Session<'_>, found: Conformance, shown: Shown) 
 }
 
 /// Judges recorded traces.
-fn traces(session: &mut Session<'_>, args: &Conform) -> Ended {
+fn traces(session: &mut Session<'_>, args: &Conform) -> CommandResult {
     session.refuse_unwritable()?;
     let mut code = exit::OK;
     for path in &args.trace {
@@ -295,7 +295,7 @@ pub(super) fn judge_trace(
         Err(panicked) => return Err(Failure::Internal(format!("while judging {shown}: {panicked}"))),
     };
     let code = code_of(found.verdict);
-    told(session, found, Shown::Each)?;
+    record_link(session, found, Shown::Each)?;
     Ok(code)
 }
 
@@ -307,7 +307,7 @@ fn record(session: &mut Session<'_>, planned: &[Planned<'_>], seed: u64, file: &
     refuse_to_replace(file)?;
     let text = caught(system, || system.links.record(plan, seed))?;
     write_atomically(file, text.as_bytes()).map_err(|error| Failure::Usage(format!("--record: {error}")))?;
-    if !session.json() && !session.everywhere.quiet {
+    if !session.json() && !session.global.quiet {
         session.out.line(format_args!(
             "recorded    {} events of seed {seed}: {}",
             text.lines().count() - 2,
@@ -392,8 +392,8 @@ pub(super) fn style_of(verdict: ConformVerdict) -> Style {
 /// Prints the coverage of actions, fields and faults.
 fn details(out: &mut Output, found: &Conformance) {
     let list = |what: &str, counts: &mut dyn Iterator<Item = (String, u64)>| {
-        let told: Vec<_> = counts.map(|(name, times)| format!("{name} {}", count(times))).collect();
-        (!told.is_empty()).then(|| format!("{what}: {}", told.join(", ")))
+        let parts: Vec<_> = counts.map(|(name, times)| format!("{name} {}", count(times))).collect();
+        (!parts.is_empty()).then(|| format!("{what}: {}", parts.join(", ")))
     };
     let lines = [
         list("witnessed", &mut found.witnessed.iter().map(|(kind, times)| ((*kind).to_owned(), *times))),

@@ -5,7 +5,7 @@ mod server;
 
 use super::args::{Explore, Variant};
 use super::session::Session;
-use super::{Ended, Failure, cases, exit, panics, replay};
+use super::{CommandResult, Failure, cases, exit, panics, replay};
 use proofmark_explore::view::{AskedCase, StartView};
 use proofmark_explore::{ExplorerState, RequestError};
 use proofmark_registry::replay::load;
@@ -15,7 +15,7 @@ use serde_json::json;
 use std::path::Path;
 use std::sync::Arc;
 
-pub(super) fn run(session: &mut Session<'_>, args: &Explore) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, args: &Explore) -> CommandResult {
     session.refuse_outputs("explore")?;
     let (start, saved) = start(session, args)?;
     let opened = start.asked();
@@ -71,7 +71,7 @@ fn export(
     opened: &AskedCase,
     counterexample: Option<&str>,
     directory: &Path,
-) -> Ended {
+) -> CommandResult {
     let page = panics::catch(|| explorer.page(opened, counterexample)).map_err(Failure::Internal)?.map_err(refuse)?;
     let file = directory.join(format!("{}.html", counterexample.unwrap_or(&opened.model)));
     write_atomically(&file, page).map_err(|error| Failure::Usage(error.to_string()))?;

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 /// Listens for signals from now on.
 pub(super) fn install() {
     let installed = ctrlc::set_handler(|| {
-        if INTERRUPTED.swap(true, Ordering::SeqCst) {
+        if INTERRUPTED.swap(true, Ordering::SeqCst) || ENDS_AT_ONCE.load(Ordering::SeqCst) {
             std::process::exit(super::exit::INTERRUPTED.into());
         }
         note("stopping; press Ctrl-C again to stop at once");
@@ -16,6 +16,17 @@ pub(super) fn install() {
     if let Err(cause) = installed {
         note(format_args!("warning: Ctrl-C will end the program without a report: {cause}"));
     }
+}
+
+/// Does work that cannot be asked to stop and has nothing to save. Meanwhile, the first signal ends the program.
+pub(super) fn ending_at_once<T>(work: impl FnOnce() -> T) -> T {
+    ENDS_AT_ONCE.store(true, Ordering::SeqCst);
+    if by_user() {
+        std::process::exit(super::exit::INTERRUPTED.into());
+    }
+    let result = work();
+    ENDS_AT_ONCE.store(false, Ordering::SeqCst);
+    result
 }
 
 /// Limits the time of the whole run, from now on.
@@ -43,4 +54,5 @@ pub(super) fn by_user() -> bool {
 }
 
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
+static ENDS_AT_ONCE: AtomicBool = AtomicBool::new(false);
 static END: OnceLock<Instant> = OnceLock::new();

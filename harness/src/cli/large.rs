@@ -8,7 +8,7 @@ use super::human::Extra;
 use super::output::note;
 use super::session::Session;
 use super::watch::Watcher;
-use super::{Ended, Failure, exit};
+use super::{CommandResult, Failure, exit};
 #[cfg(feature = "distributed")]
 use processes::connect as connect_processes;
 use proofmark_check::judgement::Judgement;
@@ -50,14 +50,14 @@ impl Large {
     }
 
     /// Takes part in the search of process 0.
-    pub(super) fn serve(&mut self, session: &Session<'_>, case: &Case, options: &Options) -> Ended {
+    pub(super) fn serve(&mut self, session: &Session<'_>, case: &Case, options: &Options) -> CommandResult {
         let served = self.search(case, options, &Watcher::new(String::new(), true, Some(&[])));
         match served {
             // Process 0 speaks for the processes that it has started.
             _ if self.is_child => {}
             Ok(Part::Worker(Some(failure))) => return Err(Failure::Lost(failure.to_string())),
             Err(refused) => return Err(Failure::Usage(refused)),
-            Ok(_) if session.everywhere.quiet => {}
+            Ok(_) if session.global.quiet => {}
             Ok(_) => note(format_args!("process {} has ended; process 0 has the result", self.network.rank())),
         }
         Ok(exit::OK)

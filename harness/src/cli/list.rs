@@ -2,7 +2,7 @@
 
 use super::output::{FAINT, Output, STRONG};
 use super::session::Session;
-use super::{Ended, exit, panics, services};
+use super::{CommandResult, exit, panics, services};
 use proofmark_conform::external_trace::value;
 use proofmark_conform::interleave::{Case, Explorer};
 use proofmark_conform::links::Link;
@@ -14,7 +14,7 @@ use serde_json::{Value as Json, json};
 use std::collections::BTreeMap;
 
 /// Lists everything in a line each. What is named, or `all`, is shown in full. JSON has everything.
-pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> CommandResult {
     session.refuse_outputs("list")?;
     let registry = session.registry;
     for name in names {
@@ -30,7 +30,7 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> End
     for row in rows.iter().filter(|row| is_asked(row.name)) {
         if session.json() {
             session.json_line(&object(row))?;
-        } else if session.everywhere.quiet {
+        } else if session.global.quiet {
             session.out.line(row.name);
         } else if in_full {
             session.out.line(format_args!("{STRONG}{}{STRONG:#}", row.name));
@@ -49,7 +49,7 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> End
             }
             object["links"] = json!(system.own_links());
             session.json_line(&object)?;
-        } else if session.everywhere.quiet {
+        } else if session.global.quiet {
             session.out.line(system.name);
         } else if in_full {
             let links: Vec<_> = system.own_links().into_iter().map(format::link).collect();
@@ -68,7 +68,7 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> End
             if !names.is_empty() {
                 session.json_line(&services::object(service))?;
             }
-        } else if session.everywhere.quiet {
+        } else if session.global.quiet {
             session.out.line(service.name);
         } else if in_full {
             services::describe(session, service);
@@ -76,7 +76,7 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> End
             brief(session, &format!("{} (service)", service.name), service.about, width);
         }
     }
-    if !in_full && !session.json() && !session.everywhere.quiet {
+    if !in_full && !session.json() && !session.global.quiet {
         let program = session.program.clone();
         session.out.line("");
         session.out.line(format_args!("{program} list NAME shows constants, actions, variables, bounds and mutants"));

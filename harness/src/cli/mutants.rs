@@ -4,7 +4,7 @@ use super::args::defaults;
 use super::depth::Depth;
 use super::output::{BAD, DOUBT, FAINT, GOOD, STRONG, note};
 use super::session::Session;
-use super::{Ended, Failure, cases, exit, interrupt, panics, services};
+use super::{CommandResult, Failure, cases, exit, interrupt, panics, services};
 use proofmark_check::Options;
 use proofmark_conform::interleave::{self, Explorer};
 use proofmark_conform::links::{GuardMutation, Link};
@@ -18,10 +18,10 @@ use proofmark_vocabulary::Profile;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-pub(super) fn run(session: &mut Session<'_>, targets: &[String]) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, targets: &[String]) -> CommandResult {
     let registry = session.registry;
     let plan = Plan::new(registry, targets, Effort::Measure)?;
-    if session.everywhere.itf.is_some() {
+    if session.global.itf.is_some() {
         return Err(Failure::Usage("--itf: `mutants` keeps no counterexamples; `check --mutant` does".to_owned()));
     }
     session.refuse_unwritable()?;
@@ -288,7 +288,7 @@ fn plant_in_models(session: &mut Session<'_>, plan: &Plan<'_>, options: &Options
         code = exit::worse(code, code_of(&result));
         if session.json() {
             session.json_line(&result)?;
-        } else if (shown == Shown::Each && !session.everywhere.quiet) || !result.foreseen {
+        } else if (shown == Shown::Each && !session.global.quiet) || !result.foreseen {
             if target != row.name {
                 if !target.is_empty() {
                     session.out.line("");
@@ -364,7 +364,7 @@ fn outcome<T>(label: &str, judged: Result<Result<Option<T>, InputError>, String>
 }
 
 fn heading(session: &mut Session<'_>, shown: Shown, title: &str, width: usize, columns: &[String]) {
-    if shown == Shown::Each && !session.json() && !session.everywhere.quiet {
+    if shown == Shown::Each && !session.json() && !session.global.quiet {
         let columns = columns.iter().fold(String::new(), |mut line, name| {
             let _ = write!(line, "  {name:CELL$}");
             line
@@ -380,7 +380,7 @@ fn row_of(session: &mut Session<'_>, shown: Shown, width: usize, results: &[Muta
     let odd = results.iter().any(|result| !result.foreseen);
     if session.json() {
         results.iter().try_for_each(|result| session.json_line(result))?;
-    } else if odd || (shown == Shown::Each && !session.everywhere.quiet) {
+    } else if odd || (shown == Shown::Each && !session.global.quiet) {
         let mut line = format!("  {:width$}", results[0].mutant);
         for result in results {
             let (style, text) = cell(result);

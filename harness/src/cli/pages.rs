@@ -2,10 +2,10 @@
 
 use super::added::command_line;
 use super::session::Session;
-use super::{Ended, Failure, exit};
+use super::{CommandResult, Failure, exit};
 use clap::Command;
 
-pub(super) fn completions(session: &mut Session<'_>, shell: clap_complete::Shell, added: &[Command]) -> Ended {
+pub(super) fn completions(session: &mut Session<'_>, shell: clap_complete::Shell, added: &[Command]) -> CommandResult {
     session.refuse_outputs("completions")?;
     let mut text = Vec::new();
     clap_complete::generate(shell, &mut command_line(&session.program, added), session.program.clone(), &mut text);
@@ -14,7 +14,7 @@ pub(super) fn completions(session: &mut Session<'_>, shell: clap_complete::Shell
 }
 
 /// One page with every command: `proofmark man | man -l -`.
-pub(super) fn man(session: &mut Session<'_>, added: &[Command]) -> Ended {
+pub(super) fn man(session: &mut Session<'_>, added: &[Command]) -> CommandResult {
     session.refuse_outputs("man")?;
     let mut command = command_line(&session.program, added);
     command.build();

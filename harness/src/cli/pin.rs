@@ -1,7 +1,7 @@
 //! `pin`: makes a kept counterexample a regression test.
 
 use super::session::Session;
-use super::{Ended, Failure, exit, replay};
+use super::{CommandResult, Failure, exit, replay};
 use proofmark_registry::corpus::CORPUS;
 use proofmark_registry::replay::load;
 use proofmark_report::write_atomically;
@@ -9,7 +9,7 @@ use serde_json::json;
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
 
-pub(super) fn run(session: &mut Session<'_>, named: &OsStr, corpus: Option<&Path>) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, named: &OsStr, corpus: Option<&Path>) -> CommandResult {
     session.refuse_outputs("pin")?;
     let path = replay::find(session, named)?;
     // What cannot be read again would be no test.

@@ -2,7 +2,7 @@
 
 use super::output::{BAD, DOUBT, FAINT, GOOD, STRONG, plain, plain_lines};
 use super::session::Session;
-use super::{Ended, Failure, behaviour, conform, exit, panics, trace};
+use super::{CommandResult, Failure, behaviour, conform, exit, panics, trace};
 use anstyle::Style;
 use proofmark_check::judgement::violation_code;
 use proofmark_check::place::Place;
@@ -20,7 +20,7 @@ use serde_json::json;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-pub(super) fn run(session: &mut Session<'_>, named: &OsStr) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, named: &OsStr) -> CommandResult {
     session.refuse_outputs("replay")?;
     let path = find(session, named)?;
     // Once and for all: a pipe has its text only once.
@@ -35,7 +35,7 @@ pub(super) fn run(session: &mut Session<'_>, named: &OsStr) -> Ended {
 }
 
 /// Steps a counterexample and judges whether it still is one.
-fn kept(session: &mut Session<'_>, path: &Path, text: &str) -> Ended {
+fn kept(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
     let shown = path.display().to_string();
     let (saved, case) =
         parse_named(session.registry, &shown, text).map_err(|error| Failure::Usage(error.to_string()))?;
@@ -61,12 +61,12 @@ fn is_code(session: &Session<'_>, model: &str) -> bool {
 }
 
 /// Steps a recorded trace and judges it.
-fn recorded(session: &mut Session<'_>, path: &Path, text: &str) -> Ended {
+fn recorded(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
     if let Some(case) = case_of(session.registry, text)? {
         return trace::replay(session, &case, path, text);
     }
     let system = system_of(session.registry, text).map_err(|wrong| conform::refuse(&wrong, path, text))?;
-    if !session.json() && !session.everywhere.quiet {
+    if !session.json() && !session.global.quiet {
         let shown = path.display().to_string();
         let message = system.links.tell(&shown, text).map_err(|error| Failure::Usage(error.to_string()))?;
         for (at, (event, fields)) in message.iter().enumerate() {
@@ -81,7 +81,7 @@ fn recorded(session: &mut Session<'_>, path: &Path, text: &str) -> Ended {
 }
 
 /// Steps a script and judges whether all is as it says.
-fn scripted(session: &mut Session<'_>, path: &Path, text: &str) -> Ended {
+fn scripted(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
     let shown = path.display().to_string();
     let stepped = panics::catch(|| replay::run_text(session.registry, &shown, text))
         .map_err(|reason| Failure::Internal(format!("while stepping {shown}: {reason}")))?;
@@ -108,7 +108,7 @@ fn show_script(session: &mut Session<'_>, case: &Case, stepped: &ReplayedScript)
     let Case { model, bound, mutant, .. } = case;
     let (_, played) = stepped.main_run();
     let out = &mut session.out;
-    if !session.everywhere.quiet {
+    if !session.global.quiet {
         let planted = mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
         out.line(format_args!("{STRONG}{model} at {}{planted}{STRONG:#}", bound.name));
         for line in behaviour::lines(&played.steps, played.back_to) {
@@ -128,7 +128,7 @@ fn show_script(session: &mut Session<'_>, case: &Case, stepped: &ReplayedScript)
         _ => None,
     };
     let place = violated.and_then(|found| case.stated(&found.property, found.kind));
-    if let Some(place) = place.filter(|_| !session.everywhere.quiet) {
+    if let Some(place) = place.filter(|_| !session.global.quiet) {
         out.line(format_args!("{FAINT}stated in:{FAINT:#} {place}"));
     }
 }
@@ -200,7 +200,7 @@ fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Replay, stated: Opt
     let Saved { model, bound, kind, .. } = saved;
     let property = plain(label(&saved.property));
     let out = &mut session.out;
-    if !session.everywhere.quiet {
+    if !session.global.quiet {
         let planted = saved.mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
         out.line(format_args!("{STRONG}{model} at {bound}{planted}{STRONG:#}: {property} ({kind})"));
         let (fits, back_to) = match replayed {
@@ -218,7 +218,7 @@ fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Replay, stated: Opt
             let why = explanation.as_deref().map(format::explanation);
             let why = why.map_or_else(String::new, |why| format!(": {}", plain_lines(&why)));
             out.line(format_args!("{BAD}reproduced{BAD:#}: {property} is violated{why}"));
-            if let Some(place) = stated.filter(|_| !session.everywhere.quiet) {
+            if let Some(place) = stated.filter(|_| !session.global.quiet) {
                 out.line(format_args!("{FAINT}stated in:{FAINT:#} {place}"));
             }
         }

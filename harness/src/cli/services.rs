@@ -1,10 +1,10 @@
 //! `conform`, `mutants` and `list` for services.
 
 use super::args::Conform;
-use super::conform::{Shown, code_of, told};
+use super::conform::{Shown, code_of, record_link};
 use super::output::{STRONG, note};
 use super::session::Session;
-use super::{Ended, Failure, exit, interrupt, list, mutants, panics};
+use super::{CommandResult, Failure, exit, interrupt, list, mutants, panics};
 use proofmark_conform::links::Link;
 use proofmark_registry::labels;
 use proofmark_registry::service::{Plan, ServiceEntry, Suite, Watch, judge_mutant};
@@ -66,7 +66,7 @@ fn plan_of<'a>(suite: &dyn Suite, args: &'a Conform) -> Plan<'a> {
 }
 
 /// Runs suites and prints their results.
-pub(super) fn conform(session: &mut Session<'_>, planned: &[Planned<'_>]) -> Ended {
+pub(super) fn conform(session: &mut Session<'_>, planned: &[Planned<'_>]) -> CommandResult {
     let mut code = exit::OK;
     for (suite, plan) in planned.iter().take_while(|_| !interrupt::requested()) {
         if suite.is_timed() {
@@ -74,19 +74,19 @@ pub(super) fn conform(session: &mut Session<'_>, planned: &[Planned<'_>]) -> End
         }
         for found in attempt(session, suite.name(), |watch| suite.run(plan, watch)) {
             code = exit::worse(code, code_of(found.verdict));
-            told(session, found, Shown::Each)?;
+            record_link(session, found, Shown::Each)?;
         }
     }
     Ok(session.with_failures(code))
 }
 
 /// Plants the mutants of a suite and prints the results.
-pub(super) fn plant(session: &mut Session<'_>, suite: &dyn Suite) -> Ended {
+pub(super) fn plant(session: &mut Session<'_>, suite: &dyn Suite) -> CommandResult {
     let (mut code, rows) = (exit::OK, suite.mutants());
     let evidence =
         rows.iter().flat_map(|row| &row.expected).map(|(_, evidence)| "by ".len() + labels::label(evidence).len());
     let widths = (rows.iter().map(|row| row.name.len()).max().unwrap_or(0), evidence.max().unwrap_or(0));
-    if !session.json() && !session.everywhere.quiet {
+    if !session.json() && !session.global.quiet {
         session.out.line(format_args!("\n{STRONG}mutants of {}{STRONG:#}", suite.name()));
     }
     for row in &rows {
@@ -99,7 +99,7 @@ pub(super) fn plant(session: &mut Session<'_>, suite: &dyn Suite) -> Ended {
             code = exit::worse(code, mutants::code_of(&result));
             if session.json() {
                 session.json_line(&result)?;
-            } else if !session.everywhere.quiet || !result.foreseen {
+            } else if !session.global.quiet || !result.foreseen {
                 mutants::show(session, &result, widths);
             }
             session.remember(result);

@@ -25,7 +25,7 @@ use std::time::{Instant, SystemTime};
 /// One run.
 pub(super) struct Session<'a> {
     pub(super) registry: &'a Arc<Registry>,
-    pub(super) everywhere: GlobalArgs,
+    pub(super) global: GlobalArgs,
     pub(super) out: Output,
     /// The name by which the program was called.
     pub(super) program: String,
@@ -56,11 +56,11 @@ pub(super) struct Session<'a> {
 }
 
 impl<'a> Session<'a> {
-    pub(super) fn new(registry: &'a Arc<Registry>, everywhere: GlobalArgs, program: &str, command: String) -> Self {
+    pub(super) fn new(registry: &'a Arc<Registry>, global: GlobalArgs, program: &str, command: String) -> Self {
         Self {
             registry,
-            out: Output::new(everywhere.color),
-            everywhere,
+            out: Output::new(global.color),
+            global,
             program: program.to_owned(),
             command,
             started: SystemTime::now(),
@@ -81,7 +81,7 @@ impl<'a> Session<'a> {
     }
 
     pub(super) fn json(&self) -> bool {
-        self.everywhere.format == Format::Json
+        self.global.format == Format::Json
     }
 
     pub(super) fn seconds(&self) -> f64 {
@@ -90,7 +90,7 @@ impl<'a> Session<'a> {
 
     /// Someone to watch a search of that name.
     pub(super) fn watcher(&self, label: String) -> Watcher {
-        Watcher::new(label, self.everywhere.quiet, None)
+        Watcher::new(label, self.global.quiet, None)
     }
 
     /// Prints a value as a line of JSON.
@@ -147,7 +147,7 @@ impl<'a> Session<'a> {
         check: impl FnOnce(&Watcher) -> Result<(Judgement, Extra), String>,
     ) -> Result<(Judgement, Extra), Failure> {
         let label = format!("{} at {}", case.model, case.bound.name);
-        let watcher = Watcher::new(label.clone(), self.everywhere.quiet, Some(case.bound.expected));
+        let watcher = Watcher::new(label.clone(), self.global.quiet, Some(case.bound.expected));
         let checked = panics::catch(|| check(&watcher));
         drop(watcher);
         let (judgement, extra) = match checked {
@@ -192,7 +192,7 @@ impl<'a> Session<'a> {
     pub(super) fn keep_one(&mut self, id: &str, saved: &store::Saved) {
         let written = self.store.keep_one(id, saved);
         self.tell_if_not_kept(written);
-        if let Some(directory) = &self.everywhere.itf
+        if let Some(directory) = &self.global.itf
             && let Err(error) = store::write_itf(directory, id, saved)
         {
             self.lose(&error);
@@ -280,7 +280,7 @@ impl<'a> Session<'a> {
         if self.json() {
             return self.json_line(&Line { judgement, comparison: &extra.comparison, extra: &extra.json });
         }
-        if self.everywhere.quiet {
+        if self.global.quiet {
             human::quiet(&mut self.out, judgement);
         } else {
             human::block(&mut self.out, &self.program, judgement, extra);
@@ -294,7 +294,7 @@ impl<'a> Session<'a> {
     /// A directory in which nothing can be kept costs the replay and not the verdict.
     fn keep(&mut self, judgement: &Judgement) {
         self.tell_if_not_kept(self.store.keep(judgement));
-        if let Some(directory) = &self.everywhere.itf
+        if let Some(directory) = &self.global.itf
             && let Err(error) = store::write_itfs(directory, judgement)
         {
             self.lose(&error);
@@ -329,7 +329,7 @@ impl<'a> Session<'a> {
 
     /// Refuses outputs that cannot be written, before anything runs. Nothing is left behind.
     pub(super) fn refuse_unwritable(&self) -> Result<(), Failure> {
-        let GlobalArgs { report, junit, itf, .. } = &self.everywhere;
+        let GlobalArgs { report, junit, itf, .. } = &self.global;
         for (option, directory) in [("--report", report), ("--itf", itf)] {
             if let Some(directory) = directory {
                 writable(directory)
@@ -346,7 +346,7 @@ impl<'a> Session<'a> {
             if file.is_dir() || file.file_name().is_none() || ends_in_slash {
                 return Err(refuse("this is a directory; name a file".to_owned()));
             }
-            let summary = summary_file().filter(|_| self.everywhere.github);
+            let summary = summary_file().filter(|_| self.global.github);
             for (other, written) in [("--report", page), ("the job summary of --github", summary)] {
                 if written.is_some_and(|written| place(&written) == place(file)) {
                     return Err(refuse(format!("{other} would be written to the same file; name another")));
@@ -366,7 +366,7 @@ impl<'a> Session<'a> {
         outputs: &[(&str, &Option<PathBuf>)],
         inputs: &[PathBuf],
     ) -> Result<(), Failure> {
-        let outputs = [outputs, &[("--junit", &self.everywhere.junit)]].concat();
+        let outputs = [outputs, &[("--junit", &self.global.junit)]].concat();
         let mut taken: Vec<_> = inputs.iter().map(|input| (place(input), "the trace".to_owned())).collect();
         for (option, file) in outputs.into_iter().filter_map(|(option, file)| Some((option, file.as_ref()?))) {
             let here = place(file);
@@ -381,7 +381,7 @@ impl<'a> Session<'a> {
 
     /// Refuses the options for reports, in a command that checks nothing.
     pub(super) fn refuse_outputs(&self, command: &str) -> Result<(), Failure> {
-        let GlobalArgs { report, junit, itf, github, .. } = &self.everywhere;
+        let GlobalArgs { report, junit, itf, github, .. } = &self.global;
         let given = [
             ("--report", report.is_some()),
             ("--junit", junit.is_some()),
@@ -400,8 +400,8 @@ impl<'a> Session<'a> {
     /// Writes the reports that were asked for, and to `default` where no directory was named: that one may be missed
     /// without harm.
     pub(super) fn write_reports(&mut self, default: Option<&Path>) {
-        let wanted = self.everywhere.report.clone().or_else(|| default.map(Path::to_owned));
-        if wanted.is_none() && self.everywhere.junit.is_none() && !self.everywhere.github {
+        let wanted = self.global.report.clone().or_else(|| default.map(Path::to_owned));
+        if wanted.is_none() && self.global.junit.is_none() && !self.global.github {
             return;
         }
         let mut report = self.assemble();
@@ -412,16 +412,16 @@ impl<'a> Session<'a> {
             match report::html::write_with_models(&directory, &report, &models) {
                 Ok(page) if !self.json() => self.out.line(format_args!("report: {}", page.display())),
                 Ok(_) => {}
-                Err(error) if self.everywhere.report.is_some() => self.lose(&error),
+                Err(error) if self.global.report.is_some() => self.lose(&error),
                 Err(error) => note(format_args!("warning: no report was written: {error}")),
             }
         }
-        if let Some(file) = &self.everywhere.junit
+        if let Some(file) = &self.global.junit
             && let Err(error) = report::junit::write(file, &report)
         {
             self.lose(&error);
         }
-        if self.everywhere.github {
+        if self.global.github {
             self.annotate(&report);
         }
     }

@@ -1,10 +1,11 @@
 //! `trace`: whether what a program has recorded of itself is a behaviour of a model.
 
 use super::args::Trace;
-use super::conform::{Shown, code_of, told};
+use super::conform::{Shown, code_of, record_link};
+use super::interrupt::ending_at_once;
 use super::output::{FAINT, note, plain_lines};
 use super::session::Session;
-use super::{Ended, Failure, panics};
+use super::{CommandResult, Failure, panics};
 use proofmark_conform::alignment::AlignedRun;
 use proofmark_conform::external_trace::{Input, Skipped, Source, TraceResult, shrink};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
@@ -15,16 +16,17 @@ use proofmark_report::write_atomically;
 use std::path::Path;
 use std::time::Duration;
 
-pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
     let registry: &Registry = session.registry;
     let variant = &asked.variant;
     let row = registry.find(&asked.model)?;
     session.refuse_unwritable()?;
     session.refuse_overwriting(&[("--page", &asked.page), ("--shrink", &asked.shrink)], &asked.files)?;
     let inputs = open(&asked.files)?;
-    let case = case_for(&inputs, row, variant.bound.as_deref(), &variant.set, variant.mutant.as_deref())?;
+    let (bound, mutant) = (variant.bound.as_deref(), variant.mutant.as_deref());
+    let case = ending_at_once(|| case_for(&inputs, row, bound, &variant.set, mutant))?;
     let states = asked.max_states as usize;
-    let judged = panics::catch(|| follow_inputs(registry, &case, &inputs, states));
+    let judged = ending_at_once(|| panics::catch(|| follow_inputs(registry, &case, &inputs, states)));
     let judged = judged.map_err(|said| Failure::Internal(format!("while following the trace: {said}")))?;
     let followed = judged?;
     let before: Vec<_> = followed.before().into_iter().map(ToOwned::to_owned).collect();
@@ -34,8 +36,8 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> Ended {
         Some(file) => Some((file, page_of(&found, &inputs, beside)?)),
         None => None,
     };
-    told(session, found, Shown::Each)?;
-    if !session.json() && !session.everywhere.quiet {
+    record_link(session, found, Shown::Each)?;
+    if !session.json() && !session.global.quiet {
         for (at, event) in before.iter().enumerate() {
             let label = if at == 0 { "before it:" } else { "" };
             session.out.line(format_args!("{:12}{FAINT}{label:10} {}{FAINT:#}", "", plain_lines(event)));
@@ -67,7 +69,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> Ended {
 /// Says how many lines were skipped. Output for programs has no place for it, so it then goes to standard error.
 fn report_skipped(session: &mut Session<'_>, skipped: Option<Skipped>) {
     let Some(skipped) = skipped.map(|skipped| plain_lines(&skipped.to_string())) else { return };
-    if session.json() || session.everywhere.quiet {
+    if session.json() || session.global.quiet {
         note(format_args!("note: {skipped}"));
     } else {
         session.out.line(format_args!("{:12}{skipped}", ""));
@@ -103,12 +105,12 @@ fn page_of(found: &Conformance, inputs: &[Input<'_>], beside: Option<AlignedRun>
 }
 
 /// Shows the events of a trace, each with the actions of the model that explain it, then the verdict.
-pub(super) fn replay(session: &mut Session<'_>, case: &Case, path: &Path, text: &str) -> Ended {
+pub(super) fn replay(session: &mut Session<'_>, case: &Case, path: &Path, text: &str) -> CommandResult {
     let registry: &Registry = session.registry;
     let name = path.display().to_string();
     let judged = panics::catch(|| follow(registry, case, &[Source { name: &name, text }], MOST_STATES));
     let followed = judged.map_err(|said| Failure::Internal(format!("while following {name}: {said}")))??;
-    if !session.json() && !session.everywhere.quiet {
+    if !session.json() && !session.global.quiet {
         for event in followed.beside.iter().flat_map(|beside| &beside.events) {
             session.out.line(format_args!("  {}", plain_lines(&event.event)));
             for action in event.instances.iter().flat_map(|instance| &instance.actions) {
@@ -118,7 +120,7 @@ pub(super) fn replay(session: &mut Session<'_>, case: &Case, path: &Path, text: 
         session.out.line("");
     }
     let code = code_of(followed.found.verdict);
-    told(session, followed.found, Shown::Each)?;
+    record_link(session, followed.found, Shown::Each)?;
     report_skipped(session, followed.skipped);
     Ok(code)
 }

@@ -8,7 +8,7 @@ use super::depth::Depth;
 use super::mutants::{Effort, Shown};
 use super::output::{BAD, DOUBT, GOOD};
 use super::session::Session;
-use super::{Ended, Failure, conform, exit, human, interrupt, mutants, panics};
+use super::{CommandResult, Failure, conform, exit, human, interrupt, mutants, panics};
 use proofmark_check::judgement::{Verdict, violation_code};
 use proofmark_conform::links::{Link, Plan};
 use proofmark_registry::corpus::{self, CORPUS, PinnedResult};
@@ -18,7 +18,7 @@ use proofmark_registry::{Case, InputError, ModelEntry, Registry};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
-pub(super) fn run(session: &mut Session<'_>, args: &Verify) -> Ended {
+pub(super) fn run(session: &mut Session<'_>, args: &Verify) -> CommandResult {
     if let Some(time) = args.timeout {
         interrupt::limit(time);
     }
@@ -154,7 +154,7 @@ fn check(session: &mut Session<'_>, cases: &[(&ModelEntry, Case)], depth: Depth)
     let width =
         cases.iter().map(|(_, case)| case.model.len() + " at ".len() + case.bound.name.len()).max().unwrap_or(0);
     let (mut code, mut tried) = (exit::OK, 0);
-    let is_listed = !session.json() && !session.everywhere.quiet;
+    let is_listed = !session.json() && !session.global.quiet;
     for of_model in cases.chunk_by(|(one, _), (other, _)| one.name == other.name) {
         let first = session.checks().len();
         for (row, case) in of_model.iter().take_while(|_| !interrupt::requested()) {
@@ -179,7 +179,7 @@ fn check(session: &mut Session<'_>, cases: &[(&ModelEntry, Case)], depth: Depth)
 }
 
 /// Replays pinned counterexamples, and returns their exit code.
-fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> Ended {
+fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> CommandResult {
     let mut code = exit::OK;
     for file in files {
         let judged = panics::catch(|| corpus::judge(session.registry, file))

@@ -3,7 +3,7 @@
 use crate::cli::args::Explore;
 use crate::cli::output::note;
 use crate::cli::session::Session;
-use crate::cli::{Ended, Failure, exit, interrupt};
+use crate::cli::{CommandResult, Failure, exit, interrupt};
 use proofmark_explore::ExplorerState;
 use proofmark_explore::server::{Access, Server};
 use proofmark_explore::view::AskedCase;
@@ -12,7 +12,12 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-pub(super) fn run(session: &mut Session<'_>, args: &Explore, explorer: ExplorerState, opened: &AskedCase) -> Ended {
+pub(super) fn run(
+    session: &mut Session<'_>,
+    args: &Explore,
+    explorer: ExplorerState,
+    opened: &AskedCase,
+) -> CommandResult {
     let shown =
         format!("{}{}", opened.model, opened.bound.as_ref().map_or_else(String::new, |bound| format!(" at {bound}")));
     let server = listen(args.listen)?;
