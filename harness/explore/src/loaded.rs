@@ -3,6 +3,7 @@
 #[cfg(feature = "server")]
 mod search;
 
+#[cfg(feature = "server")]
 use super::live::LiveCheck;
 use super::view::{
     AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, PathView, StateView, StepView, TruthView,
@@ -13,7 +14,6 @@ use proofmark_check as check;
 use proofmark_check::walk::{Edge, StateId, Walk};
 use proofmark_conform::sim::SimRng;
 use proofmark_registry::itf;
-#[cfg(feature = "server")]
 use proofmark_registry::labels;
 use proofmark_registry::store::{self, Saved};
 use proofmark_registry::{Case, InputError};
