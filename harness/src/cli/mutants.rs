@@ -417,7 +417,8 @@ fn cell(result: &MutantResult) -> (anstyle::Style, String) {
         (None, None) if result.link == Link::L6 => format!("{}, ", result.bound),
         (None, None) => String::new(),
     };
-    let seeds = median(&result.seeds).map_or_else(String::new, |median| format!(", seed {median}"));
+    // This counts runs, and must not look like a value for `--seed`.
+    let seeds = median(&result.seeds).map_or_else(String::new, |median| format!(", run {median}"));
     let time = duration(result.seconds);
     match (result.verdict, result.foreseen) {
         (MutantVerdict::Killed, true) => (GOOD, format!("{field}{length}{time}{seeds}")),
