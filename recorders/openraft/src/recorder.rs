@@ -1,20 +1,28 @@
 //! The events of one node, from its start to its crash.
 
+mod defects;
+mod known;
+
 use crate::faults::Faults;
+use crate::message::Message;
+use known::Known;
 use proofmark_raft_runs::Trace;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use std::fmt::Display;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// Records a node of openraft, from its start to its crash. Make a new one when the node restarts.
 ///
-/// It wraps the storage and the network that you give to `Raft::new`. All nodes of a trace run in one process.
+/// It wraps the storage and the network that you give to `Raft::new`.
 #[derive(Clone)]
 pub struct Recorder {
     shared: Arc<Mutex<Known>>,
     trace: Trace,
     id: Value,
     faults: Option<Faults>,
+    /// Whether each node records its own responses.
+    is_separate: bool,
+    avoids_defects: bool,
 }
 
 /// An entry of the log. Traces count entries from 1, and openraft from 0.
@@ -34,25 +42,28 @@ pub(crate) struct Vote {
     pub(crate) leads: bool,
 }
 
-/// The contents of the disk of a node.
-#[derive(Default)]
-struct Known {
-    has_started: bool,
-    has_crashed: bool,
-    vote: Option<Vote>,
-    /// Whether it led when it stopped, and nothing shows yet that it does not any more.
-    may_lead: bool,
-    /// The terms of the entries, each with the index of its last one.
-    log: Vec<(Value, u64)>,
-    voters: Option<Value>,
-    commit: u64,
-    writes: u64,
+/// A part of the storage that openraft reads when it starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Read {
+    Vote,
+    Log,
+    #[cfg(feature = "v0_10")]
+    Snapshot,
 }
 
 impl Recorder {
-    /// Returns a recorder for a node that starts.
+    /// Returns a recorder for a node that starts. All nodes run in one process and share the trace.
     pub fn new(trace: &Trace, id: impl Display) -> Self {
-        Self { shared: Arc::default(), trace: trace.clone(), id: name(id), faults: None }
+        let (shared, trace, id) = (Arc::default(), trace.clone(), name(id));
+        Self { shared, trace, id, faults: None, is_separate: false, avoids_defects: false }
+    }
+
+    /// Returns a recorder for a node that starts and has a trace of its own, such as [`Trace::append_to`] returns.
+    ///
+    /// All nodes of the cluster must use this, and must pass the requests that they receive through
+    /// [`server`](Self::server).
+    pub fn separate(trace: &Trace, id: impl Display) -> Self {
+        Self { is_separate: true, ..Self::new(trace, id) }
     }
 
     /// Lets the network of the node have faults.
@@ -83,29 +94,39 @@ impl Recorder {
 
     pub(crate) fn finds_vote(&self, vote: Option<Vote>) {
         self.found(|known| known.vote = vote);
+        self.reads(Read::Vote);
     }
 
     /// The disk has these entries. The first may stand for all before it, which were purged.
     pub(crate) fn finds_log(&self, entries: &[Entry]) {
-        self.found(|known| {
-            known.log.clear();
-            known.append(entries);
-        });
+        self.found(|known| known.replace_log(entries));
+        self.reads(Read::Log);
+    }
+
+    pub(crate) fn reads(&self, part: Read) {
+        self.found(|known| _ = known.read.insert(part));
     }
 
     pub(crate) fn finds_committed(&self, index: u64) {
         self.found(|known| known.commit = known.commit.max(index));
     }
 
-    /// The state machine contains this entry and all before it.
-    pub(crate) fn finds_applied(&self, last: Entry) {
-        self.found(|known| {
-            known.commit = known.commit.max(last.index);
-            known.voters = known.voters.take().or(last.voters);
-            if known.last() < last.index {
-                known.log = vec![(last.term, last.index)];
-            }
-        });
+    /// The state machine contains this entry and all before it, and has this digest.
+    ///
+    /// Records the start if the node has read the `other` parts too, since it can respond to requests without any further
+    /// call of its storage. An empty node cannot, and its start waits: it may get the first configuration.
+    pub(crate) fn finds_machine(&self, machine: Option<(Entry, String)>, other: &[Read]) {
+        self.found(|known| known.machine = machine);
+        let known = self.known();
+        let is_complete = other.iter().all(|part| known.read.contains(part)) && !known.is_empty();
+        drop(known);
+        if is_complete {
+            drop(self.started());
+        }
+    }
+
+    pub(crate) fn has_started(&self) -> bool {
+        self.known().has_started
     }
 
     /// The node gives its disk a vote. Returns the number of the write.
@@ -129,20 +150,22 @@ impl Recorder {
         // A node that has heard of no term has not got the entry from anybody: the program has initialised the cluster.
         let is_first = entries.first().is_some_and(|entry| entry.index == 1) && self.known().vote.is_none();
         if is_first {
-            self.found(|known| known.voters.clone_from(&entries[0].voters));
+            self.found(|known| known.voters = entries[0].voters.clone().map(|voters| (1, voters)));
         }
         let mut known = self.started();
-        let leads = known.leads(&self.id);
-        let mut rest = entries;
-        // An event shows one configuration, at the end of the log.
-        while let Some(at) = rest.iter().position(|entry| entry.voters.is_some()).filter(|at| at + 1 < rest.len()) {
-            let (first, others) = rest.split_at(at + 1);
-            let state = known.grow(first, leads);
+        // Each entry is a write of its own, since a crash may keep any prefix of them.
+        for entry in entries {
+            known.append(entry);
+            let mut state = known.end();
+            if known.leads(&self.id) {
+                state["role"] = "leader".into();
+            }
+            if let Some(voters) = &entry.voters {
+                state["latest_voters"] = voters.clone();
+            }
             self.store(&mut known, state);
-            rest = others;
         }
-        let state = known.grow(rest, leads);
-        self.store(&mut known, state)
+        known.writes
     }
 
     /// The node deletes all entries behind an index. Returns the number of the write.
@@ -156,10 +179,7 @@ impl Recorder {
     /// The node replaces its state machine by a snapshot, whose last entry this is. Returns the number of the write.
     pub(crate) fn restores(&self, last: Entry) -> u64 {
         let mut known = self.started();
-        if known.last() < last.index {
-            known.log = vec![(last.term, last.index)];
-        }
-        known.commit = known.commit.max(last.index);
+        known.restore(last);
         let mut state = known.end();
         state["commit_index"] = known.commit.into();
         self.store(&mut known, state)
@@ -182,6 +202,7 @@ impl Recorder {
         let mut known = self.started();
         if index > known.commit {
             known.commit = index;
+            self.resumes(&mut known);
             self.write(&json!({ "node": self.id, "state": { "commit_index": index } }));
         }
     }
@@ -189,23 +210,59 @@ impl Recorder {
     /// The state machine has applied all entries up to an index.
     pub(crate) fn applied(&self, index: u64, digest: &str) {
         self.commits(index);
+        self.known().applied = index;
         self.write(&json!({ "node": self.id, "state": { "last_applied": index, "digest": digest } }));
     }
 
-    pub(crate) fn sends(&self, message: &Value) {
+    /// The node sends a request.
+    pub(crate) fn sends(&self, to: &Value, request: &Message) {
         let mut known = self.started();
-        if known.may_lead && message["type"] != "RequestVote" {
-            known.may_lead = false;
-            self.write(&json!({ "node": self.id, "state": { "role": "leader" } }));
+        if !request.is_request_vote() {
+            self.resumes(&mut known);
         }
-        drop(known);
-        self.write(&json!({ "node": self.id, "sent": [message] }));
+        let mut sent = vec![request.between(&self.id, to)];
+        sent.extend(self.is_separate.then(|| request.call(&self.id, to)));
+        self.write(&json!({ "node": self.id, "sent": sent }));
     }
 
-    /// An answer arrives. Its sender records nothing, so it is recorded here that it has sent this.
-    pub(crate) fn receives(&self, message: &Value) {
-        self.write(&json!({ "node": message["from"], "sent": [message] }));
-        self.write(&json!({ "node": self.id, "received": message }));
+    /// A response arrives. In a shared trace its sender has not recorded it, so that is done here.
+    pub(crate) fn receives(&self, from: &Value, response: &Message) {
+        drop(self.started());
+        let response = response.between(from, &self.id);
+        if !self.is_separate {
+            self.write(&json!({ "node": from, "sent": [response] }));
+        }
+        self.write(&json!({ "node": self.id, "received": response }));
+    }
+
+    /// A request arrives.
+    pub(crate) async fn is_called(&self, from: &Value, request: &Message) {
+        self.lives().await;
+        if self.is_separate {
+            drop(self.started());
+            self.write(&json!({ "node": self.id, "received": request.call(from, &self.id) }));
+        }
+    }
+
+    /// The node responds to a request.
+    pub(crate) async fn responds(&self, to: &Value, response: &Message) {
+        self.lives().await;
+        if self.is_separate {
+            drop(self.started());
+            self.write(&json!({ "node": self.id, "sent": [response.between(&self.id, to)] }));
+        }
+    }
+
+    #[cfg(feature = "v0_10")]
+    pub(crate) const fn is_separate(&self) -> bool {
+        self.is_separate
+    }
+
+    /// Records that a restarted leader leads on. It has done what only a leader does without storing another vote.
+    fn resumes(&self, known: &mut Known) {
+        if std::mem::take(&mut known.may_lead) {
+            self.write(&json!({ "node": self.id, "state": { "role": "leader" } }));
+        }
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
@@ -221,22 +278,14 @@ impl Recorder {
         }
     }
 
-    /// Records that the node starts, once it does anything.
+    /// Records that the node starts, unless that is done.
     fn started(&self) -> MutexGuard<'_, Known> {
         let mut known = self.known();
         if !std::mem::replace(&mut known.has_started, true) {
-            let mut state = known.end();
-            // A damaged log has no such list. Its last entry shows that it is damaged.
-            if known.log.is_sorted_by(|one, next| order(&one.0) < order(&next.0)) {
-                state["log"] = json!(known.log);
+            self.write(&json!({ "node": self.id, "action": "Start", "state": known.start() }));
+            if let Some((last, digest)) = &known.machine {
+                self.write(&json!({ "node": self.id, "state": { "last_applied": last.index, "digest": digest } }));
             }
-            state["commit_index"] = known.commit.into();
-            state["latest_voters"] = known.voters.clone().unwrap_or_else(|| json!([]));
-            if let Some(vote) = &known.vote {
-                state["current_term"] = vote.term.clone();
-            }
-            self.write(&json!({ "node": self.id, "action": "Start", "state": state }));
-            // openraft may let it lead on. Then it sends what only leaders send.
             known.may_lead = known.leads(&self.id);
         }
         known
@@ -254,72 +303,8 @@ impl Recorder {
     }
 }
 
-impl Known {
-    fn leads(&self, id: &Value) -> bool {
-        self.vote.as_ref().is_some_and(|vote| vote.leads && vote.of.as_ref() == Some(id))
-    }
-
-    fn last(&self) -> u64 {
-        self.log.last().map_or(0, |(_, last)| *last)
-    }
-
-    /// Returns the end of the log, as events show it.
-    fn end(&self) -> Value {
-        let (term, last) = self.log.last().cloned().unwrap_or((0.into(), 0));
-        json!({ "last_log_index": last, "last_log_term": term })
-    }
-
-    fn append(&mut self, entries: &[Entry]) {
-        for Entry { index, term, voters } in entries {
-            match self.log.last_mut() {
-                Some((known, last)) if known == term => *last = *index,
-                _ => self.log.push((term.clone(), *index)),
-            }
-            self.voters = voters.clone().or(self.voters.take());
-        }
-    }
-
-    /// Appends entries, and returns what an event shows of that.
-    fn grow(&mut self, entries: &[Entry], leads: bool) -> Value {
-        self.append(entries);
-        let mut state = self.end();
-        if leads {
-            state["role"] = "leader".into();
-        }
-        if let Some(voters) = entries.last().and_then(|entry| entry.voters.clone()) {
-            state["latest_voters"] = voters;
-        }
-        state
-    }
-
-    fn truncate(&mut self, last: u64) {
-        let kept = self.log.partition_point(|(_, end)| *end < last);
-        self.log.truncate(kept + 1);
-        match self.log.last_mut() {
-            _ if last == 0 => self.log.clear(),
-            Some((_, end)) => *end = (*end).min(last),
-            None => {}
-        }
-    }
-}
-
-/// Returns the place of a term among all terms.
-fn order(term: &Value) -> (u64, i64, &str) {
-    let [number, node] = [0, 1].map(|at| term.get(at).unwrap_or(term));
-    (number.as_u64().unwrap_or_default(), node.as_i64().unwrap_or_default(), node.as_str().unwrap_or_default())
-}
-
 /// Returns a name as traces have it: a number, if it is one.
 pub(crate) fn name(id: impl Display) -> Value {
     let text = id.to_string();
     text.parse::<i64>().map_or(Value::String(text), Value::from)
-}
-
-/// Returns a message of these fields.
-pub(crate) fn message(kind: &str, from: &Value, to: &Value, term: &Value, fields: Value) -> Value {
-    let mut message = json!({ "type": kind, "from": from, "to": to, "term": term });
-    if let (Some(message), Value::Object(fields)) = (message.as_object_mut(), fields) {
-        message.extend::<Map<_, _>>(fields);
-    }
-    message
 }

@@ -1,20 +1,27 @@
 //! Simulated clusters. A seed decides everything that happens in a run.
 
 mod cluster;
+mod host;
+mod log_range;
+mod process;
 mod run;
 
-pub use run::{Counts, Run};
+pub(crate) use host::{Host, Hosted, Hosts};
+pub(crate) use process::Method;
+pub use run::{Counts, Run, StoreRun};
 
 use crate::recorder::Recorder;
 use cluster::Cluster;
-use proofmark_conform::sim::SimRng;
-use proofmark_raft_runs::Trace;
-use run::SETTLING;
+use proofmark_conform::sim::Dice;
+use proofmark_raft_runs::{Finding, Trace, assert_seeds};
+use run::{TIMES, settling};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+use tokio::runtime::{Builder, Runtime};
 
 /// The nodes that run, for the network to deliver messages to.
 pub struct Peers<N>(Arc<Mutex<BTreeMap<u64, N>>>);
@@ -39,7 +46,7 @@ impl<N: Clone> Peers<N> {
 /// A system with its version of openraft.
 pub(crate) trait Driver: Send + Sync + 'static {
     /// A node that runs.
-    type Node: Clone + Send + Sync + 'static;
+    type Node: Node;
 
     /// Starts a node with what its disk has, or says why it does not start.
     fn start(
@@ -51,27 +58,35 @@ pub(crate) trait Driver: Send + Sync + 'static {
     ) -> impl Future<Output = Result<Self::Node, String>> + Send;
 
     /// A node crashes. What it has written and not synced is lost.
-    fn crash(&self, id: u64);
+    fn crash(&self, id: u64) -> impl Future<Output = ()> + Send;
 
-    /// Returns the term that a node leads, if it leads one.
-    fn leads(node: &Self::Node) -> Option<u64>;
+    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8>;
 
-    /// Returns why a node has stopped by itself, if it has.
-    fn stopped(node: &Self::Node) -> impl Future<Output = Option<String>> + Send;
-
-    /// Makes these nodes the first members.
-    fn initialize(node: &Self::Node, members: BTreeSet<u64>) -> impl Future<Output = ()> + Send;
-
-    /// Makes these nodes the members. Returns whether that was done.
-    fn change(node: &Self::Node, members: BTreeSet<u64>, keeps_learners: bool) -> impl Future<Output = bool> + Send;
-
-    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8>;
-
-    fn query(&self, dice: &mut SimRng) -> Vec<u8>;
+    /// Returns the next query of a client, if the system answers queries.
+    fn query(&self, _: &mut Dice) -> Option<Vec<u8>> {
+        None
+    }
 
     fn write(&self, node: &Self::Node, command: Vec<u8>) -> impl Future<Output = Option<Vec<u8>>> + Send;
 
-    fn read(&self, id: u64, node: &Self::Node, query: Vec<u8>) -> impl Future<Output = Option<Vec<u8>>> + Send;
+    fn read(&self, _id: u64, _: &Self::Node, _query: Vec<u8>) -> impl Future<Output = Option<Vec<u8>>> + Send {
+        async { None }
+    }
+}
+
+/// The `Raft` of a version of openraft.
+pub(crate) trait Node: Clone + Send + Sync + 'static {
+    /// Returns the term that the node leads, if it leads one.
+    fn leads(&self) -> Option<u64>;
+
+    /// Returns why the node has stopped by itself, if it has.
+    fn stopped(&self) -> impl Future<Output = Option<String>> + Send;
+
+    /// Makes these nodes the first members.
+    fn initialize(&self, members: BTreeSet<u64>) -> impl Future<Output = ()> + Send;
+
+    /// Makes these nodes the members. Returns whether that was done.
+    fn change(&self, members: BTreeSet<u64>, keeps_learners: bool) -> impl Future<Output = bool> + Send;
 }
 
 /// The time in which a node that runs answers.
@@ -100,6 +115,7 @@ pub struct Simulation {
     removes_leaders: bool,
     fails_over: bool,
     leads_on: bool,
+    seeds: u64,
 }
 
 impl Default for Simulation {
@@ -111,7 +127,7 @@ impl Default for Simulation {
 impl Simulation {
     /// Returns a simulation with ten seconds of faults.
     pub const fn new() -> Self {
-        Self { faulty: Duration::from_secs(10), removes_leaders: false, fails_over: false, leads_on: false }
+        Self { faulty: Duration::from_secs(10), removes_leaders: false, fails_over: false, leads_on: false, seeds: 100 }
     }
 
     /// Returns a simulation with one fault: the first leader crashes and does not come back.
@@ -119,46 +135,87 @@ impl Simulation {
         Self { faulty: Duration::ZERO, fails_over: true, ..Self::new() }
     }
 
-    /// Sets the time with faults.
+    /// Sets the number of runs of `assert_store`, which is 100 by default.
+    #[must_use]
+    pub const fn seeds(self, seeds: u64) -> Self {
+        Self { seeds, ..self }
+    }
+
+    /// Sets the time with faults, for a greatest election timeout of 300 ms. It grows with that timeout.
     #[must_use]
     pub const fn faulty(self, faulty: Duration) -> Self {
         Self { faulty, ..self }
     }
 
-    /// Lets a leader remove itself from the members. openraft 0.9 does not withstand this
-    /// (`docs/reference/defects.md`).
+    /// Lets a leader remove itself from the members. openraft 0.9 does not withstand this (`docs/THIRD_PARTY.md`).
     #[must_use]
     pub const fn removes_leaders(self) -> Self {
         Self { removes_leaders: true, ..self }
     }
 
     /// Lets a leader of openraft 0.10 lead on after a restart, which is its default. This is not safe if the storage syncs
-    /// entries late (`docs/reference/defects.md`).
+    /// entries late (`docs/THIRD_PARTY.md`). A `Store` takes this setting from its `Config` instead.
     #[must_use]
     pub const fn leads_on(self) -> Self {
         Self { leads_on: true, ..self }
     }
 
     pub(crate) fn drive(&self, driver: impl Driver, seed: u64) -> Run {
-        RANDOM.set(SimRng::of(seed, "nodes"));
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
-        let runtime = runtime.expect("a runtime without threads and files can be built");
-        let trace = Trace::in_memory();
-        let Self { faulty, removes_leaders, fails_over, leads_on } = *self;
-        let (settled, (panic, history, counts)) = runtime.block_on(async {
-            let mut cluster = Cluster::new(driver, seed, [removes_leaders, leads_on], &trace).await;
-            cluster.disturb(faulty).await;
-            if fails_over {
-                cluster.fail_over().await;
+        runtime().block_on(self.play(driver, seed, TIMES, None, &Trace::in_memory()))
+    }
+
+    /// Runs a store. `times` are those of [`Settings`], from the user's configuration.
+    pub(crate) fn drive_store<D: Driver>(
+        &self,
+        times: [u64; 3],
+        seed: u64,
+        driver: impl FnOnce(Hosts) -> D,
+    ) -> StoreRun {
+        assert!(times[0] >= 10, "`heartbeat_interval` is {} ms; the simulation needs at least 10", times[0]);
+        let (trace, (hosts, work)) = (Trace::in_memory(), Hosts::new(seed, times[0]));
+        let run = self.play(driver(hosts.clone()), seed, times, Some(hosts.clone()), &trace);
+        let run = hosts.block_on(&runtime(), work, run);
+        let (trace, failure) = (trace.text(), hosts.failure());
+        let finding = match &run {
+            Some(run) => {
+                let time = format!("{:?}", settling(times));
+                Finding::of_run(&trace, run.panic.as_deref(), run.settled.is_some(), &time)
             }
-            (cluster.settle(SETTLING).await, cluster.end().await)
+            None if trace.is_empty() => None,
+            None => Finding::of_trace(&trace),
+        };
+        StoreRun { trace, finding: finding.or(failure), counts: hosts.counts(run.map(|run| run.counts)) }
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_runs(&self, file: &Path, run: impl Fn(u64) -> StoreRun + Sync) {
+        assert_seeds(self.seeds, file, |seed| {
+            let StoreRun { trace, finding, .. } = run(seed);
+            (trace, finding)
         });
+    }
+
+    async fn play(&self, driver: impl Driver, seed: u64, times: [u64; 3], hosts: Option<Hosts>, trace: &Trace) -> Run {
+        RANDOM.set(Dice::of(seed, "nodes"));
+        let mut cluster = Cluster::new(driver, seed, self, times, hosts, trace).await;
+        cluster.disturb(self.faulty * times[2] as u32 / TIMES[2] as u32).await;
+        if self.fails_over {
+            cluster.fail_over().await;
+        }
+        let settled = cluster.settle().await;
+        let (panic, history, counts) = cluster.end().await;
         Run { trace: trace.text(), history, panic, settled, counts }
     }
 }
 
+/// Returns a runtime on one thread, whose clock advances only when all tasks wait.
+fn runtime() -> Runtime {
+    let runtime = Builder::new_current_thread().enable_time().start_paused(true).build();
+    runtime.expect("a runtime without threads and files can be built")
+}
+
 thread_local! {
-    static RANDOM: RefCell<SimRng> = RefCell::new(SimRng::of(0, "nodes"));
+    static RANDOM: RefCell<Dice> = RefCell::new(Dice::of(0, "nodes"));
 }
 
 /// Returns a random number for a node, from the seed of the run.

@@ -1,18 +1,23 @@
 //! openraft 0.10.
 
+mod messages;
 mod network;
 pub mod sample;
+mod server;
 pub mod sim;
 mod storage;
+mod store;
 
 pub use network::Connection;
+/// The library, for tests that do not depend on it themselves.
+pub use openraft_0_10 as openraft;
+pub use store::Store;
 
 use crate::recorder::{Entry, Vote, name};
 use openraft::entry::RaftEntry;
 use openraft::type_config::alias::{CommittedLeaderIdOf, LogIdOf, VoteOf};
 use openraft::vote::{RaftLeaderId, RaftVote};
 use openraft::{Membership, Node, NodeId, RaftTypeConfig};
-use openraft_0_10 as openraft;
 use serde_json::{Value, json};
 use std::fmt::Display;
 

@@ -1,19 +1,24 @@
 //! openraft 0.9.
 
+mod messages;
 mod network;
 pub mod sample;
+mod server;
 pub mod sim;
 #[cfg(not(feature = "storage-v2"))]
 mod storage_v1;
 #[cfg(feature = "storage-v2")]
 mod storage_v2;
+mod store;
 
 pub use network::Connection;
+/// The library, for tests that do not depend on it themselves.
+pub use openraft_0_9 as openraft;
+pub use store::Store;
 
 use crate::recorder::{Entry, Vote, name};
 use openraft::entry::RaftPayload;
 use openraft::{CommittedLeaderId, LogId, Membership, Node, NodeId, RaftTypeConfig};
-use openraft_0_9 as openraft;
 use serde_json::{Value, json};
 
 /// Returns a term. Unless there is one leader at most in a term, the leader belongs to it.

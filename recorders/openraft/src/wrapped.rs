@@ -1,6 +1,6 @@
 //! Wrappers of what a program gives to `Raft::new`. Each version of openraft has its own traits for them.
 
-use crate::recorder::Recorder;
+use crate::recorder::{Entry, Read, Recorder};
 use std::fmt::Display;
 use std::sync::Arc;
 
@@ -28,9 +28,22 @@ pub struct StateMachine<S> {
 /// The storage of a node in one part, for openraft 0.9 without `storage-v2`. Give it to `Adaptor::new`.
 pub type Storage<S> = StateMachine<S>;
 
+/// A running node, which records the requests that it receives. It has the methods of `Raft` that handle them.
+#[derive(Clone)]
+pub struct Server<R> {
+    pub(crate) raft: R,
+    pub(crate) recorder: Recorder,
+}
+
 type Digest<S> = Arc<dyn Fn(&S) -> String + Send + Sync>;
 
 impl Recorder {
+    /// Wraps a clone of the `Raft` of the node, for the code that handles requests of other nodes. Only nodes that are
+    /// recorded [separately](Self::separate) need this.
+    pub fn server<R>(&self, raft: R) -> Server<R> {
+        Server { raft, recorder: self.clone() }
+    }
+
     /// Wraps the network of the node.
     pub fn network<N>(&self, network: N) -> Network<N> {
         Network { inner: network, recorder: self.clone() }
@@ -60,6 +73,13 @@ impl Recorder {
 }
 
 impl<S> StateMachine<S> {
+    /// Notes the last entry that the state machine of a starting node contains. See [`Recorder::finds_machine`].
+    pub(crate) fn finds(&self, last: Option<Entry>, other: &[Read]) {
+        if !self.recorder.has_started() {
+            self.recorder.finds_machine(last.map(|last| (last, (self.digest)(&self.inner))), other);
+        }
+    }
+
     /// Records that all entries up to an index are applied.
     pub(crate) fn applied(&self, index: Option<u64>) {
         if let Some(index) = index {

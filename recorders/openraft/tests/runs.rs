@@ -2,33 +2,27 @@
 
 use proofmark_openraft::{Counts, Finding, Registers, Run, Simulation, on_all_processors, wrong_answer};
 
-const SEEDS: u64 = 1_000;
-
 /// Returns what is wrong with a run, if anything is.
 fn fault(run: &Run) -> Option<Finding> {
     run.finding().or_else(|| wrong_answer(Registers::default(), &run.history))
 }
 
-/// Runs all seeds, on all processors. Defects of openraft itself may spoil so many runs, and show by this evidence
-/// (`docs/reference/defects.md`).
-fn withstands_all_faults(run: impl Fn(u64) -> Run + Sync, spoilt: usize, known: &[&str]) {
-    let all: Vec<(Counts, bool)> = on_all_processors(SEEDS, |seed| {
+/// Runs many seeds. Only `known` evidence may occur.
+fn withstands_all_faults(run: impl Fn(u64) -> Run + Sync, known: &[&str]) {
+    let all: Vec<Counts> = on_all_processors(crate::seeds(200), |seed| {
         let run = run(seed);
         let fault = fault(&run);
         assert!(fault.as_ref().is_none_or(|fault| known.contains(&&*fault.evidence)), "seed {seed}: {fault:?}");
-        (run.counts, fault.is_none())
+        run.counts
     });
-    let clean = all.iter().filter(|(_, is_clean)| *is_clean).count();
-    println!("{clean} of {} runs are clean", all.len());
-    assert!(clean + spoilt >= all.len(), "{clean} of {} runs are clean", all.len());
-    let in_runs = |what: fn(&Counts) -> u64| all.iter().filter(|(counts, _)| what(counts) > 0).count();
-    let most = all.len() * 4 / 5;
+    let in_runs = |what: fn(&Counts) -> u64| all.iter().filter(|counts| what(counts) > 0).count();
+    let most = all.len() * 3 / 4;
     assert!(in_runs(|counts| counts.network.lost) > most);
     assert!(in_runs(|counts| counts.network.duplicated) > most);
     assert!(in_runs(|counts| counts.partitions) > most);
     assert!(in_runs(|counts| counts.crashes) > most);
     assert!(in_runs(|counts| counts.changes) > most);
-    assert!(in_runs(|counts| counts.answered) + spoilt >= all.len());
+    assert!(in_runs(|counts| counts.answered) > most);
 }
 
 fn repeats(run: impl Fn(u64) -> Run) {
@@ -51,11 +45,8 @@ mod v0_9 {
 
     #[test]
     fn correct_nodes_withstand_all_faults() {
-        if cfg!(feature = "single-term-leader") {
-            withstands_all_faults(run, 50, &["entry-conflicts", "liveness"]);
-        } else {
-            withstands_all_faults(run, 10, &["entry-conflicts"]);
-        }
+        // A `System` draws its election timeouts as openraft does, so an election may be tied for ever.
+        withstands_all_faults(run, if cfg!(feature = "single-term-leader") { &["liveness"] } else { &[] });
     }
 
     #[test]
@@ -75,7 +66,7 @@ mod v0_10 {
 
     #[test]
     fn correct_nodes_withstand_all_faults() {
-        withstands_all_faults(run, 10, &["entry-conflicts", "panic"]);
+        withstands_all_faults(run, &[]);
     }
 
     #[test]

@@ -1,7 +1,8 @@
-//! Bugs around openraft 0.10, and a defect of its own.
+//! Storages for openraft 0.10, with and without bugs.
 
 use proofmark_openraft::Simulation;
 use proofmark_openraft::disk::Change;
+use proofmark_openraft::v0_10::openraft::Config;
 use proofmark_openraft::v0_10::sample::{Contents, Sample, Write};
 
 /// The name of a bug, how it changes what is written, and the evidence that must name it.
@@ -30,9 +31,21 @@ fn each_bug_is_named_by_its_evidence() {
     }
 }
 
-/// `docs/reference/defects.md` describes this.
 #[test]
-fn a_leader_leads_on_without_entries_that_it_has_sent() {
-    let finding = |seed| Simulation::new().leads_on().run_0_10(Sample::default(), seed).finding();
-    assert!((0..100).filter_map(finding).any(|found| found.evidence == "has-led"));
+fn a_store_that_syncs_late_raises_no_alarm() {
+    for enable_pre_vote in [Some(false), Some(true)] {
+        let (config, directory) = (Config { enable_pre_vote, ..Config::default() }, tempfile::tempdir().unwrap());
+        let simulation = Simulation::new().seeds(crate::seeds(20));
+        simulation.assert_store_0_10(Sample::default, &config, directory.path().join("raft.jsonl"));
+        let run = |seed| simulation.run_store_0_10(Sample::default(), &config, seed).trace;
+        assert!((0..3).all(|seed| run(seed) == run(seed)));
+    }
+}
+
+#[test]
+fn each_bug_of_a_store_is_named_by_its_evidence() {
+    for (bug, change, expected) in BUGS {
+        let finding = |seed| Simulation::new().run_store_0_10(Sample::with(change), &Config::default(), seed).finding;
+        assert!((0..100).filter_map(finding).any(|found| found.evidence == expected), "{bug}");
+    }
 }

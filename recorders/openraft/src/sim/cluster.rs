@@ -1,11 +1,11 @@
 //! The nodes, their clients and what happens to them.
 
-use super::run::{Counts, ELECTION_TIMEOUT, SETTLING};
-use super::{Driver, Peers, Settings};
+use super::run::{Counts, TIMES, settling};
+use super::{Driver, Hosts, Node, Peers, Settings, Simulation};
 use crate::faults::{Faults, Rates};
 use crate::recorder::Recorder;
 use proofmark_conform::history::History;
-use proofmark_conform::sim::SimRng;
+use proofmark_conform::sim::Dice;
 use proofmark_raft_runs::{Operation, Trace};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -16,13 +16,17 @@ use tokio::time::{Instant, sleep, timeout};
 pub(super) struct Cluster<D: Driver> {
     driver: Arc<D>,
     settings: Settings,
+    /// The time between two decisions about faults and requests.
+    step: Duration,
+    /// The processes of the stores, if a `Store` is simulated.
+    hosts: Option<Hosts>,
     trace: Trace,
     peers: Peers<D::Node>,
     recorders: BTreeMap<u64, Recorder>,
     network: Faults,
     rates: Rate,
     removes_leaders: bool,
-    dice: SimRng,
+    dice: Dice,
     clients: Clients,
     changes: Arc<Changes>,
     counts: Counts,
@@ -53,21 +57,31 @@ struct Rate {
 type Clients = Arc<Mutex<(History<Operation, Vec<u8>>, u64)>>;
 
 const NODES: u64 = 5;
-const STEP: Duration = Duration::from_millis(10);
-/// Time after which a change of members is given up.
-const LONGEST_CHANGE: Duration = Duration::from_secs(1);
+/// Number of steps after which a change of members is given up.
+const LONGEST_CHANGE: u32 = 100;
 
 impl<D: Driver> Cluster<D> {
-    pub(super) async fn new(driver: D, seed: u64, [removes_leaders, leads_on]: [bool; 2], trace: &Trace) -> Self {
-        let mut dice = SimRng::of(seed, "cluster");
+    pub(super) async fn new(
+        driver: D,
+        seed: u64,
+        simulation: &Simulation,
+        times: [u64; 3],
+        hosts: Option<Hosts>,
+        trace: &Trace,
+    ) -> Self {
+        let Simulation { removes_leaders, leads_on, .. } = *simulation;
+        let mut dice = Dice::of(seed, "cluster");
         let settings = Settings {
-            times: [50, 150, ELECTION_TIMEOUT.as_millis() as u64],
+            times,
             entries_in_message: 1 + dice.below(20),
             snapshots: [10 + dice.below(40), dice.below(10)],
             leads_on,
         };
-        let network =
-            Rates { lost: dice.below(100) as u16, duplicated: dice.below(100) as u16, delay: 1 + dice.below(30) };
+        let network = Rates {
+            lost: dice.below(100) as u16,
+            duplicated: dice.below(100) as u16,
+            delay: 1 + dice.below(30 * times[0] / TIMES[0]),
+        };
         let rates = Rate {
             crashes: dice.below(15) as u16,
             restarts: 10 + dice.below(100) as u16,
@@ -80,13 +94,15 @@ impl<D: Driver> Cluster<D> {
         let mut cluster = Self {
             driver: Arc::new(driver),
             settings,
+            step: Duration::from_millis(times[2].div_ceil(30)),
+            hosts,
             trace: trace.clone(),
             peers: Peers(Arc::default()),
             recorders: BTreeMap::new(),
             network: Faults::new(seed, rates.network),
             rates,
             removes_leaders,
-            dice: SimRng::of(seed, "faults"),
+            dice: Dice::of(seed, "faults"),
             clients: Arc::default(),
             changes: Arc::default(),
             counts: Counts::default(),
@@ -99,7 +115,7 @@ impl<D: Driver> Cluster<D> {
         // Several nodes may do this, if they name the same members.
         for id in 1..=1 + cluster.dice.below(3) {
             if let Some(node) = cluster.peers.get(id) {
-                D::initialize(&node, (1..=3).collect()).await;
+                node.initialize((1..=3).collect()).await;
             }
         }
         cluster
@@ -109,7 +125,9 @@ impl<D: Driver> Cluster<D> {
         if self.peers.get(id).is_some() {
             return;
         }
-        let recorder = Recorder::new(&self.trace, id).faults(&self.network);
+        // The simulation has the network of a store, so it can record each response when it is sent.
+        let recorder = if self.hosts.is_some() { Recorder::separate } else { Recorder::new };
+        let recorder = recorder(&self.trace, id).faults(&self.network).avoiding_defects();
         match self.driver.start(id, &recorder, &self.peers, self.settings).await {
             Ok(node) => self.peers.with(|nodes| drop(nodes.insert(id, node))),
             Err(why) => self.stops(id, &why),
@@ -121,14 +139,14 @@ impl<D: Driver> Cluster<D> {
         if let Some(node) = self.peers.with(|nodes| nodes.remove(&id)) {
             self.check(id, &node).await;
             self.recorders[&id].crash();
-            self.driver.crash(id);
+            self.driver.crash(id).await;
             self.counts.crashes += 1;
         }
     }
 
     /// Notes if a node has stopped by itself.
     async fn check(&mut self, id: u64, node: &D::Node) {
-        if let Some(why) = D::stopped(node).await {
+        if let Some(why) = node.stopped().await {
             self.stops(id, &why);
         }
     }
@@ -140,7 +158,9 @@ impl<D: Driver> Cluster<D> {
     /// Runs the cluster with faults.
     pub(super) async fn disturb(&mut self, time: Duration) {
         let end = Instant::now() + time;
+        self.hosts.iter().for_each(|hosts| hosts.set_faulty(true));
         while Instant::now() < end && self.panic.is_none() {
+            self.crash_doomed().await;
             self.break_something().await;
             if self.dice.per_mille(self.rates.changes) {
                 self.change_members();
@@ -151,13 +171,22 @@ impl<D: Driver> Cluster<D> {
                 let leader = self.leader().filter(|_| self.dice.per_mille(900)).unwrap_or(id);
                 self.ask(leader);
             }
-            sleep(STEP).await;
+            sleep(self.step).await;
+        }
+        self.hosts.iter().for_each(|hosts| hosts.set_faulty(false));
+        self.crash_doomed().await;
+    }
+
+    /// Crashes the nodes whose store has stopped in the middle of a call.
+    async fn crash_doomed(&mut self) {
+        for id in self.hosts.as_ref().map(Hosts::doomed).unwrap_or_default() {
+            self.crash(id).await;
         }
     }
 
     /// Lets the first leader crash for good, once it has answered.
     pub(super) async fn fail_over(&mut self) {
-        if self.settle(SETTLING).await.is_some() {
+        if self.settle().await.is_some() {
             self.lost = self.leader();
             if let Some(leader) = self.lost {
                 self.crash(leader).await;
@@ -165,8 +194,8 @@ impl<D: Driver> Cluster<D> {
         }
     }
 
-    /// Ends all faults. Returns the time until a new command is answered, if that takes no longer than `most`.
-    pub(super) async fn settle(&mut self, most: Duration) -> Option<Duration> {
+    /// Ends all faults. Returns the time until a new command is answered, unless that takes too long.
+    pub(super) async fn settle(&mut self) -> Option<Duration> {
         self.network.set(Rates { delay: 1, ..Rates::default() });
         self.network.heal();
         let lost = self.lost;
@@ -174,11 +203,11 @@ impl<D: Driver> Cluster<D> {
             self.start(id).await;
         }
         let (begin, answered) = (Instant::now(), self.answered());
-        while begin.elapsed() < most {
+        while begin.elapsed() < settling(self.settings.times) {
             if let Some(leader) = self.leader() {
                 self.command(leader);
             }
-            sleep(5 * STEP).await;
+            sleep(5 * self.step).await;
             if self.answered() > answered {
                 return Some(begin.elapsed());
             }
@@ -201,7 +230,7 @@ impl<D: Driver> Cluster<D> {
     /// Returns the leader of the latest term. Earlier ones may not know yet that they were replaced.
     fn leader(&self) -> Option<u64> {
         self.peers
-            .with(|nodes| nodes.iter().filter_map(|(id, node)| Some((D::leads(node)?, *id))).max())
+            .with(|nodes| nodes.iter().filter_map(|(id, node)| Some((node.leads()?, *id))).max())
             .map(|(_, id)| id)
     }
 
@@ -249,8 +278,9 @@ impl<D: Driver> Cluster<D> {
         if changes.is_underway.swap(true, Relaxed) {
             return;
         }
+        let longest = self.step * LONGEST_CHANGE;
         tokio::spawn(async move {
-            let completed = timeout(LONGEST_CHANGE, D::change(&leader, members, keeps_learners)).await == Ok(true);
+            let completed = timeout(longest, leader.change(members, keeps_learners)).await == Ok(true);
             changes.completed.fetch_add(u64::from(completed), Relaxed);
             changes.is_underway.store(false, Relaxed);
         });
@@ -259,9 +289,11 @@ impl<D: Driver> Cluster<D> {
     fn ask(&mut self, id: u64) {
         if self.dice.per_mille(600) {
             self.command(id);
-        } else {
-            let query = self.driver.query(&mut self.dice);
+        } else if let Some(query) = self.driver.query(&mut self.dice) {
             self.request(id, Operation::Query(query));
+        } else if self.dice.per_mille(100) {
+            // Bursts fill batches, and take the log beyond index 255, where keys of the wrong byte order stop sorting.
+            (0..self.dice.below(30)).for_each(|_| self.command(id));
         }
     }
 

@@ -5,11 +5,24 @@ use proofmark_conform::history::History;
 use proofmark_raft_runs::{Finding, Operation};
 use std::time::Duration;
 
-/// The greatest election timeout of a simulated node.
-pub(crate) const ELECTION_TIMEOUT: Duration = Duration::from_millis(300);
+/// The heartbeat interval and the range of the election timeout of a `System`, in milliseconds.
+pub(crate) const TIMES: [u64; 3] = [50, 150, 300];
 
-/// The time without faults in which a cluster must answer a new command.
-pub(crate) const SETTLING: Duration = ELECTION_TIMEOUT.saturating_mul(40);
+/// Returns the time without faults in which a cluster must answer a new command.
+pub(crate) const fn settling([.., election_timeout]: [u64; 3]) -> Duration {
+    Duration::from_millis(election_timeout).saturating_mul(40)
+}
+
+/// The result of a simulated run of a store.
+#[non_exhaustive]
+pub struct StoreRun {
+    /// The trace, as lines of JSON.
+    pub trace: String,
+    /// The first thing that went wrong, if anything did.
+    pub finding: Option<Finding>,
+    /// Numbers of events.
+    pub counts: Counts,
+}
 
 /// The result of a simulated run.
 pub struct Run {
@@ -39,13 +52,17 @@ pub struct Counts {
     pub changes: u64,
     /// Commands and queries that were answered.
     pub answered: u64,
+    /// Crashes in the middle of a call of a store.
+    pub crashes_in_calls: u64,
+    /// Snapshots that a store was asked to install.
+    pub snapshots: u64,
 }
 
 impl Run {
     /// Returns what is wrong with the run: a rule of Raft was broken, a node has stopped, or the cluster does not answer
     /// any more though all faults have ended. The first of these counts.
     pub fn finding(&self) -> Option<Finding> {
-        let time = format!("{SETTLING:?}");
+        let time = format!("{:?}", settling(TIMES));
         Finding::of_run(&self.trace, self.panic.as_deref(), self.settled.is_some(), &time)
     }
 }

@@ -1,8 +1,10 @@
 //! The network of a node.
 
-use super::{last, openraft, vote};
+use super::messages::{self, Append, index};
+use super::{openraft, vote};
 use crate::faults::Fate;
-use crate::recorder::{Recorder, message, name};
+use crate::message::Message;
+use crate::recorder::{Recorder, name};
 use crate::wrapped::Network;
 use futures_util::{StreamExt, stream};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError};
@@ -15,9 +17,9 @@ use openraft::raft::{
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::TypeConfigExt;
-use openraft::type_config::alias::{LogIdOf, SnapshotOf, VoteOf};
+use openraft::type_config::alias::{SnapshotOf, VoteOf};
 use openraft::{OptionalSend, RaftTypeConfig};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::future::Future;
 use std::marker::PhantomData;
 use std::time::Duration;
@@ -60,9 +62,9 @@ where
 
 impl<C: RaftTypeConfig, N> Connection<C, N> {
     /// Records a request, and decides what happens to it.
-    async fn sends(&self, kind: &str, of: &VoteOf<C>, fields: Value) -> Result<Fate, NetworkError<C>> {
+    async fn sends(&self, request: &Message) -> Result<Fate, NetworkError<C>> {
         self.recorder.lives().await;
-        self.recorder.sends(&message(kind, self.recorder.id(), &self.to, &vote::<C>(of).term, fields));
+        self.recorder.sends(&self.to, request);
         self.passes().await
     }
 
@@ -80,9 +82,9 @@ impl<C: RaftTypeConfig, N> Connection<C, N> {
     }
 
     /// Records an answer, if it arrives.
-    async fn receives(&self, kind: &str, of: &VoteOf<C>, fields: Value, fate: Fate) -> Result<(), NetworkError<C>> {
+    async fn receives(&self, response: &Message, fate: Fate) -> Result<(), NetworkError<C>> {
         self.returns(fate).await?;
-        self.recorder.receives(&message(kind, &self.to, self.recorder.id(), &vote::<C>(of).term, fields));
+        self.recorder.receives(&self.to, response);
         Ok(())
     }
 
@@ -96,16 +98,6 @@ impl<C: RaftTypeConfig, N> Connection<C, N> {
 
 fn lost<C: RaftTypeConfig>() -> NetworkError<C> {
     NetworkError::from_string("a message is lost")
-}
-
-/// Returns the index and the term of an entry, whose fields have these names.
-fn place<C: RaftTypeConfig>(id: Option<&LogIdOf<C>>, [index, of]: [&str; 2]) -> Value {
-    let (at, in_term) = id.map(last::<C>).map_or((0, json!(0)), |entry| (entry.index, entry.term));
-    json!({ index: at, of: in_term })
-}
-
-fn index<C: RaftTypeConfig>(id: Option<&LogIdOf<C>>) -> u64 {
-    id.map_or(0, |id| id.index + 1)
 }
 
 impl<C: RaftTypeConfig, N: NetStreamAppend<C>> Connection<C, N>
@@ -136,51 +128,43 @@ where
         rpc: AppendEntriesRequest<C>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<C>, RPCError<C>> {
-        let (of, entries) = (rpc.vote.clone(), rpc.entries.len() as u64);
-        let previous = index::<C>(rpc.prev_log_id.as_ref());
-        let mut fields = place::<C>(rpc.prev_log_id.as_ref(), ["prev_log_index", "prev_log_term"]);
-        fields["entries"] = entries.into();
-        fields["leader_commit"] = index::<C>(rpc.leader_commit.as_ref()).into();
-        let fate = self.sends("AppendEntries", &of, fields).await?;
+        let append = Append::of(&rpc);
+        let fate = self.sends(&append.request).await?;
         if fate.is_duplicated {
             self.pass_on(rpc.clone(), option.clone()).await.ok();
             self.recorder.lives().await;
         }
-        let (matched, of, answer) = match self.pass_on(rpc, option).await? {
-            Ok(id) if index::<C>(id.as_ref()) == previous + entries => {
-                (Some(previous + entries), of, AppendEntriesResponse::Success)
-            }
-            Ok(id) => (Some(index::<C>(id.as_ref())), of, AppendEntriesResponse::PartialSuccess(id)),
-            Err(StreamAppendError::Conflict(_)) => (None, of, AppendEntriesResponse::Conflict),
-            Err(StreamAppendError::HigherVote(higher)) => {
-                (None, higher.clone(), AppendEntriesResponse::HigherVote(higher))
-            }
+        let answer = match self.pass_on(rpc, option).await? {
+            Ok(id) if index::<C>(id.as_ref()) == append.last => AppendEntriesResponse::Success,
+            Ok(id) => AppendEntriesResponse::PartialSuccess(id),
+            Err(StreamAppendError::Conflict(_)) => AppendEntriesResponse::Conflict,
+            Err(StreamAppendError::HigherVote(higher)) => AppendEntriesResponse::HigherVote(higher),
         };
-        let fields = json!({ "success": matched.is_some(), "match_index": matched.unwrap_or_default() });
-        self.receives("AppendEntriesResponse", &of, fields, fate).await?;
+        self.receives(&append.response(&answer), fate).await?;
         Ok(answer)
     }
 
     async fn vote(&mut self, rpc: VoteRequest<C>, option: RPCOption) -> Result<VoteResponse<C>, RPCError<C>> {
         let asked = rpc.vote.clone();
-        let fields = place::<C>(rpc.last_log_id.as_ref(), ["last_log_index", "last_log_term"]);
-        let fate = self.sends("RequestVote", &asked, fields).await?;
+        let fate = self.sends(&messages::request_vote(&rpc)).await?;
         if fate.is_duplicated {
             self.inner.vote(rpc.clone(), option.clone()).await.ok();
             self.recorder.lives().await;
         }
         let answer = self.inner.vote(rpc, option).await?;
-        let fields = json!({ "vote_granted": answer.vote_granted && answer.is_granted_to(&asked) });
-        self.receives("RequestVoteResponse", &answer.vote, fields, fate).await?;
+        self.receives(&messages::vote_response(&asked, &answer), fate).await?;
         Ok(answer)
     }
 
-    /// Changes nothing that the rules are about, so it is not recorded.
+    /// The rules ignore pre-votes. Only separate traces have the response, to order their events.
     async fn pre_vote(&mut self, rpc: VoteRequest<C>, option: RPCOption) -> Result<VoteResponse<C>, RPCError<C>> {
         self.recorder.lives().await;
         let fate = self.passes().await?;
         let answer = self.inner.pre_vote(rpc, option).await?;
         self.returns(fate).await?;
+        if self.recorder.is_separate() {
+            self.recorder.receives(&self.to, &Message::pre_vote_response(&vote::<C>(&answer.vote).term));
+        }
         Ok(answer)
     }
 
@@ -192,13 +176,20 @@ where
         option: RPCOption,
     ) -> Result<SnapshotResponse<C>, StreamingError<C>> {
         let included = snapshot.meta.last_log_id.clone();
-        let fields = place::<C>(included.as_ref(), ["last_included_index", "last_included_term"]);
-        let fate = self.sends("InstallSnapshot", &of, fields).await?;
+        if self.recorder.probes_before_snapshot() {
+            let (vote, prev_log_id) = (of.clone(), included.clone());
+            let probe = AppendEntriesRequest { vote, prev_log_id, entries: Vec::new(), leader_commit: None };
+            let probe = RaftNetworkV2::append_entries(self, probe, option.clone());
+            match C::timeout(option.hard_ttl(), probe).await.map_err(|_| lost::<C>())?.map_err(|_| lost::<C>())? {
+                AppendEntriesResponse::HigherVote(higher) => return Ok(SnapshotResponse::new(higher)),
+                // The follower has all entries of the snapshot. It would panic if it got the snapshot as well.
+                AppendEntriesResponse::Success => return Ok(SnapshotResponse::new(of)),
+                AppendEntriesResponse::PartialSuccess(_) | AppendEntriesResponse::Conflict => {}
+            }
+        }
+        let fate = self.sends(&messages::install_snapshot::<C>(&of, included.as_ref())).await?;
         let answer = self.inner.full_snapshot(of.clone(), snapshot, cancel, option).await?;
-        let is_taken = answer.vote == of;
-        let matched = if is_taken { index::<C>(included.as_ref()) } else { 0 };
-        let fields = json!({ "success": is_taken, "match_index": matched });
-        self.receives("AppendEntriesResponse", &answer.vote, fields, fate).await?;
+        self.receives(&messages::snapshot_response::<C>(&of, included.as_ref(), &answer.vote), fate).await?;
         Ok(answer)
     }
 

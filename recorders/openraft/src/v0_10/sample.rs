@@ -15,6 +15,8 @@ use openraft::ReadPolicy;
 use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::{Machine as _, REGISTERS, Registers};
 use std::collections::BTreeMap;
+use std::error::Error;
+use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
 openraft::declare_raft_types!(
@@ -26,7 +28,7 @@ openraft::declare_raft_types!(
 );
 
 /// A command or its answer.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Bytes(pub Vec<u8>);
 
 impl std::fmt::Display for Bytes {
@@ -53,6 +55,34 @@ impl Sample {
     pub fn with(change: Change<Contents>) -> Self {
         Self { change, disks: Mutex::default(), machines: Mutex::default() }
     }
+
+    fn disk(&self, id: u64) -> Disk<Contents> {
+        let mut disks = self.disks.lock().unwrap_or_else(PoisonError::into_inner);
+        disks.entry(id).or_insert_with(|| Disk::new(self.change)).clone()
+    }
+}
+
+impl super::Store for Sample {
+    type Types = Types;
+    type Log = SampleLog;
+    type Machine = SampleMachine;
+
+    async fn open(&self, id: u64, _: &Path) -> Result<(SampleLog, SampleMachine), Box<dyn Error>> {
+        let disk = self.disk(id);
+        Ok((SampleLog(disk.clone()), SampleMachine::open(&disk)))
+    }
+
+    async fn crash(&self, id: u64) {
+        self.disk(id).crash();
+    }
+
+    fn command(&self, number: u64) -> Bytes {
+        Bytes(Registers::write((number % REGISTERS as u64) as u8, number))
+    }
+
+    async fn digest(&self, machine: &SampleMachine) -> String {
+        machine.digest()
+    }
 }
 
 impl System for Sample {
@@ -62,8 +92,7 @@ impl System for Sample {
     type Network = SampleNetwork;
 
     fn open(&self, id: u64, recorder: &crate::Recorder) -> (Self::Log, Self::Machine) {
-        let mut disks = self.disks.lock().unwrap_or_else(PoisonError::into_inner);
-        let disk = disks.entry(id).or_insert_with(|| Disk::new(self.change)).clone();
+        let disk = self.disk(id);
         let machine = SampleMachine::open(&disk);
         self.machines.lock().unwrap_or_else(PoisonError::into_inner).insert(id, machine.clone());
         (recorder.log(SampleLog(disk)), recorder.state_machine(machine, SampleMachine::digest))

@@ -4,14 +4,14 @@ mod watch;
 
 use super::openraft;
 use crate::Recorder;
-use crate::sim::{Driver, LONGEST_ANSWER, Peers, Run, Settings, Simulation, random};
+use crate::sim::{Driver, LONGEST_ANSWER, Node, Peers, Run, Settings, Simulation, random};
 use openraft::network::NetSnapshot;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{
     AsyncRuntime, Config, OptionalSend, Raft, RaftNetworkFactory, RaftTypeConfig, ServerState, SnapshotPolicy,
     TokioRuntime,
 };
-use proofmark_conform::sim::SimRng;
+use proofmark_conform::sim::Dice;
 use rand_0_10::SeedableRng;
 use rand_0_10::rngs::SmallRng;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,6 +24,9 @@ use tokio::time::timeout;
 pub type NodeOf<S> = Raft<<S as System>::Config, <S as System>::Machine>;
 
 /// A system to simulate: the parts around openraft that its user writes, and what its clients ask.
+///
+/// Its storage runs on the simulation's clock, without delays, and must not wait for threads. To check a storage, use
+/// [`Store`](super::Store).
 pub trait System: Send + Sync + 'static {
     /// The types of openraft. Its `AsyncRuntime` should be [`SeededRuntime`]; with another one, the seed decides the
     /// faults alone.
@@ -53,10 +56,10 @@ pub trait System: Send + Sync + 'static {
         Self: Sized;
 
     /// Returns the next command of a client. The number is different for each.
-    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8>;
+    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8>;
 
     /// Returns the next query of a client.
-    fn query(&self, dice: &mut SimRng) -> Vec<u8>;
+    fn query(&self, dice: &mut Dice) -> Vec<u8>;
 
     /// A client gives a node a command. Returns the answer, or nothing if the command may have failed.
     fn write(&self, node: &NodeOf<Self>, command: Vec<u8>) -> impl Future<Output = Option<Vec<u8>>> + Send
@@ -78,8 +81,6 @@ impl Simulation {
         self.drive(Driven(system), seed)
     }
 }
-
-type MemberOf<S> = <<S as System>::Config as RaftTypeConfig>::Node;
 
 impl<S: System> Driver for Driven<S> {
     type Node = NodeOf<S>;
@@ -107,43 +108,16 @@ impl<S: System> Driver for Driven<S> {
         Raft::new(id, Arc::new(config), network, log, machine).await.map_err(|error| error.to_string())
     }
 
-    fn crash(&self, id: u64) {
+    async fn crash(&self, id: u64) {
         self.0.crash(id);
     }
 
-    fn leads(node: &Self::Node) -> Option<u64> {
-        use openraft::async_runtime::WatchReceiver;
-        let metrics = node.metrics();
-        let metrics = metrics.borrow_watched();
-        (metrics.state == ServerState::Leader).then_some(metrics.current_term)
-    }
-
-    async fn stopped(node: &Self::Node) -> Option<String> {
-        // A node that has panicked says so only if it is asked something.
-        let asked = timeout(LONGEST_ANSWER, node.with_raft_state(|_| ())).await;
-        asked.ok()?.err().map(|error| error.to_string())
-    }
-
-    async fn initialize(node: &Self::Node, members: BTreeSet<u64>) {
-        let members = members.into_iter().map(|id| (id, MemberOf::<S>::default()));
-        node.initialize(members.collect::<BTreeMap<_, _>>()).await.ok();
-    }
-
-    async fn change(node: &Self::Node, members: BTreeSet<u64>, keeps_learners: bool) -> bool {
-        for id in &members {
-            if node.add_learner(*id, MemberOf::<S>::default(), false).await.is_err() {
-                return false;
-            }
-        }
-        node.change_membership(members, keeps_learners).await.is_ok()
-    }
-
-    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8> {
+    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8> {
         self.0.command(number, dice)
     }
 
-    fn query(&self, dice: &mut SimRng) -> Vec<u8> {
-        self.0.query(dice)
+    fn query(&self, dice: &mut Dice) -> Option<Vec<u8>> {
+        Some(self.0.query(dice))
     }
 
     async fn write(&self, node: &Self::Node, command: Vec<u8>) -> Option<Vec<u8>> {
@@ -152,6 +126,35 @@ impl<S: System> Driver for Driven<S> {
 
     async fn read(&self, id: u64, node: &Self::Node, query: Vec<u8>) -> Option<Vec<u8>> {
         self.0.read(id, node, query).await
+    }
+}
+
+impl<C: RaftTypeConfig<NodeId = u64, Node: Default, Term = u64>, M: RaftStateMachine<C>> Node for Raft<C, M> {
+    fn leads(&self) -> Option<u64> {
+        use openraft::async_runtime::WatchReceiver;
+        let metrics = self.metrics();
+        let metrics = metrics.borrow_watched();
+        (metrics.state == ServerState::Leader).then_some(metrics.current_term)
+    }
+
+    async fn stopped(&self) -> Option<String> {
+        // A node that has panicked says so only if it is asked something.
+        let asked = timeout(LONGEST_ANSWER, self.with_raft_state(|_| ())).await;
+        asked.ok()?.err().map(|error| error.to_string())
+    }
+
+    async fn initialize(&self, members: BTreeSet<u64>) {
+        let members = members.into_iter().map(|id| (id, C::Node::default()));
+        self.initialize(members.collect::<BTreeMap<_, _>>()).await.ok();
+    }
+
+    async fn change(&self, members: BTreeSet<u64>, keeps_learners: bool) -> bool {
+        for id in &members {
+            if self.add_learner(*id, C::Node::default(), false).await.is_err() {
+                return false;
+            }
+        }
+        self.change_membership(members, keeps_learners).await.is_ok()
     }
 }
 

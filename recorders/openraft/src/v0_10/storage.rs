@@ -1,6 +1,7 @@
 //! The storage of a node.
 
 use super::{entry, last, openraft, vote, voters};
+use crate::recorder::{Entry, Read};
 use crate::wrapped::{LogStore, StateMachine};
 use futures_util::{Stream, StreamExt};
 use openraft::entry::RaftEntry;
@@ -21,7 +22,8 @@ impl<C: RaftTypeConfig, S: RaftLogStorage<C>> RaftLogStorage<C> for LogStore<S> 
         self.recorder.finds_vote(reader.read_vote().await?.as_ref().map(vote::<C>));
         let purged = state.last_purged_log_id.as_ref();
         let mut found: Vec<_> = purged.map(last::<C>).into_iter().collect();
-        if let Some(end) = state.last_log_id.as_ref() {
+        // A storage may panic at a range that ends before its start.
+        if let Some(end) = state.last_log_id.as_ref().filter(|end| purged.is_none_or(|id| id.index < end.index)) {
             let entries = reader.try_get_log_entries(purged.map_or(0, |id| id.index + 1)..=end.index).await?;
             found.extend(entries.iter().map(entry::<C>));
         }
@@ -96,11 +98,8 @@ impl<C: RaftTypeConfig, S: RaftStateMachine<C>> RaftStateMachine<C> for StateMac
     async fn applied_state(&mut self) -> Result<(Option<LogIdOf<C>>, StoredMembershipOf<C>), io::Error> {
         self.recorder.lives().await;
         let (applied, members) = self.inner.applied_state().await?;
-        if let Some(id) = &applied {
-            let mut entry = last::<C>(id);
-            entry.voters = Some(voters(members.membership()));
-            self.recorder.finds_applied(entry);
-        }
+        let entry = applied.as_ref().map(|id| Entry { voters: Some(voters(members.membership())), ..last::<C>(id) });
+        self.finds(entry, &[Read::Vote, Read::Log, Read::Snapshot]);
         Ok((applied, members))
     }
 
@@ -137,6 +136,10 @@ impl<C: RaftTypeConfig, S: RaftStateMachine<C>> RaftStateMachine<C> for StateMac
         snapshot: Self::SnapshotData,
     ) -> Result<(), io::Error> {
         self.recorder.lives().await;
+        if !self.recorder.has_started() {
+            // The node loads its own snapshot. `applied_state` shows the result.
+            return self.inner.install_snapshot(meta, snapshot).await;
+        }
         let write = meta.last_log_id.as_ref().map(|id| self.recorder.restores(last::<C>(id)));
         self.inner.install_snapshot(meta, snapshot).await?;
         self.recorder.lives().await;
@@ -149,6 +152,7 @@ impl<C: RaftTypeConfig, S: RaftStateMachine<C>> RaftStateMachine<C> for StateMac
 
     async fn get_current_snapshot(&mut self) -> Result<Option<SnapshotOf<C, Self::SnapshotData>>, io::Error> {
         self.recorder.lives().await;
+        self.recorder.reads(Read::Snapshot);
         self.inner.get_current_snapshot().await
     }
 }

@@ -1,8 +1,10 @@
 //! The network of a node.
 
-use super::{openraft, term, vote};
+use super::messages::{self, Append};
+use super::{openraft, vote};
 use crate::faults::Fate;
-use crate::recorder::{Recorder, message, name};
+use crate::message::Message;
+use crate::recorder::{Recorder, name};
 use crate::wrapped::Network;
 use openraft::error::{
     Fatal, InstallSnapshotError, NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError,
@@ -13,11 +15,12 @@ use openraft::raft::{
     VoteRequest, VoteResponse,
 };
 use openraft::type_config::TypeConfigExt;
-use openraft::{LogId, NodeId, OptionalSend, RaftTypeConfig, Snapshot, Vote};
-use serde_json::{Value, json};
+use openraft::{OptionalSend, RaftTypeConfig, Snapshot, Vote};
+use serde_json::Value;
 use std::future::Future;
 use std::io;
 use std::marker::PhantomData;
+use std::time::Duration;
 
 /// The connection to another node.
 pub struct Connection<C, N> {
@@ -40,13 +43,11 @@ where
     }
 }
 
-type Term<'a, C> = &'a Vote<<C as RaftTypeConfig>::NodeId>;
-
 impl<C: RaftTypeConfig, N> Connection<C, N> {
     /// Records a request, and decides what happens to it.
-    async fn sends(&self, kind: &str, of: Term<'_, C>, fields: Value) -> Result<Fate, NetworkError> {
+    async fn sends(&self, request: &Message) -> Result<Fate, NetworkError> {
         self.recorder.lives().await;
-        self.recorder.sends(&message(kind, self.recorder.id(), &self.to, &vote(of).term, fields));
+        self.recorder.sends(&self.to, request);
         let Some(faults) = self.recorder.network_faults() else { return Ok(Fate::default()) };
         let fate = faults.draw(self.recorder.id(), &self.to);
         self.takes(fate.delays[0]).await;
@@ -54,16 +55,16 @@ impl<C: RaftTypeConfig, N> Connection<C, N> {
     }
 
     /// Records an answer, if it arrives.
-    async fn receives(&self, kind: &str, of: Term<'_, C>, fields: Value, fate: Fate) -> Result<(), NetworkError> {
+    async fn receives(&self, response: &Message, fate: Fate) -> Result<(), NetworkError> {
         self.takes(fate.delays[1]).await;
         if fate.loses_answer {
             return Err(lost());
         }
-        self.recorder.receives(&message(kind, &self.to, self.recorder.id(), &vote(of).term, fields));
+        self.recorder.receives(&self.to, response);
         Ok(())
     }
 
-    async fn takes(&self, delay: std::time::Duration) {
+    async fn takes(&self, delay: Duration) {
         if !delay.is_zero() {
             C::sleep(delay).await;
         }
@@ -75,12 +76,6 @@ fn lost() -> NetworkError {
     NetworkError::new(&io::Error::new(io::ErrorKind::TimedOut, "a message is lost"))
 }
 
-/// Returns the index and the term of an entry, whose fields have these names.
-fn place<N: NodeId>(id: Option<&LogId<N>>, [index, of]: [&str; 2]) -> Value {
-    let (at, in_term) = id.map_or((0, json!(0)), |id| (id.index + 1, term::<N>(&id.leader_id)));
-    json!({ index: at, of: in_term })
-}
-
 impl<C: RaftTypeConfig, N: RaftNetwork<C>> RaftNetwork<C> for Connection<C, N>
 where
     C::Entry: Clone,
@@ -90,25 +85,18 @@ where
         rpc: AppendEntriesRequest<C>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<C::NodeId>, RPCError<C::NodeId, C::Node, RaftError<C::NodeId>>> {
-        let (of, entries) = (rpc.vote.clone(), rpc.entries.len() as u64);
-        let mut fields = place(rpc.prev_log_id.as_ref(), ["prev_log_index", "prev_log_term"]);
-        let previous = rpc.prev_log_id.as_ref().map_or(0, |id| id.index + 1);
-        fields["entries"] = entries.into();
-        fields["leader_commit"] = rpc.leader_commit.as_ref().map_or(0, |id| id.index + 1).into();
-        let fate = self.sends("AppendEntries", &of, fields).await?;
+        let append = Append::of(&rpc);
+        if !rpc.entries.is_empty() && self.recorder.drops_entries(&vote(&rpc.vote).term, append.previous) {
+            self.takes(Duration::from_millis(1)).await;
+            return Err(lost().into());
+        }
+        let fate = self.sends(&append.request).await?;
         if fate.is_duplicated {
             self.inner.append_entries(rpc.clone(), option.clone()).await.ok();
             self.recorder.lives().await;
         }
         let answer = self.inner.append_entries(rpc, option).await?;
-        let matched = match &answer {
-            AppendEntriesResponse::Success => Some(previous + entries),
-            AppendEntriesResponse::PartialSuccess(id) => Some(id.as_ref().map_or(0, |id| id.index + 1)),
-            AppendEntriesResponse::Conflict | AppendEntriesResponse::HigherVote(_) => None,
-        };
-        let of = if let AppendEntriesResponse::HigherVote(higher) = &answer { higher } else { &of };
-        let fields = json!({ "success": matched.is_some(), "match_index": matched.unwrap_or_default() });
-        self.receives("AppendEntriesResponse", of, fields, fate).await?;
+        self.receives(&append.response(&answer), fate).await?;
         Ok(answer)
     }
 
@@ -131,15 +119,13 @@ where
         option: RPCOption,
     ) -> Result<VoteResponse<C::NodeId>, RPCError<C::NodeId, C::Node, RaftError<C::NodeId>>> {
         let asked = rpc.vote.clone();
-        let fields = place(rpc.last_log_id.as_ref(), ["last_log_index", "last_log_term"]);
-        let fate = self.sends("RequestVote", &asked, fields).await?;
+        let fate = self.sends(&messages::request_vote(&rpc)).await?;
         if fate.is_duplicated {
             self.inner.vote(rpc.clone(), option.clone()).await.ok();
             self.recorder.lives().await;
         }
         let answer = self.inner.vote(rpc, option).await?;
-        let fields = json!({ "vote_granted": answer.vote_granted && answer.is_granted_to(&asked) });
-        self.receives("RequestVoteResponse", &answer.vote, fields, fate).await?;
+        self.receives(&messages::vote_response(&asked, &answer), fate).await?;
         Ok(answer)
     }
 
@@ -151,13 +137,17 @@ where
         option: RPCOption,
     ) -> Result<SnapshotResponse<C::NodeId>, StreamingError<C, Fatal<C::NodeId>>> {
         let included = snapshot.meta.last_log_id.clone();
-        let fields = place(included.as_ref(), ["last_included_index", "last_included_term"]);
-        let fate = self.sends("InstallSnapshot", &of, fields).await?;
+        if self.recorder.probes_before_snapshot() {
+            let (vote, prev_log_id) = (of.clone(), included.clone());
+            let probe = AppendEntriesRequest { vote, prev_log_id, entries: Vec::new(), leader_commit: None };
+            let answer = C::timeout(option.hard_ttl(), self.append_entries(probe, option.clone())).await;
+            if let AppendEntriesResponse::HigherVote(higher) = answer.map_err(|_| lost())?.map_err(|_| lost())? {
+                return Ok(SnapshotResponse::new(higher));
+            }
+        }
+        let fate = self.sends(&messages::install_snapshot(&of, included.as_ref())).await?;
         let answer = self.inner.full_snapshot(of.clone(), snapshot, cancel, option).await?;
-        let is_taken = answer.vote == of;
-        let matched = included.filter(|_| is_taken).map_or(0, |id| id.index + 1);
-        let fields = json!({ "success": is_taken, "match_index": matched });
-        self.receives("AppendEntriesResponse", &answer.vote, fields, fate).await?;
+        self.receives(&messages::snapshot_response(&of, included.as_ref(), &answer.vote), fate).await?;
         Ok(answer)
     }
 

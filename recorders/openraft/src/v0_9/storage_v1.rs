@@ -1,6 +1,7 @@
 //! The storage of a node in one part: `RaftStorage`.
 
 use super::{entry, last, openraft, vote, voters};
+use crate::recorder::{Entry, Read};
 use crate::wrapped::Storage;
 use openraft::storage::RaftStorage;
 use openraft::{
@@ -64,7 +65,8 @@ impl<C: RaftTypeConfig, S: RaftStorage<C>> RaftStorage<C> for Storage<S> {
         let state = self.inner.get_log_state().await?;
         let purged = state.last_purged_log_id.as_ref();
         let mut found: Vec<_> = purged.map(last).into_iter().collect();
-        if let Some(end) = state.last_log_id.as_ref() {
+        // A storage may panic at a range that ends before its start.
+        if let Some(end) = state.last_log_id.as_ref().filter(|end| purged.is_none_or(|id| id.index < end.index)) {
             let entries = self.inner.try_get_log_entries(purged.map_or(0, |id| id.index + 1)..=end.index).await?;
             found.extend(entries.iter().map(entry::<C>));
         }
@@ -95,6 +97,10 @@ impl<C: RaftTypeConfig, S: RaftStorage<C>> RaftStorage<C> for Storage<S> {
 
     async fn purge_logs_upto(&mut self, id: LogId<C::NodeId>) -> Result<(), Failure<C>> {
         self.recorder.lives().await;
+        // `Adaptor` allows one call at a time, so this cannot wait. `install_snapshot` makes up for it.
+        if self.recorder.delays_purge(id.index + 1) {
+            return Ok(());
+        }
         self.inner.purge_logs_upto(id).await
     }
 
@@ -103,11 +109,8 @@ impl<C: RaftTypeConfig, S: RaftStorage<C>> RaftStorage<C> for Storage<S> {
     ) -> Result<(Option<LogId<C::NodeId>>, StoredMembership<C::NodeId, C::Node>), Failure<C>> {
         self.recorder.lives().await;
         let (applied, members) = self.inner.last_applied_state().await?;
-        if let Some(id) = &applied {
-            let mut entry = last(id);
-            entry.voters = Some(voters(members.membership()));
-            self.recorder.finds_applied(entry);
-        }
+        let entry = applied.as_ref().map(|id| Entry { voters: Some(voters(members.membership())), ..last(id) });
+        self.finds(entry, &[Read::Vote, Read::Log]);
         Ok((applied, members))
     }
 
@@ -143,7 +146,10 @@ impl<C: RaftTypeConfig, S: RaftStorage<C>> RaftStorage<C> for Storage<S> {
             self.recorder.synced(write);
         }
         self.applied(meta.last_log_id.as_ref().map(|id| id.index + 1));
-        Ok(())
+        match meta.last_log_id.clone().filter(|id| self.recorder.has_delayed_purge(id.index + 1)) {
+            Some(id) => self.inner.purge_logs_upto(id).await,
+            None => Ok(()),
+        }
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<C>>, Failure<C>> {

@@ -1,14 +1,17 @@
 //! The storage of a node, in two parts: `RaftLogStorage` and `RaftStateMachine`.
 
 use super::{entry, last, openraft, vote, voters};
+use crate::recorder::{Entry, Read};
 use crate::wrapped::{LogStore, StateMachine};
 use openraft::storage::{LogFlushed, RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
+use openraft::type_config::TypeConfigExt;
 use openraft::{
     LogId, LogState, OptionalSend, RaftLogReader, RaftTypeConfig, Snapshot, SnapshotMeta, StorageError,
     StoredMembership, Vote,
 };
 use std::fmt::Debug;
 use std::ops::RangeBounds;
+use std::time::Duration;
 
 type Failure<C> = StorageError<<C as RaftTypeConfig>::NodeId>;
 
@@ -35,7 +38,8 @@ impl<C: RaftTypeConfig, S: RaftLogStorage<C>> RaftLogStorage<C> for LogStore<S> 
         let state = self.inner.get_log_state().await?;
         let purged = state.last_purged_log_id.as_ref();
         let mut found: Vec<_> = purged.map(last).into_iter().collect();
-        if let Some(end) = state.last_log_id.as_ref() {
+        // A storage may panic at a range that ends before its start.
+        if let Some(end) = state.last_log_id.as_ref().filter(|end| purged.is_none_or(|id| id.index < end.index)) {
             let entries = self.inner.try_get_log_entries(purged.map_or(0, |id| id.index + 1)..=end.index).await?;
             found.extend(entries.iter().map(entry::<C>));
         }
@@ -98,6 +102,10 @@ impl<C: RaftTypeConfig, S: RaftLogStorage<C>> RaftLogStorage<C> for LogStore<S> 
 
     async fn purge(&mut self, id: LogId<C::NodeId>) -> Result<(), Failure<C>> {
         self.recorder.lives().await;
+        while self.recorder.delays_purge(id.index + 1) {
+            C::sleep(Duration::from_millis(1)).await;
+            self.recorder.lives().await;
+        }
         self.inner.purge(id).await
     }
 }
@@ -110,11 +118,8 @@ impl<C: RaftTypeConfig, S: RaftStateMachine<C>> RaftStateMachine<C> for StateMac
     ) -> Result<(Option<LogId<C::NodeId>>, StoredMembership<C::NodeId, C::Node>), Failure<C>> {
         self.recorder.lives().await;
         let (applied, members) = self.inner.applied_state().await?;
-        if let Some(id) = &applied {
-            let mut entry = last(id);
-            entry.voters = Some(voters(members.membership()));
-            self.recorder.finds_applied(entry);
-        }
+        let entry = applied.as_ref().map(|id| Entry { voters: Some(voters(members.membership())), ..last(id) });
+        self.finds(entry, &[Read::Vote, Read::Log]);
         Ok((applied, members))
     }
 

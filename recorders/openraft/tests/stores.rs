@@ -1,0 +1,196 @@
+//! Storages that take time, wait for threads and write files, with and without bugs.
+
+mod disk;
+#[cfg(unix)]
+mod processes;
+mod storage;
+
+use disk::{Contents, Disk};
+use proofmark_openraft::v0_9::Store;
+use proofmark_openraft::v0_9::openraft::Config;
+use proofmark_openraft::{Counts, Finding, Simulation, StoreRun, on_all_processors};
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::panic::catch_unwind;
+use std::path::Path;
+use std::sync::Mutex;
+use std::thread::JoinHandle;
+use storage::{Bug, Storage, Types};
+
+#[derive(Clone, Copy, Debug)]
+enum Medium {
+    Slow,
+    Threads,
+    Files,
+    /// `open` fails.
+    Missing,
+}
+
+struct Stores {
+    medium: Medium,
+    bug: Option<Bug>,
+    contents: Mutex<BTreeMap<u64, Contents>>,
+    threads: Mutex<BTreeMap<u64, JoinHandle<()>>>,
+}
+
+impl Stores {
+    fn new(medium: Medium, bug: Option<Bug>) -> Self {
+        Self { medium, bug, contents: Mutex::default(), threads: Mutex::default() }
+    }
+
+    fn storage(&self, id: u64, directory: &Path) -> Result<Storage, Box<dyn Error>> {
+        let contents = self.contents.lock().unwrap().entry(id).or_default().clone();
+        let disk = match self.medium {
+            Medium::Slow => Disk::slow(contents),
+            Medium::Threads => {
+                let (disk, thread) = Disk::with_thread(contents);
+                self.threads.lock().unwrap().insert(id, thread);
+                disk
+            }
+            Medium::Files => Disk::in_directory(directory)?,
+            Medium::Missing => return Err("there is no disk".into()),
+        };
+        Ok(Storage::new(disk, self.bug))
+    }
+}
+
+impl Store for Stores {
+    type Types = Types;
+    #[cfg(feature = "storage-v2")]
+    type Log = Storage;
+    #[cfg(feature = "storage-v2")]
+    type Machine = Storage;
+    #[cfg(not(feature = "storage-v2"))]
+    type Storage = Storage;
+
+    #[cfg(feature = "storage-v2")]
+    async fn open(&self, id: u64, directory: &Path) -> Result<(Storage, Storage), Box<dyn Error>> {
+        self.storage(id, directory).map(|storage| (storage.clone(), storage))
+    }
+
+    #[cfg(not(feature = "storage-v2"))]
+    async fn open(&self, id: u64, directory: &Path) -> Result<Storage, Box<dyn Error>> {
+        self.storage(id, directory)
+    }
+
+    async fn crash(&self, id: u64) {
+        let thread = self.threads.lock().unwrap().remove(&id);
+        if let Some(thread) = thread {
+            thread.join().unwrap();
+        }
+    }
+
+    fn command(&self, number: u64) -> u64 {
+        number
+    }
+
+    async fn digest(&self, storage: &Storage) -> String {
+        storage.state().to_string()
+    }
+}
+
+fn run(medium: Medium, bug: Option<Bug>, seed: u64) -> StoreRun {
+    Simulation::new().run_store(Stores::new(medium, bug), &Config::default(), seed)
+}
+
+/// Asserts that no seed has a finding, that every tenth repeats its run, and that the faults have happened.
+fn raises_no_alarm(medium: Medium) {
+    let all = on_all_processors(crate::seeds(20), |seed| {
+        let first = run(medium, None, seed);
+        assert_eq!(first.finding, None, "seed {seed}");
+        assert!(seed % 10 > 0 || first.trace == run(medium, None, seed).trace, "the runs of seed {seed} differ");
+        first.counts
+    });
+    let sum = |count: fn(&Counts) -> u64| all.iter().map(count).sum::<u64>();
+    let sums =
+        [sum(|run| run.crashes), sum(|run| run.crashes_in_calls), sum(|run| run.snapshots), sum(|run| run.changes)];
+    println!("{medium:?}, {} seeds: crashes, crashes in calls, snapshots, changes: {sums:?}", all.len());
+    assert!(sums.iter().all(|sum| *sum >= all.len() as u64), "{sums:?}");
+}
+
+#[test]
+fn slow_writes_raise_no_alarm() {
+    raises_no_alarm(Medium::Slow);
+}
+
+#[test]
+fn writes_in_a_thread_raise_no_alarm() {
+    raises_no_alarm(Medium::Threads);
+}
+
+#[test]
+fn writes_to_files_raise_no_alarm() {
+    raises_no_alarm(Medium::Files);
+}
+
+#[test]
+fn long_timeouts_raise_no_alarm() {
+    let times = Config {
+        heartbeat_interval: 500,
+        election_timeout_min: 1_500,
+        election_timeout_max: 3_000,
+        ..Config::default()
+    };
+    for seed in 0..5 {
+        let run = Simulation::new().run_store(Stores::new(Medium::Slow, None), &times, seed);
+        assert_eq!(run.finding, None, "seed {seed}");
+        assert!(run.counts.answered > 1, "seed {seed}");
+    }
+}
+
+/// Events of one node after those of another are what separate files give.
+#[test]
+fn the_order_between_nodes_does_not_matter() {
+    for seed in 0..crate::seeds(200) / 20 {
+        let trace = run(Medium::Slow, None, seed).trace;
+        let mut lines: Vec<_> = trace.lines().collect();
+        for sign in [1, -1] {
+            lines.sort_by_cached_key(|line| {
+                line.split_once("\"node\":").map(|(_, rest)| sign * i16::from(rest.as_bytes()[0]))
+            });
+            assert_eq!(Finding::of_trace(&lines.join("\n")), None, "seed {seed}");
+        }
+    }
+}
+
+/// Asserts that the first finding in the default number of seeds has this evidence.
+fn is_found(medium: Medium, bug: Bug, evidence: &str) {
+    let found = (0..100).find_map(|seed| Some((seed, run(medium, Some(bug), seed).finding?)));
+    println!("{bug:?}, {medium:?}: {found:?}");
+    assert_eq!(found.map(|(_, finding)| finding.evidence).as_deref(), Some(evidence), "{bug:?}, {medium:?}");
+}
+
+#[test]
+fn an_installation_that_is_not_atomic_is_found() {
+    is_found(Medium::Slow, Bug::InstallsInTwoWrites, "state-machine-safety");
+    is_found(Medium::Threads, Bug::InstallsInTwoWrites, "state-machine-safety");
+    is_found(Medium::Files, Bug::InstallsInTwoWrites, "state-machine-safety");
+}
+
+#[test]
+fn a_snapshot_that_races_with_apply_is_found() {
+    is_found(Medium::Slow, Bug::BuildsDuringApply, "state-machine-safety");
+}
+
+#[test]
+fn keys_that_sort_wrongly_beyond_255_are_found() {
+    is_found(Medium::Slow, Bug::LittleEndianKeys, "log-read");
+}
+
+#[test]
+fn a_failure_is_reported_with_its_page_and_seed() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("raft.jsonl");
+    let report = |medium, bug| {
+        let failed =
+            catch_unwind(|| Simulation::new().assert_store(|| Stores::new(medium, bug), &Config::default(), &file));
+        *failed.unwrap_err().downcast::<String>().unwrap()
+    };
+    let message = report(Medium::Missing, None);
+    assert!(message.starts_with("open: node 1: the store cannot be opened: there is no disk\n"), "{message}");
+    let message = report(Medium::Slow, Some(Bug::LittleEndianKeys));
+    for part in ["log-read: node ", "The events before it:", "raft.jsonl.html", "PROOFMARK_SEED="] {
+        assert!(message.contains(part), "{message}");
+    }
+    assert!(directory.path().join("raft.jsonl.html").exists());
+}
