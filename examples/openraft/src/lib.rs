@@ -4,7 +4,7 @@ mod network;
 mod storage;
 
 pub use network::{Nodes, Router};
-pub use storage::{Counter, Log};
+pub use storage::{Counter, Log, Snapshots};
 
 use std::io::Cursor;
 

@@ -1,4 +1,4 @@
-//! The log and the counter, in memory.
+//! The log and the counter. Shared memory stands for the disk, which has the log and the latest snapshot.
 
 use crate::Types;
 use openraft::storage::{LogFlushed, RaftLogStorage, RaftStateMachine};
@@ -23,6 +23,30 @@ struct Stored {
     entries: BTreeMap<u64, Entry<Types>>,
 }
 
+/// The latest snapshot of a node.
+#[derive(Clone, Default)]
+pub struct Snapshots(Arc<Mutex<Option<Saved>>>);
+
+type Saved = (SnapshotMeta<u64, BasicNode>, u64);
+
+impl Snapshots {
+    /// Keeps the later snapshot: one may be installed while an earlier one is still being built.
+    fn save(&self, saved: &Saved) {
+        let mut latest = self.0.lock().unwrap();
+        if latest.as_ref().is_none_or(|(meta, _)| meta.last_log_id <= saved.0.last_log_id) {
+            *latest = Some(saved.clone());
+        }
+    }
+
+    fn load(&self) -> Option<Saved> {
+        self.0.lock().unwrap().clone()
+    }
+}
+
+fn snapshot((meta, sum): Saved) -> Snapshot<Types> {
+    Snapshot { meta, snapshot: Box::new(Cursor::new(sum.to_le_bytes().to_vec())) }
+}
+
 /// The counter of a node.
 #[derive(Clone, Default)]
 pub struct Counter {
@@ -31,9 +55,16 @@ pub struct Counter {
     forgets: Option<u64>,
     applied: Option<LogId<u64>>,
     members: StoredMembership<u64, BasicNode>,
+    snapshots: Snapshots,
 }
 
 impl Counter {
+    /// Returns the counter as the latest snapshot has it.
+    pub fn open(snapshots: Snapshots) -> Self {
+        let (meta, sum) = snapshots.load().unwrap_or_default();
+        Self { sum, forgets: None, applied: meta.last_log_id, members: meta.last_membership, snapshots }
+    }
+
     /// Returns a counter with a bug: it leaves this number out.
     pub fn forgetting(number: Option<u64>) -> Self {
         Self { forgets: number, ..Self::default() }
@@ -103,7 +134,9 @@ impl RaftSnapshotBuilder<Types> for Counter {
             last_membership: self.members.clone(),
             snapshot_id: self.applied.map_or_else(String::new, |id| id.to_string()),
         };
-        Ok(Snapshot { meta, snapshot: Box::new(Cursor::new(self.sum.to_le_bytes().to_vec())) })
+        let saved = (meta, self.sum);
+        self.snapshots.save(&saved);
+        Ok(snapshot(saved))
     }
 }
 
@@ -147,10 +180,11 @@ impl RaftStateMachine<Types> for Counter {
     ) -> Result<()> {
         self.sum = snapshot.into_inner().try_into().map_or(0, u64::from_le_bytes);
         (self.applied, self.members) = (meta.last_log_id, meta.last_membership.clone());
+        self.snapshots.save(&(meta.clone(), self.sum));
         Ok(())
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<Types>>> {
-        Ok(None)
+        Ok(self.snapshots.load().map(snapshot))
     }
 }
