@@ -41,8 +41,8 @@ impl Trace {
 
     /// Returns a trace that continues a file, or creates it. Use one file for each process.
     ///
-    /// Each event is written at once, so none is lost if the process is killed. If the previous process was killed while
-    /// it wrote a line, that line is removed.
+    /// Each event is written at once, so none is lost if the process is killed. If the previous process was killed
+    /// while it wrote a line, that line is removed.
     ///
     /// # Errors
     /// If the file cannot be opened. The error names it.
@@ -105,8 +105,8 @@ impl Trace {
         check(&self.text())
     }
 
-    /// Fails a test unless a trace in memory keeps the rules of Raft. The message has the rule, the event that breaks it
-    /// and the events before.
+    /// Fails a test unless a trace in memory keeps the rules of Raft. The message has the rule, the event that breaks
+    /// it and the events before.
     ///
     /// A trace that fails is written to `file`, such as `raft.jsonl`. Next to it, `raft.jsonl.html` shows each event
     /// beside the state of the rules. Any browser opens it.

@@ -58,8 +58,9 @@ impl Message {
         message
     }
 
-    /// Returns a message that stands for this request at its receiver. It only orders the events of the two nodes. If the
-    /// receiver recorded the request itself, the check would take it as handled at once, but openraft stores it later.
+    /// Returns a message that stands for this request at its receiver. It only orders the events of the two nodes. If
+    /// the receiver recorded the request itself, the check would take it as handled at once, but openraft stores it
+    /// later.
     pub(crate) fn call(&self, from: &Value, to: &Value) -> Value {
         let mut hasher = FnvHasher::default();
         hasher.write(self.0.to_string().as_bytes());

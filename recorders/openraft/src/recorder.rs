@@ -113,8 +113,8 @@ impl Recorder {
 
     /// The state machine contains this entry and all before it, and has this digest.
     ///
-    /// Records the start if the node has read the `other` parts too, since it can respond to requests without any further
-    /// call of its storage. An empty node cannot, and its start waits: it may get the first configuration.
+    /// Records the start if the node has read the `other` parts too, since it can respond to requests without any
+    /// further call of its storage. An empty node cannot, and its start waits: it may get the first configuration.
     pub(crate) fn finds_machine(&self, machine: Option<(Entry, String)>, other: &[Read]) {
         self.found(|known| known.machine = machine);
         let known = self.known();

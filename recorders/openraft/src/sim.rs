@@ -153,8 +153,8 @@ impl Simulation {
         Self { removes_leaders: true, ..self }
     }
 
-    /// Lets a leader of openraft 0.10 lead on after a restart, which is its default. This is not safe if the storage syncs
-    /// entries late (`docs/THIRD_PARTY.md`). A `Store` takes this setting from its `Config` instead.
+    /// Lets a leader of openraft 0.10 lead on after a restart, which is its default. This is not safe if the storage
+    /// syncs entries late (`docs/THIRD_PARTY.md`). A `Store` takes this setting from its `Config` instead.
     #[must_use]
     pub const fn leads_on(self) -> Self {
         Self { leads_on: true, ..self }

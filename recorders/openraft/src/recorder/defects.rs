@@ -11,8 +11,8 @@ impl Recorder {
         Self { avoids_defects: true, ..self }
     }
 
-    /// Returns whether a heartbeat for the last entry of a snapshot must precede the snapshot. It makes a follower delete
-    /// a conflicting entry there. Otherwise the snapshot makes it delete entries that it has acknowledged, too.
+    /// Returns whether a heartbeat for the last entry of a snapshot must precede the snapshot. It makes a follower
+    /// delete a conflicting entry there. Otherwise the snapshot makes it delete entries that it has acknowledged, too.
     pub(crate) const fn probes_before_snapshot(&self) -> bool {
         self.avoids_defects
     }
@@ -27,8 +27,8 @@ impl Recorder {
         self.avoids_defects && (known.vote.as_ref().is_none_or(|vote| vote.term != *term) || previous < known.purged)
     }
 
-    /// Notes a purge, and returns whether it must wait. openraft 0.9 purges the log before it has installed the snapshot
-    /// that replaces it, so a crash in between would lose both.
+    /// Notes a purge, and returns whether it must wait. openraft 0.9 purges the log before it has installed the
+    /// snapshot that replaces it, so a crash in between would lose both.
     pub(crate) fn delays_purge(&self, index: u64) -> bool {
         let mut known = self.known();
         known.purged = known.purged.max(index);

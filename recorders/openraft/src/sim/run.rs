@@ -59,8 +59,8 @@ pub struct Counts {
 }
 
 impl Run {
-    /// Returns what is wrong with the run: a rule of Raft was broken, a node has stopped, or the cluster does not answer
-    /// any more though all faults have ended. The first of these counts.
+    /// Returns what is wrong with the run: a rule of Raft was broken, a node has stopped, or the cluster does not
+    /// answer any more though all faults have ended. The first of these counts.
     pub fn finding(&self) -> Option<Finding> {
         let time = format!("{:?}", settling(TIMES));
         Finding::of_run(&self.trace, self.panic.as_deref(), self.settled.is_some(), &time)

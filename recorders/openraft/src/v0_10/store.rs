@@ -37,8 +37,8 @@ pub trait Store: Send + Sync + 'static {
 
     /// Completes the crash of a node. By now its calls and tasks are cancelled, and what `open` returned is dropped.
     ///
-    /// Wait here for the threads of the storage, and discard what it has not synced, if you can tell. It is also called at
-    /// the end of a run.
+    /// Wait here for the threads of the storage, and discard what it has not synced, if you can tell. It is also called
+    /// at the end of a run.
     fn crash(&self, _id: u64) -> impl Future<Output = ()> + Send {
         async {}
     }
@@ -51,8 +51,8 @@ pub trait Store: Send + Sync + 'static {
 }
 
 impl Simulation {
-    /// Fails a test unless a storage for openraft 0.10 withstands the runs of all [seeds](Self::seeds). `store` is called
-    /// once for each run.
+    /// Fails a test unless a storage for openraft 0.10 withstands the runs of all [seeds](Self::seeds). `store` is
+    /// called once for each run.
     ///
     /// The report, `file` and the page next to it are those of [`Trace::assert_valid`](crate::Trace::assert_valid). The
     /// last line of the report is the command that repeats the run.

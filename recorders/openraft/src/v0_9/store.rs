@@ -53,8 +53,8 @@ pub trait Store: Send + Sync + 'static {
 
     /// Completes the crash of a node. By now its calls and tasks are cancelled, and what `open` returned is dropped.
     ///
-    /// Wait here for the threads of the storage, and discard what it has not synced, if you can tell. It is also called at
-    /// the end of a run.
+    /// Wait here for the threads of the storage, and discard what it has not synced, if you can tell. It is also called
+    /// at the end of a run.
     fn crash(&self, _id: u64) -> impl Future<Output = ()> + Send {
         async {}
     }
@@ -72,8 +72,8 @@ pub trait Store: Send + Sync + 'static {
 }
 
 impl Simulation {
-    /// Fails a test unless a storage for openraft 0.9 withstands the runs of all [seeds](Self::seeds). `store` is called
-    /// once for each run.
+    /// Fails a test unless a storage for openraft 0.9 withstands the runs of all [seeds](Self::seeds). `store` is
+    /// called once for each run.
     ///
     /// The report, `file` and the page next to it are those of [`Trace::assert_valid`](crate::Trace::assert_valid). The
     /// last line of the report is the command that repeats the run.
@@ -107,8 +107,8 @@ impl<S> Driven<S> {
     /// Returns the user's configuration, changed so that a short run has elections and snapshots.
     fn config(&self, id: u64, settings: Settings) -> Config {
         let [heartbeat, least, most] = settings.times;
-        // openraft draws the timeout once, and not from the seed. With one leader in a term, two candidates whose timeouts
-        // end in the same tick may be tied for ever, so each node gets another tick.
+        // openraft draws the timeout once, and not from the seed. With one leader in a term, two candidates whose
+        // timeouts end in the same tick may be tied for ever, so each node gets another tick.
         let is_single = cfg!(feature = "single-term-leader");
         let timeout = least + if is_single { (id - 1) * heartbeat * 3 / 2 } else { random() % (most - least) };
         let [entries, kept] = settings.snapshots;
