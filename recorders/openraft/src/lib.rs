@@ -15,7 +15,7 @@ pub mod v0_9;
 mod wrapped;
 
 pub use faults::{Faults, Rates};
-pub use proofmark_conform::sim::Dice;
+pub use proofmark_conform::sim::SimRng;
 pub use proofmark_raft_runs::{
     Finding, Operation, REGISTERS, Registers, Trace, check, on_all_processors, wrong_answer,
 };

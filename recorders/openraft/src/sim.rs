@@ -12,7 +12,7 @@ pub use run::{Counts, Run, StoreRun};
 
 use crate::recorder::Recorder;
 use cluster::Cluster;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::{Finding, Trace, assert_seeds};
 use run::{TIMES, settling};
 use std::cell::RefCell;
@@ -60,10 +60,10 @@ pub(crate) trait Driver: Send + Sync + 'static {
     /// A node crashes. What it has written and not synced is lost.
     fn crash(&self, id: u64) -> impl Future<Output = ()> + Send;
 
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8>;
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8>;
 
     /// Returns the next query of a client, if the system answers queries.
-    fn query(&self, _: &mut Dice) -> Option<Vec<u8>> {
+    fn query(&self, _: &mut SimRng) -> Option<Vec<u8>> {
         None
     }
 
@@ -147,14 +147,14 @@ impl Simulation {
         Self { faulty, ..self }
     }
 
-    /// Lets a leader remove itself from the members. openraft 0.9 does not withstand this (`docs/THIRD_PARTY.md`).
+    /// Lets a leader remove itself from the members. openraft 0.9 does not withstand this (`docs/reference/defects.md`).
     #[must_use]
     pub const fn removes_leaders(self) -> Self {
         Self { removes_leaders: true, ..self }
     }
 
     /// Lets a leader of openraft 0.10 lead on after a restart, which is its default. This is not safe if the storage
-    /// syncs entries late (`docs/THIRD_PARTY.md`). A `Store` takes this setting from its `Config` instead.
+    /// syncs entries late (`docs/reference/defects.md`). A `Store` takes this setting from its `Config` instead.
     #[must_use]
     pub const fn leads_on(self) -> Self {
         Self { leads_on: true, ..self }
@@ -196,7 +196,7 @@ impl Simulation {
     }
 
     async fn play(&self, driver: impl Driver, seed: u64, times: [u64; 3], hosts: Option<Hosts>, trace: &Trace) -> Run {
-        RANDOM.set(Dice::of(seed, "nodes"));
+        RANDOM.set(SimRng::of(seed, "nodes"));
         let mut cluster = Cluster::new(driver, seed, self, times, hosts, trace).await;
         cluster.disturb(self.faulty * times[2] as u32 / TIMES[2] as u32).await;
         if self.fails_over {
@@ -215,7 +215,7 @@ fn runtime() -> Runtime {
 }
 
 thread_local! {
-    static RANDOM: RefCell<Dice> = RefCell::new(Dice::of(0, "nodes"));
+    static RANDOM: RefCell<SimRng> = RefCell::new(SimRng::of(0, "nodes"));
 }
 
 /// Returns a random number for a node, from the seed of the run.

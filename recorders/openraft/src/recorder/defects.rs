@@ -1,4 +1,4 @@
-//! Schedules that a simulation avoids, because openraft itself fails in them (`docs/THIRD_PARTY.md`).
+//! Schedules that a simulation avoids, because openraft itself fails in them (`docs/reference/defects.md`).
 //!
 //! Each rule delays or drops something as a disk or a network may, or sends a heartbeat. Outside a simulation, the
 //! recorder changes nothing.

@@ -5,7 +5,7 @@ use super::{Driver, Hosts, Node, Peers, Settings, Simulation};
 use crate::faults::{Faults, Rates};
 use crate::recorder::Recorder;
 use proofmark_conform::history::History;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::{Operation, Trace};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -26,7 +26,7 @@ pub(super) struct Cluster<D: Driver> {
     network: Faults,
     rates: Rate,
     removes_leaders: bool,
-    dice: Dice,
+    dice: SimRng,
     clients: Clients,
     changes: Arc<Changes>,
     counts: Counts,
@@ -70,7 +70,7 @@ impl<D: Driver> Cluster<D> {
         trace: &Trace,
     ) -> Self {
         let Simulation { removes_leaders, leads_on, .. } = *simulation;
-        let mut dice = Dice::of(seed, "cluster");
+        let mut dice = SimRng::of(seed, "cluster");
         let settings = Settings {
             times,
             entries_in_message: 1 + dice.below(20),
@@ -102,7 +102,7 @@ impl<D: Driver> Cluster<D> {
             network: Faults::new(seed, rates.network),
             rates,
             removes_leaders,
-            dice: Dice::of(seed, "faults"),
+            dice: SimRng::of(seed, "faults"),
             clients: Arc::default(),
             changes: Arc::default(),
             counts: Counts::default(),

@@ -7,7 +7,7 @@ use super::log_range::{Bounds, LogRange};
 use super::process::{Call, Failure, Method, Process, Shared, lock};
 use super::run::Counts;
 use crate::recorder::Recorder;
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::Finding;
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -44,7 +44,7 @@ type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// The faults of the stores, and their outcome.
 struct Plan {
-    dice: Dice,
+    dice: SimRng,
     is_faulty: bool,
     /// Number of delays in a thousand calls.
     slow: u16,
@@ -83,7 +83,7 @@ pub(crate) struct Hosted<T> {
 
 impl Hosts {
     pub(super) fn new(seed: u64, heartbeat: u64) -> (Self, mpsc::UnboundedReceiver<Work>) {
-        let mut dice = Dice::of(seed, "stores");
+        let mut dice = SimRng::of(seed, "stores");
         let (slow, delay) = (20 + dice.below(300) as u16, 1 + dice.below(heartbeat * 2 / 5));
         let counts = Counts::default();
         let plan = Mutex::new(Plan { dice, is_faulty: false, slow, delay, heartbeat, calls: 0, counts, failure: None });

@@ -11,7 +11,7 @@ use openraft::{
     AsyncRuntime, Config, OptionalSend, Raft, RaftNetworkFactory, RaftTypeConfig, ServerState, SnapshotPolicy,
     TokioRuntime,
 };
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use rand_0_10::SeedableRng;
 use rand_0_10::rngs::SmallRng;
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,10 +56,10 @@ pub trait System: Send + Sync + 'static {
         Self: Sized;
 
     /// Returns the next command of a client. The number is different for each.
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8>;
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8>;
 
     /// Returns the next query of a client.
-    fn query(&self, dice: &mut Dice) -> Vec<u8>;
+    fn query(&self, dice: &mut SimRng) -> Vec<u8>;
 
     /// A client gives a node a command. Returns the answer, or nothing if the command may have failed.
     fn write(&self, node: &NodeOf<Self>, command: Vec<u8>) -> impl Future<Output = Option<Vec<u8>>> + Send
@@ -112,11 +112,11 @@ impl<S: System> Driver for Driven<S> {
         self.0.crash(id);
     }
 
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8> {
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8> {
         self.0.command(number, dice)
     }
 
-    fn query(&self, dice: &mut Dice) -> Option<Vec<u8>> {
+    fn query(&self, dice: &mut SimRng) -> Option<Vec<u8>> {
         Some(self.0.query(dice))
     }
 

@@ -11,7 +11,7 @@ use hosted::Machine;
 use openraft::impls::ProgressResponder;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{Config, OptionalSend, Raft, RaftTypeConfig, SnapshotPolicy};
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use router::Router;
 use std::error::Error;
 use std::future::Future;
@@ -147,7 +147,7 @@ impl<S: Store> Driver for Driven<S> {
         self.hosts.crash(id).await;
     }
 
-    fn command(&self, number: u64, _: &mut Dice) -> Vec<u8> {
+    fn command(&self, number: u64, _: &mut SimRng) -> Vec<u8> {
         number.to_le_bytes().to_vec()
     }
 

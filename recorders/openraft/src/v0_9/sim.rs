@@ -10,7 +10,7 @@ use crate::sim::{Driver, LONGEST_ANSWER, Node, Peers, Run, Settings, Simulation}
 use openraft::impls::OneshotResponder;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{Config, Raft, RaftNetworkFactory, RaftTypeConfig, ServerState, SnapshotPolicy};
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::sync::Arc;
@@ -41,10 +41,10 @@ pub trait System: Send + Sync + 'static {
     fn network(&self, id: u64, peers: &Peers<Raft<Self::Config>>) -> Self::Network;
 
     /// Returns the next command of a client. The number is different for each.
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8>;
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8>;
 
     /// Returns the next query of a client.
-    fn query(&self, dice: &mut Dice) -> Vec<u8>;
+    fn query(&self, dice: &mut SimRng) -> Vec<u8>;
 
     /// A client gives a node a command. Returns the answer, or nothing if the command may have failed.
     fn write(&self, node: &Raft<Self::Config>, command: Vec<u8>) -> impl Future<Output = Option<Vec<u8>>> + Send;
@@ -92,11 +92,11 @@ impl<S: System> Driver for Driven<S> {
         self.0.crash(id);
     }
 
-    fn command(&self, number: u64, dice: &mut Dice) -> Vec<u8> {
+    fn command(&self, number: u64, dice: &mut SimRng) -> Vec<u8> {
         self.0.command(number, dice)
     }
 
-    fn query(&self, dice: &mut Dice) -> Option<Vec<u8>> {
+    fn query(&self, dice: &mut SimRng) -> Option<Vec<u8>> {
         Some(self.0.query(dice))
     }
 

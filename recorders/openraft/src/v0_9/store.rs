@@ -16,7 +16,7 @@ use hosted_v1::open;
 use hosted_v2::open;
 use openraft::impls::OneshotResponder;
 use openraft::{Config, Raft, RaftTypeConfig, SnapshotPolicy};
-use proofmark_conform::sim::Dice;
+use proofmark_conform::sim::SimRng;
 use router::Router;
 use std::error::Error;
 use std::future::Future;
@@ -151,7 +151,7 @@ impl<S: Store> Driver for Driven<S> {
         self.hosts.crash(id).await;
     }
 
-    fn command(&self, number: u64, _: &mut Dice) -> Vec<u8> {
+    fn command(&self, number: u64, _: &mut SimRng) -> Vec<u8> {
         number.to_le_bytes().to_vec()
     }
 
