@@ -105,7 +105,8 @@ pub fn check_bound<M: Catalogued>(bound: &str) {
 /// Checks a protocol's code against its model, as `proofmark conform` does: refinement at all bounds of the profile
 /// `ci`, trace validation, model-driven tests, and client histories if it has [`Protocol::RUN_PROPERTIES`].
 ///
-/// The model's own properties are not checked. Use [`check`] or [`check_bounds`] for them.
+/// The invariants of a plain model are checked at the same bounds. Use [`check`] or [`check_bounds`] for the model's
+/// other properties.
 ///
 /// # Panics
 /// Unless the code conforms by each of these links.
@@ -137,7 +138,9 @@ fn conform_system(system: &SystemEntry) {
         accept(&human::title(&judgement), &judgement, &next);
         explored.push(judgement);
     }
-    accept_link(&(Conformance::of_clusters(name, &explored), None), &next);
+    let mut refinement = Conformance::of_clusters(name, &explored);
+    in_turn(name, || system.links.check_model(&explored, &mut refinement, &()));
+    accept_link(&(refinement, None), &next);
 
     let plan = Plan { seeds: 0..SEEDS, shrink: true, ..Plan::default() };
     let mut links = system.links.offered();
@@ -267,6 +270,9 @@ fn accept_link((found, kept): &LinkResult, next: &str) {
         }
         for (fault, _) in fired.iter().filter(|(_, times)| *verdict == ConformVerdict::Vacuous && **times == 0) {
             let _ = writeln!(text, "fault never injected: {fault}");
+        }
+        for (why, times) in found.left_out.iter().filter(|_| *verdict == ConformVerdict::Incomplete) {
+            let _ = writeln!(text, "left out: {why} {times}");
         }
         panic!("{text}Change the bounds, the requests or the mapping so that the code is exercised.");
     };

@@ -5,9 +5,10 @@
 
 use proofmark_harness::node::{Never, NodeId};
 use proofmark_harness::registry::Registry;
-use proofmark_harness::steps::{Described, Envelope, Event, Node, Protocol, Run, Scenario};
-use proofmark_harness::testing::conform_protocol;
+use proofmark_harness::steps::{Described, Envelope, Event, Node, PlainModel, Protocol, Run, Scenario};
+use proofmark_harness::testing::{check, conform_protocol};
 use proofmark_harness::vocabulary::{ConstantError, Constants};
+use stateright::{Model, Property};
 use std::panic::catch_unwind;
 use unchanged::link::PrimaryBackup;
 use unchanged::model::{Action, Design, State};
@@ -149,6 +150,84 @@ impl<const CLIENTS: bool> Protocol for Unnumbered<CLIENTS> {
     }
 }
 
+/// The project's model and link, with one of the mistakes below. The model's default value has no false property.
+#[derive(Clone, Default)]
+struct Mistaken<const MISTAKE: u8> {
+    max_version: Option<u64>,
+}
+
+const FALSE_PROPERTY: u8 = 0;
+
+impl<const MISTAKE: u8> Model for Mistaken<MISTAKE> {
+    type State = State;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<State> {
+        Design.init_states()
+    }
+
+    fn actions(&self, state: &State, actions: &mut Vec<Action>) {
+        Design.actions(state, actions);
+    }
+
+    fn next_state(&self, state: &State, action: Action) -> Option<State> {
+        Design.next_state(state, action)
+    }
+
+    fn within_boundary(&self, state: &State) -> bool {
+        state.written <= self.max_version.unwrap_or(1)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("at most one write commits", |_, state: &State| state.committed <= 1)]
+    }
+}
+
+impl<const MISTAKE: u8> PlainModel for Mistaken<MISTAKE> {
+    const NAME: &str = "mistaken";
+    const ACTIONS: &[&str] = Design::ACTIONS;
+
+    fn nodes(&self) -> usize {
+        Design.nodes()
+    }
+
+    fn node(&self, action: &Action) -> Option<NodeId> {
+        Design.node(action)
+    }
+}
+
+impl<const MISTAKE: u8> Protocol for Mistaken<MISTAKE> {
+    type Core = Replica;
+    type Model = Described<Self>;
+    type Bug = Never;
+
+    const NAME: &str = "mistaken";
+
+    fn new(_: &Constants, _: Option<Never>) -> Result<Self, ConstantError> {
+        Ok(Self { max_version: Some(3) })
+    }
+
+    fn model(&self) -> Described<Self> {
+        Described(self.clone())
+    }
+
+    fn scenario(&self) -> Scenario<Replica> {
+        PrimaryBackup.scenario()
+    }
+
+    fn holds(&self, state: &mut State, id: NodeId, node: &Node<Replica>) {
+        PrimaryBackup.holds(state, id, node);
+    }
+
+    fn sends(&self, state: &mut State, sent: &Envelope<Message>) {
+        PrimaryBackup.sends(state, sent);
+    }
+
+    fn explanations(&self, from: &State, event: &Event<Replica>, sent: &[Envelope<Message>]) -> Vec<Vec<Action>> {
+        PrimaryBackup.explanations(from, event, sent)
+    }
+}
+
 fn failure(check: fn()) -> String {
     *catch_unwind(check).expect_err("the check passes").downcast().unwrap()
 }
@@ -197,4 +276,11 @@ fn a_model_that_two_protocols_share_is_registered_once() {
     let registry = Registry::new().protocol::<PrimaryBackup>().protocol::<Unnumbered<false>>();
     registry.validate().unwrap();
     assert_eq!((registry.models().len(), registry.systems().len()), (1, 2));
+}
+
+#[test]
+fn the_invariants_of_a_plain_model_are_checked_at_the_bounds_of_the_code() {
+    check(Mistaken::<FALSE_PROPERTY>::default());
+    let said = failure(conform_protocol::<Mistaken<FALSE_PROPERTY>>);
+    assert!(said.contains("violates `at most one write commits`") && said.contains("Commit(2)"), "{said}");
 }

@@ -23,6 +23,7 @@ mod code;
 mod event;
 mod exhaustive;
 mod framed;
+mod invariants;
 mod judge;
 mod links;
 mod missing;
@@ -97,7 +98,8 @@ pub trait Protocol: Clone + Send + Sync + 'static {
     fn scenario(&self) -> Scenario<Self::Core>;
 
     /// Returns the model for this cluster. Its actions must allow the longer simulated runs too, so limit its own
-    /// search in [`Model::within_boundary`], which the links ignore.
+    /// search in [`Model::within_boundary`], which the links ignore. If the model has no constants of its own, as a
+    /// [`PlainModel`], refinement also checks the invariants of this value at each bound.
     fn model(&self) -> Self::Model;
 
     /// Overwrites the model's variables that belong to `node`, and no others. It is also called for a node that is

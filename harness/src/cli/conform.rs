@@ -219,9 +219,15 @@ fn explore(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Re
         excuse_coverage(planned.depth, &mut found);
     }
     let of_claims = judgements.iter().map(Judgement::exit_code).reduce(exit::worse).unwrap_or(exit::OK);
+    let system = planned.system;
     let code = match found.verdict {
         ConformVerdict::Incomplete | ConformVerdict::Violated => of_claims,
-        verdict => code_of(verdict),
+        ConformVerdict::Ok | ConformVerdict::Vacuous => {
+            let watcher = session.watcher(system.links.model().to_owned());
+            caught(system, || system.links.check_model(&judgements, &mut found, &watcher))?;
+            code_of(found.verdict)
+        }
+        ConformVerdict::Diverged => exit::DIVERGED,
     };
     record_link(session, found, shown)?;
     Ok(code)

@@ -13,6 +13,7 @@ use crate::mapping::Mapping;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use crate::sim::{self, FaultCounts, Faults, RecoveryCheck, SAME_RECOVERY, SimEvent};
 use crate::trace::{self, Header, LineOf, TraceCoverage, TraceOf};
+use proofmark_check::judgement::Judgement;
 use proofmark_check::saved::Saved;
 use proofmark_check::{self as check, Options, PropertyOutcome, Watch};
 use proofmark_core::Wait;
@@ -83,6 +84,21 @@ pub trait Links: Send + Sync {
     /// # Errors
     /// If the mutant is unknown.
     fn explore(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Conformance, InputError>;
+
+    /// Checks the invariants of a model without constants at the bounds of the `explored` clusters. A violation or a
+    /// truncated search changes `found`, the result of L1.
+    ///
+    /// # Errors
+    /// If the constants do not fit the system.
+    fn check_model(
+        &self,
+        explored: &[Judgement],
+        found: &mut Conformance,
+        watch: &dyn Watch,
+    ) -> Result<(), InputError> {
+        let _ = (explored, found, watch);
+        Ok(())
+    }
 
     /// Drives the paths of the model on the code (L3).
     ///

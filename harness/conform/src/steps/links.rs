@@ -2,6 +2,7 @@
 
 use super::alignment::Aligner;
 use super::exhaustive::{check_request, drive, follow, refine};
+use super::invariants::check_invariants;
 use super::node::sent;
 use super::runs::{judge, run, shortest};
 use super::{Cluster, Event, Protocol, REFINES, Recorder, trace};
@@ -9,6 +10,7 @@ use crate::alignment::AlignedRun;
 use crate::links::{GuardMutation, Link, LinkResult, Links, Plan, Seeds, Shrunk, planted};
 use crate::outcome::Conformance;
 use crate::sim;
+use proofmark_check::judgement::Judgement;
 use proofmark_check::saved::{self, Saved};
 use proofmark_check::{Counterexample, Step, Watch};
 use proofmark_input::excerpt::FileError;
@@ -110,6 +112,15 @@ impl<P: Protocol> Links for StepLinks<P> {
 
     fn drive(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<LinkResult, InputError> {
         drive::<P>(plan, watch)
+    }
+
+    fn check_model(
+        &self,
+        explored: &[Judgement],
+        found: &mut Conformance,
+        watch: &dyn Watch,
+    ) -> Result<(), InputError> {
+        check_invariants::<P>(explored, found, watch)
     }
 
     fn trace_version(&self) -> u32 {

@@ -12,8 +12,8 @@ use std::any::type_name;
 /// The facts that the links need about a plain Stateright model. Implement it, and use [`Described`] as
 /// [`Protocol::Model`](super::Protocol::Model).
 ///
-/// The command `check` explores the model's default value. For named guards, and for constants and mutants of the
-/// model, implement [`Catalogued`] instead.
+/// The command `check` explores the model's default value, and `conform` checks its invariants at the code's bounds.
+/// For named guards, and for constants and mutants of the model, implement [`Catalogued`] instead.
 pub trait PlainModel: Checkable + Default {
     /// The model's name on the command line. It may equal the protocol's.
     const NAME: &'static str;
