@@ -310,6 +310,14 @@ fn record(session: &mut Session<'_>, planned: &[Planned<'_>], seed: u64, file: &
     let [Planned { system, plan, .. }] = planned else {
         return Err(Failure::Usage("--record: name one system, whose run is recorded".to_owned()));
     };
+    // Later versions hold no state: they are judged by running the code again, and cannot name a planted bug.
+    if plan.mutant.is_some() && system.links.trace_version() != trace::SCHEMA {
+        return Err(Failure::Usage(format!(
+            "--record cannot be used with --mutant for {}: its traces are judged by the code without the bug\n  \
+             to repeat this run, use --seed and --mutant without --record",
+            system.name
+        )));
+    }
     refuse_to_replace(file)?;
     let text = caught(system, || system.links.record(plan, seed))?;
     write_atomically(file, text.as_bytes()).map_err(|error| Failure::Usage(format!("--record: {error}")))?;
