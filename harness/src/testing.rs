@@ -146,8 +146,14 @@ fn conform_system(system: &SystemEntry) {
     let mut links = system.links.offered();
     links.retain(|link| matches!(link, Link::L2 | Link::L5));
     let of_runs = in_turn(name, || system.links.simulate(&plan, &links, &()));
-    for found in &of_runs {
-        accept_link(found, &next);
+    for result in &of_runs {
+        let (found, _) = result;
+        let mut report = in_turn(name, || system.links.failed_run(&plan, found));
+        report.push(match found.divergence.as_ref().and_then(|divergence| divergence.seed) {
+            Some(seed) => in_a_program("system", &format!("conform {name} --link {} --seed {seed}", found.link)),
+            None => next.clone(),
+        });
+        accept_link(result, &report.join("\n"));
     }
     accept_link(&in_turn(name, || system.links.drive(&plan, &())), &next);
 }

@@ -3,6 +3,7 @@
 // The project is a program of its own, and each bug compiles its link again.
 #![allow(unreachable_pub, clippy::duplicate_mod)]
 
+use proofmark_harness::links::{Link, Plan};
 use proofmark_harness::node::{Never, NodeId};
 use proofmark_harness::registry::Registry;
 use proofmark_harness::steps::{Described, Envelope, Event, Node, PlainModel, Protocol, Run, Scenario};
@@ -283,4 +284,21 @@ fn the_invariants_of_a_plain_model_are_checked_at_the_bounds_of_the_code() {
     check(Mistaken::<FALSE_PROPERTY>::default());
     let said = failure(conform_protocol::<Mistaken<FALSE_PROPERTY>>);
     assert!(said.contains("violates `at most one write commits`") && said.contains("Commit(2)"), "{said}");
+}
+
+#[test]
+fn a_failed_history_comes_with_its_events_and_its_seed() {
+    let said = failure(conform_protocol::<drops_value::link::PrimaryBackup>);
+    assert!(said.contains("a client asks node 1: Read") && said.contains("; it replies Value"), "{said}");
+    assert!(said.contains("`conform primary-backup --link L5 --seed "), "{said}");
+}
+
+#[test]
+fn a_divergence_with_numbered_requests_comes_with_a_shortened_run() {
+    let system = proofmark_harness::steps::links_of::<stores_old_version::link::PrimaryBackup>();
+    let plan = Plan { seeds: 0..200, shrink: true, ..Plan::default() };
+    let (found, _) = system.simulate(&plan, &[Link::L2], &()).unwrap().remove(0);
+    let lines = system.failed_run(&plan, &found).unwrap();
+    assert!(lines.len() < found.divergence.unwrap().events / 2, "{lines:#?}");
+    assert!(lines.last().unwrap().contains("node 1 receives from 0: Update"), "{lines:#?}");
 }

@@ -161,7 +161,11 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
         drop(watcher);
         for (mut found, kept) in found {
             excuse_coverage(planned.depth, &mut found);
+            let run = if session.json() { Vec::new() } else { failed_run(session, planned, &found)? };
             code = exit::worse(code, store_and_print(session, (found, kept), shown)?);
+            for line in run {
+                session.out.line(format_args!("{:12}{}", "", plain_lines(&line)));
+            }
         }
     }
     if planned.links.contains(&Link::L3) && !interrupt::requested() {
@@ -177,6 +181,19 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
         code = exit::worse(code, store_and_print(session, (found, None), shown)?);
     }
     Ok(code)
+}
+
+/// Returns the events of a failed run that has no stored counterexample, and the command that repeats it.
+fn failed_run(session: &Session<'_>, planned: &Planned<'_>, found: &Conformance) -> Result<Vec<String>, Failure> {
+    let Planned { system, plan, .. } = planned;
+    let unstored = found.divergence.as_ref().filter(|divergence| divergence.id.is_empty());
+    let Some(seed) = unstored.and_then(|divergence| divergence.seed) else { return Ok(Vec::new()) };
+    let mut lines =
+        if session.global.quiet { Vec::new() } else { caught(system, || system.links.failed_run(plan, found))? };
+    let command = format!("reproduce: {} conform {} --link {} --seed {seed}", session.program, system.name, found.link);
+    let changes = format::changes(plan.set.iter().cloned(), plan.mutant);
+    lines.push(std::iter::once(command).chain(changes).collect::<Vec<_>>().join(" "));
+    Ok(lines)
 }
 
 /// `quick` has too few bounds and seeds to show every action and fault, and its summary and report say so. A link that

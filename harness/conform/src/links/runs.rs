@@ -100,6 +100,15 @@ pub trait Links: Send + Sync {
         Ok(())
     }
 
+    /// Returns lines that show the events of a run that failed L2 or L5 and has no stored counterexample.
+    ///
+    /// # Errors
+    /// If the mutant is unknown.
+    fn failed_run(&self, plan: &Plan<'_>, found: &Conformance) -> Result<Vec<String>, InputError> {
+        let _ = (plan, found);
+        Ok(Vec::new())
+    }
+
     /// Drives the paths of the model on the code (L3).
     ///
     /// # Errors

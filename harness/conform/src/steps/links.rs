@@ -4,7 +4,7 @@ use super::alignment::Aligner;
 use super::exhaustive::{check_request, drive, follow, refine};
 use super::invariants::check_invariants;
 use super::node::sent;
-use super::runs::{judge, run, shortest};
+use super::runs::{client_events, judge, run, shortest};
 use super::{Cluster, Event, Protocol, REFINES, Recorder, trace};
 use crate::alignment::AlignedRun;
 use crate::links::{GuardMutation, Link, LinkResult, Links, Plan, Seeds, Shrunk, planted};
@@ -76,6 +76,15 @@ fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Opti
     Ok(kept.map(|kept| Shrunk { kept, drawing: None }))
 }
 
+/// Returns a title and the numbered events, or the last ones if there are many.
+fn listing(title: &str, events: &[(usize, String)]) -> Vec<String> {
+    const MAX_LINES: usize = 60;
+    let omitted = events.len().saturating_sub(MAX_LINES);
+    let title = if omitted == 0 { format!("{title}:") } else { format!("{title}, without the first {omitted}:") };
+    let lines = events[omitted..].iter().map(|(number, event)| format!("{number:>5}  {event}"));
+    std::iter::once(title).chain(lines).collect()
+}
+
 impl<P: Protocol> Links for StepLinks<P> {
     fn offered(&self) -> Vec<Link> {
         let of_runs = (!P::RUN_PROPERTIES.is_empty()).then_some(Link::L5);
@@ -121,6 +130,23 @@ impl<P: Protocol> Links for StepLinks<P> {
         watch: &dyn Watch,
     ) -> Result<(), InputError> {
         check_invariants::<P>(explored, found, watch)
+    }
+
+    fn failed_run(&self, plan: &Plan<'_>, found: &Conformance) -> Result<Vec<String>, InputError> {
+        let Some(divergence) = found.divergence.as_ref().filter(|found| found.id.is_empty()) else {
+            return Ok(Vec::new());
+        };
+        let Some(seed) = divergence.seed else { return Ok(Vec::new()) };
+        let cluster = cluster::<P>(plan, seed)?;
+        Ok(if found.link == Link::L5 {
+            // `judge_run` may rely on the end of a run, without faults, so a shortened run would prove nothing.
+            listing("the requests, replies, crashes and restarts of the run", &client_events(&cluster, seed))
+        } else if divergence.evidence == REFINES {
+            let events: Vec<_> = (1..).zip(shortest(&cluster, seed).iter().map(Event::in_words)).collect();
+            listing("a shortened run that diverges at its last event", &events)
+        } else {
+            Vec::new()
+        })
     }
 
     fn trace_version(&self) -> u32 {

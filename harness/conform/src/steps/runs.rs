@@ -205,6 +205,25 @@ pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link]
     Tally { fired: summary.fired, ..found }
 }
 
+/// Describes the requests, crashes, restarts and events with replies in the run of a seed, each with its number.
+pub(super) fn client_events<P: Protocol>(cluster: &Cluster<P>, seed: u64) -> Vec<(usize, String)> {
+    let (mut shown, mut number) = (Vec::new(), 0);
+    run(cluster, seed, &mut |(_, _, event, step)| {
+        number += 1;
+        let reply = |output: &Output<P::Core>| {
+            if let Output::Reply(reply) = output { Some(format!("; it replies {reply:?}")) } else { None }
+        };
+        let replies: String = step.outputs.iter().filter_map(reply).collect();
+        let is_start = number <= cluster.scenario().configs.len();
+        if !replies.is_empty() || !is_start && matches!(event, Event::Request(..) | Event::Crash(_) | Event::Restart(_))
+        {
+            shown.push((number, format!("{}{replies}", event.in_words())));
+        }
+        ControlFlow::Continue(())
+    });
+    shown
+}
+
 /// The events of the run of a seed up to the first step that the model does not have, without those that are not needed
 /// for it. The starts of the nodes are not among them.
 pub(super) fn shortest<P: Protocol>(cluster: &Cluster<P>, seed: u64) -> Vec<Event<P::Core>> {
