@@ -252,7 +252,9 @@ fn a_timer_that_recovery_does_not_arm_is_found() {
 #[test]
 fn a_wrong_value_is_found_although_the_model_has_none() {
     let said = failure(conform_protocol::<drops_value::link::PrimaryBackup>);
-    assert!(said.contains("`linearizable`") && said.contains("value: 0 } is impossible"), "{said}");
+    assert!(said.contains("`linearizable`") && said.contains("the longest valid order:"), "{said}");
+    let first = said.lines().skip_while(|line| !line.starts_with("  impossible")).nth(1).unwrap();
+    assert!(first.starts_with("    Read {") && first.ends_with("value: 0 }"), "{said}");
 }
 
 #[test]

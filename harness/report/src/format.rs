@@ -146,12 +146,68 @@ pub fn reason_and_state(explanation: &str) -> (String, Option<&str>) {
     }
 }
 
-/// Returns the explanation of a divergence with its reason first, and the state of the specification last.
+/// Returns the explanation of a divergence with its reason first, and the state of the specification last. A
+/// history that is not linearizable gets a line for each operation.
 pub fn explanation(explanation: &str) -> String {
     match reason_and_state(explanation) {
         (reason, Some(state)) => format!("{reason}; its state is {state}"),
-        (reason, None) => reason,
+        (reason, None) => history(&reason).unwrap_or(reason),
     }
+}
+
+/// Rewrites the explanation of a history that is not linearizable with one operation per line, the impossible ones
+/// first. Returns `None` for any other text. Stored files and JSON keep the explanation as it is.
+fn history(explanation: &str) -> Option<String> {
+    const LEAD: &str = "no order of the operations explains the responses";
+    let mut given = explanation.lines();
+    let (mut order, mut impossible, mut dead_ends) = (Vec::new(), Vec::new(), Vec::new());
+    for part in split_at_commas(given.next()?.strip_prefix(LEAD)?.strip_prefix(": ")?) {
+        let part = part.strip_prefix("and ").unwrap_or(part);
+        if let Some(operation) = part.strip_suffix(" is impossible") {
+            impossible.push(format!("    {operation}"));
+        } else if let Some(operation) = part.strip_suffix(" is a dead end") {
+            dead_ends.push(format!("    {operation}"));
+        } else if part != "at the start" {
+            let operation = part.strip_prefix("after ").or_else(|| part.strip_prefix("then "))?;
+            order.push(format!("    {operation}"));
+        }
+    }
+    let title = if order.is_empty() { "impossible as the first operation" } else { "impossible after the order below" };
+    let sections = [
+        (title, impossible),
+        ("the longest valid order", order),
+        ("could come next, but no valid order continues from there", dead_ends),
+    ];
+    let mut lines = vec![LEAD.to_owned()];
+    for (title, operations) in sections.into_iter().filter(|(_, operations)| !operations.is_empty()) {
+        lines.push(format!("  {title}:"));
+        lines.extend(operations);
+    }
+    lines.extend(given.map(str::to_owned));
+    Some(lines.join("\n"))
+}
+
+/// Splits `Debug` text at the commas outside brackets and strings.
+fn split_at_commas(text: &str) -> Vec<&str> {
+    let (mut parts, mut start, mut depth) = (Vec::new(), 0, 0_usize);
+    let (mut in_string, mut is_escaped) = (false, false);
+    for (at, c) in text.char_indices() {
+        match c {
+            _ if is_escaped => is_escaped = false,
+            '\\' => is_escaped = true,
+            '"' => in_string = !in_string,
+            _ if in_string => {}
+            '(' | '[' | '{' => depth += 1,
+            ')' | ']' | '}' => depth = depth.saturating_sub(1),
+            ',' if depth == 0 => {
+                parts.push(text[start..at].trim_start());
+                start = at + 1;
+            }
+            _ => {}
+        }
+    }
+    parts.push(text[start..].trim_start());
+    parts
 }
 
 /// Returns the verdict on a mutant.

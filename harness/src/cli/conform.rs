@@ -373,7 +373,7 @@ fn show(out: &mut Output, program: &str, found: &Conformance, shown: Shown) {
     }
     // The coverage of a run that ended early says little. JSON and the report have it.
     if let Some(divergence) = &found.divergence {
-        return show_divergence(out, program, divergence);
+        return show_divergence(out, program, *link, divergence);
     }
     if shown == Shown::Each {
         details(out, found);
@@ -389,15 +389,20 @@ fn show(out: &mut Output, program: &str, found: &Conformance, shown: Shown) {
 }
 
 /// Prints a divergence: the broken rule first, then the event, its place, and the state.
-fn show_divergence(out: &mut Output, program: &str, divergence: &FoundDivergence) {
+fn show_divergence(out: &mut Output, program: &str, link: Link, divergence: &FoundDivergence) {
     let FoundDivergence { at, property, id, event, explanation, events, .. } = divergence;
     let mut field = |name: &str, text: &str| {
-        out.line(format_args!("{:12}{STRONG}{name}:{STRONG:#} {}", "", plain_lines(text)));
+        let text = plain_lines(text).replace('\n', &format!("\n{:12}", ""));
+        out.line(format_args!("{:12}{STRONG}{name}:{STRONG:#} {text}", ""));
     };
     let explanation = explanation.as_deref().map(format::reason_and_state);
     field("violated", label(property));
     if let Some((reason, _)) = &explanation {
-        field("the model", reason);
+        if link == Link::L5 {
+            field("reason", &format::explanation(reason));
+        } else {
+            field("the model", reason);
+        }
     }
     field("the code", event.as_deref().unwrap_or("the start"));
     field("where", &format!("{at}, after {}", plural(*events, "event", "events")));
