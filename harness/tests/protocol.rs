@@ -247,6 +247,7 @@ fn the_tutorial_quotes_the_divergence() {
 fn a_timer_that_recovery_does_not_arm_is_found() {
     let said = failure(conform_protocol::<forgets_timer::link::PrimaryBackup>);
     assert!(said.contains("can take every step") && said.contains("node 0 restarts"), "{said}");
+    assert!(said.contains("no event of the code takes this step: Resend"), "{said}");
 }
 
 #[test]

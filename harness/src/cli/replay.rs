@@ -39,8 +39,13 @@ fn kept(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
     let shown = path.display().to_string();
     let (saved, case) =
         parse_named(session.registry, &shown, text).map_err(|error| Failure::Usage(error.to_string()))?;
-    let replayed = panics::catch(|| case.subject.replay(&saved))
-        .map_err(|reason| Failure::Internal(format!("while replaying {shown}: {reason}")))?;
+    let system = session.registry.systems().iter().find(|system| system.cluster.name == saved.model);
+    let replay = || match case.subject.replay(&saved) {
+        Replay::Reproduced(None) => Replay::Reproduced(system.and_then(|system| system.links.missing_step(&saved))),
+        replayed => replayed,
+    };
+    let replayed =
+        panics::catch(replay).map_err(|reason| Failure::Internal(format!("while replaying {shown}: {reason}")))?;
     let code = match &replayed {
         // Of code, a step that is none of the model's is a divergence.
         Replay::Reproduced(_) if saved.kind == "refinement" && is_code(session, &saved.model) => exit::DIVERGED,

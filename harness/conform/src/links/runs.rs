@@ -109,6 +109,12 @@ pub trait Links: Send + Sync {
         Ok(Vec::new())
     }
 
+    /// Names the step that the code cannot take at the end of a counterexample, if that is its violation.
+    fn missing_step(&self, saved: &Saved) -> Option<String> {
+        let _ = saved;
+        None
+    }
+
     /// Drives the paths of the model on the code (L3).
     ///
     /// # Errors

@@ -5,7 +5,7 @@ use super::exhaustive::{check_request, drive, follow, refine};
 use super::invariants::check_invariants;
 use super::node::sent;
 use super::runs::{client_events, judge, run, shortest};
-use super::{Cluster, Event, Protocol, REFINES, Recorder, trace};
+use super::{Cluster, Event, Protocol, REFINES, Recorder, TAKES_ALL, trace};
 use crate::alignment::AlignedRun;
 use crate::links::{GuardMutation, Link, LinkResult, Links, Plan, Seeds, Shrunk, planted};
 use crate::outcome::Conformance;
@@ -147,6 +147,17 @@ impl<P: Protocol> Links for StepLinks<P> {
         } else {
             Vec::new()
         })
+    }
+
+    fn missing_step(&self, saved: &Saved) -> Option<String> {
+        if saved.property != TAKES_ALL {
+            return None;
+        }
+        let set = saved.settings();
+        let plan = Plan { mutant: saved.mutant.as_deref(), set: &set, ..Plan::default() };
+        let (cluster, _) = build::<P>(&plan, Vec::new()).ok()?;
+        let missing = cluster.missing(&follow(&cluster, saved, |_, _| true))?;
+        Some(format!("after the last event, no event of the code takes this step: {}", missing.action))
     }
 
     fn trace_version(&self) -> u32 {
