@@ -305,3 +305,10 @@ fn a_divergence_with_numbered_requests_comes_with_a_shortened_run() {
     assert!(lines.len() < found.divergence.unwrap().events / 2, "{lines:#?}");
     assert!(lines.last().unwrap().contains("node 1 receives from 0: Update"), "{lines:#?}");
 }
+
+#[test]
+fn the_initial_state_has_a_line_for_each_part_of_a_node() {
+    let said = failure(conform_protocol::<stores_old_version::link::PrimaryBackup>);
+    let mut initial = said.lines().take_while(|line| !line.contains("a client asks"));
+    assert!(initial.any(|line| line.split_whitespace().eq(["nodes[1].disk", "<<>>"])), "{said}");
+}

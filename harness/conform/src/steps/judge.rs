@@ -9,6 +9,7 @@ use super::{Event, MessageOf, ModelAction, ModelState, Node, Protocol, State};
 use crate::cluster::Envelope;
 use crate::counts::Counts;
 use crate::step::{Applied, check};
+use proofmark_check::state_text::{self, structured};
 use proofmark_core::{NodeId, Time};
 use proofmark_vocabulary::{AnyRefinement, Change, Describe, Divergence, Model, Value};
 use std::sync::Arc;
@@ -97,7 +98,11 @@ impl<P: Protocol> Judge<P> {
             Err(None) => Err(self.differs(&from, &leaves(&from))),
             Err(Some((_, Ok(allowed)))) => Err(self.differs(&allowed, &leaves(&allowed))),
             Err(Some((index, Err((taken, state))))) => {
-                Err(Divergence::not_enabled(&self.model, &state, &explanations[index][taken]))
+                let mut divergence = Divergence::not_enabled(&self.model, &state, &explanations[index][taken]);
+                if let Divergence::NotEnabled { at, .. } = &mut divergence {
+                    *at = self.show(&state);
+                }
+                Err(divergence)
             }
         }
     }
@@ -116,7 +121,21 @@ impl<P: Protocol> Judge<P> {
     }
 
     fn differs(&self, allowed: &ModelState<P>, found: &ModelState<P>) -> Divergence {
-        Divergence::WrongState { changes: self.model.value(allowed).changes(&self.model.value(found)) }
+        let texts = self.debug_text(allowed).zip(self.debug_text(found));
+        let changes = texts.and_then(|(allowed, found)| state_text::changes(&allowed, &found));
+        let changes = changes.unwrap_or_else(|| self.model.value(allowed).changes(&self.model.value(found)));
+        Divergence::WrongState { changes }
+    }
+
+    /// Returns a state of the model on one line.
+    pub(super) fn show(&self, state: &ModelState<P>) -> String {
+        if self.debug_text(state).is_some() { format!("{state:?}") } else { self.model.value(state).to_string() }
+    }
+
+    /// Returns the `Debug` text of a state if the model derives its value from that, as a plain model does. The text
+    /// has the names of struct variants, which the value lacks.
+    fn debug_text(&self, state: &ModelState<P>) -> Option<String> {
+        Some(format!("{state:#?}")).filter(|text| structured(text) == self.model.value(state))
     }
 
     /// Compares a step with the model in words, `None` if the model has no room for it.
@@ -188,7 +207,7 @@ impl<P: Protocol> AnyRefinement<Cluster<P>> for Refines<P> {
         if found == judge.initial {
             return Ok(());
         }
-        Err(Divergence::NotInitial { found: judge.model.value(&found).to_string() })
+        Err(Divergence::NotInitial { found: judge.show(&found) })
     }
 
     fn step(&self, before: &State<P::Core>, event: &Event<P::Core>, _: &State<P::Core>) -> Result<(), Divergence> {

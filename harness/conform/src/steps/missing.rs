@@ -67,7 +67,7 @@ impl<P: Protocol> Judge<P> {
             } else if let Some(why) = absent.or_else(|| protocol.leaves_out(&state, &action)) {
                 options.left_out.push(why);
             } else if options.missing.is_none() {
-                let (action, at) = (self.model.action_in_words(&action), self.model.value(&state).to_string());
+                let (action, at) = (self.model.action_in_words(&action), self.show(&state));
                 options.missing = Some(Missing { kind, action, at });
             }
         }
