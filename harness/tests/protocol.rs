@@ -158,13 +158,17 @@ struct Mistaken<const MISTAKE: u8> {
 }
 
 const FALSE_PROPERTY: u8 = 0;
+const UNLISTED_ACTION: u8 = 1;
+const NO_INITIAL_STATE: u8 = 2;
+const MISSING_NODE: u8 = 3;
+const DISABLED_ACTION: u8 = 4;
 
 impl<const MISTAKE: u8> Model for Mistaken<MISTAKE> {
     type State = State;
     type Action = Action;
 
     fn init_states(&self) -> Vec<State> {
-        Design.init_states()
+        if MISTAKE == NO_INITIAL_STATE { Vec::new() } else { Design.init_states() }
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
@@ -186,7 +190,8 @@ impl<const MISTAKE: u8> Model for Mistaken<MISTAKE> {
 
 impl<const MISTAKE: u8> PlainModel for Mistaken<MISTAKE> {
     const NAME: &str = "mistaken";
-    const ACTIONS: &[&str] = Design::ACTIONS;
+    const ACTIONS: &[&str] =
+        if MISTAKE == UNLISTED_ACTION { &["Write", "Resend", "Commit", "CrashPrimary"] } else { Design::ACTIONS };
 
     fn nodes(&self) -> usize {
         Design.nodes()
@@ -213,7 +218,12 @@ impl<const MISTAKE: u8> Protocol for Mistaken<MISTAKE> {
     }
 
     fn scenario(&self) -> Scenario<Replica> {
-        PrimaryBackup.scenario()
+        let scenario = PrimaryBackup.scenario();
+        if MISTAKE == MISSING_NODE {
+            scenario.requests(vec![(NodeId(2), Request::Read { id: 1 })], |_, _| true)
+        } else {
+            scenario
+        }
     }
 
     fn holds(&self, state: &mut State, id: NodeId, node: &Node<Replica>) {
@@ -225,7 +235,11 @@ impl<const MISTAKE: u8> Protocol for Mistaken<MISTAKE> {
     }
 
     fn explanations(&self, from: &State, event: &Event<Replica>, sent: &[Envelope<Message>]) -> Vec<Vec<Action>> {
-        PrimaryBackup.explanations(from, event, sent)
+        if MISTAKE == DISABLED_ACTION {
+            vec![vec![Action::Commit(9)]]
+        } else {
+            PrimaryBackup.explanations(from, event, sent)
+        }
     }
 }
 
@@ -311,4 +325,28 @@ fn the_initial_state_has_a_line_for_each_part_of_a_node() {
     let said = failure(conform_protocol::<stores_old_version::link::PrimaryBackup>);
     let mut initial = said.lines().take_while(|line| !line.contains("a client asks"));
     assert!(initial.any(|line| line.split_whitespace().eq(["nodes[1].disk", "<<>>"])), "{said}");
+}
+
+#[test]
+fn an_unlisted_action_is_refused_with_advice() {
+    let said = failure(conform_protocol::<Mistaken<UNLISTED_ACTION>>);
+    assert!(said.contains("add \"Store\" to `ACTIONS`"), "{said}");
+}
+
+#[test]
+fn a_model_without_an_initial_state_is_refused_with_advice() {
+    let said = failure(conform_protocol::<Mistaken<NO_INITIAL_STATE>>);
+    assert!(said.contains("return one from `init_states`"), "{said}");
+}
+
+#[test]
+fn a_request_to_a_missing_node_is_refused_with_advice() {
+    let said = failure(conform_protocol::<Mistaken<MISSING_NODE>>);
+    assert!(said.contains("there is no node 2") && said.contains("`Scenario::new`"), "{said}");
+}
+
+#[test]
+fn a_divergence_shows_a_plain_state_with_the_names_of_its_types() {
+    let said = failure(conform_protocol::<Mistaken<DISABLED_ACTION>>);
+    assert!(said.contains("its state is State { written: 0,"), "{said}");
 }
