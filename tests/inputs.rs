@@ -100,12 +100,12 @@ fn traces_of_other_programs_are_refused_with_what_to_do() {
 
 /// A trace of version 2 would be judged without the bug that it shows.
 #[test]
-fn a_planted_bug_is_not_recorded_in_a_trace_without_states() {
+fn recording_a_planted_bug_in_a_trace_without_states_gives_a_warning() {
     let here = tempfile::tempdir().unwrap();
     let record = ["conform", "raft", "--mutant", "logs-not-compared", "--seed", "1", "--record", "run.jsonl"];
     let (code, _, told) = run(here.path(), &record);
-    assert!(code == 2 && told.contains("--record cannot be used with --mutant"), "{told}");
-    assert!(!here.path().join("run.jsonl").exists());
+    assert!(code == 0 && told.contains("are judged by the code without the bug"), "{told}");
+    assert!(here.path().join("run.jsonl").exists());
 }
 
 /// A command replaces a user's file only if it is an older output of the same kind.

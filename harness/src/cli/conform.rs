@@ -333,11 +333,11 @@ fn record(session: &mut Session<'_>, planned: &[Planned<'_>], seed: u64, file: &
     };
     // Later versions hold no state: they are judged by running the code again, and cannot name a planted bug.
     if plan.mutant.is_some() && system.links.trace_version() != trace::SCHEMA {
-        return Err(Failure::Usage(format!(
-            "--record cannot be used with --mutant for {}: its traces are judged by the code without the bug\n  \
+        super::output::note(format_args!(
+            "warning: traces of {} are judged by the code without the bug, so this one will not show it\n  \
              to repeat this run, use --seed and --mutant without --record",
             system.name
-        )));
+        ));
     }
     refuse_to_replace(file)?;
     let text = caught(system, || system.links.record(plan, seed))?;
@@ -377,7 +377,7 @@ fn show(out: &mut Output, program: &str, found: &Conformance, shown: Shown) {
     }
     // The coverage of a run that ended early says little. JSON and the report have it.
     if let Some(divergence) = &found.divergence {
-        return show_divergence(out, program, *link, divergence);
+        return show_divergence(out, program, found, divergence);
     }
     if shown == Shown::Each {
         details(out, found);
@@ -393,20 +393,23 @@ fn show(out: &mut Output, program: &str, found: &Conformance, shown: Shown) {
 }
 
 /// Prints a divergence: the broken rule first, then the event, its place, and the state.
-fn show_divergence(out: &mut Output, program: &str, link: Link, divergence: &FoundDivergence) {
+fn show_divergence(out: &mut Output, program: &str, found: &Conformance, divergence: &FoundDivergence) {
     let FoundDivergence { at, property, id, event, explanation, events, .. } = divergence;
     let mut field = |name: &str, text: &str| {
         let text = plain_lines(text).replace('\n', &format!("\n{:12}", ""));
         out.line(format_args!("{:12}{STRONG}{name}:{STRONG:#} {text}", ""));
     };
     let explanation = explanation.as_deref().map(format::reason_and_state);
-    field("violated", label(property));
-    if let Some((reason, _)) = &explanation {
-        if link == Link::L5 {
-            field("reason", &format::explanation(reason));
-        } else {
-            field("the model", reason);
-        }
+    let is_undecided = found.verdict == ConformVerdict::Incomplete;
+    if !is_undecided {
+        field("violated", label(property));
+    }
+    match &explanation {
+        Some((reason, _)) if is_undecided => field("undecided", reason),
+        Some((reason, _)) if found.link == Link::L5 => field("reason", &format::explanation(reason)),
+        Some((reason, _)) => field("the model", reason),
+        None if is_undecided => field("undecided", label(property)),
+        None => {}
     }
     field("the code", event.as_deref().unwrap_or("the start"));
     field("where", &format!("{at}, after {}", plural(*events, "event", "events")));
