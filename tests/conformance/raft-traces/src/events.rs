@@ -15,7 +15,7 @@ use proofmark_conform::external_trace::{
 };
 use proofmark_model_raft_rules::{Action, Role, Server, State};
 use proofmark_vocabulary::Scene;
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Instant;
 use survey::Survey;
@@ -52,6 +52,11 @@ enum Step {
 const STEPS: [(&str, Step); 5] =
     [("Start", Step::Start), ("Write", Step::Write), ("Sync", Step::Sync), ("Store", Step::Store), ("Gap", Step::Gap)];
 
+/// Returns whether an event is the start of a server.
+pub(crate) fn is_start(event: &Event) -> bool {
+    event.action.as_deref().is_some_and(|action| action.eq_ignore_ascii_case("Start"))
+}
+
 /// Checks a trace.
 pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
     let (started, mut survey) = (Instant::now(), Survey::new());
@@ -62,14 +67,20 @@ pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
     let mut run = Run::new(names.clone(), survey.at_once, &syncs);
     // The events that can be shown, and the number of those before them.
     let (mut latest, mut dropped, mut end) = (VecDeque::new(), 0, None);
+    // The server that receives a message which nobody sends, and the sender for which each server waits from then on.
+    let (mut unsent, mut awaited) = (None, BTreeMap::new());
     for (before, ordered) in stream.events().enumerate() {
         let Ordered { place, event, causality, .. } = ordered?;
         let read = Read::of(&event, &names);
         let read = read.map_err(|why| FileError::new(format!("{}: {why}", place.in_inputs(inputs))))?;
         // The rest is still read, since a damaged event anywhere is an error and may be the cause.
+        if end.is_some() || causality == Causality::NeverSent {
+            awaited.entry(read.node).or_insert(read.received.as_ref().map(|message| message.from));
+        }
         if end.is_some() {
             continue;
         }
+        unsent = (causality == Causality::NeverSent).then_some(read.node);
         match run.take(&read, causality) {
             Ok(()) => run.follower.explained(before, read.node),
             Err(why) => end = Some((place.in_inputs(inputs), before, why)),
@@ -80,6 +91,12 @@ pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
         }
         latest.push_back((event, read));
     }
+    if let (Some((_, _, why)), Some(server)) = (&mut end, unsent.and_then(|at| ends_too_early(at, &awaited))) {
+        let server = names.node(server);
+        *why = Unexplained::undecided(format!(
+            "the message is never sent, and server {server} has no further events; pass the whole files of all servers"
+        ));
+    }
     let show = |at: usize| {
         let (event, read) = &latest[at - dropped];
         (event.to_string(), scene(event, read), event.state.clone())
@@ -88,6 +105,13 @@ pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
     followed.found.seconds = started.elapsed().as_secs_f64();
     followed.skipped = stream.skipped();
     Ok(followed)
+}
+
+/// Returns the server without further events for which `receiver` waits, directly or through others. If they wait in a
+/// cycle, no missing event can explain the message.
+fn ends_too_early(receiver: usize, awaited: &BTreeMap<usize, Option<usize>>) -> Option<usize> {
+    let chain = std::iter::successors(Some(receiver), |server| *awaited.get(server)?);
+    chain.take(awaited.len() + 1).find(|server| !awaited.contains_key(server))
 }
 
 /// Returns an event as a diagram shows it.
@@ -157,6 +181,10 @@ impl Run {
     fn take(&mut self, read: &Read, causality: Causality) -> Result<(), Unexplained> {
         let before = self.follower.server(read.node).current_term;
         let result = self.explain(read, causality).map_err(|unexplained| {
+            // A restart is compared with the disk, which is never forgotten.
+            if read.kind == Some(Step::Start) && read.sent.is_empty() && read.received.is_none() {
+                return unexplained;
+            }
             let messages = read.sent.iter().chain(&read.received).filter(|message| message.has_term_of_sender());
             let own = read.variables.current_term.unwrap_or(before);
             self.follower.unless_forgotten(messages.map(|message| message.term).fold(own, u64::min), unexplained)

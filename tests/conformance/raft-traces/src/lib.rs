@@ -49,19 +49,24 @@ enum Writer {
     Any,
 }
 
-/// Determines the format by the first line that is an event in one of them.
+/// Determines the format by the first line that is an event of Raft in one of them. Any other event of the general
+/// format may be an unrelated line of etcd's log, so it decides only if no better one follows soon.
 fn writer_of(inputs: &[Input<'_>]) -> Result<Option<Writer>, FileError> {
-    let general = GeneralFormat::default();
+    const LOOKAHEAD: usize = 10_000;
+    let (general, mut lines_left) = (GeneralFormat::default(), None);
     for input in inputs {
         let mut lines = input.lines()?;
         while let Some((_, line)) = lines.next_line()? {
             if etcd::recognises(line) {
                 return Ok(Some(Writer::Etcd));
             }
-            if matches!(general.read(line), Ok(Line::Event(_))) {
-                return Ok(Some(Writer::Any));
-            }
+            lines_left = match (general.read(line), lines_left) {
+                (Ok(Line::Event(event)), _) if events::is_start(&event) => return Ok(Some(Writer::Any)),
+                (_, Some(0)) => return Ok(Some(Writer::Any)),
+                (Ok(Line::Event(_)), None) => Some(LOOKAHEAD),
+                (_, left) => left.map(|left| left - 1),
+            };
         }
     }
-    Ok(None)
+    Ok(lines_left.map(|_| Writer::Any))
 }

@@ -114,6 +114,10 @@ impl Variables {
                 _ => return Err(format!("no variable is named `{name}`; available: {}", KNOWN.join(", "))),
             }
         }
+        if let Some(log) = &read.log {
+            read.last_log_index = read.last_log_index.or(Some(log.last_index()));
+            read.last_log_term = read.last_log_term.or(Some(log.last_term()));
+        }
         Ok(read)
     }
 

@@ -114,6 +114,41 @@ fn writes_survive_a_crash_if_they_were_synced() {
 }
 
 #[test]
+fn a_restart_may_show_its_log_as_a_list() {
+    let with = |log: Value| {
+        let mut events = committed();
+        events.push(json!({ "node": "c", "action": "Start", "state": { "current_term": 1, "log": log } }));
+        evidence(&events)
+    };
+    assert_eq!(with(json!([[1, 1]])), None);
+    assert_eq!(with(json!([])).as_deref(), Some("last_log_index"));
+}
+
+#[test]
+fn a_lost_term_is_found_after_old_terms_are_forgotten() {
+    let stands = |term| json!({ "node": "a", "state": { "role": "candidate", "current_term": term } });
+    let mut events: Vec<_> = (1..600).map(stands).collect();
+    events.push(json!({ "node": "a", "action": "Start", "state": { "current_term": 0 } }));
+    assert_eq!(evidence(&events).as_deref(), Some("current_term"));
+}
+
+#[test]
+fn a_message_from_a_server_whose_events_have_ended_decides_nothing() {
+    let receives = |from, to| json!({ "node": to, "received": request(from, to, 1, (0, 0)) });
+    assert_eq!(evidence(&[receives("a", "b")]).as_deref(), Some("undecided"));
+    assert_eq!(evidence(&[receives("a", "b"), receives("c", "a")]).as_deref(), Some("undecided"));
+    assert_eq!(evidence(&[receives("a", "b"), receives("b", "a")]).as_deref(), Some("message-sent"));
+}
+
+#[test]
+fn an_unrelated_line_does_not_hide_a_trace_of_etcd() {
+    let start = r#"{"event":{"name":"InitState","nid":"1"}}"#;
+    let text = format!("{}\n{start}", json!({ "msg": "starting", "node": "n1", "action": "boot" }));
+    let refused = RaftTraces.judge(&[Source { name: "log", text: &text }]).unwrap_err().to_string();
+    assert!(refused.contains("log:2") && !refused.contains("`boot`"), "{refused}");
+}
+
+#[test]
 fn a_message_reaches_the_server_that_it_names() {
     let asked = request("a", "b", 1, (0, 0));
     let sent = json!({ "node": "a", "state": { "role": "candidate", "current_term": 1 }, "sent": [asked] });
