@@ -79,7 +79,7 @@ pub(crate) trait Node: Clone + Send + Sync + 'static {
     /// Returns the term that the node leads, if it leads one.
     fn leads(&self) -> Option<u64>;
 
-    /// Returns why the node has stopped by itself, if it has.
+    /// Returns why the node has stopped by itself, if it has. This waits while the node is busy.
     fn stopped(&self) -> impl Future<Output = Option<String>> + Send;
 
     /// Makes these nodes the first members.
@@ -88,9 +88,6 @@ pub(crate) trait Node: Clone + Send + Sync + 'static {
     /// Makes these nodes the members. Returns whether that was done.
     fn change(&self, members: BTreeSet<u64>, keeps_learners: bool) -> impl Future<Output = bool> + Send;
 }
-
-/// The time in which a node that runs answers.
-pub(crate) const LONGEST_ANSWER: Duration = Duration::from_millis(1);
 
 /// The settings of the nodes of a run.
 #[derive(Clone, Copy, Debug)]
@@ -203,7 +200,8 @@ impl Simulation {
             cluster.fail_over().await;
         }
         let settled = cluster.settle().await;
-        let (panic, history, counts) = cluster.end().await;
+        let settled = cluster.all_answer().await.then_some(settled).flatten();
+        let (panic, history, counts) = cluster.end();
         Run { trace: trace.text(), history, panic, settled, counts }
     }
 }

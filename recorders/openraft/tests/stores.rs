@@ -168,6 +168,16 @@ fn an_installation_that_is_not_atomic_is_found() {
 }
 
 #[test]
+fn an_installation_that_fails_is_found() {
+    is_found(Medium::Slow, Bug::InstallationFails, "panic");
+}
+
+#[test]
+fn a_vote_that_is_lost_altogether_is_found() {
+    is_found(Medium::Slow, Bug::VoteIsNotRead, "current_term");
+}
+
+#[test]
 fn a_snapshot_that_races_with_apply_is_found() {
     is_found(Medium::Slow, Bug::BuildsDuringApply, "state-machine-safety");
 }

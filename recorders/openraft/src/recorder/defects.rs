@@ -32,7 +32,13 @@ impl Recorder {
     pub(crate) fn delays_purge(&self, index: u64) -> bool {
         let mut known = self.known();
         known.purged = known.purged.max(index);
-        self.avoids_defects && known.applied < index
+        self.avoids_defects && known.applied < index && !known.has_failed
+    }
+
+    /// Notes an error of the state machine. A purge then no longer waits, so that openraft sees the error.
+    #[cfg(feature = "storage-v2")]
+    pub(crate) fn machine_fails(&self) {
+        self.known().has_failed = true;
     }
 
     /// Returns whether a purge waits for the snapshot with this index.

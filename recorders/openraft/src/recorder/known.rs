@@ -25,6 +25,9 @@ pub(super) struct Known {
     /// The index up to which openraft has asked to purge the log.
     #[cfg(feature = "v0_9")]
     pub(super) purged: u64,
+    /// Whether the state machine has returned an error, which stops the node.
+    #[cfg(feature = "v0_9")]
+    pub(super) has_failed: bool,
     pub(super) writes: u64,
 }
 
@@ -54,9 +57,7 @@ impl Known {
         }
         state["commit_index"] = self.commit.into();
         state["latest_voters"] = self.voters.clone().map_or_else(|| json!([]), |(_, voters)| voters);
-        if let Some(vote) = &self.vote {
-            state["current_term"] = vote.term.clone();
-        }
+        state["current_term"] = self.vote.as_ref().map_or_else(|| 0.into(), |vote| vote.term.clone());
         state
     }
 

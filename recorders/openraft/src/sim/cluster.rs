@@ -137,18 +137,20 @@ impl<D: Driver> Cluster<D> {
 
     async fn crash(&mut self, id: u64) {
         if let Some(node) = self.peers.with(|nodes| nodes.remove(&id)) {
-            self.check(id, &node).await;
+            self.check(id, &node, SHORTEST_WAIT).await;
             self.recorders[&id].crash();
             self.driver.crash(id).await;
             self.counts.crashes += 1;
         }
     }
 
-    /// Notes if a node has stopped by itself.
-    async fn check(&mut self, id: u64, node: &D::Node) {
-        if let Some(why) = node.stopped().await {
+    /// Notes if a node has stopped by itself. Returns false if it does not answer in time.
+    async fn check(&mut self, id: u64, node: &D::Node, patience: Duration) -> bool {
+        let Ok(stopped) = timeout(patience, node.stopped()).await else { return false };
+        if let Some(why) = stopped {
             self.stops(id, &why);
         }
+        true
     }
 
     fn stops(&mut self, id: u64, why: &str) {
@@ -215,12 +217,18 @@ impl<D: Driver> Cluster<D> {
         None
     }
 
-    pub(super) async fn end(mut self) -> (Option<String>, History<Operation, Vec<u8>>, Counts) {
+    /// Returns whether no node hangs. A majority can answer commands without it.
+    pub(super) async fn all_answer(&mut self) -> bool {
+        let mut all_answer = true;
         for id in 1..=NODES {
             if let Some(node) = self.peers.get(id) {
-                self.check(id, &node).await;
+                all_answer &= self.check(id, &node, settling(self.settings.times)).await;
             }
         }
+        all_answer
+    }
+
+    pub(super) fn end(self) -> (Option<String>, History<Operation, Vec<u8>>, Counts) {
         let (history, answered) = std::mem::take(&mut *self.clients.lock().unwrap_or_else(PoisonError::into_inner));
         let changes = self.changes.completed.load(Relaxed);
         let counts = Counts { network: self.network.counts(), changes, answered, ..self.counts };
@@ -319,3 +327,6 @@ impl<D: Driver> Cluster<D> {
         });
     }
 }
+
+/// Time in which a node that has stopped says so.
+const SHORTEST_WAIT: Duration = Duration::from_millis(1);

@@ -4,7 +4,7 @@ mod watch;
 
 use super::openraft;
 use crate::Recorder;
-use crate::sim::{Driver, LONGEST_ANSWER, Node, Peers, Run, Settings, Simulation, random};
+use crate::sim::{Driver, Node, Peers, Run, Settings, Simulation, random};
 use openraft::network::NetSnapshot;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{
@@ -18,7 +18,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::timeout;
 
 /// A node of a system.
 pub type NodeOf<S> = Raft<<S as System>::Config, <S as System>::Machine>;
@@ -139,8 +138,7 @@ impl<C: RaftTypeConfig<NodeId = u64, Node: Default, Term = u64>, M: RaftStateMac
 
     async fn stopped(&self) -> Option<String> {
         // A node that has panicked says so only if it is asked something.
-        let asked = timeout(LONGEST_ANSWER, self.with_raft_state(|_| ())).await;
-        asked.ok()?.err().map(|error| error.to_string())
+        self.with_raft_state(|_| ()).await.err().map(|error| error.to_string())
     }
 
     async fn initialize(&self, members: BTreeSet<u64>) {

@@ -6,7 +6,7 @@ pub use runtime::SeededRuntime;
 
 use super::openraft;
 use crate::Recorder;
-use crate::sim::{Driver, LONGEST_ANSWER, Node, Peers, Run, Settings, Simulation};
+use crate::sim::{Driver, Node, Peers, Run, Settings, Simulation};
 use openraft::impls::OneshotResponder;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{Config, Raft, RaftNetworkFactory, RaftTypeConfig, ServerState, SnapshotPolicy};
@@ -14,7 +14,6 @@ use proofmark_conform::sim::SimRng;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::sync::Arc;
-use tokio::time::timeout;
 
 /// A system to simulate: the parts around openraft that its user writes, and what its clients ask.
 ///
@@ -118,8 +117,7 @@ impl<C: RaftTypeConfig<NodeId = u64, Responder = OneshotResponder<C>>> Node for 
 
     async fn stopped(&self) -> Option<String> {
         // A node that has panicked says so only if it is asked something.
-        let asked = timeout(LONGEST_ANSWER, self.with_raft_state(|_| ())).await;
-        asked.ok()?.err().map(|error| error.to_string())
+        self.with_raft_state(|_| ()).await.err().map(|error| error.to_string())
     }
 
     async fn initialize(&self, members: BTreeSet<u64>) {

@@ -132,7 +132,7 @@ impl<C: RaftTypeConfig, S: RaftStateMachine<C>> RaftStateMachine<C> for StateMac
         self.recorder.lives().await;
         let entries: Vec<_> = entries.into_iter().collect();
         let end = entries.last().map(|entry| entry.get_log_id().index + 1);
-        let answers = self.inner.apply(entries).await?;
+        let answers = self.inner.apply(entries).await.inspect_err(|_| self.recorder.machine_fails())?;
         self.recorder.lives().await;
         self.applied(end);
         Ok(answers)
@@ -155,7 +155,7 @@ impl<C: RaftTypeConfig, S: RaftStateMachine<C>> RaftStateMachine<C> for StateMac
     ) -> Result<(), Failure<C>> {
         self.recorder.lives().await;
         let write = meta.last_log_id.as_ref().map(|id| self.recorder.restores(last(id)));
-        self.inner.install_snapshot(meta, snapshot).await?;
+        self.inner.install_snapshot(meta, snapshot).await.inspect_err(|_| self.recorder.machine_fails())?;
         self.recorder.lives().await;
         if let Some(write) = write {
             self.recorder.synced(write);

@@ -28,6 +28,10 @@ pub(crate) enum Bug {
     BuildsDuringApply,
     /// Keys have the index with its lowest byte first.
     LittleEndianKeys,
+    /// `install_snapshot` returns an error.
+    InstallationFails,
+    /// `read_vote` finds nothing.
+    VoteIsNotRead,
 }
 
 #[derive(Clone)]
@@ -113,6 +117,14 @@ impl Storage {
         answers
     }
 
+    async fn install(&self, meta: &Meta, data: &[u8]) -> Result<()> {
+        if self.bug == Some(Bug::InstallationFails) {
+            return Err(openraft::StorageIOError::write_snapshot(None, &std::io::Error::other("no space")).into());
+        }
+        self.write_snapshot(meta, data).await;
+        Ok(())
+    }
+
     async fn write_snapshot(&self, meta: &Meta, bytes: &[u8]) {
         let state = u64::from_le_bytes(bytes.try_into().unwrap());
         let _held = self.snapshots.lock().await;
@@ -181,7 +193,7 @@ impl openraft::RaftStorage<Types> for Storage {
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote<u64>>> {
-        Ok(self.get("vote"))
+        Ok(self.get("vote").filter(|_| self.bug != Some(Bug::VoteIsNotRead)))
     }
 
     async fn append_to_log<I: IntoIterator<Item = Entry<Types>> + OptionalSend>(&mut self, entries: I) -> Result<()> {
@@ -216,8 +228,7 @@ impl openraft::RaftStorage<Types> for Storage {
     }
 
     async fn install_snapshot(&mut self, meta: &Meta, snapshot: Box<Cursor<Vec<u8>>>) -> Result<()> {
-        self.write_snapshot(meta, snapshot.get_ref()).await;
-        Ok(())
+        self.install(meta, snapshot.get_ref()).await
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<Types>>> {
@@ -243,7 +254,7 @@ impl openraft::storage::RaftLogStorage<Types> for Storage {
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote<u64>>> {
-        Ok(self.get("vote"))
+        Ok(self.get("vote").filter(|_| self.bug != Some(Bug::VoteIsNotRead)))
     }
 
     async fn append<I>(&mut self, entries: I, flushed: openraft::storage::LogFlushed<Types>) -> Result<()>
@@ -292,8 +303,7 @@ impl openraft::storage::RaftStateMachine<Types> for Storage {
     }
 
     async fn install_snapshot(&mut self, meta: &Meta, snapshot: Box<Cursor<Vec<u8>>>) -> Result<()> {
-        self.write_snapshot(meta, snapshot.get_ref()).await;
-        Ok(())
+        self.install(meta, snapshot.get_ref()).await
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<Types>>> {
