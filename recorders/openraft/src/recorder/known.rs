@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 /// The state of a node, as its storage has shown it.
 #[derive(Default)]
+#[cfg_attr(feature = "v0_9", expect(clippy::struct_excessive_bools, reason = "the flags are independent"))]
 pub(super) struct Known {
     pub(super) has_started: bool,
     pub(super) has_crashed: bool,
