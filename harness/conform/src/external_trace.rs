@@ -126,7 +126,9 @@ impl<'a> Source<'a> {
     pub fn inputs(sources: &[Self]) -> Vec<Input<'a>> {
         sources.iter().map(|source| Input::text(source.name, source.text)).collect()
     }
+}
 
+impl Source<'_> {
     /// Reads inputs into memory, and calls `work` with their texts.
     ///
     /// # Errors

@@ -163,5 +163,5 @@ const MAGIC: usize = 4;
 /// The units of UTF-16 that are the first half of a character.
 const HIGH_SURROGATES: std::ops::Range<u16> = 0xd800..0xdc00;
 
-/// What to do with a file in another encoding.
+/// Advice for a file in another encoding.
 const SAVE: &str = "save it as UTF-8";

@@ -63,7 +63,7 @@ impl fmt::Display for InputError {
 
 impl std::error::Error for InputError {}
 
-/// How many names an error lists.
+/// Number of names that an error lists.
 const LISTED: usize = 24;
 
 /// Jaro and Winkler's measure, from 0 to 1, above which a name is worth suggesting.

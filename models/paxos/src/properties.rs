@@ -277,8 +277,8 @@ impl Paxos {
     }
 
     /// Returns the fairness of delivery: each proposer's requests reach a quorum, and responses and commands reach it.
-    /// What it asks in the two phases need not reach the same acceptors: the first are owed the one, the last the
-    /// other.
+    /// The two phases may reach different quorums: prepares reach the first acceptors, and accepts reach the last
+    /// ones.
     fn delivers(&self) -> Vec<Fairness<Self>> {
         let mut fairness = self.recovers();
         for b in self.all_ballots() {

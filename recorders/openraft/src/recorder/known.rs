@@ -1,4 +1,4 @@
-//! What a recorder knows about its node.
+//! The state of a node, as far as its recorder knows it.
 
 use super::{Entry, Read, Vote};
 use serde_json::{Value, json};

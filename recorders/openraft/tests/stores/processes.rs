@@ -62,7 +62,7 @@ fn processes_record_to_their_own_files_across_restarts() {
     eventually(|| cluster.ask::<bool>(leader, &Request::Initialize));
     cluster.kill(leader);
     let finding = Finding::of_trace(&Trace::from_files(&files).unwrap().text());
-    assert_eq!(finding.map(|finding| finding.evidence).as_deref(), Some("last_log_index"));
+    assert_eq!(finding.map(|finding| finding.evidence).as_deref(), Some("current_term"));
 }
 
 /// A node that has restarted may respond to a request without calling its storage, so its start must be recorded first.

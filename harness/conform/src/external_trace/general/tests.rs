@@ -12,7 +12,7 @@ fn read(line: &str) -> String {
     }
 }
 
-/// What tracing-subscriber 0.3.23 writes for one event in three spans: by default, with `flatten_event` and all
+/// The lines of tracing-subscriber 0.3.23 for one event in three spans: by default, with `flatten_event` and all
 /// optional fields, and both without the target.
 const LOGGED: [&str; 4] = [
     concat!(
