@@ -109,10 +109,10 @@ in_workspace() {
     CARGO_TARGET_DIR="$PWD/target/others" cargo "$command" --manifest-path "$workspace/Cargo.toml" "$@"
 }
 
-# Lints and tests packages of the workspace `recorders`.
+# Lints and tests packages of the workspace `recorders`. With `only_build` set, the tests are not run.
 test_recorders() {
     in_workspace recorders clippy -p shared-features "$@" --all-targets -- -D warnings
-    in_workspace recorders test -p shared-features "$@"
+    in_workspace recorders test -p shared-features "$@" ${only_build:+--no-run}
 }
 
 # These features of openraft 0.9 change it for the whole build.
