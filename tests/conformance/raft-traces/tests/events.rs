@@ -141,14 +141,6 @@ fn a_message_from_a_server_whose_events_have_ended_decides_nothing() {
 }
 
 #[test]
-fn an_unrelated_line_does_not_hide_a_trace_of_etcd() {
-    let start = r#"{"event":{"name":"InitState","nid":"1"}}"#;
-    let text = format!("{}\n{start}", json!({ "msg": "starting", "node": "n1", "action": "boot" }));
-    let refused = RaftTraces.judge(&[Source { name: "log", text: &text }]).unwrap_err().to_string();
-    assert!(refused.contains("log:2") && !refused.contains("`boot`"), "{refused}");
-}
-
-#[test]
 fn a_message_reaches_the_server_that_it_names() {
     let asked = request("a", "b", 1, (0, 0));
     let sent = json!({ "node": "a", "state": { "role": "candidate", "current_term": 1 }, "sent": [asked] });

@@ -10,13 +10,14 @@ fn trace() -> String {
 #[test]
 fn other_lines_are_skipped_and_counted() {
     let others = [
+        r#"{"msg":"starting","node":"n1","action":"boot"}"#,
         r#"{"level":"info","msg":"cache refreshed","event":"refresh"}"#,
         r#"{"level":"info","event":{"name":"login","role":"admin"}}"#,
         "raft2026/01/01 12:00:00 INFO: 1 became follower at term 0",
     ];
     let followed = try_judge(&[format!("{}\n\n{}", others.join("\n"), trace())]).unwrap();
     assert_eq!(followed.found.verdict, ConformVerdict::Ok);
-    assert_eq!(followed.skipped.map(|skipped| (skipped.lines, skipped.first)), Some((3, "0:1".to_owned())));
+    assert_eq!(followed.skipped.map(|skipped| (skipped.lines, skipped.first)), Some((4, "0:1".to_owned())));
 }
 
 #[test]
