@@ -19,6 +19,7 @@
 
 #![forbid(unsafe_code)]
 
+pub mod actors;
 mod any_model;
 pub mod behaviour;
 mod check;

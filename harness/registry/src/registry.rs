@@ -2,6 +2,7 @@
 
 use crate::InputError;
 use crate::service::ServiceEntry;
+use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
 use proofmark_conform::cluster::Cluster;
 use proofmark_conform::external_trace::{Event, Format, GeneralFormat, Line, Traces, header};
 use proofmark_conform::interleave::{self, Interleavings};
@@ -164,6 +165,18 @@ impl Registry {
     ) -> Self {
         let model = move |constants: &Constants| Arc::new(HashOmits::new(model(constants), omitted));
         self.single(ModelEntry::new(name, about, move |constants, _| Ok(Box::new(model(constants)))), constants)
+    }
+
+    /// Adds a Stateright `ActorModel`, or an [`Actors`] that adds options to one.
+    #[must_use]
+    #[track_caller]
+    pub fn actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory, M: Into<Actors<A, C, H>>>(
+        self,
+        name: &'static str,
+        about: &'static str,
+        model: impl Fn() -> M + Send + Sync + 'static,
+    ) -> Self {
+        self.single(ModelEntry::new(name, about, move |_, _| Ok(Box::new(Arc::new(model().into())))), Vec::new())
     }
 
     /// Adds a model with the single bound `ci`.
