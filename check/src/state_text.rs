@@ -2,9 +2,11 @@
 //! another order each time.
 
 mod digest;
+mod named;
 mod tree;
 
 pub(crate) use digest::digest;
+pub use named::with_names;
 
 use proofmark_vocabulary::{Change, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +27,9 @@ pub fn changes(before: &str, after: &str) -> Option<Vec<Change>> {
 }
 
 /// Returns the value that a text of `{:#?}` shows: structs as records, and so on. A text that cannot be read stays a text.
+///
+/// The names of structs and of struct variants are lost. That must not change, since the IDs of stored counterexamples
+/// depend on it; [`with_names`] keeps them.
 pub fn structured(text: &str) -> Value {
     Tree::read(text).map_or_else(|| Value::Text(text.to_owned()), |tree| whole(&tree))
 }
