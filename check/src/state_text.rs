@@ -3,10 +3,12 @@
 
 mod digest;
 mod named;
+mod short;
 mod tree;
 
 pub(crate) use digest::digest;
 pub use named::with_names;
+pub use short::{debug_text, is_of_actors, short_fields};
 
 use proofmark_vocabulary::{Change, Value};
 use std::collections::{BTreeMap, BTreeSet};

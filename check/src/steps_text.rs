@@ -54,6 +54,13 @@ impl Format<'_> {
 
     /// Returns the lines of a whole state, one for each field.
     pub fn state(&self, state: &Value) -> Vec<String> {
+        if let Some(fields) = state_text::short_fields(state) {
+            let width = fields.iter().map(|(path, _)| path.len()).max().unwrap_or(0).min(WIDE_PATH);
+            return fields
+                .iter()
+                .map(|(path, value)| (self.escape)(format!("{path:width$}  {value}").trim_start()))
+                .collect();
+        }
         match state {
             Value::Record(fields) => {
                 let width = fields.keys().map(String::len).max().unwrap_or(0);
@@ -66,8 +73,8 @@ impl Format<'_> {
 
     /// Returns the differences between two states as lines of text.
     fn changes(&self, before: &Value, after: &Value) -> Vec<String> {
-        let changes = match (before, after) {
-            (Value::Text(before), Value::Text(after)) => match state_text::changes(before, after) {
+        let changes = match (&state_text::debug_text(before), &state_text::debug_text(after)) {
+            (Some(before), Some(after)) => match state_text::changes(before, after) {
                 Some(changes) => changes,
                 None => return self.line_changes(before, after),
             },

@@ -61,3 +61,6 @@ struct OwnModel;
 pub use self::alignment as beside;
 #[doc(hidden)]
 pub use self::external_trace as outside;
+
+#[cfg(test)]
+mod actor_views;

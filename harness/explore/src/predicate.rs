@@ -10,6 +10,7 @@ use super::RequestError;
 use cel::objects::{Key, Map};
 use cel::{Context, Env, Program};
 use expression::Expression;
+use proofmark_check::state_text::{is_of_actors, with_names};
 use proofmark_check::walk::{Edge, StateId, Truth, Walk};
 use proofmark_registry::InputError;
 use proofmark_registry::labels::label;
@@ -67,7 +68,7 @@ impl Predicate {
         let asked: BTreeSet<String> = names.variables.difference(&names.types).chain(&names.fields).cloned().collect();
         let mut look = |walk: &dyn Walk, states: usize| {
             for id in 0..walk.met().min(states) {
-                if let Value::Record(fields) = walk.value(id) {
+                if let Value::Record(fields) = with_fields(&walk.value(id)) {
                     known.extend(fields.into_keys());
                 }
                 if asked.is_subset(&known) {
@@ -107,13 +108,16 @@ impl Predicate {
     fn evaluate(&self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> Result<cel::Value, String> {
         let mut context = Context::with_env(Arc::clone(&self.environment));
         let value = walk.value(id);
-        if let Value::Record(fields) = &value {
+        let named = with_fields(&value);
+        if let Value::Record(fields) = &named {
             for (name, field) in fields.iter().filter(|(name, _)| self.uses(name)) {
                 context.add_variable_from_value(name.as_str(), converted(field));
             }
         }
         if self.uses("state") {
-            context.add_variable_from_value("state", converted(&value));
+            // The state of a plain model stays a text, unless the expression asks for its fields.
+            let is_text = matches!(value, Value::Text(_)) && self.names.fields.is_empty();
+            context.add_variable_from_value("state", converted(if is_text { &value } else { &named }));
         }
         if self.uses("properties") {
             let truths = walk.truths(id);
@@ -153,6 +157,32 @@ fn key_of(name: &str, truth: &Truth) -> String {
     match truth.predicate {
         "state" => name.to_owned(),
         part => format!("{name}: {part}"),
+    }
+}
+
+/// Returns a state with the fields that an expression can name.
+fn with_fields(state: &Value) -> Value {
+    match state {
+        Value::Text(text) => flattened(with_names(text)),
+        state if is_of_actors(state) => flattened(state.clone()),
+        state => state.clone(),
+    }
+}
+
+/// Makes the fields of structs and variants accessible without `.value`. Their name is `tag`, unless a field is.
+fn flattened(value: Value) -> Value {
+    match value {
+        Value::Set(members) => Value::list(members.into_iter().map(flattened)),
+        Value::List(members) => Value::list(members.into_iter().map(flattened)),
+        Value::Record(fields) => Value::fields(fields.into_iter().map(|(name, field)| (name, flattened(field)))),
+        Value::Variant(tag, content) => match (matches!(*content, Value::Record(_)), flattened(*content)) {
+            (true, Value::Record(mut fields)) => {
+                fields.entry("tag".to_owned()).or_insert(tag.into());
+                Value::Record(fields)
+            }
+            (_, content) => Value::Variant(tag, Box::new(content)),
+        },
+        scalar => scalar,
     }
 }
 

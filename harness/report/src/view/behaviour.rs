@@ -119,12 +119,15 @@ fn ending(back_to: usize, steps: usize) -> String {
 fn step(steps: &[Step], at: usize, back_to: Option<usize>) -> StepView {
     let Step { action, state, .. } = &steps[at];
     let before = at.checked_sub(1).map(|before| &steps[before].state);
-    let changes = match (before, state) {
-        (Some(Value::Text(before)), Value::Text(after)) => state_text::changes(before, after),
-        (before, after) => before.map(|before| before.changes(after)),
+    let changes = match (before.and_then(state_text::debug_text), state_text::debug_text(state)) {
+        (Some(before), Some(after)) => state_text::changes(&before, &after),
+        _ => before.map(|before| before.changes(state)),
     };
     let (fields, lines) = match (changes, state) {
         (Some(changes), _) => (changes.into_iter().map(changed).collect(), Vec::new()),
+        (None, _) if let Some(fields) = state_text::short_fields(state).filter(|_| at == 0) => {
+            (fields.into_iter().map(|(path, text)| initial(&path, &text.into())).collect(), Vec::new())
+        }
         (None, Value::Text(text)) => (Vec::new(), lines(text, before)),
         (None, Value::Record(fields)) => {
             (fields.iter().map(|(name, value)| initial(name, value)).collect(), Vec::new())
