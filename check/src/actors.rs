@@ -1,8 +1,9 @@
 //! Stateright's actor models.
 
+mod fairness;
 mod show;
 
-use proofmark_vocabulary::{Describe, Expectation, Formula, Model, Property, Scene, Temporal, Value};
+use proofmark_vocabulary::{ActionFairness, Describe, Model, Scene, Temporal, Value};
 use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState};
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -10,6 +11,7 @@ use std::hash::Hash;
 /// An [`ActorModel`] with options for its check.
 pub struct Actors<A: CheckableActor, C = (), H: CheckableHistory = ()> {
     model: ActorModel<A, C, H>,
+    fairness: fairness::Assumptions<A>,
 }
 
 /// An actor whose model can be searched by several threads. Every actor with such types is one.
@@ -49,7 +51,7 @@ type Action<A> = ActorModelAction<<A as Actor>::Msg, <A as Actor>::Timer, <A as 
 impl<A: CheckableActor, C, H: CheckableHistory> Actors<A, C, H> {
     /// Wraps a model without changing it.
     pub fn new(model: ActorModel<A, C, H>) -> Self {
-        Self { model }
+        Self { model, fairness: fairness::Assumptions::none() }
     }
 }
 
@@ -106,15 +108,10 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Describe 
     }
 
     fn claims(&self) -> Vec<Temporal<Self>> {
-        let claim = |&Property { ref expectation, name, condition }: &Property<ActorModel<A, C, H>>| {
-            let holds = Box::new(move |actors: &Self, state: &Self::State| condition(&actors.model, state));
-            let formula = match expectation {
-                Expectation::Always => Formula::Always(holds),
-                Expectation::Sometimes => Formula::Can(holds),
-                Expectation::Eventually => Formula::Inevitable(holds),
-            };
-            Temporal { name, formula }
-        };
-        self.model.properties.iter().map(claim).collect()
+        self.model.properties.iter().map(|p| Temporal::from_property(p, |actors: &Self| &actors.model)).collect()
+    }
+
+    fn fairness(&self, action: &Self::Action) -> ActionFairness {
+        self.fairness.of(action)
     }
 }

@@ -3,8 +3,8 @@
 
 use crate::state_text::digest;
 use proofmark_vocabulary::{
-    ActionPredicate, AnyRefinement, Clause, Describe, Divergence, Fairness, Formula, Model, RunPredicate, Scene,
-    StatePredicate, StepPredicate, Temporal, Value,
+    ActionFairness, ActionPredicate, AnyRefinement, Clause, Describe, Divergence, Fairness, Formula, Model,
+    RunPredicate, Scene, StatePredicate, StepPredicate, Temporal, Value,
 };
 use std::any::Any;
 use std::cell::LazyCell;
@@ -163,6 +163,10 @@ impl Describe for AnyModel {
         self.0.claims()
     }
 
+    fn fairness(&self, action: &AnyAction) -> ActionFairness {
+        self.0.fairness(action)
+    }
+
     fn forbids_deadlock(&self) -> bool {
         self.0.forbids_deadlock()
     }
@@ -205,6 +209,7 @@ trait ErasedModel: Any + Send + Sync {
     fn clauses(&self, claim: &str, state: &AnyState) -> Vec<Clause>;
     fn file(&self) -> Option<&'static str>;
     fn claims(&self) -> Vec<Temporal<AnyModel>>;
+    fn fairness(&self, action: &AnyAction) -> ActionFairness;
     fn forbids_deadlock(&self) -> bool;
     fn may_end(&self, state: &AnyState) -> bool;
     fn canonical(&self, state: &AnyState) -> Option<AnyState>;
@@ -290,6 +295,10 @@ impl<D: Describe> ErasedModel for D {
     fn claims(&self) -> Vec<Temporal<AnyModel>> {
         let claims = Describe::claims(self).into_iter();
         claims.map(|claim| Temporal { name: claim.name, formula: formula(claim.formula) }).collect()
+    }
+
+    fn fairness(&self, action: &AnyAction) -> ActionFairness {
+        Describe::fairness(self, action.get())
     }
 
     fn forbids_deadlock(&self) -> bool {

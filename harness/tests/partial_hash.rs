@@ -12,8 +12,8 @@ use proofmark_harness::steps::{Event, Node, Protocol, REFINES, Scenario};
 use proofmark_harness::store::Store;
 use proofmark_harness::testing;
 use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Describe, Model, Mutant, Profile, Property, PropertySet,
-    Value,
+    Adapted, Bound, Catalogued, Constant, ConstantError, Constants, Describe, Model, Mutant, Profile, Property,
+    PropertySet, Value,
 };
 use std::collections::HashSet;
 use std::convert::Infallible;
@@ -155,7 +155,7 @@ impl Protocol for Skipping {
 
 fn registry() -> Registry {
     let registry = Registry::new().model::<Counter>().system_entry(SystemEntry::of_protocol::<Skipping>());
-    registry.plain_omitting("declared", "", "the count", Vec::new(), |_| Counter)
+    registry.described("declared", "", || Adapted::new(Counter).hash_omits("the count"))
 }
 
 /// The steps of a node are computed once for each node, which its hash does not identify.

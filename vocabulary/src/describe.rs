@@ -1,7 +1,7 @@
 //! Descriptions of a model for people and for the checker, beyond Stateright's `Model`.
 
-use crate::{Clause, Formula, Scene, Temporal, Value};
-use stateright::{Expectation, Model, Property};
+use crate::{ActionFairness, Clause, Scene, Strength, Temporal, Value};
+use stateright::Model;
 use std::fmt::Debug;
 use std::hash::Hash;
 
@@ -103,8 +103,17 @@ pub trait Describe: Checkable {
 
     /// All properties: [`Model::properties`], then [`Self::temporal`].
     fn claims(&self) -> Vec<Temporal<Self>> {
-        let of_states = self.properties().into_iter().map(|p| state_claim(&p, |model: &Self| model));
+        let of_states = self.properties().into_iter().map(|p| Temporal::from_property(&p, |model: &Self| model));
         of_states.chain(self.temporal()).collect()
+    }
+
+    /// Returns the fairness classes of an action. Stateright's `eventually` need hold only on the maximal paths that are
+    /// fair to all classes. The formulas of [`Self::temporal`] that list their own fairness do not use these.
+    ///
+    /// Equal actions must get equal answers. By default, nothing is assumed.
+    fn fairness(&self, action: &Self::Action) -> ActionFairness {
+        let _ = action;
+        ActionFairness::NONE.offer(Strength::Strong, "Describe::fairness")
     }
 
     /// Returns whether a state without successors is a violation, except those that [`Self::may_end`] allows.
@@ -118,8 +127,11 @@ pub trait Describe: Checkable {
         false
     }
 
-    /// The representative of `state`'s orbit under the model's symmetry: the same state for every member of
-    /// the orbit. `None` where the model has no symmetry. The answer must be the same kind for every state.
+    /// Returns a representative of `state`'s orbit under the model's symmetry, or `None` for every state if there is no
+    /// symmetry. Actions, properties and the boundary must treat all members of an orbit alike.
+    ///
+    /// The representative must be a member of the orbit, and equal states must get equal ones. If an orbit has several
+    /// representatives, verdicts stay the same and the search visits more states.
     fn canonical(&self, state: &Self::State) -> Option<Self::State> {
         let _ = state;
         None
@@ -184,82 +196,12 @@ impl<M: Checkable> Describe for Plain<M> {
     }
 
     fn claims(&self) -> Vec<Temporal<Self>> {
-        self.0.properties().into_iter().map(|p| state_claim(&p, |plain: &Self| &plain.0)).collect()
-    }
-}
-
-/// A plain Stateright model whose states' `Hash` omits variables on purpose: see [`Describe::hash_omits`].
-#[derive(Clone, Debug)]
-pub struct HashOmits<M> {
-    plain: Plain<M>,
-    variables: &'static str,
-}
-
-impl<M> HashOmits<M> {
-    /// Declares that the model's `Hash` omits these variables, such as "the history".
-    pub fn new(model: M, variables: &'static str) -> Self {
-        Self { plain: Plain(model), variables }
-    }
-}
-
-impl<M: Model> Model for HashOmits<M> {
-    type State = M::State;
-    type Action = M::Action;
-
-    fn init_states(&self) -> Vec<Self::State> {
-        self.plain.init_states()
+        self.0.properties().iter().map(|p| Temporal::from_property(p, |plain: &Self| &plain.0)).collect()
     }
 
-    fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
-        self.plain.actions(state, actions);
+    fn fairness(&self, _: &Self::Action) -> ActionFairness {
+        ActionFairness::NONE
+            .offer(Strength::Weak, "Adapted::weakly_fair")
+            .offer(Strength::Strong, "Adapted::strongly_fair")
     }
-
-    fn next_state(&self, last_state: &Self::State, action: Self::Action) -> Option<Self::State> {
-        self.plain.next_state(last_state, action)
-    }
-
-    fn within_boundary(&self, state: &Self::State) -> bool {
-        self.plain.within_boundary(state)
-    }
-}
-
-impl<M: Checkable> Describe for HashOmits<M> {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        self.plain.action_kinds()
-    }
-
-    fn action_kind(&self, action: &Self::Action) -> usize {
-        self.plain.action_kind(action)
-    }
-
-    fn action_in_words(&self, action: &Self::Action) -> String {
-        self.plain.action_in_words(action)
-    }
-
-    fn value(&self, state: &Self::State) -> Value {
-        self.plain.value(state)
-    }
-
-    fn claims(&self) -> Vec<Temporal<Self>> {
-        self.plain.0.properties().into_iter().map(|p| state_claim(&p, |model: &Self| &model.plain.0)).collect()
-    }
-
-    fn hash_omits(&self) -> Option<&'static str> {
-        Some(self.variables)
-    }
-}
-
-/// A Stateright property as a claim of `D`, which stands for the model `M` or wraps it.
-fn state_claim<D: Describe, M: Model<State = D::State> + 'static>(
-    property: &Property<M>,
-    inner: fn(&D) -> &M,
-) -> Temporal<D> {
-    let condition = property.condition;
-    let holds = Box::new(move |model: &D, state: &D::State| condition(inner(model), state));
-    let formula = match property.expectation {
-        Expectation::Always => Formula::Always(holds),
-        Expectation::Sometimes => Formula::Can(holds),
-        Expectation::Eventually => Formula::Inevitable(holds),
-    };
-    Temporal { name: property.name, formula }
 }

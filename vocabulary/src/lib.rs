@@ -5,24 +5,29 @@
 //! ([`Fairness`]), refinement of another model ([`Refinement`]), what a model says of itself to people
 //! ([`Describe`]), and its constants, bounds and mutants ([`Catalogued`]).
 //!
-//! A plain Stateright model needs none of it: [`Plain`] makes it checkable as it is.
+//! A plain Stateright model needs none of it: [`Plain`] makes it checkable as it is, and [`Adapted`] adds fairness
+//! and symmetry to it.
 
 #![forbid(unsafe_code)]
 
+mod adapted;
 mod bits;
 mod catalogue;
 mod constants;
 mod describe;
+mod fairness;
 mod link;
 mod property;
 mod refinement;
 mod scene;
 mod value;
 
+pub use adapted::Adapted;
 pub use bits::BitSet;
 pub use catalogue::{Bound, Catalogued, Counts, Mutant, Profile, PropertySet};
 pub use constants::{Constant, ConstantError, Constants, Domain};
-pub use describe::{Checkable, Describe, HashOmits, Plain};
+pub use describe::{Checkable, Describe, Plain};
+pub use fairness::{ActionFairness, ClassIds};
 pub use link::Link;
 pub use property::{
     ActionPredicate, Fairness, Formula, RunPredicate, StatePredicate, StepPredicate, Strength, Temporal,

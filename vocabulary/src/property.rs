@@ -2,7 +2,7 @@
 
 use crate::AnyRefinement;
 use crate::refinement::{Refinement, RefinementOf};
-use stateright::Model;
+use stateright::{Expectation, Model, Property};
 
 /// A predicate over states.
 pub type StatePredicate<M> = Box<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
@@ -36,7 +36,8 @@ pub enum Formula<M: Model> {
     Always(StatePredicate<M>),
     /// The predicate holds in some reachable state: a witness that the model is not vacuous.
     Can(StatePredicate<M>),
-    /// Stateright's `eventually`: the predicate holds somewhere on every maximal path from an initial state.
+    /// Stateright's `eventually`: the predicate holds somewhere on every maximal path from an initial state that is
+    /// fair to the classes of [`Describe::fairness`](crate::Describe::fairness).
     Inevitable(StatePredicate<M>),
     /// The predicate holds for every step.
     Step(StepPredicate<M>),
@@ -92,6 +93,22 @@ impl<M: Model> Fairness<M> {
 }
 
 impl<M: Model> Temporal<M> {
+    /// Converts a Stateright property. `inner` returns the model that states it, which is `M` or wrapped by `M`.
+    pub fn from_property<I>(property: &Property<I>, inner: impl Fn(&M) -> &I + Send + Sync + 'static) -> Self
+    where
+        I: Model<State = M::State> + 'static,
+        M: 'static,
+    {
+        let condition = property.condition;
+        let holds = Box::new(move |model: &M, state: &M::State| condition(inner(model), state));
+        let formula = match property.expectation {
+            Expectation::Always => Formula::Always(holds),
+            Expectation::Sometimes => Formula::Can(holds),
+            Expectation::Eventually => Formula::Inevitable(holds),
+        };
+        Self { name: property.name, formula }
+    }
+
     /// Returns the property that every state satisfies `holds`.
     pub fn always(name: &'static str, holds: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
         Self { name, formula: Formula::Always(Box::new(holds)) }

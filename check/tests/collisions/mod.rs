@@ -11,7 +11,7 @@ use proofmark_check::distinct::Distinct;
 use proofmark_check::simulate::{Walks, simulate};
 use proofmark_check::walk::{Space, Walk};
 use proofmark_check::{AnyModel, Compared, Comparison, Cut, Engine, Finding, Options, Outcome, Settings, check_with};
-use proofmark_vocabulary::{Describe, HashOmits, Model, Plain};
+use proofmark_vocabulary::{Adapted, Describe, Model, Plain};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::collections::HashSet;
@@ -239,7 +239,7 @@ fn too_many_states_that_only_equality_tells_apart_make_the_search_incomplete() {
 
 #[test]
 fn a_model_may_declare_that_its_hash_omits_variables() {
-    let model = Arc::new(HashOmits::new(tally::Tally, "the votes"));
+    let model = Arc::new(Adapted::new(tally::Tally).hash_omits("the votes"));
     for engine in [Engine::Native, Engine::Stateright] {
         let options = Options { engine, ..Options::default() };
         let (outcome, comparison) = searched(&model, options.clone(), false);

@@ -10,7 +10,7 @@ use proofmark_conform::links::{CodeMutant, Link, Linked, Links, links_of};
 use proofmark_conform::steps::{self, Protocol};
 use proofmark_row::{BuildResult, ModelEntry, MutantEntry};
 use proofmark_vocabulary::{
-    Bound, Catalogued, Checkable, Constant, Constants, HashOmits, Plain, Profile, PropertySet, Value,
+    Bound, Catalogued, Checkable, Constant, Constants, Describe, Plain, Profile, PropertySet, Value,
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -145,26 +145,36 @@ impl Registry {
         constants: Vec<(Constant, Value)>,
         model: impl Fn(&Constants) -> M + Send + Sync + 'static,
     ) -> Self {
-        self.single(
-            ModelEntry::new(name, about, move |constants, _| Ok(Box::new(Arc::new(Plain(model(constants)))))),
-            constants,
-        )
+        self.described_with(name, about, constants, move |constants| Plain(model(constants)))
     }
 
-    /// Adds a model like [`Registry::plain_with`], and declares that its states' `Hash` omits some variables on
-    /// purpose, such as "the history". States that differ only there count as one, and the output says so.
+    /// Adds a model that implements [`Describe`], such as an [`Adapted`](proofmark_vocabulary::Adapted) one. It has one
+    /// bound, `ci`, no constants and no mutants.
     #[must_use]
     #[track_caller]
-    pub fn plain_omitting<M: Checkable>(
+    pub fn described<D: Describe>(
         self,
         name: &'static str,
         about: &'static str,
-        omitted: &'static str,
-        constants: Vec<(Constant, Value)>,
-        model: impl Fn(&Constants) -> M + Send + Sync + 'static,
+        model: impl Fn() -> D + Send + Sync + 'static,
     ) -> Self {
-        let model = move |constants: &Constants| Arc::new(HashOmits::new(model(constants), omitted));
-        self.single(ModelEntry::new(name, about, move |constants, _| Ok(Box::new(model(constants)))), constants)
+        self.described_with(name, about, Vec::new(), move |_| model())
+    }
+
+    /// Adds a model that implements [`Describe`], with constants as in [`Registry::plain_with`].
+    #[must_use]
+    #[track_caller]
+    pub fn described_with<D: Describe>(
+        self,
+        name: &'static str,
+        about: &'static str,
+        constants: Vec<(Constant, Value)>,
+        model: impl Fn(&Constants) -> D + Send + Sync + 'static,
+    ) -> Self {
+        self.single(
+            ModelEntry::new(name, about, move |constants, _| Ok(Box::new(Arc::new(model(constants))))),
+            constants,
+        )
     }
 
     /// Adds a Stateright `ActorModel`, or an [`Actors`] that adds options to one.

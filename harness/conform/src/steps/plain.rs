@@ -4,8 +4,7 @@ use super::bound;
 use proofmark_check::state_text::structured;
 use proofmark_core::{Never, NodeId};
 use proofmark_vocabulary::{
-    Bound, Catalogued, Checkable, Constant, ConstantError, Constants, Describe, Expectation, Formula, Model, Mutant,
-    Property, Scene, Temporal, Value,
+    Bound, Catalogued, Checkable, Constant, ConstantError, Constants, Describe, Model, Mutant, Scene, Temporal, Value,
 };
 use std::any::type_name;
 
@@ -85,16 +84,7 @@ impl<M: PlainModel> Describe for Described<M> {
     }
 
     fn claims(&self) -> Vec<Temporal<Self>> {
-        let claim = |Property { expectation, name, condition }: Property<M>| {
-            let holds = Box::new(move |model: &Self, state: &M::State| condition(&model.0, state));
-            let formula = match expectation {
-                Expectation::Always => Formula::Always(holds),
-                Expectation::Sometimes => Formula::Can(holds),
-                Expectation::Eventually => Formula::Inevitable(holds),
-            };
-            Temporal { name, formula }
-        };
-        self.0.properties().into_iter().map(claim).collect()
+        self.0.properties().iter().map(|p| Temporal::from_property(p, |model: &Self| &model.0)).collect()
     }
 }
 
