@@ -142,6 +142,7 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-store-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
     Row { name: "proofmark-large-benches", ours: &["proofmark-input"], stateright: true },
     Row { name: "proofmark-ring-benches", ours: &["proofmark-ring"], stateright: false },
+    Row { name: "proofmark-measurement", ours: &[], stateright: false },
     // Another workspace of its own, with the libraries that it records.
     Row {
         name: "proofmark-raft-runs",
@@ -156,12 +157,13 @@ const RULE: &[Row] = &[
 ];
 
 /// Packages that are workspaces of their own, with their directories.
-const ALONE: [(&str, &str); 11] = [
+const ALONE: [(&str, &str); 12] = [
     ("proofmark-benches", "benches"),
     ("proofmark-detector-benches", "benches"),
     ("proofmark-store-benches", "benches"),
     ("proofmark-large-benches", "benches"),
     ("proofmark-ring-benches", "benches"),
+    ("proofmark-measurement", "benches"),
     ("proofmark-raft-runs", "recorders"),
     ("proofmark-raft-rs", "recorders"),
     ("proofmark-openraft", "recorders"),
