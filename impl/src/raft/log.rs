@@ -125,7 +125,11 @@ impl<C: Clone + Serialize> Log<C> {
                 Payload::Membership(members) => self.memberships.push((index, Membership::clone(members))),
             }
             self.ends.push(end);
+        }
+        if let [entry] = entries {
             self.entries.push(entry.clone());
+        } else {
+            clone_into(entries, &mut self.entries);
         }
     }
 
@@ -156,5 +160,19 @@ impl<C: Clone + Serialize> Log<C> {
         self.memberships.retain(|(at, _)| (index + 1..=last).contains(at));
         self.memberships.insert(0, members);
         true
+    }
+}
+
+/// Appends copies of entries. Entries that are all commands get a loop of their own, which writes each copy in place:
+/// the derived `clone` builds it on the stack, and the processor stalls when it reads that back.
+#[inline]
+pub(super) fn clone_into<C: Clone>(entries: &[Entry<C>], copies: &mut Vec<Entry<C>>) {
+    if entries.iter().all(|entry| entry.command().is_some()) {
+        copies.extend(entries.iter().map(|entry| {
+            let command = entry.command().expect("all entries are commands");
+            Entry { term: entry.term, payload: Payload::Command(command.clone()) }
+        }));
+    } else {
+        copies.extend_from_slice(entries);
     }
 }

@@ -1,5 +1,6 @@
 //! Log replication and commitment (thesis, section 3.5).
 
+use super::log::clone_into;
 use super::{Batch, Bug, Entry, Message, Outbox, Payload, ProgressState, Raft, Record, Reply, Role, Stamp, Timer};
 use proofmark_core::{NodeId, Part};
 
@@ -33,8 +34,15 @@ impl<C: Part> Raft<C> {
         {
             return out.reply(Reply::Busy(commands));
         }
-        let entry = |command| Entry { term: self.term, payload: Payload::Command(command) };
-        self.append_entries(batch(commands.into_iter().map(entry)), out);
+        let term = self.term;
+        let entry = move |command| Entry { term, payload: Payload::Command(command) };
+        // A vector's iterator is faster than a batch's, since its length is trusted.
+        let entries = if commands.spilled() {
+            batch(commands.into_vec().into_iter().map(entry))
+        } else {
+            batch(commands.into_iter().map(entry))
+        };
+        self.append_entries(entries, out);
         self.broadcast_append(SendIf::LacksEntries, out);
         mutate!(self.config, AloneCommitsEarly => self.commit_if_alone(out));
     }
@@ -105,7 +113,7 @@ impl<C: Part> Raft<C> {
         let stamp = Stamp { round: self.reads.round(), sent: self.config.lease.map(|_| out.now) };
         loop {
             let (previous, previous_term) = (peer.next - 1, self.log.term(peer.next - 1));
-            let entries = batch(self.log.after(previous)[..count as usize].iter().cloned());
+            let entries = clone_entries(&self.log.after(previous)[..count as usize]);
             out.send_early(other, Message::AppendEntries { term, previous, previous_term, entries, commit, stamp });
             peer.sent_entries(count, &self.log, &self.config);
             if count == 0 || peer.paused || peer.next > self.log.last() {
@@ -260,6 +268,17 @@ impl<C: Part> Raft<C> {
         out.reply(Reply::Committed { first: previous + 1, commands });
         self.answer_reads(out);
     }
+}
+
+/// Copies entries for a message.
+#[inline]
+fn clone_entries<C: Clone>(entries: &[Entry<C>]) -> Batch<Entry<C>> {
+    if let [entry] = entries {
+        return Batch::from_buf([entry.clone()]);
+    }
+    let mut copies = Vec::with_capacity(entries.len());
+    clone_into(entries, &mut copies);
+    Batch::from_vec(copies)
 }
 
 /// Collects items. This is faster than `collect`, both for one item and for many.
