@@ -1,18 +1,46 @@
-//! Stateright's actor models.
+//! Checks Stateright's actor models, far faster than as plain models.
+//!
+//! A system has far fewer distinct local states, messages and histories than states. The search stores each of these
+//! parts once, calls each handler once for a local state and an event, and represents a state by the numbers of its
+//! parts. `docs/internals/search.md` has the design.
 
+mod digest;
 mod fairness;
+mod local;
+mod packed;
+mod parts;
+mod properties;
 mod show;
+mod state;
+mod view;
 
+use crate::large::{self, Part, Plan};
+use crate::{AnyModel, Comparison, Options, Outcome, Settings, Watch, check};
+use digest::Scope;
+use foldhash::quality::FixedState;
+use packed::Packed;
 use proofmark_vocabulary::{ActionFairness, Describe, Model, Scene, Temporal, Value};
-use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState};
+use properties::ActorProperty;
+use stateright::Representative;
+use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Network};
+use std::cmp::Ordering;
 use std::fmt::Debug;
-use std::hash::Hash;
+use std::hash::{BuildHasher, Hash};
+use std::sync::Arc;
 
-/// An [`ActorModel`] with options for its check.
+/// An unchanged [`ActorModel`] with options for its check.
 pub struct Actors<A: CheckableActor, C = (), H: CheckableHistory = ()> {
     model: ActorModel<A, C, H>,
+    properties: Vec<ActorProperty<A, C, H>>,
     fairness: fairness::Assumptions<A>,
+    representative: Option<Representation<ActorModelState<A, H>>>,
+    /// Whether a duplicating network remembers the message that it has delivered last.
+    remembers_delivery: bool,
+    /// Whether the model may have a boundary.
+    has_boundary: bool,
 }
+
+type Representation<S> = fn(&S) -> S;
 
 /// An actor whose model can be searched by several threads. Every actor with such types is one.
 pub trait CheckableActor:
@@ -51,8 +79,82 @@ type Action<A> = ActorModelAction<<A as Actor>::Msg, <A as Actor>::Timer, <A as 
 impl<A: CheckableActor, C, H: CheckableHistory> Actors<A, C, H> {
     /// Wraps a model without changing it.
     pub fn new(model: ActorModel<A, C, H>) -> Self {
-        Self { model, fairness: fairness::Assumptions::none() }
+        // Equal addresses prove that the boundary is the default one, which needs no unpacked state.
+        let blank = ActorModel::<A, C, H>::new(model.cfg, model.init_history);
+        let has_boundary = !std::ptr::fn_addr_eq(model.within_boundary, blank.within_boundary);
+        let model = ActorModel { cfg: blank.cfg, init_history: blank.init_history, ..model };
+        Self {
+            properties: ActorProperty::all_of(&model),
+            model,
+            fairness: fairness::Assumptions::none(),
+            representative: None,
+            remembers_delivery: true,
+            has_boundary,
+        }
     }
+
+    /// Lets `--symmetry` reduce the states by Stateright's [`Representative`], which renames the actors. That is sound
+    /// only if all actors are interchangeable, also for the properties and the boundary.
+    #[must_use]
+    pub fn symmetric(self) -> Self
+    where
+        ActorModelState<A, H>: Representative,
+    {
+        Self { representative: Some(Representative::representative), ..self }
+    }
+
+    /// Keeps a duplicating network from remembering the message that it has delivered last, which multiplies the states.
+    /// No actor can read that message. A property or boundary that reads it gets `None`.
+    #[must_use]
+    pub fn forget_last_delivery(mut self) -> Self {
+        forget_last_delivery(&mut self.model.init_network);
+        Self { remembers_delivery: false, ..self }
+    }
+}
+
+/// Checks an actor model like [`check_with`](crate::check_with), and with the same results.
+///
+/// # Panics
+/// If the model panics.
+///
+/// # Errors
+/// If the settings do not fit the model.
+pub fn check_with<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+    actors: &Arc<Actors<A, C, H>>,
+    selected: &dyn Fn(&str) -> bool,
+    settings: &Settings,
+    watch: &dyn Watch,
+) -> Result<(Outcome, Comparison), String> {
+    let (packed, any) = pack(actors, Scope::Process);
+    check::check_as((&packed, &any), selected, settings, watch)
+}
+
+/// Searches an actor model like [`large::search`], and with the same results.
+///
+/// # Panics
+/// If the model panics.
+///
+/// # Errors
+/// If the options, the checkpoint or the other processes do not fit the model.
+pub fn search<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+    actors: &Arc<Actors<A, C, H>>,
+    selected: &dyn Fn(&str) -> bool,
+    (options, plan): (&Options, &Plan),
+    network: &mut dyn large::Network,
+    watch: &dyn Watch,
+) -> Result<Part, String> {
+    let is_alone = network.size() == 1 && plan.disk.checkpoints().is_none();
+    let (packed, any) = pack(actors, if is_alone { Scope::Process } else { Scope::Search });
+    large::search_as((&packed, &any), selected, (options, plan), network, watch)
+}
+
+/// Returns the model that a search explores, with its type and without.
+fn pack<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+    actors: &Arc<Actors<A, C, H>>,
+    scope: Scope,
+) -> (Arc<Packed<A, C, H>>, AnyModel) {
+    let packed = Arc::new(Packed::new(actors, scope));
+    (Arc::clone(&packed), AnyModel::new(packed).packing(AnyModel::new(Arc::clone(actors))))
 }
 
 impl<A: CheckableActor, C, H: CheckableHistory> From<ActorModel<A, C, H>> for Actors<A, C, H> {
@@ -71,10 +173,17 @@ impl<A: CheckableActor, C, H: CheckableHistory> Model for Actors<A, C, H> {
 
     fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
         self.model.actions(state, actions);
+        for tied in actions.chunk_by_mut(|one, other| one.cmp(other).is_eq()) {
+            tied.sort_by(order::<A>);
+        }
     }
 
     fn next_state(&self, state: &Self::State, action: Self::Action) -> Option<Self::State> {
-        self.model.next_state(state, action)
+        let mut next = self.model.next_state(state, action)?;
+        if !self.remembers_delivery {
+            forget_last_delivery(&mut next.network);
+        }
+        Some(next)
     }
 
     fn within_boundary(&self, state: &Self::State) -> bool {
@@ -108,10 +217,35 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Describe 
     }
 
     fn claims(&self) -> Vec<Temporal<Self>> {
-        self.model.properties.iter().map(|p| Temporal::from_property(p, |actors: &Self| &actors.model)).collect()
+        let claim = |(at, property): (usize, &ActorProperty<A, C, H>)| {
+            property.claim(Box::new(move |actors: &Self, state| actors.properties[at].holds(&actors.model, state)))
+        };
+        self.properties.iter().enumerate().map(claim).collect()
+    }
+
+    fn canonical(&self, state: &Self::State) -> Option<Self::State> {
+        self.representative.map(|representative| representative(state))
     }
 
     fn fairness(&self, action: &Self::Action) -> ActionFairness {
         self.fairness.of(action)
+    }
+}
+
+/// Orders two actions of one kind as Stateright lists them. If a hand-written `Ord` calls unequal ones equal, Stateright
+/// leaves their order to its hash tables, and this function decides by their hashes.
+fn order<A: CheckableActor>(one: &Action<A>, other: &Action<A>) -> Ordering {
+    let hash = |action: &Action<A>| match action {
+        ActorModelAction::Deliver { msg, .. } | ActorModelAction::Drop(Envelope { msg, .. }) => {
+            FixedState::default().hash_one(msg)
+        }
+        action => FixedState::default().hash_one(action),
+    };
+    one.cmp(other).then_with(|| hash(one).cmp(&hash(other)))
+}
+
+fn forget_last_delivery<M: Eq + Hash>(network: &mut Network<M>) {
+    if let Network::UnorderedDuplicating(_, last) = network {
+        *last = None;
     }
 }

@@ -1,6 +1,7 @@
 //! A model with its type erased. What need not be as fast as the search (replay, the explorer, Stateright's checker) is
 //! compiled once for this type, instead of once for each model.
 
+use crate::Compared;
 use crate::state_text::digest;
 use proofmark_vocabulary::{
     ActionFairness, ActionPredicate, AnyRefinement, Clause, Describe, Divergence, Fairness, Formula, Model,
@@ -14,7 +15,7 @@ use std::sync::Arc;
 
 /// A model with its type erased. It gives the same answers and the same fingerprints as the model itself.
 #[derive(Clone)]
-pub struct AnyModel(Arc<dyn ErasedModel>);
+pub struct AnyModel(Arc<dyn ErasedModel>, Option<Arc<AnyModel>>);
 
 /// A state of an [`AnyModel`].
 #[derive(Clone)]
@@ -27,7 +28,27 @@ pub struct AnyAction(Arc<dyn ErasedAction>);
 impl AnyModel {
     /// Erases the type of a model.
     pub fn new<D: Describe>(model: Arc<D>) -> Self {
-        Self(model)
+        Self(model, None)
+    }
+
+    /// Declares that this model packs another: it has the same states, properties and lists of actions, and unequal
+    /// states have different hashes.
+    pub(crate) fn packing(self, original: Self) -> Self {
+        Self(self.0, Some(Arc::new(original)))
+    }
+
+    /// Returns the model that this one packs, or else this one.
+    pub(crate) fn original(&self) -> &Self {
+        self.1.as_deref().unwrap_or(self)
+    }
+
+    /// Returns the states that a search by fingerprints compares with `==`, unless it has few.
+    pub(crate) fn compared(&self) -> Compared {
+        match self.1 {
+            Some(_) => Compared::Parts,
+            None if Describe::hash_omits(self).is_some() => Compared::None,
+            None => Compared::Sample,
+        }
     }
 
     /// Returns the size of a state of the model itself, without what it has on the heap.

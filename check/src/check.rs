@@ -53,9 +53,19 @@ pub fn check_with<D: Describe>(
     settings: &Settings,
     watch: &dyn Watch,
 ) -> Result<(Outcome, Comparison), String> {
-    check_any(&AnyModel::new(Arc::clone(model)), selected, settings, watch, &|found, observed| {
-        native(model.as_ref(), selected, found, observed)
-    })
+    check_as((model, &AnyModel::new(Arc::clone(model))), selected, settings, watch)
+}
+
+/// Checks a model that is given with its type and without.
+pub(crate) fn check_as<D: Describe>(
+    (model, any): (&Arc<D>, &AnyModel),
+    selected: &dyn Fn(&str) -> bool,
+    settings: &Settings,
+    watch: &dyn Watch,
+) -> Result<(Outcome, Comparison), String> {
+    // The oracle must not depend on the packing.
+    let any = if settings.options.engine == Engine::Stateright { any.original() } else { any };
+    check_any(any, selected, settings, watch, &|found, observed| native(model.as_ref(), selected, found, observed))
 }
 
 /// Searches once with our own engine.

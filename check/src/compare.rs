@@ -40,6 +40,8 @@ pub enum Compared {
     All,
     /// A sample of them.
     Sample,
+    /// All parts of an actor model's states: the actors' states, the messages and the histories.
+    Parts,
     /// No states.
     #[default]
     None,
@@ -80,6 +82,9 @@ impl Comparison {
             )),
             (None, Compared::All) => Some("all states were compared with ==".to_owned()),
             (None, Compared::Sample) => Some("a sample of the states was compared with ==".to_owned()),
+            (None, Compared::Parts) => {
+                Some("all actor states, messages and histories were compared with ==".to_owned())
+            }
             (None, Compared::None) => None,
         };
         let Some(Collision { states, differences }) = &self.collision else { return summary.into_iter().collect() };

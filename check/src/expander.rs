@@ -1,5 +1,6 @@
 //! Expands a piece of the frontier, and makes the next pieces of its new successors.
 
+use super::ancestry::Origins;
 use super::claims::Findings;
 use super::compare::Key;
 use super::compare::sample::{Rate, Selected};
@@ -13,7 +14,7 @@ use super::panics::{Caught, isolate};
 use super::progress::Watch;
 use super::report::Report;
 use super::stepper::AnyStepper;
-use super::trace_log::Records;
+use super::trace_log::{Records, TraceLog};
 use super::visited::{Answer, Batch, Origin, PARTITIONS, owner};
 use crate::memory;
 use std::time::{Duration, Instant};
@@ -29,6 +30,8 @@ pub(super) struct Round<'a> {
     /// Claims that have a finding are not judged again.
     pub(super) findings: &'a Findings,
     pub(super) stop: Stop<'a>,
+    /// The source of parents that pieces have dropped.
+    pub(super) origins: Option<Origins<'a>>,
 }
 
 impl<'a> Round<'a> {
@@ -39,7 +42,7 @@ impl<'a> Round<'a> {
         stop: Stop<'a>,
     ) -> Self {
         let fingerprinter = Fingerprinter::new(options.fingerprint);
-        Self { order, fingerprinter, key, rate, symmetry: options.symmetry, findings, stop }
+        Self { order, fingerprinter, key, rate, symmetry: options.symmetry, findings, stop, origins: None }
     }
 }
 
@@ -69,6 +72,8 @@ impl Stop<'_> {
 /// Expands one piece in each round. It shares nothing with other expanders.
 pub(super) struct Expander {
     piece: Option<Piece>,
+    /// The number of the piece's first state.
+    first: u64,
     /// The states of the piece.
     pub(super) states: Box<dyn States>,
     pub(super) work: Work,
@@ -128,7 +133,7 @@ impl Expander {
             question: Question::State,
             asked: Instant::now(),
         };
-        Self { piece: None, states, work, fresh: Vec::new(), found: Vec::new(), records: Records::default() }
+        Self { piece: None, first: 0, states, work, fresh: Vec::new(), found: Vec::new(), records: Records::default() }
     }
 
     /// Takes the piece to expand.
@@ -139,7 +144,7 @@ impl Expander {
         work.report.tally.clear();
         work.batches.iter_mut().for_each(Batch::clear);
         work.recording.clear();
-        self.piece = Some(piece);
+        (self.first, self.piece) = (piece.first, Some(piece));
     }
 
     /// Judges the states of the piece and their steps, and sorts the fingerprints of their successors into batches.
@@ -172,8 +177,9 @@ impl Expander {
         });
     }
 
-    /// Makes the next pieces of the candidates that the partitions found new, and of no more than `most`.
-    pub(super) fn collect(&mut self, answers: &[&Answer], most: u64) {
+    /// Makes the next pieces of the candidates that the partitions found new, and of no more than `most`. With a
+    /// `log`, pieces drop their parents if these can be computed again from it in a few steps.
+    pub(super) fn collect(&mut self, answers: &[&Answer], most: u64, log: Option<&TraceLog>) {
         self.fresh.clear();
         for (partition, answer) in answers.iter().enumerate() {
             self.fresh.extend(answer.fresh.iter().map(|&(origin, at)| (origin, partition as u32, at)));
@@ -187,10 +193,10 @@ impl Expander {
             recording.targets.extend(recording.sent.iter().map(|&sent| place(sent)));
             recording.found.extend(self.fresh.iter().map(|&(_, partition, at)| place((partition, at))));
         }
-        self.make_pieces();
+        self.make_pieces(log);
     }
 
-    fn make_pieces(&mut self) {
+    fn make_pieces(&mut self, log: Option<&TraceLog>) {
         self.records.clear();
         let (mut parents, mut children): (Vec<Vec<u32>>, Vec<Vec<Child>>) = Default::default();
         let mut fresh = self.fresh.as_slice();
@@ -216,8 +222,18 @@ impl Expander {
             }));
             parents[piece].push(parent);
         }
-        let pieces = self.states.split(&parents).into_iter().zip(children);
-        self.found.extend(pieces.map(|(parents, children)| Piece { first: 0, parents, children }));
+        let mut dropped = vec![Vec::new(); parents.len()];
+        if let Some(log) = log {
+            for ((parents, dropped), children) in parents.iter_mut().zip(&mut dropped).zip(&children) {
+                let numbers: Vec<_> = parents.iter().map(|&parent| self.first + u64::from(parent)).collect();
+                if log.ancestry(&numbers, STEPS_PER_CHILD * children.len().max(FULL / 4)).is_some() {
+                    *dropped = (0..).zip(numbers).collect();
+                    parents.clear();
+                }
+            }
+        }
+        let pieces = self.states.split(&parents).into_iter().zip(dropped).zip(children);
+        self.found.extend(pieces.map(|((parents, dropped), children)| Piece { first: 0, parents, dropped, children }));
     }
 }
 
@@ -282,6 +298,9 @@ impl Recent {
         known
     }
 }
+
+/// The most steps that may be repeated for each state of a piece, in order not to keep its parent.
+const STEPS_PER_CHILD: usize = 8;
 
 /// Interval between measurements of the memory. Most pieces finish sooner, and little can be allocated in this time.
 const ASKED_EVERY: Duration = Duration::from_millis(1);

@@ -1,6 +1,7 @@
 //! The limits, progress and results of a search.
 
-use super::any_model::AnyModel;
+use super::ancestry::Origins;
+use super::any_model::{AnyModel, AnyState};
 use super::claims::{Claims, Findings};
 use super::compare::sample::Sample;
 use super::compare::{Collision, Compared, Key};
@@ -17,6 +18,7 @@ use super::retry::{Levels, Observed};
 use super::trace_log::TraceLog;
 use crate::memory;
 use proofmark_vocabulary::Describe;
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 /// Options and results of a search.
@@ -36,6 +38,8 @@ pub(super) struct Found<'a> {
     /// Memory of the process when it was last measured.
     pub(super) resident: u64,
     pub(super) log: TraceLog,
+    /// All initial states, once a parent had to be computed again.
+    initial: OnceLock<Vec<AnyState>>,
     /// The graph of steps, if a claim needs it.
     pub(super) graph: Option<Graph>,
     pub(super) findings: Findings,
@@ -84,7 +88,7 @@ impl<'a> Found<'a> {
         options: &'a Options,
         (watch, started): (&'a dyn Watch, Instant),
     ) -> Self {
-        let needs_sample = !matches!(key, Key::Exact(_)) && any.hash_omits().is_none();
+        let needs_sample = !matches!(key, Key::Exact(_)) && any.compared() == Compared::Sample;
         Self {
             any,
             order,
@@ -98,6 +102,7 @@ impl<'a> Found<'a> {
             tally: Tally::new(any.action_kinds().len()),
             resident: memory::resident(),
             log: TraceLog::default(),
+            initial: OnceLock::new(),
             graph: claims.needs_graph().then(Graph::new),
             findings: Findings::new(claims.len()),
             distinct: 0,
@@ -168,9 +173,8 @@ impl<'a> Found<'a> {
     pub(super) fn compared(&self) -> Compared {
         match self.key {
             Key::Exact(_) => Compared::All,
-            _ if self.any.hash_omits().is_some() => Compared::None,
             _ if self.sample.is_complete() => Compared::All,
-            _ => Compared::Sample,
+            _ => self.any.compared(),
         }
     }
 
@@ -209,7 +213,8 @@ impl<'a> Found<'a> {
 
     /// Returns the inputs of the next round.
     pub(super) fn round(&self) -> Round<'_> {
-        Round::new((self.order, self.key, self.sample.rate()), self.options, &self.findings, self.stop())
+        let round = Round::new((self.order, self.key, self.sample.rate()), self.options, &self.findings, self.stop());
+        Round { origins: Some(Origins { model: self.any, log: &self.log, initial: &self.initial }), ..round }
     }
 
     pub(super) fn stop(&self) -> Stop<'a> {

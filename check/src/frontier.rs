@@ -1,6 +1,7 @@
 //! The frontier: states that were found and are to be expanded.
 
 use crate::any_model::AnyState;
+use crate::compare::sample::estimate_bytes;
 use std::any::Any;
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -13,7 +14,10 @@ use std::hash::Hash;
 pub(super) struct Piece {
     /// The number of the first state.
     pub(super) first: u64,
+    /// The parents that were kept.
     pub(super) parents: Box<dyn States>,
+    /// The place among all parents and the number of each other one. It is computed again from the trace log.
+    pub(super) dropped: Vec<(u32, u64)>,
     pub(super) children: Vec<Child>,
 }
 
@@ -32,6 +36,9 @@ pub(super) trait States: Any + Send + Sync {
     /// Returns a copy of the state at that index.
     fn copy(&self, index: usize) -> Option<AnyState>;
 
+    /// Estimates the bytes of the last state.
+    fn bytes_of_last(&self) -> usize;
+
     /// Appends a copy of a state of the same model.
     fn push_copy(&mut self, state: &AnyState);
 
@@ -46,6 +53,11 @@ pub(super) trait States: Any + Send + Sync {
 }
 
 impl Piece {
+    /// Returns a piece that has all its parents.
+    pub(super) fn new(first: u64, parents: Box<dyn States>, children: Vec<Child>) -> Self {
+        Self { first, parents, dropped: Vec::new(), children }
+    }
+
     pub(super) fn len(&self) -> usize {
         self.children.len()
     }
@@ -60,7 +72,8 @@ impl Piece {
         if self.len() + next.len() > FULL {
             return Some(next);
         }
-        let shift = self.parents.len() as u32;
+        let shift = (self.parents.len() + self.dropped.len()) as u32;
+        self.dropped.extend(next.dropped.iter().map(|&(place, number)| (place + shift, number)));
         self.parents.append(next.parents.as_mut());
         let shifted = |child: Child| Child { parent: child.parent + shift, ..child };
         self.children.extend(next.children.into_iter().map(shifted));
@@ -96,6 +109,10 @@ impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> States for Vec
 
     fn copy(&self, index: usize) -> Option<AnyState> {
         self.get(index).cloned().map(AnyState::new)
+    }
+
+    fn bytes_of_last(&self) -> usize {
+        self.last().filter(|_| std::mem::needs_drop::<S>()).map_or(size_of::<S>(), |state| estimate_bytes(state))
     }
 
     fn push_copy(&mut self, state: &AnyState) {

@@ -59,7 +59,7 @@ fn safety(
     mut witnessed: Vec<Vec<(&'static str, u64)>>,
     exhaustive: bool,
 ) -> Result<Vec<PropertyOutcome>, Failed> {
-    let (asked, claims) = ((found.any, found.order), found.claims);
+    let (asked, claims) = ((found.any.original(), found.order), found.claims);
     let shown = |claim: usize, evidence: &Evidence| {
         let (number, action, explanation) = match evidence {
             Evidence::State(number, explanation) => (*number, None, explanation),
@@ -131,7 +131,7 @@ impl Liveness<'_, '_> {
             asked.set(asked.get().wrapping_add(1));
             asked.get().is_multiple_of(1024) && must_stop()
         };
-        let asked = (self.found.any, self.found.order);
+        let asked = (self.found.any.original(), self.found.order);
         for claim in self.claims {
             self.found.watch.progress(&self.found.liveness_progress());
             let initial = self.found.log.initial_states();

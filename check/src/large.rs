@@ -153,8 +153,19 @@ pub fn search<D: Describe>(
     network: &mut dyn Network,
     watch: &dyn Watch,
 ) -> Result<Part, String> {
+    search_as((model, &AnyModel::new(Arc::clone(model))), selected, (options, plan), network, watch)
+}
+
+/// Searches a model that is given with its type and without.
+pub(crate) fn search_as<D: Describe>(
+    (model, any): (&Arc<D>, &AnyModel),
+    selected: &dyn Fn(&str) -> bool,
+    (options, plan): (&Options, &Plan),
+    network: &mut dyn Network,
+    watch: &dyn Watch,
+) -> Result<Part, String> {
     let rebuilders = |order, count| rebuild::rebuilders((model, order), selected, count);
-    search_any((&AnyModel::new(Arc::clone(model)), &rebuilders), selected, (options, plan), network, watch)
+    search_any((any, &rebuilders), selected, (options, plan), network, watch)
 }
 
 /// The part of [`search`] that is compiled once for all models.

@@ -7,6 +7,7 @@
 //! | module | content |
 //! | --- | --- |
 //! | (root) | [`check()`] and [`check_with`], their [`Settings`] and their [`Outcome`] |
+//! | [`actors`] | the same search for Stateright's actor models, with each part of a state stored once |
 //! | [`large`] | the same search on disk, with checkpoints and on several processes |
 //! | [`simulate`] | random walks, for models that are too large to search |
 //! | [`shrink`] | the shrinker, which deletes chunks of a failing sequence |
@@ -20,6 +21,7 @@
 #![forbid(unsafe_code)]
 
 pub mod actors;
+mod ancestry;
 mod any_model;
 pub mod behaviour;
 mod check;
@@ -34,6 +36,7 @@ mod found;
 mod frontier;
 mod graph;
 mod initial;
+pub mod intern;
 mod judge;
 pub mod judgement;
 pub mod large;

@@ -32,6 +32,9 @@ pub(super) struct Search<'a> {
     /// Maximum number of pieces in a round, and the largest size of a piece so far in bytes.
     pieces: usize,
     piece_bytes: u64,
+    /// The number of parents that the frontier has, and an estimate of the bytes of one.
+    kept: usize,
+    state_bytes: usize,
     pub(super) found: Found<'a>,
 }
 
@@ -53,6 +56,8 @@ impl<'a> Search<'a> {
             next: VecDeque::new(),
             pieces: if found.options.memory.is_some() { 1 } else { expanders },
             piece_bytes: 0,
+            kept: 0,
+            state_bytes: 0,
             found,
         })
     }
@@ -86,6 +91,7 @@ impl<'a> Search<'a> {
                 return Ok(Some(cut));
             }
             self.try_path()?;
+            self.weigh();
             while !self.frontier.is_empty() {
                 if let Some(cut) = self.found.limit_reached().map_or_else(|| self.round(), |cut| Ok(Some(cut)))? {
                     return Ok(Some(cut));
@@ -112,12 +118,25 @@ impl<'a> Search<'a> {
         Err(Unsteady::new("the path to a state leads to another one"))
     }
 
+    /// Estimates the size of a state anew, if the level has enough of them to matter.
+    fn weigh(&mut self) {
+        if let Some(piece) = self.frontier.iter().rfind(|piece| piece.parents.len() > 0).filter(|_| self.kept >= FULL) {
+            self.state_bytes = piece.parents.bytes_of_last();
+        }
+    }
+
+    /// Returns whether the frontier has as many large states as it may keep.
+    fn is_full(&self) -> bool {
+        let budget = self.found.options.memory.map_or(KEPT_BYTES, |limit| KEPT_BYTES.min(limit as usize / 8));
+        self.state_bytes >= LARGE_STATE && self.kept * self.state_bytes > budget
+    }
+
     /// Numbers the initial states.
     fn start(&mut self) -> Result<(), Failed> {
         let is_wide = self.found.round().fingerprinter.is_wide();
         let (mut batch, mut answer) = (Batch::default(), Answer::default());
         for states in initial_states(&mut self.found)?.chunks(FULL) {
-            let mut piece = Piece { first: 0, parents: self.stepper.empty_states(), children: Vec::new() };
+            let mut piece = Piece::new(0, self.stepper.empty_states(), Vec::new());
             for &Initial { index, ref state, print } in states {
                 batch.clear();
                 batch.push(print, is_wide, Origin { parent: 0, action: 0 });
@@ -142,6 +161,7 @@ impl<'a> Search<'a> {
         let mut states = 0;
         for (expander, piece) in used.iter_mut().zip(self.frontier.drain(..taken)) {
             states += piece.len();
+            self.kept -= piece.parents.len();
             expander.load(piece);
         }
         let cut = if self.expand_and_absorb(used, states >= WORTH_THREADS) {
@@ -182,9 +202,10 @@ impl<'a> Search<'a> {
             .scan(self.found.distinct, |next, at| Some(std::mem::replace(next, *next + fresh(at))))
             .collect();
         let limit = self.found.options.max_states.unwrap_or(u64::MAX);
+        let log = self.is_full().then_some(&self.found.log);
         each(spread, used, &|at, expander| {
             let answers: Vec<_> = self.answers.iter().map(|answers| &answers[at]).collect();
-            expander.collect(&answers, limit.saturating_sub(firsts[at]));
+            expander.collect(&answers, limit.saturating_sub(firsts[at]), log);
         });
         true
     }
@@ -220,6 +241,7 @@ impl<'a> Search<'a> {
     fn append(&mut self, mut piece: Piece) {
         piece.first = self.found.distinct;
         self.found.distinct += piece.len() as u64;
+        self.kept += piece.parents.len();
         self.found.levels.add(piece.children.iter().map(|child| child.print));
         let left = match self.next.back_mut() {
             Some(last) => last.join(piece),
@@ -269,6 +291,12 @@ const PIECES_PER_THREAD: usize = 8;
 
 /// Number of fingerprints that an expander remembers: few enough to stay in cache.
 const RECENT: usize = 1 << 9;
+
+/// Bytes from which a state is large. Smaller ones are kept, since that is faster than computing them again.
+const LARGE_STATE: usize = 1 << 10;
+
+/// Bytes of large states that the frontier may keep.
+const KEPT_BYTES: usize = 32 << 20;
 
 /// Up to this level, a path is made again at every level that is a power of two.
 const TRIED_DEPTH: u64 = 64;

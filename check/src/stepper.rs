@@ -52,7 +52,14 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
     fn judge_states(&self, mut piece: Piece, states: &mut dyn States, round: &Round<'_>, work: &mut Work) {
         let states = states.typed_mut::<D::State>();
         states.clear();
-        work.report.unsteady = self.unfold(piece.parents.typed_mut(), &piece.children, states, round, work).err();
+        let restored = self.restore(&mut piece, round);
+        let unfolded =
+            restored.and_then(|()| self.unfold(piece.parents.typed_mut(), &piece.children, states, round, work));
+        work.report.unsteady = unfolded.err();
+        if let Some(unsteady) = &mut work.report.unsteady {
+            // A parent that was computed in another order of actions is another state, so its children prove nothing.
+            unsteady.may_be_order |= !piece.dropped.is_empty();
+        }
         work.report.stopped |= work.report.unsteady.is_some();
         let of_states = self.claims.of_states(round.findings);
         for (state, number) in states.iter().zip(piece.first..) {
@@ -94,6 +101,16 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
 }
 
 impl<D: Describe> Stepper<'_, D> {
+    /// Computes the parents that a piece has dropped, and puts them in their places.
+    fn restore(&self, piece: &mut Piece, round: &Round<'_>) -> Result<(), Unsteady> {
+        let Some(origins) = round.origins.filter(|_| !piece.dropped.is_empty()) else { return Ok(()) };
+        let (places, numbers): (Vec<_>, Vec<_>) = piece.dropped.iter().copied().unzip();
+        for (state, place) in origins.states((self.model, round.order), &numbers)?.into_iter().zip(places) {
+            piece.parents.typed_mut().insert(place as usize, state);
+        }
+        Ok(())
+    }
+
     /// Computes the states of a piece again, in order, unless the round is stopped.
     ///
     /// # Errors

@@ -1,5 +1,6 @@
 //! The trace log: how each state was first reached, in two to three bytes a state.
 
+use crate::ancestry::Ancestry;
 use std::collections::BTreeMap;
 
 /// An append-only log from which the shortest path to any state can be read back.
@@ -86,33 +87,41 @@ impl TraceLog {
         if let Some(path) = self.paths.get(&number) {
             return path.clone();
         }
-        let (mut number, mut actions) = (number, Vec::new());
-        while number >= self.initial.len() as u64 {
-            let (parent, action) = self.parent(number);
-            actions.push(action);
-            number = parent;
-        }
-        actions.reverse();
-        // Below the number of initial states, which is a `usize`.
-        (self.initial[number as usize], actions)
+        let Ancestry { roots, levels } = self.ancestry(&[number], usize::MAX).expect("there is no limit");
+        (roots[0], levels.iter().rev().map(|steps| steps[0].1 as usize).collect())
     }
 
-    fn parent(&self, number: u64) -> (u64, usize) {
-        let sample = self.samples[self.samples.partition_point(|sample| sample.first_child <= number) - 1];
+    /// Returns the shortest paths to some states, or `None` if together they have more than `most` distinct steps. The
+    /// numbers must ascend within one level.
+    pub(super) fn ancestry(&self, numbers: &[u64], mut most: usize) -> Option<Ancestry> {
+        let (mut numbers, mut levels) = (numbers.to_vec(), Vec::new());
+        while numbers[0] >= self.initial.len() as u64 {
+            most = most.checked_sub(numbers.len())?;
+            let (parents, steps) = self.parents(&numbers);
+            levels.push(steps);
+            numbers = parents;
+        }
+        Some(Ancestry { roots: numbers.iter().map(|&number| self.initial[number as usize]).collect(), levels })
+    }
+
+    /// Returns the parents of some states, and for each state the place of its parent among them and its action.
+    fn parents(&self, mut numbers: &[u64]) -> (Vec<u64>, Vec<(u32, u32)>) {
+        let sample = self.samples[self.samples.partition_point(|sample| sample.first_child <= numbers[0]) - 1];
         let (mut parent, mut child) = (sample.parent, sample.first_child);
-        let mut bytes = &self.records[sample.offset..];
-        loop {
-            let children = take(&mut bytes);
-            for sibling in 0..children {
-                let action = take(&mut bytes);
-                if child + sibling == number {
-                    // It was an index, so it is one again.
-                    return (parent, action as usize);
+        let (mut bytes, mut parents, mut steps) = (&self.records[sample.offset..], Vec::new(), Vec::new());
+        while !numbers.is_empty() {
+            for _ in 0..take(&mut bytes) {
+                let action = take(&mut bytes) as u32;
+                if numbers.first() == Some(&child) {
+                    parents.extend((parents.last() != Some(&parent)).then_some(parent));
+                    steps.push((parents.len() as u32 - 1, action));
+                    numbers = &numbers[1..];
                 }
+                child += 1;
             }
-            child += children;
             parent += 1;
         }
+        (parents, steps)
     }
 
     /// Returns the number of initial states.
@@ -148,7 +157,7 @@ pub(super) fn take(bytes: &mut &[u8]) -> u64 {
 
 /// Distance between samples in bytes. The samples need little memory, and the records between two are scanned in
 /// microseconds.
-const SAMPLE_BYTES: usize = 4096;
+const SAMPLE_BYTES: usize = 1024;
 
 #[cfg(test)]
 mod tests {

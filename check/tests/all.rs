@@ -1,5 +1,7 @@
 //! Tests of the search engines.
 
+mod actors;
 mod collisions;
 mod large;
+mod large_states;
 mod simulate;

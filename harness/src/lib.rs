@@ -13,7 +13,7 @@
 pub mod cli;
 pub mod testing;
 
-pub use proofmark_check::{judgement, memory, place};
+pub use proofmark_check::{actors, judgement, memory, place};
 pub use proofmark_conform::{
     alignment, cluster, cover, explain, external_trace, history, interleave, links, mapping, outcome as conform, sim,
     steps, trace,

@@ -5,6 +5,8 @@
 //! | [`check`] | any Stateright model |
 //! | [`check_with`] | the same, with limits of your own |
 //! | [`check_exactly`] | the same, and compares all states with `==` even if they are many |
+//! | [`check_actors`] | an `ActorModel`, several times as fast |
+//! | [`check_actors_with`] | the same, with limits of your own |
 //! | [`check_bounds`] | a [`Catalogued`] model, at all bounds of the profile `ci` |
 //! | [`check_bound`] | the same, at one bound |
 //! | [`conform_protocol`] | code against its model |
@@ -19,6 +21,7 @@
 
 use crate::cli::trace::MOST_STATES;
 use crate::cli::{behaviour, human};
+use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
 use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{Options, Settings, Step, memory, panics, saved};
 use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
@@ -68,13 +71,50 @@ pub fn check_exactly<M: Checkable>(model: M, options: &Options) {
 
 #[track_caller]
 fn check_plain<M: Checkable>(model: M, settings: Settings) {
-    let path = std::any::type_name::<M>().split('<').next().unwrap_or_default();
-    let name = path.rsplit("::").next().unwrap_or_default();
+    check_only(&Registry::new().plain(short_name::<M>(), "", once(model)), settings);
+}
+
+/// Checks the only model of a registry.
+#[track_caller]
+fn check_only(registry: &Registry, settings: Settings) {
+    let entry = &registry.models()[0];
+    accept(entry.name, &judge(entry, None, settings), &in_a_program("model", "check"));
+}
+
+/// Returns the name of a type without its path and its parameters.
+fn short_name<T>() -> &'static str {
+    let path = std::any::type_name::<T>().split('<').next().unwrap_or_default();
+    path.rsplit("::").next().unwrap_or_default()
+}
+
+/// Returns a function that yields the model, for a registry that asks for it once.
+fn once<M: Send>(model: M) -> impl Fn() -> M + Send + Sync {
     let model = Mutex::new(Some(model));
-    let take = move || model.lock().unwrap_or_else(PoisonError::into_inner).take().expect("a model is made once");
-    let registry = Registry::new().plain(name, "", take);
-    let judgement = judge(&registry.models()[0], None, settings);
-    accept(name, &judgement, &in_a_program("model", "check"));
+    move || model.lock().unwrap_or_else(PoisonError::into_inner).take().expect("a model is made once")
+}
+
+/// Checks a Stateright `ActorModel`, or an [`Actors`] that adds options to one, up to its first violation.
+///
+/// # Panics
+/// Unless the verdict is *ok*.
+#[track_caller]
+pub fn check_actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+    model: impl Into<Actors<A, C, H>>,
+) {
+    check_actors_with(model, &Options { fail_fast: true, ..Options::default() });
+}
+
+/// Checks an actor model as [`check_actors`] does, with other limits.
+///
+/// # Panics
+/// Unless the verdict is *ok*. A check that reached a limit is *incomplete*.
+#[track_caller]
+pub fn check_actors_with<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+    model: impl Into<Actors<A, C, H>>,
+    options: &Options,
+) {
+    let name = short_name::<A>();
+    check_only(&Registry::new().actors(name, "", once(model.into())), options.clone().into());
 }
 
 /// Checks a model at all its bounds of the profile `ci`.
@@ -202,6 +242,9 @@ pub fn trace(registry: &Registry, model: &str, files: &[impl AsRef<Path>]) {
 fn judge(row: &ModelEntry, bound: Option<&str>, mut settings: Settings) -> Judgement {
     let (judgement, comparison) = in_turn(row.name, || {
         let case = row.case(bound, &[], None).map_err(|refused| refused.to_string())?;
+        if let Some(advice) = case.subject.advice() {
+            eprintln!("note: {advice}");
+        }
         settings.options.memory = settings.options.memory.or_else(memory::safe_share);
         case.check_with(&settings, &())
     });

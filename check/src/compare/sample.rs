@@ -147,6 +147,11 @@ impl Sample {
     }
 }
 
+/// Estimates the bytes of a state. Twice the length of its text stands for what it has on the heap.
+pub(crate) fn estimate_bytes(state: &dyn ErasedState) -> usize {
+    size_of_val(state) + 2 * isolate(|| format!("{state:?}").len()).unwrap_or(0)
+}
+
 /// Returns a key that is least for the fingerprints that the lowest rates select.
 fn rarity(print: Print) -> (u64, u64) {
     (print.low.reverse_bits(), print.high)
@@ -179,10 +184,9 @@ impl Rate {
         (self.capacity / 8).min(if self.mask < self.expected { LEAST_STATES } else { usize::MAX })
     }
 
-    /// Lowers the capacity to the number of states like this one that fit. Twice the length of its text stands for what
-    /// it has on the heap.
+    /// Lowers the capacity to the number of states like this one that fit.
     fn weigh(&mut self, state: &dyn ErasedState) {
-        let bytes = OVERHEAD + size_of_val(state) + 2 * isolate(|| format!("{state:?}").len()).unwrap_or(0);
+        let bytes = OVERHEAD + estimate_bytes(state);
         self.capacity = self.capacity.min((self.budget / bytes).max(LEAST_STATES));
     }
 }

@@ -79,7 +79,7 @@ impl<'a> Coordinator<'a> {
     /// Searches once.
     pub(super) fn search(&mut self, mut found: Found<'_>, observed: &mut Observed) -> Result<Outcome, Failed> {
         self.comparison.hash_omits = found.any.hash_omits();
-        self.comparison.compared = if found.any.hash_omits().is_some() { Compared::None } else { Compared::Sample };
+        self.comparison.compared = found.any.compared();
         let explored = self.explore(&mut found);
         *observed = match found.order {
             Order::Listed => self.listed.get_or_insert_with(|| found.observed()).clone(),
@@ -207,7 +207,7 @@ impl<'a> Coordinator<'a> {
     }
 
     fn start_workers(&mut self, found: &Found<'_>, runs: RunRecords, is_new: bool) -> Result<(), Ended> {
-        let compares = found.any.hash_omits().is_none();
+        let compares = found.any.compared() == Compared::Sample;
         let method = Method { order: found.order, by_text: self.has_collision(), compares };
         match self.tell(&Command::Start { identity: self.worker.identity.clone(), method, runs, is_new }) {
             Ok(_) => Ok(()),

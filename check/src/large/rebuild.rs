@@ -124,11 +124,7 @@ impl Rebuilder {
             Err(panic) => (None, None, Some(panic)),
         };
         let stepper = self.trail.stepper();
-        self.expander.load(piece.unwrap_or_else(|| Piece {
-            first: 0,
-            parents: stepper.empty_states(),
-            children: Vec::new(),
-        }));
+        self.expander.load(piece.unwrap_or_else(|| Piece::new(0, stepper.empty_states(), Vec::new())));
         if task.has_steps {
             self.expander.expand(stepper.as_ref(), &round);
             self.expander.work.report.collision = sample().merge(self.expander.work.selected.take());
@@ -182,7 +178,7 @@ impl<D: Describe> AnyTrail for Trail<D> {
             children.extend(self.family.children.iter().map(|&child| Child { parent: parents.len() as u32, ..child }));
             parents.push(known.cloned().map_or_else(|| self.parent(common), Ok)?);
         }
-        Ok(Piece { first: paths.first, parents: Box::new(parents), children })
+        Ok(Piece::new(paths.first, Box::new(parents), children))
     }
 
     fn stepper(&self) -> Box<dyn AnyStepper + '_> {

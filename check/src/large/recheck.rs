@@ -1,14 +1,14 @@
 //! Compares the first states of a search with each other, which its workers cannot do: each sees only the states that it
 //! generates, and none those from before a checkpoint.
 
-use crate::Collision;
 use crate::compare::Key;
 use crate::compare::sample::{MOST_STATES, Sample, Selected};
 use crate::distinct::Distinct;
 use crate::found::Found;
 use crate::panics::isolate;
 use crate::stepper::print_and_offer;
-use proofmark_vocabulary::{Describe, Model};
+use crate::{Collision, Compared};
+use proofmark_vocabulary::Model;
 
 /// The result of generating states again in this process.
 pub(super) enum Rechecked {
@@ -24,7 +24,7 @@ pub(super) enum Rechecked {
 
 /// Generates and compares the initial states, and the successors of the first `parents` states.
 pub(super) fn recheck(found: &Found<'_>, parents: u64) -> Rechecked {
-    if found.distinct > MOST_STATES as u64 || found.any.hash_omits().is_some() {
+    if found.distinct > MOST_STATES as u64 || found.any.compared() != Compared::Sample {
         return Rechecked::Undecided;
     }
     // The search reports the panics that count.

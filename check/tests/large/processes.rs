@@ -40,6 +40,8 @@ impl Network for Channels {
     }
 }
 
+type Search<'a> = dyn Fn(&mut dyn Network) -> Result<Part, String> + Sync + 'a;
+
 /// The number of processes, and the number of exchanges after which the last one dies.
 #[derive(Clone, Copy)]
 pub(crate) struct Processes(pub(crate) usize, pub(crate) Option<usize>);
@@ -51,6 +53,14 @@ impl Processes {
         options: (&Options, &Plan),
         watch: &dyn Watch,
     ) -> Result<Searched, String> {
+        self.run(&|network| {
+            let watch = if network.rank() == 0 { watch } else { &() };
+            search(model, &|_| true, options, network, watch)
+        })
+    }
+
+    /// Calls `search` in each process.
+    pub(crate) fn run(self, search: &Search<'_>) -> Result<Searched, String> {
         let new = |rank| Channels { rank, to: Vec::new(), from: Vec::new(), life: usize::MAX, sent: 0 };
         let mut networks: Vec<_> = (0..self.0).map(new).collect();
         networks[self.0 - 1].life = self.1.unwrap_or(usize::MAX);
@@ -65,12 +75,10 @@ impl Processes {
             let mut first = networks.remove(0);
             for mut network in networks {
                 scope.spawn(move || {
-                    assert!(!matches!(search(model, &|_| true, options, &mut network, &()), Ok(Part::Coordinator(_))));
+                    assert!(!matches!(search(&mut network), Ok(Part::Coordinator(_))));
                 });
             }
-            let Part::Coordinator(searched) = search(model, &|_| true, options, &mut first, watch)? else {
-                panic!("process 0 has no result")
-            };
+            let Part::Coordinator(searched) = search(&mut first)? else { panic!("process 0 has no result") };
             Ok(*searched)
         })
     }

@@ -16,7 +16,6 @@
 //! that it receives, and variables that no action reads.
 
 mod alignment;
-mod cache;
 mod clients;
 mod cluster;
 mod code;

@@ -186,7 +186,20 @@ impl Registry {
         about: &'static str,
         model: impl Fn() -> M + Send + Sync + 'static,
     ) -> Self {
-        self.single(ModelEntry::new(name, about, move |_, _| Ok(Box::new(Arc::new(model().into())))), Vec::new())
+        self.actors_with(name, about, Vec::new(), move |_| model())
+    }
+
+    /// Adds an actor model with constants, as [`Registry::plain_with`] does for a plain one.
+    #[must_use]
+    #[track_caller]
+    pub fn actors_with<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory, M: Into<Actors<A, C, H>>>(
+        self,
+        name: &'static str,
+        about: &'static str,
+        constants: Vec<(Constant, Value)>,
+        model: impl Fn(&Constants) -> M + Send + Sync + 'static,
+    ) -> Self {
+        self.single(ModelEntry::of_actors(name, about, move |constants| model(constants).into()), constants)
     }
 
     /// Adds a model with the single bound `ci`.

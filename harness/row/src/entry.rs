@@ -3,7 +3,9 @@
 //! Everything that a user may get wrong (names, constants, what a bound does not have) is refused when a [`Case`] is
 //! made, before anything runs.
 
+use crate::subject::ActorSubject;
 use crate::{Case, Subject};
+use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
 use proofmark_input::names::{InputError, choose};
 use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Link};
 use std::any::Any;
@@ -81,6 +83,16 @@ impl ModelEntry {
             Ok(Box::new(Arc::new(M::new(constants, bug)?)))
         });
         Self { constants: M::constants(), bounds: M::bounds(), mutants: planted.collect(), ..entry }
+    }
+
+    /// Returns an entry like [`ModelEntry::new`] for an actor model.
+    #[track_caller]
+    pub fn of_actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+        name: &'static str,
+        about: &'static str,
+        build: impl Fn(&Constants) -> Actors<A, C, H> + Send + Sync + 'static,
+    ) -> Self {
+        Self::new(name, about, move |constants, _| Ok(Box::new(ActorSubject(Arc::new(build(constants))))))
     }
 
     /// Returns the bound with this name, or by default the first.

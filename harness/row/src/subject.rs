@@ -1,11 +1,13 @@
 //! A built model behind an object-safe trait.
 
 use crate::replay::{self, Replay, Script, ScriptMismatch, ScriptOutcome};
+use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
 use proofmark_check::large::{self, Network, Part, Plan};
 use proofmark_check::saved::Saved;
 use proofmark_check::walk::{Space, Walk};
 use proofmark_check::{self as check, AnyModel, Comparison, Options, Outcome, Settings, Watch};
 use proofmark_vocabulary::{Describe, Model};
+use std::any::type_name;
 use std::sync::Arc;
 
 /// A claim of a model, by name and kind.
@@ -34,7 +36,7 @@ pub trait Subject: Send + Sync {
     /// # Panics
     /// If it is not implemented. A subject without it must implement each other method that is called.
     fn model(&self) -> AnyModel {
-        panic!("`{}` must implement `Subject::model` for this operation", std::any::type_name::<Self>())
+        panic!("`{}` must implement `Subject::model` for this operation", type_name::<Self>())
     }
 
     /// Explores the model with all settings: see [`check::check_with`].
@@ -75,6 +77,11 @@ pub trait Subject: Send + Sync {
     /// Returns the source file that states the properties, if the model names it.
     fn file(&self) -> Option<&'static str> {
         self.model().file()
+    }
+
+    /// Returns a sentence on how the model could be checked faster, if one applies.
+    fn advice(&self) -> Option<&'static str> {
+        None
     }
 
     /// Returns whether the model has a symmetry.
@@ -129,6 +136,10 @@ impl<D: Describe> Subject for Arc<D> {
         AnyModel::new(Arc::clone(self))
     }
 
+    fn advice(&self) -> Option<&'static str> {
+        advice_for(type_name::<D>())
+    }
+
     fn search(
         &self,
         selected: &dyn Fn(&str) -> bool,
@@ -137,6 +148,47 @@ impl<D: Describe> Subject for Arc<D> {
         watch: &dyn Watch,
     ) -> Result<Part, String> {
         large::search(self, selected, options, network, watch)
+    }
+}
+
+/// Suggests the faster search for an `ActorModel` that is wrapped as a plain model. Only the name of its type shows that.
+fn advice_for(model: &str) -> Option<&'static str> {
+    let wrapped = model.split('<').nth(1).filter(|_| model.contains("::Plain<"))?;
+    (wrapped.starts_with("stateright::") && wrapped.ends_with("::ActorModel")).then_some(
+        "this is an `ActorModel`; `Registry::actors` and `testing::check_actors` check it several times as fast, and show \
+         its messages",
+    )
+}
+
+/// An actor model, which is searched with packed states.
+pub(crate) struct ActorSubject<A: CheckableActor, C, H: CheckableHistory>(pub(crate) Arc<Actors<A, C, H>>);
+
+impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Subject for ActorSubject<A, C, H> {
+    fn check(&self, selected: &dyn Fn(&str) -> bool, options: &Options, watch: &dyn Watch) -> Result<Outcome, String> {
+        self.check_with(selected, &options.clone().into(), watch).map(|(outcome, _)| outcome)
+    }
+
+    fn check_with(
+        &self,
+        selected: &dyn Fn(&str) -> bool,
+        settings: &Settings,
+        watch: &dyn Watch,
+    ) -> Result<(Outcome, Comparison), String> {
+        actors::check_with(&self.0, selected, settings, watch)
+    }
+
+    fn model(&self) -> AnyModel {
+        AnyModel::new(Arc::clone(&self.0))
+    }
+
+    fn search(
+        &self,
+        selected: &dyn Fn(&str) -> bool,
+        options: (&Options, &Plan),
+        network: &mut dyn Network,
+        watch: &dyn Watch,
+    ) -> Result<Part, String> {
+        actors::search(&self.0, selected, options, network, watch)
     }
 }
 

@@ -62,7 +62,8 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
             (None, Some(walks)) => simulate::check(case, &options, &walks, watch),
             (None, None) => in_memory(case, &settings, watch),
         });
-        let Some((judgement, extra)) = session.attempt(checked) else { continue };
+        let Some((judgement, mut extra)) = session.attempt(checked) else { continue };
+        extra.remarks.extend(case.subject.advice().map(ToOwned::to_owned));
         let planted = mutant.as_deref().map(|mutant| row.mutant(mutant)).transpose()?;
         let survival = planted.and_then(|planted| survival(planted, row.target.1, case, &judgement));
         session.show(&judgement, &extra, survival.as_deref())?;

@@ -1,10 +1,10 @@
 //! The code of a protocol's nodes, whose steps are computed once.
 
-use super::cache::Cache;
 use super::node::{SharedNode, Step, sent};
 use super::shared::{Pool, Shared};
 use super::{Event, MessageOf, Node, Protocol, Scenario};
 use crate::cluster::{Envelope, is_never};
+use proofmark_check::intern::Memo;
 use proofmark_core::{Core, NodeId, Time};
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ pub(super) struct Code<P: Protocol> {
     pub(super) messages: Pool<Envelope<MessageOf<P>>>,
 }
 
-type Steps<C> = Cache<C, Event<C>, Option<Known<C>>>;
+type Steps<C> = Memo<SharedNode<C>, Event<C>, Option<Known<C>>>;
 
 /// A step of a node, with the messages that it sends.
 pub(super) struct Known<C: Core> {
@@ -32,7 +32,7 @@ pub(super) type Stepped<C> = Option<Arc<Step<C>>>;
 impl<P: Protocol> Code<P> {
     pub(super) fn new(protocol: P) -> Self {
         let scenario = protocol.scenario();
-        Self { protocol, scenario, steps: Cache::new(), nodes: Pool::new(), messages: Pool::new() }
+        Self { protocol, scenario, steps: Memo::default(), nodes: Pool::new(), messages: Pool::new() }
     }
 
     /// Returns what a node does with an event.
@@ -47,7 +47,7 @@ impl<P: Protocol> Code<P> {
         event: &Event<P::Core>,
         read: impl FnOnce(&Known<P::Core>) -> R,
     ) -> Option<R> {
-        self.steps.get(node, event, || self.compute(node, event), |known| known.as_ref().map(read))
+        self.steps.get(node, event, || self.compute(node, event)).as_ref().map(read)
     }
 
     fn compute(&self, node: &Node<P::Core>, event: &Event<P::Core>) -> Option<Known<P::Core>> {

@@ -1,6 +1,5 @@
 //! The check of one step.
 
-use super::cache::Cache;
 use super::cluster::Cluster;
 use super::code::Code;
 use super::missing::{Missing, Options};
@@ -9,6 +8,7 @@ use super::{Event, MessageOf, ModelAction, ModelState, Node, Protocol, State};
 use crate::cluster::Envelope;
 use crate::counts::Counts;
 use crate::step::{Applied, check};
+use proofmark_check::intern::Memo;
 use proofmark_check::state_text::{self, structured};
 use proofmark_core::{NodeId, Time};
 use proofmark_vocabulary::{AnyRefinement, Change, Describe, Divergence, Model, Value};
@@ -21,9 +21,9 @@ pub(super) struct Judge<P: Protocol> {
     /// The model's initial state, in which every variable that no node holds stays.
     pub(super) initial: ModelState<P>,
     /// The kinds of the actions that explain a step.
-    explained: Cache<P::Core, Event<P::Core>, Explained>,
+    explained: Memo<SharedNode<P::Core>, Event<P::Core>, Explained>,
     /// The steps that the model allows each node, and whether the code takes them.
-    options: Cache<P::Core, NodeId, Options>,
+    options: Memo<SharedNode<P::Core>, NodeId, Options>,
 }
 
 /// The property that every step of the code is one of the model's.
@@ -48,7 +48,7 @@ impl<P: Protocol> Judge<P> {
     pub(super) fn new(protocol: P, model: P::Model) -> Self {
         let initial = model.init_states().into_iter().next();
         let initial = initial.expect("the model has no initial state: return one from `init_states`");
-        Self { code: Code::new(protocol), model, initial, explained: Cache::new(), options: Cache::new() }
+        Self { code: Code::new(protocol), model, initial, explained: Memo::default(), options: Memo::default() }
     }
 
     /// Returns the actions that explain a step, `None` if the model has no room for it.
@@ -188,12 +188,12 @@ impl<P: Protocol> Judge<P> {
 impl<P: Protocol> Judge<P> {
     /// Returns the first step that the model allows a node and the code does not take.
     pub(super) fn missing(&self, id: NodeId, node: &SharedNode<P::Core>) -> Option<Missing> {
-        self.options.get(node, &id, || self.options_of(id, node), |options| options.missing.clone())
+        self.options.get(node, &id, || self.options_of(id, node)).missing.clone()
     }
 
     /// Shows what the model allows each node that was asked about.
     pub(super) fn each_options(&self, see: impl FnMut(&Options)) {
-        self.options.each(see);
+        self.options.values().for_each(see);
     }
 }
 
@@ -215,14 +215,13 @@ impl<P: Protocol> AnyRefinement<Cluster<P>> for Refines<P> {
             return Ok(());
         }
         let node = before.shared(event.node());
-        let verdict = |explained: &Explained| explained.as_ref().map(drop).map_err(Clone::clone);
-        self.0.explained.get(node, event, || self.0.judge(node, event), verdict)
+        self.0.explained.get(node, event, || self.0.judge(node, event)).as_ref().map(drop).map_err(Clone::clone)
     }
 
     /// Counts the different steps of a node that each kind of action explains.
     fn witnessed(&self) -> Vec<(&'static str, u64)> {
         let mut counts = Counts::of_kinds(&self.0.kinds().collect::<Vec<_>>());
-        self.0.explained.each(|kinds| counts.add(kinds.as_deref().unwrap_or_default()));
+        self.0.explained.values().for_each(|kinds| counts.add(kinds.as_deref().unwrap_or_default()));
         counts.into_list()
     }
 }

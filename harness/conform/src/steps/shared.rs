@@ -1,12 +1,12 @@
 //! Nodes and messages that many states share.
 
 use foldhash::quality::FixedState;
+use proofmark_check::intern;
 use std::cmp::Ordering;
-use std::collections::HashSet;
 use std::fmt;
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::ops::Deref;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 
 /// A value that many states share. Its hash and its renamings are computed once, when they are needed.
 pub(super) struct Shared<T>(Arc<Inner<T>>);
@@ -29,21 +29,16 @@ pub(super) struct Renamed<T> {
 }
 
 /// One copy of each value.
-pub(super) struct Pool<T>(Mutex<HashSet<Shared<T>, FixedState>>);
+pub(super) struct Pool<T>(intern::Pool<Shared<T>>);
 
-impl<T: Eq + Hash> Pool<T> {
+impl<T: Eq + Hash + fmt::Debug> Pool<T> {
     pub(super) fn new() -> Self {
-        Self(Mutex::default())
+        Self(intern::Pool::default())
     }
 
     /// Returns the pool's copy of a value.
     pub(super) fn share(&self, value: Shared<T>) -> Shared<T> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = all.get(&value) {
-            return known.clone();
-        }
-        all.insert(value.clone());
-        value
+        self.0.get(self.0.intern(value)).clone()
     }
 
     /// Returns a value after every renaming, which `renamings` yields the first time.

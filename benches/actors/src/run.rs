@@ -1,0 +1,98 @@
+//! One search of one model by one checker.
+
+use clap::ValueEnum;
+use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
+use proofmark_check::{Options, Outcome, Settings, check_with, memory};
+use proofmark_vocabulary::Plain;
+use serde::{Deserialize, Serialize};
+use stateright::actor::{ActorModel, Id};
+use stateright::semantics::LinearizabilityTester;
+use stateright::semantics::register::Register;
+use stateright::{Checker, Expectation, Model};
+use std::sync::Arc;
+use std::time::Instant;
+
+/// A checker.
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum Subject {
+    /// The unchanged model, as `Registry::actors` checks it.
+    Actors,
+    /// The same, with linearizability declared as a property of the history.
+    History,
+    /// The unchanged model, as `Registry::plain` checks it.
+    Plain,
+    /// Stateright's breadth-first search.
+    Bfs,
+    /// Stateright's depth-first search.
+    Dfs,
+}
+
+/// The settings of a search.
+pub struct Job {
+    pub subject: Subject,
+    pub threads: usize,
+    pub depth: Option<usize>,
+}
+
+/// The result of a search.
+#[derive(Serialize, Deserialize)]
+pub struct Run {
+    pub states: u64,
+    pub seconds: f64,
+    pub peak_bytes: u64,
+}
+
+impl Subject {
+    pub fn name(self) -> &'static str {
+        match self {
+            Subject::Actors => "proofmark",
+            Subject::History => "proofmark, history property",
+            Subject::Plain => "proofmark, plain",
+            Subject::Bfs => "stateright 0.31 bfs",
+            Subject::Dfs => "stateright 0.31 dfs",
+        }
+    }
+}
+
+impl Job {
+    /// Searches a model of a register.
+    pub fn run_register<A: CheckableActor, C: Send + Sync + 'static>(
+        &self,
+        model: ActorModel<A, C, LinearizabilityTester<Id, Register<char>>>,
+    ) -> Run {
+        self.run(model, |actors| {
+            actors.history_property(Expectation::Always, "linearizable", |_, history| {
+                history.serialized_history().is_some()
+            })
+        })
+    }
+
+    /// Searches a model. `declare` is the change for [`Subject::History`].
+    pub fn run<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+        &self,
+        model: ActorModel<A, C, H>,
+        declare: impl FnOnce(Actors<A, C, H>) -> Actors<A, C, H>,
+    ) -> Run {
+        let max_depth = self.depth.map(|depth| depth as u64);
+        let settings = Settings::from(Options { threads: self.threads, max_depth, ..Options::default() });
+        let states = |checked: Result<(Outcome, _), String>| checked.expect("the options fit").0.distinct;
+        let packed = |model| states(actors::check_with(&Arc::new(model), &|_| true, &settings, &()));
+        let peer = |model: ActorModel<A, C, H>| {
+            model.checker().threads(self.threads).target_max_depth(self.depth.unwrap_or(0))
+        };
+        let started = Instant::now();
+        // Stateright's clock stops before its tables are freed, and ours afterwards.
+        let finish = |states| Run {
+            states,
+            seconds: started.elapsed().as_secs_f64(),
+            peak_bytes: memory::high_water(),
+        };
+        match self.subject {
+            Subject::Actors => finish(packed(Actors::new(model))),
+            Subject::History => finish(packed(declare(Actors::new(model)))),
+            Subject::Plain => finish(states(check_with(&Arc::new(Plain(model)), &|_| true, &settings, &()))),
+            Subject::Bfs => finish(peer(model).spawn_bfs().join().unique_state_count() as u64),
+            Subject::Dfs => finish(peer(model).spawn_dfs().join().unique_state_count() as u64),
+        }
+    }
+}

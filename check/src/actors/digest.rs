@@ -1,0 +1,149 @@
+//! Hashes of the parts of a state, which add up to the hash of the state.
+
+use crate::intern::Pool;
+use crate::state_text;
+use foldhash::quality::FixedState;
+use std::collections::HashSet;
+use std::fmt::{self, Debug};
+use std::hash::{BuildHasher, Hash, Hasher};
+use std::ops::{Add, Sub};
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::{Mutex, OnceLock, PoisonError};
+
+/// A hash of 128 bits. That of a state is the sum over its parts, so a step changes only a few terms.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Digest(pub(super) u64, u64);
+
+/// The processes that must agree on digests.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Scope {
+    /// Only this one. Unequal parts with the same hash are told apart by their numbers.
+    Process,
+    /// All processes of a search, and those that continue its checkpoints. They number parts differently, so the
+    /// `Debug` text of each part enters its digest.
+    Search,
+}
+
+/// A pool that gives unequal values different digests.
+pub(super) struct Digested<T> {
+    pool: Pool<Entry<T>>,
+    /// The kind of value, such as "message". It enters the digests.
+    kind: &'static str,
+    scope: Scope,
+    /// All digests, if they depend on texts.
+    taken: Mutex<HashSet<Digest, FixedState>>,
+    /// The number of times that the texts of equal values were compared.
+    compared: AtomicUsize,
+}
+
+struct Entry<T> {
+    value: T,
+    digest: OnceLock<Digest>,
+}
+
+impl Digest {
+    /// Returns another digest of the same value, for each role that the value can have in a state.
+    #[inline]
+    pub(super) fn in_role(self, role: u64) -> Self {
+        let role = role.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        Self(mix(self.0 ^ role), mix(self.1 ^ role))
+    }
+
+    fn of(value: &impl Hash) -> Self {
+        let [low, high] = [1, 2].map(|seed| FixedState::with_seed(seed).hash_one(value));
+        Self(mix(low), mix(high))
+    }
+}
+
+impl Add for Digest {
+    type Output = Self;
+
+    #[inline]
+    fn add(self, other: Self) -> Self {
+        Self(self.0.wrapping_add(other.0), self.1.wrapping_add(other.1))
+    }
+}
+
+impl Sub for Digest {
+    type Output = Self;
+
+    #[inline]
+    fn sub(self, other: Self) -> Self {
+        Self(self.0.wrapping_sub(other.0), self.1.wrapping_sub(other.1))
+    }
+}
+
+impl<T: PartialEq + Hash + Debug> Digested<T> {
+    pub(super) fn new(kind: &'static str, scope: Scope) -> Self {
+        Self { pool: Pool::default(), kind, scope, taken: Mutex::default(), compared: AtomicUsize::new(0) }
+    }
+
+    /// Returns the number of a value, after adding it if it is new.
+    pub(super) fn intern(&self, value: T) -> u32 {
+        let (number, equal) = self.pool.find_or_add(Entry { value, digest: OnceLock::new() });
+        if self.scope == Scope::Search
+            && let Some(equal) = equal
+            && self.compared.fetch_add(1, Relaxed) < COMPARED_TEXTS
+        {
+            let known = self.get(number);
+            assert!(
+                state_text::digest(known) == state_text::digest(&equal.value),
+                "{NEEDS_TEXT}, but these are equal and have different texts: {known:?} and {:?}",
+                equal.value
+            );
+        }
+        number
+    }
+
+    #[inline]
+    pub(super) fn get(&self, number: u32) -> &T {
+        &self.pool.get(number).value
+    }
+
+    #[inline]
+    pub(super) fn digest(&self, number: u32) -> Digest {
+        *self.pool.get(number).digest.get_or_init(|| self.compute(number))
+    }
+
+    fn compute(&self, number: u32) -> Digest {
+        let value = self.get(number);
+        if self.scope == Scope::Process {
+            return Digest::of(&(self.kind, value, self.pool.shares_hash(number).then_some(number)));
+        }
+        let digest = Digest::of(&(self.kind, value, state_text::digest(value)));
+        let is_new = self.taken.lock().unwrap_or_else(PoisonError::into_inner).insert(digest);
+        assert!(is_new, "{NEEDS_TEXT}, but two unequal values have the same hash and this text: {value:?}");
+        digest
+    }
+}
+
+impl<T: PartialEq> PartialEq for Entry<T> {
+    fn eq(&self, other: &Self) -> bool {
+        self.value == other.value
+    }
+}
+
+impl<T: Hash> Hash for Entry<T> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.value.hash(hasher);
+    }
+}
+
+impl<T: Debug> Debug for Entry<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.value.fmt(f)
+    }
+}
+
+/// The finaliser of `MurmurHash3`. Sums of digests would cancel if related values had related digests.
+#[inline]
+fn mix(mut word: u64) -> u64 {
+    word = (word ^ word >> 33).wrapping_mul(0xff51_afd7_ed55_8ccd);
+    word = (word ^ word >> 33).wrapping_mul(0xc4ce_b9fe_1a85_ec53);
+    word ^ word >> 33
+}
+
+const COMPARED_TEXTS: usize = 4096;
+
+const NEEDS_TEXT: &str = "with checkpoints or several processes, Debug must show exactly what == compares in the \
+                          states, messages and history of an actor model";

@@ -1,0 +1,177 @@
+//! The parts of an actor model's states by number, and the results of its handlers.
+
+use super::digest::{Digest, Digested, Scope};
+use super::local::Local;
+use super::{Action, CheckableActor, CheckableHistory, order};
+use crate::intern::Memo;
+use proofmark_vocabulary::ActionFairness;
+use stateright::actor::{ActorModel, ActorModelAction, Envelope, Id, Network};
+use std::fmt::{self, Debug};
+use std::hash::{Hash, Hasher};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
+
+/// The local states, events and histories that a search has met.
+pub(super) struct Parts<A: CheckableActor, H> {
+    pub(super) locals: Digested<Local<A>>,
+    pub(super) events: Digested<Event<A>>,
+    pub(super) histories: Digested<H>,
+    /// The step of a local state by an event, if it is one.
+    steps: Memo<u32, u32, Option<Step>>,
+    /// For each direction, a history after it has recorded a message.
+    recorded: [Memo<u32, u32, u32>; 2],
+    /// The number of steps that were computed twice.
+    repeated: AtomicUsize,
+}
+
+/// An action that an actor takes part in. A message in the network is represented by its delivery.
+pub(super) struct Event<A: CheckableActor> {
+    pub(super) action: Action<A>,
+    /// The sender of a message and its receiver, or twice the actor.
+    pub(super) channel: (Id, Id),
+    pub(super) fairness: OnceLock<ActionFairness>,
+    /// For each direction, whether some history has recorded this message. Most messages never enter the history, and
+    /// asking the model is then faster than looking up its answer.
+    is_recorded: [AtomicBool; 2],
+}
+
+/// A step of one actor.
+pub(super) struct Step {
+    /// The local state afterwards.
+    pub(super) local: u32,
+    /// The digest of that state, less that of the one before.
+    pub(super) change: Digest,
+    /// The messages, in the order in which they were sent.
+    pub(super) sent: Box<[u32]>,
+}
+
+/// The direction of a message that a history may record.
+#[derive(Clone, Copy)]
+pub(super) enum Direction {
+    In,
+    Out,
+}
+
+impl<A: CheckableActor, H: CheckableHistory> Parts<A, H> {
+    pub(super) fn new(scope: Scope) -> Self {
+        Self {
+            locals: Digested::new("local state", scope),
+            events: Digested::new("event", scope),
+            histories: Digested::new("history", scope),
+            steps: Memo::default(),
+            recorded: Default::default(),
+            repeated: AtomicUsize::new(0),
+        }
+    }
+
+    /// Returns the number of an event.
+    pub(super) fn event(&self, action: Action<A>) -> u32 {
+        let channel = match action {
+            ActorModelAction::Deliver { src, dst, .. } | ActorModelAction::Drop(Envelope { src, dst, .. }) => {
+                (src, dst)
+            }
+            ActorModelAction::Timeout(actor, _)
+            | ActorModelAction::Crash(actor)
+            | ActorModelAction::Recover(actor)
+            | ActorModelAction::SelectRandom { actor, .. } => (actor, actor),
+        };
+        self.events.intern(Event { action, channel, fairness: OnceLock::new(), is_recorded: Default::default() })
+    }
+
+    /// Returns the number of a message.
+    pub(super) fn message(&self, Envelope { src, dst, msg }: Envelope<A::Msg>) -> u32 {
+        self.event(ActorModelAction::Deliver { src, dst, msg })
+    }
+
+    /// Returns the message with this number.
+    #[inline]
+    pub(super) fn envelope(&self, message: u32) -> Envelope<&A::Msg> {
+        let ActorModelAction::Deliver { src, dst, ref msg } = self.events.get(message).action else {
+            unreachable!("the network has only messages")
+        };
+        Envelope { src, dst, msg }
+    }
+
+    /// Returns the timeouts and the random selections of a local state, each in the order of the model's actions.
+    #[inline]
+    pub(super) fn own_events<'a>(&self, local: &'a Local<A>) -> &'a [Box<[u32]>; 2] {
+        local.events.get_or_init(|| {
+            [local.timeouts(), local.selections()].map(|mut actions| {
+                actions.sort_by(order::<A>);
+                actions.into_iter().map(|action| self.event(action)).collect()
+            })
+        })
+    }
+
+    /// Returns the step of a local state by an event, or `None` if the event is ignored there.
+    #[inline]
+    pub(super) fn step<C>(&self, model: &ActorModel<A, C, H>, local: u32, event: u32) -> Option<&Step> {
+        self.steps.get(&local, &event, || self.first_step(model, local, event)).as_ref()
+    }
+
+    /// Computes a step. The first ones are computed twice, since keeping the results would hide that a handler is not
+    /// deterministic.
+    fn first_step<C>(&self, model: &ActorModel<A, C, H>, local: u32, event: u32) -> Option<Step> {
+        let step = self.compute(model, local, event);
+        if self.repeated.fetch_add(1, Relaxed) < REPEATED_STEPS {
+            // A handler may send in the order of a hash set.
+            let effect = |step: &Step| {
+                let mut sent = step.sent.to_vec();
+                sent.sort_unstable();
+                (step.local, sent)
+            };
+            assert!(
+                step.as_ref().map(effect) == self.compute(model, local, event).as_ref().map(effect),
+                "the actor gives different results for the same state and action, or its Hash and Eq disagree"
+            );
+        }
+        step
+    }
+
+    fn compute<C>(&self, model: &ActorModel<A, C, H>, before: u32, event: u32) -> Option<Step> {
+        let Event { action, channel: (_, id), .. } = self.events.get(event);
+        let is_ordered = matches!(model.init_network, Network::Ordered(_));
+        let (after, sent) = self.locals.get(before).step(&model.actors[usize::from(*id)], action, is_ordered)?;
+        let local = self.locals.intern(after);
+        let sent = sent.into_iter().map(|(dst, msg)| self.message(Envelope { src: *id, dst, msg })).collect();
+        Some(Step { local, change: self.locals.digest(local) - self.locals.digest(before), sent })
+    }
+
+    /// Returns a history after the model has shown it a message.
+    #[inline]
+    pub(super) fn record<C>(&self, model: &ActorModel<A, C, H>, history: u32, message: u32, to: Direction) -> u32 {
+        let record = match to {
+            Direction::In => model.record_msg_in,
+            Direction::Out => model.record_msg_out,
+        };
+        let is_recorded = &self.events.get(message).is_recorded[to as usize];
+        let compute = || {
+            let Some(after) = record(&model.cfg, self.histories.get(history), self.envelope(message)) else {
+                return history;
+            };
+            is_recorded.store(true, Relaxed);
+            self.histories.intern(after)
+        };
+        if is_recorded.load(Relaxed) { *self.recorded[to as usize].get(&history, &message, compute) } else { compute() }
+    }
+}
+
+impl<A: CheckableActor> PartialEq for Event<A> {
+    fn eq(&self, other: &Self) -> bool {
+        self.action == other.action
+    }
+}
+
+impl<A: CheckableActor> Hash for Event<A> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.action.hash(hasher);
+    }
+}
+
+impl<A: CheckableActor> Debug for Event<A> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.action.fmt(f)
+    }
+}
+
+const REPEATED_STEPS: usize = 1024;

@@ -1,0 +1,168 @@
+//! The search of packed states finds exactly what an exact search of Stateright's own `ActorModel` finds.
+
+mod random;
+
+use crate::large::processes::Processes;
+use proofmark_check::actors::{self, Actors, CheckableActor};
+use proofmark_check::large::{Disk, Plan};
+use proofmark_check::{Compared, Cut, Finding, Fingerprint, Options, Outcome, Settings, check_with, panics};
+use random::System;
+use stateright::Expectation;
+use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out};
+use std::borrow::Cow;
+use std::cmp::Ordering;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
+use std::time::Duration;
+
+/// Returns what must not depend on how states are represented.
+fn result(outcome: &Outcome) -> String {
+    format!("{:#?}", Outcome { elapsed: Duration::ZERO, state_bytes: 0, collision_probability: 0.0, ..outcome.clone() })
+}
+
+fn exact(options: &Options) -> Settings {
+    let mut settings = Settings::from(options.clone());
+    settings.exact = true;
+    settings
+}
+
+fn systems(count: u64) -> impl Iterator<Item = (System, Options)> {
+    let count = if std::env::var_os("PROOFMARK_DEEP").is_some() { count * 20 } else { count };
+    (0..count).map(|seed| {
+        let fingerprint = if seed % 5 == 0 { Fingerprint::Bits128 } else { Fingerprint::Bits64 };
+        let options =
+            Options { threads: 1 + seed as usize % 4, fingerprint, max_states: Some(1_500), ..Options::default() };
+        (System { seed, actors: 1 + seed as usize % 3 }, options)
+    })
+}
+
+#[test]
+fn random_systems_have_the_results_of_an_exact_search() {
+    let (mut finished, mut violated) = (0, 0);
+    for (system, options) in systems(120) {
+        let model = Arc::new(system.model());
+        let (expected, _) = check_with(&model, &|_| true, &exact(&options), &()).unwrap();
+        let settings = if system.seed % 7 == 0 { exact(&options) } else { options.into() };
+        let (found, comparison) = actors::check_with(&model, &|_| true, &settings, &()).unwrap();
+        assert_eq!(result(&found), result(&expected), "{system:?}");
+        assert_eq!(comparison.compared, if settings.exact { Compared::All } else { Compared::Parts });
+        finished += usize::from(found.cut.is_none() && found.distinct > 20);
+        violated += usize::from(matches!(found.properties[0].finding, Finding::Violated(_)));
+    }
+    assert!(finished >= 10 && violated >= 10, "only {finished} systems finished and {violated} had a violation");
+}
+
+#[test]
+fn so_they_have_on_disk_on_several_processes_and_after_a_checkpoint() {
+    let safety = |name: &str| name != "live";
+    for (system, options) in systems(30) {
+        let (model, directory) = (Arc::new(system.model()), tempfile::tempdir().unwrap());
+        let search = |processes, disk, options: &Options| {
+            let mut plan = Plan::default();
+            (plan.disk, plan.buffers) = (disk, Some(20_000));
+            let searched = Processes(processes, None)
+                .run(&|network| actors::search(&Arc::new(system.model()), &safety, (options, &plan), network, &()));
+            searched.unwrap().outcome
+        };
+        let path = directory.path().to_owned();
+        let found = match system.seed % 4 {
+            0 => search(1, Disk::Spill(path), &options),
+            1 => search(3, Disk::Unused, &options),
+            _ => {
+                let first =
+                    search(2, Disk::Checkpoint(path.clone()), &Options { max_depth: Some(3), ..options.clone() });
+                if first.cut == Some(Cut::Depth(3)) { search(1, Disk::Resume(path), &options) } else { first }
+            }
+        };
+        let (expected, _) = check_with(&model, &safety, &exact(&options), &()).unwrap();
+        assert_eq!(result(&found), result(&expected), "{system:?}");
+    }
+}
+
+/// An actor that greets all others with each of its messages, and keeps what it has received.
+struct Greeter<M>(Vec<M>);
+
+impl<M: Clone + std::fmt::Debug + Eq + std::hash::Hash> Actor for Greeter<M> {
+    type Msg = M;
+    type State = Vec<M>;
+    type Timer = ();
+    type Random = ();
+    type Storage = ();
+
+    fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> Vec<M> {
+        for other in (0..3).map(Id::from).filter(|&other| other != id) {
+            self.0.iter().for_each(|message| out.send(other, message.clone()));
+        }
+        Vec::new()
+    }
+
+    fn on_msg(&self, _: Id, received: &mut Cow<Vec<M>>, _: Id, message: M, _: &mut Out<Self>) {
+        received.to_mut().push(message);
+    }
+}
+
+fn alone<A: CheckableActor>(actors: impl IntoIterator<Item = A>) -> ActorModel<A> {
+    ActorModel::new((), ()).actors(actors).init_network(Network::new_unordered_nonduplicating([]))
+}
+
+fn compare<A: CheckableActor>(model: Actors<A>, options: &Options) -> Outcome {
+    let model = Arc::new(model);
+    let (found, _) = actors::check_with(&model, &|_| true, &options.clone().into(), &()).unwrap();
+    assert_eq!(result(&found), result(&check_with(&model, &|_| true, &exact(options), &()).unwrap().0));
+    found
+}
+
+#[test]
+fn symmetry_uses_the_representative() {
+    let model = || Actors::new(alone([0, 1, 2].map(|_| Greeter(vec![0_u8])))).symmetric();
+    let all = compare(model(), &Options::default()).distinct;
+    let reduced = compare(model(), &Options { symmetry: true, ..Options::default() }).distinct;
+    // There are 16 directed graphs with three nodes, and Stateright's representative keeps some of them twice.
+    assert_eq!(all, 64);
+    assert!((16..32).contains(&reduced), "{reduced}");
+}
+
+#[test]
+fn messages_that_ord_calls_equal_have_one_order() {
+    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+    struct Unordered(u8);
+    impl Ord for Unordered {
+        fn cmp(&self, _: &Self) -> Ordering {
+            Ordering::Equal
+        }
+    }
+    impl PartialOrd for Unordered {
+        fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+            Some(self.cmp(other))
+        }
+    }
+    let model = alone([Greeter((0..5).map(Unordered).collect()), Greeter(Vec::new())])
+        .lossy_network(LossyNetwork::Yes)
+        .property(Expectation::Always, "short", |_, state| state.actor_states[1].len() < 3);
+    let found = compare(model.into(), &Options { max_depth: Some(5), ..Options::default() });
+    assert!(matches!(found.properties[0].finding, Finding::Violated(_)));
+}
+
+#[test]
+fn a_handler_that_is_not_deterministic_has_no_verdict() {
+    struct Counter(AtomicU8);
+    impl Actor for Counter {
+        type Msg = ();
+        type State = u8;
+        type Timer = ();
+        type Random = ();
+        type Storage = ();
+
+        fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> u8 {
+            out.send(id, ());
+            0
+        }
+
+        fn on_msg(&self, _: Id, state: &mut Cow<u8>, _: Id, (): (), _: &mut Out<Self>) {
+            *state.to_mut() = self.0.fetch_add(1, Relaxed);
+        }
+    }
+    let model = Arc::new(Actors::new(alone([Counter(0.into())])));
+    let text = panics::catch(|| actors::check_with(&model, &|_| true, &Settings::default(), &())).unwrap_err();
+    assert!(text.contains("different results for the same state and action") && text.contains("action: "), "{text}");
+}
