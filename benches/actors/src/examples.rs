@@ -18,7 +18,7 @@ pub const EXAMPLES: [Example; 4] = [
     Example { name: "paxos", depth: None, has_history: true, run: paxos::run },
     Example { name: "linearizable-register", depth: None, has_history: true, run: linearizable_register::run },
     Example { name: "single-copy-register", depth: None, has_history: true, run: single_copy_register::run },
-    Example { name: "raft", depth: Some(11), has_history: false, run: raft::run },
+    Example { name: "raft", depth: Some(10), has_history: false, run: raft::run },
 ];
 
 mod paxos {

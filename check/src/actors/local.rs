@@ -9,6 +9,7 @@ use stateright::actor::{
 use std::borrow::Cow;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock};
 
 /// The local state of one actor.
@@ -21,6 +22,8 @@ pub(super) struct Local<A: CheckableActor> {
     storage: Option<A::Storage>,
     /// The numbers of [`Self::timeouts`] and [`Self::selections`], once they are known.
     pub(super) events: OnceLock<[Box<[u32]>; 2]>,
+    /// A bit for each of the actor's first events, which is set once this state is known to ignore the event.
+    pub(super) ignored: [AtomicU64; 4],
 }
 
 /// The messages of a step, each with its receiver.
@@ -37,13 +40,18 @@ impl<A: CheckableActor> Local<A> {
             crashed: system.crashed[actor],
             storage: system.actor_storages[actor].clone(),
             events: OnceLock::new(),
+            ignored: Default::default(),
         }
     }
 
-    /// Replaces this actor's part of a system's state.
-    pub(super) fn copy_to<H>(&self, system: &mut ActorModelState<A, H>) {
+    /// Returns whether this is more than the state of an actor that is up.
+    pub(super) fn has_extras(&self) -> bool {
+        self.crashed || self.timers.iter().next().is_some() || !self.choices.map.is_empty() || self.storage.is_some()
+    }
+
+    /// Replaces this actor's part of a system's state, except for its entry in `actor_states`.
+    pub(super) fn copy_extras_to<H>(&self, system: &mut ActorModelState<A, H>) {
         let actor = usize::from(self.id);
-        system.actor_states[actor] = Arc::clone(&self.state);
         system.crashed[actor] = self.crashed;
         update(&mut system.timers_set[actor], &self.timers);
         update(&mut system.random_choices[actor], &self.choices);
@@ -132,6 +140,7 @@ impl<A: CheckableActor> Local<A> {
             choices: self.choices.clone(),
             storage: self.storage.clone(),
             events: OnceLock::new(),
+            ignored: Default::default(),
             ..*self
         }
     }

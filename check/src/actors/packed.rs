@@ -4,7 +4,7 @@
 //! can rebuild each counterexample with Stateright's own `ActorModel`.
 
 use super::digest::{Digest, Scope};
-use super::parts::{Direction, Parts};
+use super::parts::{Direction, Parts, Step};
 use super::properties::Condition;
 use super::state::{Messages, NetworkKind, PackedState};
 use super::view::View;
@@ -48,7 +48,7 @@ struct PerThread<A: CheckableActor, H> {
 
 impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Packed<A, C, H> {
     pub(super) fn new(actors: &Arc<Actors<A, C, H>>, scope: Scope) -> Self {
-        let (model, parts) = (&actors.model, Parts::new(scope));
+        let (model, parts) = (&actors.model, Parts::new(actors.model.actors.len(), scope));
         let faults = |id| [ActorModelAction::Crash(id), ActorModelAction::Recover(id)].map(|fault| parts.event(fault));
         Self {
             actors: Arc::clone(actors),
@@ -111,30 +111,26 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Packed<A,
     /// Lists the messages that can be lost or delivered.
     #[inline]
     fn list_messages(&self, state: &PackedState, actions: &mut Vec<PackedAction>) {
-        let channel = |message: u32| self.parts.events.get(message).channel;
-        let is_behind = |&one: &u32, &other: &u32| match self.kind {
-            NetworkKind::Ordered => channel(one) == channel(other),
-            NetworkKind::Duplicating | NetworkKind::NonDuplicating => one == other,
+        let (messages, parts) = (state.messages(), &self.parts);
+        let is_behind = |at: usize| match self.kind {
+            NetworkKind::Ordered => {
+                parts.events.get(messages[at - 1]).channel == parts.events.get(messages[at]).channel
+            }
+            NetworkKind::Duplicating | NetworkKind::NonDuplicating => messages[at - 1] == messages[at],
         };
-        let deliverable = || state.messages().chunk_by(is_behind).map(|queue| queue[0]);
+        let deliverable = || (0..messages.len()).filter(|&at| at == 0 || !is_behind(at)).map(|at| messages[at]);
         if self.actors.model.lossy_network == LossyNetwork::Yes {
             actions.extend(deliverable().map(PackedAction::Drop));
         }
-        let has_receiver = |&message: &u32| usize::from(channel(message).1) < state.locals().len();
-        actions.extend(deliverable().filter(has_receiver).map(PackedAction::Event));
-    }
-}
-
-impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Model for Packed<A, C, H> {
-    type State = PackedState;
-    type Action = PackedAction;
-
-    fn init_states(&self) -> Vec<PackedState> {
-        vec![self.initial().0.clone()]
+        for message in deliverable() {
+            if parts.has_receiver(message) {
+                actions.push(PackedAction::Event(message));
+            }
+        }
     }
 
-    fn actions(&self, state: &PackedState, actions: &mut Vec<PackedAction>) {
-        self.list_messages(state, actions);
+    /// Lists timeouts, crashes, recoveries and random selections.
+    fn list_own_events(&self, state: &PackedState, actions: &mut Vec<PackedAction>) {
         let locals = || state.locals().iter().map(|&local| self.parts.locals.get(local));
         let (mut crashed, mut has_selections) = (0, false);
         for local in locals() {
@@ -159,22 +155,13 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Model for
         }
     }
 
-    #[inline]
-    fn next_state(&self, state: &PackedState, action: PackedAction) -> Option<PackedState> {
+    /// Returns the state after an actor has handled the event with this number.
+    #[inline(never)]
+    fn after(&self, state: &PackedState, number: u32, step: &Step) -> PackedState {
         let (model, parts, kind) = (&self.actors.model, &self.parts, self.kind);
-        let number = match action {
-            PackedAction::Event(number) => number,
-            PackedAction::Drop(message) => {
-                let mut next = state.clone();
-                Messages { state: &mut next, parts, kind }.remove(message);
-                return Some(next);
-            }
-        };
         let event = parts.events.get(number);
-        let actor = usize::from(event.channel.1);
-        let step = parts.step(model, state.locals()[actor], number)?;
-        let (mut next, mut history) = (state.with_room(step.sent.len()), state.history);
-        next.set_local(actor, step.local, step.change);
+        let (mut next, mut history) = (state.clone(), state.history);
+        next.set_local(event.channel.1.into(), step.local, step.change);
         let mut messages = Messages { state: &mut next, parts, kind };
         if matches!(event.action, ActorModelAction::Deliver { .. }) {
             history = parts.record(model, history, number, Direction::In);
@@ -192,7 +179,42 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Model for
             next.history = history;
             next.digest = next.digest - parts.histories.digest(state.history) + parts.histories.digest(history);
         }
-        Some(next)
+        next
+    }
+
+    #[inline(never)]
+    fn after_loss(&self, state: &PackedState, message: u32) -> PackedState {
+        let mut next = state.clone();
+        Messages { state: &mut next, parts: &self.parts, kind: self.kind }.remove(message);
+        next
+    }
+}
+
+impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Model for Packed<A, C, H> {
+    type State = PackedState;
+    type Action = PackedAction;
+
+    fn init_states(&self) -> Vec<PackedState> {
+        vec![self.initial().0.clone()]
+    }
+
+    fn actions(&self, state: &PackedState, actions: &mut Vec<PackedAction>) {
+        self.list_messages(state, actions);
+        if self.parts.has_extras() || self.actors.model.max_crashes > 0 {
+            self.list_own_events(state, actions);
+        }
+    }
+
+    /// Most deliveries are ignored, so only the lookup is inlined.
+    #[inline]
+    fn next_state(&self, state: &PackedState, action: PackedAction) -> Option<PackedState> {
+        match action {
+            PackedAction::Event(event) => {
+                let step = self.parts.step(&self.actors.model, state.locals(), event)?;
+                Some(self.after(state, event, step))
+            }
+            PackedAction::Drop(message) => Some(self.after_loss(state, message)),
+        }
     }
 
     #[inline]

@@ -20,6 +20,12 @@ pub(super) struct Parts<A: CheckableActor, H> {
     steps: Memo<u32, u32, Option<Step>>,
     /// For each direction, a history after it has recorded a message.
     recorded: [Memo<u32, u32, u32>; 2],
+    /// Whether some local state is more than an actor's state. Otherwise the search need not look into them.
+    has_extras: AtomicBool,
+    /// For each actor, the number of its events that have a place.
+    events_per_actor: Vec<AtomicUsize>,
+    /// Whether some message is addressed to an actor that does not exist.
+    has_stray_messages: AtomicBool,
     /// The number of steps that were computed twice.
     repeated: AtomicUsize,
 }
@@ -29,6 +35,8 @@ pub(super) struct Event<A: CheckableActor> {
     pub(super) action: Action<A>,
     /// The sender of a message and its receiver, or twice the actor.
     pub(super) channel: (Id, Id),
+    /// Its place among the events of its actor.
+    place: OnceLock<usize>,
     pub(super) fairness: OnceLock<ActionFairness>,
     /// For each direction, whether some history has recorded this message. Most messages never enter the history, and
     /// asking the model is then faster than looking up its answer.
@@ -53,15 +61,40 @@ pub(super) enum Direction {
 }
 
 impl<A: CheckableActor, H: CheckableHistory> Parts<A, H> {
-    pub(super) fn new(scope: Scope) -> Self {
+    pub(super) fn new(actors: usize, scope: Scope) -> Self {
         Self {
             locals: Digested::new("local state", scope),
             events: Digested::new("event", scope),
             histories: Digested::new("history", scope),
             steps: Memo::default(),
             recorded: Default::default(),
+            has_extras: AtomicBool::new(false),
+            events_per_actor: (0..actors).map(|_| AtomicUsize::new(0)).collect(),
+            has_stray_messages: AtomicBool::new(false),
             repeated: AtomicUsize::new(0),
         }
+    }
+
+    /// Returns the number of a local state.
+    pub(super) fn local(&self, local: Local<A>) -> u32 {
+        // The flags are set before any thread can get the number.
+        if local.has_extras() {
+            self.has_extras.store(true, Relaxed);
+        }
+        self.locals.intern(local)
+    }
+
+    /// Returns false if no local state so far has timers, random choices or storage, or has crashed.
+    #[inline]
+    pub(super) fn has_extras(&self) -> bool {
+        self.has_extras.load(Relaxed)
+    }
+
+    /// Returns whether the receiver of a message exists.
+    #[inline]
+    pub(super) fn has_receiver(&self, message: u32) -> bool {
+        !self.has_stray_messages.load(Relaxed)
+            || usize::from(self.events.get(message).channel.1) < self.events_per_actor.len()
     }
 
     /// Returns the number of an event.
@@ -75,11 +108,20 @@ impl<A: CheckableActor, H: CheckableHistory> Parts<A, H> {
             | ActorModelAction::Recover(actor)
             | ActorModelAction::SelectRandom { actor, .. } => (actor, actor),
         };
-        self.events.intern(Event { action, channel, fairness: OnceLock::new(), is_recorded: Default::default() })
+        self.events.intern(Event {
+            action,
+            channel,
+            place: OnceLock::new(),
+            fairness: OnceLock::new(),
+            is_recorded: Default::default(),
+        })
     }
 
     /// Returns the number of a message.
     pub(super) fn message(&self, Envelope { src, dst, msg }: Envelope<A::Msg>) -> u32 {
+        if usize::from(dst) >= self.events_per_actor.len() {
+            self.has_stray_messages.store(true, Relaxed);
+        }
         self.event(ActorModelAction::Deliver { src, dst, msg })
     }
 
@@ -103,10 +145,25 @@ impl<A: CheckableActor, H: CheckableHistory> Parts<A, H> {
         })
     }
 
-    /// Returns the step of a local state by an event, or `None` if the event is ignored there.
+    /// Returns the step by an event of the one of these local states that it concerns, or `None` if that ignores it.
+    ///
+    /// Stateright leaves an ignored message in the network, so most events of a state are known to be ignored. A bit in
+    /// the local state says so, which is far more likely to be in the cache than an entry of the memo.
     #[inline]
-    pub(super) fn step<C>(&self, model: &ActorModel<A, C, H>, local: u32, event: u32) -> Option<&Step> {
-        self.steps.get(&local, &event, || self.first_step(model, local, event)).as_ref()
+    pub(super) fn step<C>(&self, model: &ActorModel<A, C, H>, locals: &[u32], number: u32) -> Option<&Step> {
+        let event = self.events.get(number);
+        let actor = usize::from(event.channel.1);
+        let local = locals[actor];
+        let place = *event.place.get_or_init(|| self.events_per_actor[actor].fetch_add(1, Relaxed));
+        let (word, bit) = (self.locals.get(local).ignored.get(place / 64), 1 << (place % 64));
+        if word.is_some_and(|word| word.load(Relaxed) & bit != 0) {
+            return None;
+        }
+        let step = self.steps.get(&local, &number, || self.first_step(model, local, number)).as_ref();
+        if let Some(word) = word.filter(|_| step.is_none()) {
+            word.fetch_or(bit, Relaxed);
+        }
+        step
     }
 
     /// Computes a step. The first ones are computed twice, since keeping the results would hide that a handler is not
@@ -132,7 +189,7 @@ impl<A: CheckableActor, H: CheckableHistory> Parts<A, H> {
         let Event { action, channel: (_, id), .. } = self.events.get(event);
         let is_ordered = matches!(model.init_network, Network::Ordered(_));
         let (after, sent) = self.locals.get(before).step(&model.actors[usize::from(*id)], action, is_ordered)?;
-        let local = self.locals.intern(after);
+        let local = self.local(after);
         let sent = sent.into_iter().map(|(dst, msg)| self.message(Envelope { src: *id, dst, msg })).collect();
         Some(Step { local, change: self.locals.digest(local) - self.locals.digest(before), sent })
     }

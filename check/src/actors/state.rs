@@ -4,12 +4,13 @@ use super::digest::Digest;
 use super::local::Local;
 use super::parts::Parts;
 use super::{CheckableActor, CheckableHistory, order};
+use smallvec::SmallVec;
 use stateright::actor::{ActorModelState, Envelope, Network};
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 
 /// A state whose parts are in [`Parts`].
-#[derive(Clone, PartialEq)]
+#[derive(PartialEq)]
 pub(super) struct PackedState {
     /// The sum of the digests of all parts.
     pub(super) digest: Digest,
@@ -18,7 +19,9 @@ pub(super) struct PackedState {
     pub(super) last: Option<u32>,
     /// The local state of each actor, followed by the messages in the order of the model's actions. An ordered network
     /// has them by channel, and in each channel by age.
-    numbers: Vec<u32>,
+    ///
+    /// They are inline if they are few, since a level waits too long to stay in the cache and is then read in sequence.
+    numbers: SmallVec<[u32; 24]>,
     actors: u32,
 }
 
@@ -45,7 +48,7 @@ impl PackedState {
     ) -> Self {
         let history = parts.histories.intern(whole.history.clone());
         let actors = whole.actor_states.len();
-        let numbers: Vec<_> = (0..actors).map(|actor| parts.locals.intern(Local::of(whole, actor))).collect();
+        let numbers: SmallVec<_> = (0..actors).map(|actor| parts.local(Local::of(whole, actor))).collect();
         let digest =
             numbers.iter().fold(parts.histories.digest(history), |sum, &local| sum + parts.locals.digest(local));
         let mut state = Self { digest, history, last: None, numbers, actors: actors as u32 };
@@ -70,21 +73,6 @@ impl PackedState {
         state
     }
 
-    /// Returns a copy with room for further messages.
-    #[inline]
-    pub(super) fn with_room(&self, messages: usize) -> Self {
-        let mut numbers = Vec::with_capacity(self.numbers.len() + messages);
-        numbers.extend_from_slice(&self.numbers);
-        Self { numbers, ..*self }
-    }
-
-    /// Makes this state a copy of another, without allocating if possible.
-    #[inline]
-    pub(super) fn assign(&mut self, other: &Self) {
-        self.numbers.clone_from(&other.numbers);
-        (self.digest, self.history, self.last) = (other.digest, other.history, other.last);
-    }
-
     #[inline]
     pub(super) fn locals(&self) -> &[u32] {
         &self.numbers[..self.actors as usize]
@@ -100,6 +88,13 @@ impl PackedState {
     #[inline]
     pub(super) fn messages(&self) -> &[u32] {
         &self.numbers[self.actors as usize..]
+    }
+}
+
+impl Clone for PackedState {
+    #[inline]
+    fn clone(&self) -> Self {
+        Self { numbers: SmallVec::from_slice(&self.numbers), ..*self }
     }
 }
 

@@ -5,22 +5,27 @@ use super::state::PackedState;
 use super::{CheckableActor, CheckableHistory};
 use stateright::actor::{ActorModelState, Network};
 use std::collections::hash_map::Entry;
+use std::sync::Arc;
 
 /// The state that one thread has unpacked last. The next one is nearly always a close relative, so only the
 /// differences are copied.
 pub(super) struct View<A: CheckableActor, H> {
     packed: PackedState,
     whole: ActorModelState<A, H>,
-    /// Histories that were in the view before, by their numbers. Swapping one in is far cheaper than cloning it.
-    spare: Vec<Option<(u32, H)>>,
+    histories: Spare<H>,
+    actor_states: Spare<Arc<A::State>>,
     /// For each message, the copies that are to be added to the network. All are zero between two calls.
     surplus: Vec<isize>,
 }
 
+/// Parts that were in the view before, by their numbers. Moving one back is far cheaper than cloning a history, and
+/// cheaper than changing a reference count that all threads share.
+struct Spare<T>(Vec<Option<(u32, T)>>);
+
 impl<A: CheckableActor, H: CheckableHistory> View<A, H> {
     /// Returns a view that starts with this state in both forms.
     pub(super) fn new((packed, whole): (PackedState, ActorModelState<A, H>)) -> Self {
-        Self { packed, whole, spare: vec![None; SPARE_HISTORIES], surplus: Vec::new() }
+        Self { packed, whole, histories: Spare::new(1 << 10), actor_states: Spare::new(1 << 12), surplus: Vec::new() }
     }
 
     /// Returns a state in Stateright's form.
@@ -33,25 +38,26 @@ impl<A: CheckableActor, H: CheckableHistory> View<A, H> {
     }
 
     fn move_to(&mut self, parts: &Parts<A, H>, state: &PackedState) {
-        for (&old, &new) in self.packed.locals().iter().zip(state.locals()) {
+        for (actor, (&old, &new)) in self.packed.locals().iter().zip(state.locals()).enumerate() {
             if old != new {
-                parts.locals.get(new).copy_to(&mut self.whole);
+                self.actor_states
+                    .swap(&mut self.whole.actor_states[actor], (old, new), || &parts.locals.get(new).state);
+                if parts.has_extras() {
+                    parts.locals.get(new).copy_extras_to(&mut self.whole);
+                }
             }
         }
-        if self.packed.history != state.history {
-            let slot = |history: u32| history as usize % SPARE_HISTORIES;
-            let spare = self.spare[slot(state.history)].take_if(|(number, _)| *number == state.history);
-            let new = spare.map_or_else(|| parts.histories.get(state.history).clone(), |(_, history)| history);
-            let old = std::mem::replace(&mut self.whole.history, new);
-            self.spare[slot(self.packed.history)] = Some((self.packed.history, old));
+        let (old, new) = (self.packed.history, state.history);
+        if old != new {
+            self.histories.swap(&mut self.whole.history, (old, new), || parts.histories.get(new));
         }
         self.move_network(parts, state);
-        self.packed.assign(state);
+        self.packed = state.clone();
     }
 
     fn move_network(&mut self, parts: &Parts<A, H>, state: &PackedState) {
         let envelope = |message: u32| parts.envelope(message).to_cloned_msg();
-        let (old, new) = differing(self.packed.messages(), state.messages());
+        let (old, new) = (self.packed.messages(), state.messages());
         match &mut self.whole.network {
             Network::UnorderedDuplicating(set, last) => {
                 for_each_change(&mut self.surplus, old, new, |message, surplus| {
@@ -97,12 +103,20 @@ impl<A: CheckableActor, H: CheckableHistory> View<A, H> {
     }
 }
 
-/// Returns two lists without the beginning and the end that they have in common.
-fn differing<'a>(old: &'a [u32], new: &'a [u32]) -> (&'a [u32], &'a [u32]) {
-    let start = old.iter().zip(new).take_while(|(old, new)| old == new).count();
-    let (old, new) = (&old[start..], &new[start..]);
-    let end = old.iter().rev().zip(new.iter().rev()).take_while(|(old, new)| old == new).count();
-    (&old[..old.len() - end], &new[..new.len() - end])
+impl<T: Clone> Spare<T> {
+    /// The number of slots must be a power of two.
+    fn new(slots: usize) -> Self {
+        Self(vec![None; slots])
+    }
+
+    /// Replaces the part with the number `old` by that with the number `new`, which `original` returns.
+    #[inline]
+    fn swap<'a>(&'a mut self, part: &mut T, (old, new): (u32, u32), original: impl FnOnce() -> &'a T) {
+        let mask = self.0.len() - 1;
+        let spare = self.0[new as usize & mask].take_if(|(number, _)| *number == new);
+        let replacement = spare.map_or_else(|| original().clone(), |(_, part)| part);
+        self.0[old as usize & mask] = Some((old, std::mem::replace(part, replacement)));
+    }
 }
 
 /// Calls `change` for each message of which `new` has more or fewer copies than `old`, with the difference.
@@ -122,5 +136,3 @@ fn for_each_change(surplus: &mut Vec<isize>, old: &[u32], new: &[u32], mut chang
         }
     }
 }
-
-const SPARE_HISTORIES: usize = 1024;
