@@ -142,6 +142,11 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-store-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
     Row { name: "proofmark-large-benches", ours: &["proofmark-input"], stateright: true },
     Row { name: "proofmark-ring-benches", ours: &["proofmark-ring"], stateright: false },
+    Row {
+        name: "proofmark-actor-benches",
+        ours: &["proofmark-check", "proofmark-measurement", "proofmark-vocabulary"],
+        stateright: true,
+    },
     Row { name: "proofmark-measurement", ours: &[], stateright: false },
     // Another workspace of its own, with the libraries that it records.
     Row {
@@ -163,6 +168,7 @@ const ALONE: [(&str, &str); 12] = [
     ("proofmark-store-benches", "benches"),
     ("proofmark-large-benches", "benches"),
     ("proofmark-ring-benches", "benches"),
+    ("proofmark-actor-benches", "benches"),
     ("proofmark-measurement", "benches"),
     ("proofmark-raft-runs", "recorders"),
     ("proofmark-raft-rs", "recorders"),

@@ -56,6 +56,11 @@ struct Tutorial;
 #[doc = include_str!("../../docs/how-to/own-model.md")]
 struct OwnModel;
 
+/// The examples of the guide to actor models compile, and the check passes.
+#[cfg(doctest)]
+#[doc = include_str!("../../docs/how-to/actors.md")]
+struct ActorModels;
+
 // Former names, which released programs use.
 #[doc(hidden)]
 pub use self::alignment as beside;
