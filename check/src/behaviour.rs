@@ -1,13 +1,14 @@
 //! Judges whether a behaviour violates a property, from the behaviour alone.
 
 use crate::distinct::{Distinct, equal};
+use crate::fairness::Loop;
 use proofmark_vocabulary::{Change, Describe, Fairness, Formula, Strength, Temporal};
 
 /// Result of replaying a stored counterexample.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Replay {
-    /// The behaviour is one of the model and violates the property. The text says why, if more is known than that the
-    /// property is false.
+    /// The behaviour is one of the model and violates the property. The text explains it, if more is known than that
+    /// the property is false.
     Reproduced(Option<String>),
     /// The behaviour is one of the model and does not violate the property, for this reason.
     Harmless(String),
@@ -97,7 +98,7 @@ pub fn judge_among<D: Describe>(
             if path.states.iter().any(|state| goal(model, state)) {
                 return Replay::Harmless("the behaviour reaches the goal".into());
             }
-            harmless_unless(path.is_maximal(model), "the behaviour can continue")
+            path.unless_unfair_or_unfinished(model, |state| goal(model, state))
         }
         Formula::Eventually(goal, fairness) => {
             if path.states.iter().any(|state| goal(model, state)) {
@@ -180,6 +181,20 @@ impl<D: Describe> Path<D> {
         onwards.peek().is_none() || onwards.any(|(_, next)| equal(&next, self.last()))
     }
 
+    /// Judges a path that avoids the goal of Stateright's `eventually`. It must be maximal, and fair to the classes of
+    /// [`Describe::fairness`].
+    fn unless_unfair_or_unfinished(&self, model: &D, goal: impl Fn(&D::State) -> bool) -> Replay {
+        if !self.is_maximal(model) {
+            return Replay::Harmless("the behaviour can continue".into());
+        }
+        let start = self.loop_start();
+        let repeated = Loop { model, states: &self.states[start..], actions: &self.actions[start..] };
+        match repeated.unfair_to() {
+            Some(action) => Replay::Harmless(format!("the behaviour is unfair to the action \"{action}\"")),
+            None => Replay::Reproduced(repeated.advice(goal)),
+        }
+    }
+
     fn unless_unfair(&self, model: &D, fairness: &[Fairness<D>]) -> Replay {
         match fairness.iter().find(|class| !self.is_fair(model, class)) {
             Some(class) => Replay::Harmless(format!("the behaviour is unfair to {}", class.name)),
@@ -208,7 +223,7 @@ fn harmless_unless(violated: bool, why: &str) -> Replay {
     if violated { Replay::Reproduced(None) } else { Replay::Harmless(why.to_owned()) }
 }
 
-fn successors<D: Describe>(model: &D, state: &D::State) -> impl Iterator<Item = (D::Action, D::State)> {
+pub(super) fn successors<D: Describe>(model: &D, state: &D::State) -> impl Iterator<Item = (D::Action, D::State)> {
     let mut actions = Vec::new();
     model.actions(state, &mut actions);
     actions.into_iter().filter_map(move |action| Some((action.clone(), model.next_state(state, action)?)))

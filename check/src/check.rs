@@ -153,7 +153,9 @@ fn refuse_omission(omitted: &str, claims: &Claims<AnyModel>) -> Result<(), Strin
 
 pub(super) fn refuse_symmetry(model: &AnyModel, claims: &Claims<AnyModel>) -> Result<(), String> {
     if model.init_states().iter().any(|state| model.canonical(state).is_none()) {
-        return Err("the model has no symmetry with these constants: leave out --symmetry".into());
+        return Err("the model has no symmetry with these constants: leave out --symmetry, or declare one with \
+                    `Adapted::symmetric`, `Actors::symmetric` or `Describe::canonical`"
+            .into());
     }
     let liveness: Vec<_> = claims.list.iter().filter(|claim| claim.formula.needs_graph()).map(|c| c.name).collect();
     if liveness.is_empty() {

@@ -4,6 +4,7 @@ use super::claims::Findings;
 use super::compare::Key;
 use super::compare::sample::{Rate, Selected};
 use super::crash::{Panicked, Question};
+use super::fairness::StepClasses;
 use super::fingerprint::{Fingerprinter, Print};
 use super::frontier::{Child, FULL, Piece, States};
 use super::graph::ClassSet;
@@ -16,6 +17,7 @@ use super::stepper::AnyStepper;
 use super::trace_log::Records;
 use super::visited::{Answer, Batch, Origin, PARTITIONS, owner};
 use crate::memory;
+use proofmark_vocabulary::ActionFairness;
 use std::time::{Duration, Instant};
 
 /// The inputs of all expanders in one round.
@@ -99,6 +101,10 @@ pub(super) struct Work {
 pub(super) struct Recording {
     /// The label of each candidate's step.
     pub(super) labels: Vec<ClassSet>,
+    /// The fairness classes of each candidate's step, up to the last step that has one.
+    pub(super) fair_steps: Vec<StepClasses>,
+    /// The steps with such classes that leave the boundary, each with the index of its parent.
+    pub(super) fair_exits: Vec<(u32, StepClasses)>,
     /// Number of candidates of each parent.
     pub(super) degrees: Vec<u32>,
     /// For each parent the classes of actions that leave the boundary there.
@@ -245,6 +251,18 @@ impl Work {
 }
 
 impl Recording {
+    /// Records the fairness classes of the step that becomes the next candidate, or that leaves the boundary.
+    pub(super) fn push_fairness(&mut self, fairness: &ActionFairness, is_within_boundary: bool) {
+        match StepClasses::of(fairness) {
+            StepClasses::NONE => {}
+            classes if is_within_boundary => {
+                self.fair_steps.resize(self.labels.len(), StepClasses::NONE);
+                self.fair_steps.push(classes);
+            }
+            classes => self.fair_exits.push((self.degrees.len() as u32, classes)),
+        }
+    }
+
     /// Ends the steps of a parent, which began after that many candidates.
     pub(super) fn push_parent(&mut self, candidates_before: usize, leaving: ClassSet, escapes: u64) {
         self.degrees.push((self.labels.len() - candidates_before) as u32);
@@ -254,6 +272,8 @@ impl Recording {
 
     fn clear(&mut self) {
         self.labels.clear();
+        self.fair_steps.clear();
+        self.fair_exits.clear();
         self.degrees.clear();
         self.leaving.clear();
         self.escapes.clear();

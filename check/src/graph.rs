@@ -2,6 +2,7 @@
 
 use super::claims::Claims;
 use super::expander::Recording;
+use super::fairness::{Class, StepClasses};
 use super::visited::PARTITIONS;
 use proofmark_vocabulary::{ActionPredicate, Describe, Fairness, Formula, StatePredicate, Strength};
 use std::collections::HashMap;
@@ -17,6 +18,8 @@ pub(super) struct Classes<'a, D: Describe> {
     /// For each `always-can`, the class that it excludes.
     excluded: Vec<ClassSet>,
     pub(super) claims: Vec<GraphClaim>,
+    /// Whether a claim depends on [`Describe::fairness`].
+    pub(super) asks_fairness: bool,
 }
 
 /// A claim of behaviours, by the bits of its predicates and classes.
@@ -50,6 +53,10 @@ pub(super) struct Graph {
     labels: Vec<u16>,
     label_sets: Vec<ClassSet>,
     label_of: HashMap<ClassSet, u16>,
+    /// The classes that [`Describe::fairness`] gives each step, up to the last step that has one.
+    fair_steps: Vec<StepClasses>,
+    /// The steps with such classes that leave the boundary, sorted by their source.
+    fair_exits: Vec<(u32, StepClasses)>,
     /// For each expanded state, the classes of which an action is enabled that does not stutter.
     pub(super) enabled: Vec<ClassSet>,
     /// For each expanded state, the `always-can` claims whose allowed actions leave the boundary there, and
@@ -74,8 +81,13 @@ impl<'a, D: Describe> Classes<'a, D> {
     /// # Errors
     /// If there are more than there are bits.
     pub(super) fn new(claims: &'a Claims<D>) -> Result<Self, String> {
-        let mut classes =
-            Self { of_actions: Vec::new(), of_states: Vec::new(), excluded: Vec::new(), claims: Vec::new() };
+        let mut classes = Self {
+            of_actions: Vec::new(),
+            of_states: Vec::new(),
+            excluded: Vec::new(),
+            claims: Vec::new(),
+            asks_fairness: claims.list.iter().any(|claim| matches!(claim.formula, Formula::Inevitable(_))),
+        };
         for (claim, temporal) in claims.list.iter().enumerate() {
             if let Some(form) = classes.form(claim, &temporal.formula) {
                 classes.claims.push(GraphClaim { claim, form });
@@ -178,6 +190,8 @@ impl Graph {
             labels: Vec::new(),
             label_sets: Vec::new(),
             label_of: HashMap::new(),
+            fair_steps: Vec::new(),
+            fair_exits: Vec::new(),
             enabled: Vec::new(),
             escapes: Vec::new(),
             states: 0,
@@ -207,6 +221,12 @@ impl Graph {
         if self.states == u32::MAX {
             return Err("more than 4,294,967,294 states: check the liveness properties at a smaller bound".into());
         }
+        if !recording.fair_steps.is_empty() {
+            self.fair_steps.resize(self.targets.len(), StepClasses::NONE);
+            self.fair_steps.extend(&recording.fair_steps);
+        }
+        let first = self.expanded() as u32;
+        self.fair_exits.extend(recording.fair_exits.iter().map(|&(parent, classes)| (first + parent, classes)));
         let mut candidate = 0;
         for (at, &degree) in recording.degrees.iter().enumerate() {
             let source = self.expanded() as u32;
@@ -275,6 +295,30 @@ impl Graph {
         self.enabled[state as usize] & classes != 0
     }
 
+    /// Returns whether [`Describe::fairness`] gives any step a class.
+    pub(super) fn has_fair_steps(&self) -> bool {
+        !self.fair_steps.is_empty() || !self.fair_exits.is_empty()
+    }
+
+    /// Returns the classes that [`Describe::fairness`] gives the step with this index. A stutter has none.
+    pub(super) fn fair_classes(&self, state: u32, place: usize) -> StepClasses {
+        let step = self.range(state).start + place;
+        self.fair_steps.get(step).copied().filter(|_| self.targets[step] != state).unwrap_or(StepClasses::NONE)
+    }
+
+    /// Returns those classes for all steps of a state, also for steps that leave the boundary. A class may be repeated.
+    pub(super) fn fair_enabled(&self, state: u32) -> impl Iterator<Item = Class> {
+        let exits = &self.fair_exits[self.fair_exits.partition_point(|&(source, _)| source < state)..];
+        let exits = exits.iter().take_while(move |&&(source, _)| source == state).map(|&(_, classes)| classes);
+        let steps = (0..self.range(state).len()).map(move |place| self.fair_classes(state, place));
+        steps.chain(exits).flat_map(StepClasses::iter)
+    }
+
+    /// Returns the number of steps, including those with a fairness class that leave the boundary.
+    pub(super) fn step_count(&self) -> u64 {
+        (self.targets.len() + self.fair_exits.len()) as u64
+    }
+
     /// The level of a state, the initial ones being 0.
     pub(super) fn level(&self, state: u32) -> u32 {
         self.levels.partition_point(|&first| first <= state.into()) as u32 - 1
@@ -284,6 +328,7 @@ impl Graph {
     pub(super) fn bytes(&self) -> u64 {
         let states = self.marks.capacity() * 8 + self.enabled.capacity() * 24 + self.offsets.capacity() * 8;
         let numbers: usize = self.numbers.iter().map(|numbers| numbers.capacity() * 4).sum();
-        (states + numbers + self.targets.capacity() * 4 + self.labels.capacity() * 2) as u64
+        let fair = self.fair_steps.capacity() * 8 + self.fair_exits.capacity() * 12;
+        (states + numbers + fair + self.targets.capacity() * 4 + self.labels.capacity() * 2) as u64
     }
 }

@@ -188,10 +188,14 @@ impl Liveness<'_, '_> {
     /// Whether judging would take the process beyond the limit.
     fn needs_more_than(&self, limit: u64) -> bool {
         let needed = self.graph.expanded() as u64 * JUDGING_BYTES_PER_STATE + self.graph.bytes() / 3 * 2;
-        memory::resident() + needed > limit
+        let pruning = if self.graph.has_fair_steps() { self.graph.step_count() * PRUNING_BYTES_PER_STEP } else { 0 };
+        memory::resident() + needed + pruning > limit
     }
 }
 
 /// Bytes per state for distances, paths, components and indices while one liveness property is judged. The reversed
 /// steps add two thirds of the size of the graph.
 const JUDGING_BYTES_PER_STATE: u64 = 64;
+
+/// Bytes per step for the incoming steps and the enabling states of a component, if steps have fairness classes.
+const PRUNING_BYTES_PER_STEP: u64 = 24;

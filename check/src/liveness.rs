@@ -5,7 +5,8 @@
 //! finite state concurrent programs satisfy their linear specification*, POPL 1985).
 
 use super::components::components;
-use super::graph::{ClassSet, FairClass, Form, Graph, LEAVES};
+use super::graph::{ClassSet, FairClass, Form, Graph};
+use super::maximal;
 use proofmark_vocabulary::Strength;
 use std::collections::{HashMap, VecDeque};
 
@@ -33,32 +34,33 @@ pub(super) fn counterexample(
     let initial = || (0..initial.min(graph.expanded()) as u32).collect();
     let hunt = match form {
         Form::AlwaysCan { goal, excluded, escape } => return doomed(graph, *goal, *excluded, *escape, stop),
-        Form::Inevitable { goal } => Hunt {
-            starts: initial(),
-            within: &|state| !graph.is_marked(state, *goal),
-            visits: &|_| true,
-            fairness: None,
-        },
-        Form::Eventually { goal, fairness } => Hunt {
-            starts: initial(),
-            within: &|state| !graph.is_marked(state, *goal),
-            visits: &|_| true,
-            fairness: Some(fairness),
-        },
+        Form::Inevitable { goal } => {
+            let starts: Vec<_> = initial();
+            return avoiding(graph, &starts, *goal, stop);
+        }
+        Form::Eventually { goal, fairness } => {
+            Hunt { starts: initial(), within: &|state| !graph.is_marked(state, *goal), visits: &|_| true, fairness }
+        }
         Form::LeadsTo { from, to, fairness } => Hunt {
             starts: all().filter(|&state| graph.is_marked(state, *from)).collect(),
             within: &|state| !graph.is_marked(state, *to),
             visits: &|_| true,
-            fairness: Some(fairness),
+            fairness,
         },
-        Form::EventuallyAlways { goal, fairness } => Hunt {
-            starts: initial(),
-            within: &|_| true,
-            visits: &|state| !graph.is_marked(state, *goal),
-            fairness: Some(fairness),
-        },
+        Form::EventuallyAlways { goal, fairness } => {
+            Hunt { starts: initial(), within: &|_| true, visits: &|state| !graph.is_marked(state, *goal), fairness }
+        }
     };
     hunt.run(graph, stop)
+}
+
+/// Finds a fair maximal path from one of `starts` that never reaches the goal.
+fn avoiding(graph: &Graph, starts: &[u32], goal: u64, stop: &dyn Fn() -> bool) -> Result<Option<Behaviour>, Stopped> {
+    let reach = Reach::new(graph, starts, &|state| !graph.is_marked(state, goal), stop)?;
+    let mut nearest = None;
+    maximal::traps(graph, &reach.order, stop, |trap| reach.keep_nearer(&mut nearest, trap))?;
+    let Some(Trap { states, nearest: (_, entry) }) = nearest else { return Ok(None) };
+    Ok(Some(reach.lasso(graph, entry, &maximal::fair_loop(graph, &states, entry, stop)?)))
 }
 
 /// The first state from which no allowed step leads towards the goal.
@@ -113,7 +115,7 @@ pub(super) fn stays(
     fairness: &[FairClass],
     stop: &dyn Fn() -> bool,
 ) -> Result<bool, Stopped> {
-    let hunt = Hunt { starts: starts.to_vec(), within: &|_| true, visits: &|_| true, fairness: Some(fairness) };
+    let hunt = Hunt { starts: starts.to_vec(), within: &|_| true, visits: &|_| true, fairness };
     Ok(hunt.run(graph, stop)?.is_some())
 }
 
@@ -164,8 +166,8 @@ struct Hunt<'a> {
     within: &'a dyn Fn(u32) -> bool,
     /// The loop must visit a state of these.
     visits: &'a dyn Fn(u32) -> bool,
-    /// The obligations of a fair behaviour, which may stutter; `None` for maximal paths, which may not.
-    fairness: Option<&'a [FairClass]>,
+    /// The obligations of a fair behaviour, which may stutter.
+    fairness: &'a [FairClass],
 }
 
 /// A component in which a fair behaviour can stay for ever.
@@ -177,10 +179,10 @@ struct Trap {
 
 /// A step of the graph, by its place among the steps of the state it leaves.
 #[derive(Clone, Copy)]
-struct Taken {
-    place: usize,
+pub(super) struct Taken {
+    pub(super) place: usize,
     label: ClassSet,
-    to: u32,
+    pub(super) to: u32,
 }
 
 impl Hunt<'_> {
@@ -189,29 +191,18 @@ impl Hunt<'_> {
         let inside = vec![false; graph.expanded()];
         let mut traps = Traps { hunt: self, graph, reach: &reach, stop, inside, nearest: None };
         traps.find(&reach.order)?;
-        Ok(traps.nearest.map(|trap| self.lasso(graph, &reach, &trap)))
+        let Some(Trap { states, nearest: (_, entry) }) = traps.nearest else { return Ok(None) };
+        Ok(Some(reach.lasso(graph, entry, &self.round(graph, &states, entry))))
     }
 
-    /// The shortest way into a trap, and a round within it that meets every obligation.
-    fn lasso(&self, graph: &Graph, reach: &Reach, trap: &Trap) -> Behaviour {
-        let (_, entry) = trap.nearest;
-        let (start, mut steps) = reach.way(graph, entry);
-        let back_to = steps.len();
-        steps.extend(self.round(graph, &trap.states, entry).iter().map(|taken| taken.place));
-        Behaviour { start, steps, back_to: Some(back_to) }
-    }
-
+    /// Returns a loop from `entry` within a component that meets every obligation.
     fn round(&self, graph: &Graph, component: &[u32], entry: u32) -> Vec<Taken> {
         let inner = Inner { graph, component };
-        let Some(fairness) = self.fairness else {
-            // A maximal path takes a step while there is one.
-            return inner.walk(entry, |_, taken| taken.to == entry).unwrap_or_default();
-        };
         let mut round: Vec<Taken> = Vec::new();
         if !(self.visits)(entry) {
             round.extend(inner.walk(entry, |_, taken| (self.visits)(taken.to)).unwrap_or_default());
         }
-        for fair in fairness {
+        for fair in self.fairness {
             let is_disabled = |state: u32| !graph.is_enabled(state, fair.class);
             let mut visited = std::iter::once(entry).chain(round.iter().map(|taken| taken.to));
             let is_idle = match fair.strength {
@@ -265,7 +256,7 @@ impl Traps<'_> {
             }
             match self.forced_out(component)? {
                 None => {}
-                Some(0) => self.keep(component),
+                Some(0) => self.reach.keep_nearer(&mut self.nearest, component),
                 Some(forcing) => {
                     let rest = component.iter().copied().filter(|&state| !self.graph.is_enabled(state, forcing));
                     let rest: Vec<_> = rest.collect();
@@ -276,29 +267,14 @@ impl Traps<'_> {
         Ok(())
     }
 
-    fn keep(&mut self, component: &[u32]) {
-        let Some(nearest) = component.iter().map(|&state| (self.reach.distance[state as usize], state)).min() else {
-            return;
-        };
-        if self.nearest.as_ref().is_none_or(|kept| nearest < kept.nearest) {
-            self.nearest = Some(Trap { states: component.to_vec(), nearest });
-        }
-    }
-
     /// The classes that strong fairness takes out of a component; `None` when no part of it can be stayed in.
     fn forced_out(&mut self, component: &[u32]) -> Result<Option<ClassSet>, Stopped> {
-        let Some(fairness) = self.hunt.fairness else {
-            let [state] = *component else { return Ok(Some(0)) };
-            let targets = self.graph.targets(state);
-            let ends = targets.is_empty() && self.graph.escapes[state as usize] & LEAVES == 0;
-            return Ok((ends || targets.contains(&state)).then_some(0));
-        };
         let taken = self.taken_inside(component)?;
         let enabled = || component.iter().map(|&state| self.graph.enabled[state as usize]);
         let always = enabled().fold(ClassSet::MAX, |always, here| always & here);
         let ever = enabled().fold(0, |ever, here| ever | here);
         let mut forcing = 0;
-        for fair in fairness.iter().filter(|fair| fair.class & taken == 0) {
+        for fair in self.hunt.fairness.iter().filter(|fair| fair.class & taken == 0) {
             match fair.strength {
                 Strength::Weak if fair.class & always != 0 => return Ok(None),
                 Strength::Weak => {}
@@ -332,16 +308,16 @@ impl Traps<'_> {
 }
 
 /// A component on its own, to walk in.
-struct Inner<'a> {
-    graph: &'a Graph,
+pub(super) struct Inner<'a> {
+    pub(super) graph: &'a Graph,
     /// The states of the component in ascending order.
-    component: &'a [u32],
+    pub(super) component: &'a [u32],
 }
 
 impl Inner<'_> {
     /// Returns the shortest non-empty walk from a state to a step that satisfies `arrives`, which gets the state before
     /// the step.
-    fn walk(&self, from: u32, arrives: impl Fn(u32, Taken) -> bool) -> Option<Vec<Taken>> {
+    pub(super) fn walk(&self, from: u32, arrives: impl Fn(u32, Taken) -> bool) -> Option<Vec<Taken>> {
         let mut came: HashMap<u32, (u32, Taken)> = HashMap::new();
         let mut queue = VecDeque::from([from]);
         while let Some(state) = queue.pop_front() {
@@ -419,6 +395,22 @@ impl Reach {
             level += 1;
         }
         Ok(reach)
+    }
+
+    /// Replaces `kept` with the trap of these states, if that is nearer.
+    fn keep_nearer(&self, kept: &mut Option<Trap>, states: &[u32]) {
+        let Some(nearest) = states.iter().map(|&state| (self.distance[state as usize], state)).min() else { return };
+        if kept.as_ref().is_none_or(|kept| nearest < kept.nearest) {
+            *kept = Some(Trap { states: states.to_vec(), nearest });
+        }
+    }
+
+    /// Returns the shortest way to `entry`, followed by a loop from there.
+    fn lasso(&self, graph: &Graph, entry: u32, round: &[Taken]) -> Behaviour {
+        let (start, mut steps) = self.way(graph, entry);
+        let back_to = steps.len();
+        steps.extend(round.iter().map(|taken| taken.place));
+        Behaviour { start, steps, back_to: Some(back_to) }
     }
 
     /// The start from which a state is nearest, and the steps from there by their places.

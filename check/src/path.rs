@@ -107,10 +107,15 @@ impl Path {
             let difference = format!("the behaviour that violates `{}` does not return to where it was", claim.0);
             return Err(Unsteady::new(difference));
         }
-        if let Replay::Harmless(why) = behaviour::judge(model, claim, &path, WORTH_SEARCHING) {
-            let difference = format!("the behaviour that violates `{}` does not do so again: {why}", claim.0);
-            return Err(Unsteady::new(difference));
-        }
+        let explanation = match behaviour::judge(model, claim, &path, WORTH_SEARCHING) {
+            Replay::Harmless(why) => {
+                let difference = format!("the behaviour that violates `{}` does not do so again: {why}", claim.0);
+                return Err(Unsteady::new(difference));
+            }
+            // The search does not know which fairness would rule out a loop.
+            Replay::Reproduced(advice) if back_to.is_some() => explanation.or(advice),
+            _ => explanation,
+        };
         Ok(self.describe((model, order), back_to, explanation))
     }
 

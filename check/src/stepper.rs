@@ -204,7 +204,11 @@ impl<D: Describe> Stepper<'_, D> {
             let Some(next) = &reached else { continue };
             is_final = false;
             let label = classes.map(|classes| kept.as_ref().map_or(0, |action| classes.label(action)));
-            if !model.within_boundary(next) {
+            let is_within_boundary = model.within_boundary(next);
+            if let Some(action) = kept.as_ref().filter(|_| classes.is_some_and(|classes| classes.asks_fairness)) {
+                work.recording.push_fairness(&model.fairness(action), is_within_boundary);
+            }
+            if !is_within_boundary {
                 work.report.tally.left_boundary += 1;
                 leaving |= label.unwrap_or(0);
                 escapes |= classes.zip(label).map_or(0, |(classes, label)| classes.escape(label));

@@ -1,0 +1,149 @@
+//! The fairness classes of [`Describe::fairness`], which restrict Stateright's `eventually`, and what they ask of a loop.
+//!
+//! A stuttering step does not count as taking a class, nor as enabling it. A step that leaves the boundary enables its
+//! classes. The IDs of classes depend on the timing of threads, so no result may depend on their order.
+
+use crate::distinct::equal;
+use proofmark_vocabulary::{ActionFairness, Describe, Strength};
+use std::collections::{HashMap, HashSet};
+
+/// A fairness class.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Class {
+    pub(super) is_strong: bool,
+    id: u32,
+}
+
+/// The IDs of a step's weak and strong class, or `u32::MAX` where it has none.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct StepClasses([u32; 2]);
+
+impl StepClasses {
+    pub(super) const NONE: Self = Self([u32::MAX; 2]);
+
+    pub(super) fn of(fairness: &ActionFairness) -> Self {
+        Self([Strength::Weak, Strength::Strong].map(|strength| fairness.class(strength).unwrap_or(u32::MAX)))
+    }
+
+    pub(super) fn iter(self) -> impl Iterator<Item = Class> {
+        let [weak, strong] = self.0;
+        let classes = [Class { is_strong: false, id: weak }, Class { is_strong: true, id: strong }];
+        classes.into_iter().filter(|class| class.id != u32::MAX)
+    }
+}
+
+/// The classes that a loop still has to take to be fair, while it is followed step by step.
+pub(super) struct Obligations {
+    /// The weak classes that were enabled in every state so far, and were not taken.
+    weak: Vec<Class>,
+    /// The strong classes that were enabled in some state, and were not taken.
+    strong: HashSet<Class>,
+    taken: HashSet<Class>,
+}
+
+impl Obligations {
+    /// Starts in a state that enables these classes.
+    pub(super) fn new(enabled: &[Class]) -> Self {
+        let (strong, weak): (Vec<_>, _) = enabled.iter().partition(|class| class.is_strong);
+        Self { weak, strong: strong.into_iter().collect(), taken: HashSet::new() }
+    }
+
+    /// Takes a step of these classes to a state that enables others.
+    pub(super) fn step(&mut self, classes: StepClasses, enabled: &[Class]) {
+        for class in classes.iter() {
+            self.taken.insert(class);
+            self.strong.remove(&class);
+        }
+        self.weak.retain(|class| enabled.contains(class) && !self.taken.contains(class));
+        self.strong.extend(enabled.iter().filter(|class| class.is_strong && !self.taken.contains(class)));
+    }
+
+    /// Returns whether such a step would meet an open obligation.
+    pub(super) fn is_advanced_by(&self, classes: StepClasses, enabled: &[Class]) -> bool {
+        classes.iter().any(|class| self.is_open(class)) || self.weak.iter().any(|class| !enabled.contains(class))
+    }
+
+    pub(super) fn are_met(&self) -> bool {
+        self.weak.is_empty() && self.strong.is_empty()
+    }
+
+    fn is_open(&self, class: Class) -> bool {
+        self.weak.contains(&class) || self.strong.contains(&class)
+    }
+}
+
+/// The part of a behaviour that repeats for ever. Its last state equals its first; a single state stutters.
+pub(super) struct Loop<'a, D: Describe> {
+    pub(super) model: &'a D,
+    pub(super) states: &'a [D::State],
+    pub(super) actions: &'a [D::Action],
+}
+
+/// An action that is enabled in a loop.
+struct Enabled<A> {
+    action: A,
+    /// The indices of the states that enable it.
+    states: HashSet<usize>,
+    reaches_goal: bool,
+}
+
+impl<D: Describe> Loop<'_, D> {
+    /// Returns an action, in words, of an assumed class to which the loop is unfair.
+    pub(super) fn unfair_to(&self) -> Option<String> {
+        let classes = |action: &D::Action| StepClasses::of(&self.model.fairness(action));
+        let enabled = |at| self.moves(at).flat_map(|(action, _)| classes(&action).iter()).collect::<Vec<_>>();
+        let mut obligations = Obligations::new(&enabled(0));
+        for (at, action) in self.taken() {
+            obligations.step(classes(action), &enabled(at + 1));
+        }
+        if obligations.are_met() {
+            return None;
+        }
+        let actions = (0..self.states.len()).flat_map(|at| self.moves(at)).map(|(action, _)| action);
+        let owed = actions.filter(|action| classes(action).iter().any(|class| obligations.is_open(class)));
+        owed.map(|action| self.model.action_in_words(&action)).min()
+    }
+
+    /// Names an action that the loop neglects, and the option that would rule the loop out. It prefers an action that
+    /// reaches the goal, and then one that is always enabled.
+    pub(super) fn advice(&self, goal: impl Fn(&D::State) -> bool) -> Option<String> {
+        // Actions need not be `Hash`, so they are grouped by their text.
+        let mut enabled: HashMap<String, Enabled<D::Action>> = HashMap::new();
+        for at in 0..self.states.len() {
+            for (action, next) in self.moves(at) {
+                let entry = enabled.entry(format!("{action:?}"));
+                let entry = entry.or_insert_with(|| Enabled { action, states: HashSet::new(), reaches_goal: false });
+                entry.states.insert(at);
+                entry.reaches_goal |= self.model.within_boundary(&next) && goal(&next);
+            }
+        }
+        for (_, action) in self.taken() {
+            enabled.remove(&format!("{action:?}"));
+        }
+        let neglected = enabled.values().filter_map(|Enabled { action, states, reaches_goal }| {
+            let (fairness, is_always) = (self.model.fairness(action), states.len() == self.states.len());
+            let option = fairness.option(Strength::Weak).filter(|_| is_always).or(fairness.option(Strength::Strong))?;
+            Some(((!reaches_goal, !is_always, self.model.action_in_words(action), option), action))
+        });
+        let ((_, is_intermittent, words, option), action) = neglected.min_by(|one, other| one.0.cmp(&other.0))?;
+        let when = if is_intermittent { "is enabled again and again" } else { "stays enabled" };
+        // Equal actions may have different texts, if they hold a hash set.
+        self.taken().all(|(_, taken)| taken != action).then(|| {
+            format!(
+                "the loop is unfair: it never takes the action \"{words}\", which {when}; if the real system would \
+                 take it, assume so with `{option}`"
+            )
+        })
+    }
+
+    /// Returns the loop's actions that do not stutter, each with the index of the state before it.
+    fn taken(&self) -> impl Iterator<Item = (usize, &D::Action)> {
+        self.actions.iter().enumerate().filter(|&(at, _)| !equal(&self.states[at], &self.states[at + 1]))
+    }
+
+    /// Returns the model's steps from the state with this index that do not stutter.
+    fn moves(&self, at: usize) -> impl Iterator<Item = (D::Action, D::State)> {
+        let state = &self.states[at];
+        crate::behaviour::successors(self.model, state).filter(move |(_, next)| !equal(next, state))
+    }
+}

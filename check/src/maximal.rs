@@ -1,0 +1,182 @@
+//! Fair maximal paths, which are the counterexamples to Stateright's `eventually`.
+//!
+//! Such a path ends where no action is enabled, or loops for ever while it is fair to the classes of
+//! [`crate::fairness`]. There may be as many classes as steps, so they are counted and not kept as bits.
+
+use crate::components::components;
+use crate::fairness::{Class, Obligations, StepClasses};
+use crate::graph::{Graph, LEAVES};
+use crate::liveness::{Inner, Stopped, Taken};
+use std::collections::HashMap;
+
+/// Calls `found` with each largest set among `states` in which a fair maximal path can stay, in ascending order.
+pub(super) fn traps(
+    graph: &Graph,
+    states: &[u32],
+    stop: &dyn Fn() -> bool,
+    mut found: impl FnMut(&[u32]),
+) -> Result<(), Stopped> {
+    let mut worklist = vec![components(graph, states, stop)?];
+    while let Some(parts) = worklist.pop() {
+        for component in parts.iter() {
+            match *component {
+                [state] if is_trap(graph, state) => found(component),
+                [_] => {}
+                _ if !graph.has_fair_steps() => found(component),
+                _ => match Pruning::new(graph, component, stop)?.remainder(stop)? {
+                    rest if rest.len() == component.len() => found(component),
+                    rest => worklist.push(components(graph, &rest, stop)?),
+                },
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Returns a fair loop from `entry` within a trap: the shortest loop, extended while an obligation is open. It is empty
+/// if the path ends at `entry`.
+pub(super) fn fair_loop(
+    graph: &Graph,
+    trap: &[u32],
+    entry: u32,
+    stop: &dyn Fn() -> bool,
+) -> Result<Vec<Taken>, Stopped> {
+    let inner = Inner { graph, component: trap };
+    let enabled = |state| graph.fair_enabled(state).collect::<Vec<_>>();
+    let mut obligations = Obligations::new(&enabled(entry));
+    let (mut steps, mut here) = (Vec::new(), entry);
+    let mut walk = inner.walk(entry, |_, taken| taken.to == entry);
+    while let Some(part) = walk {
+        for taken in part {
+            if stop() {
+                return Err(Stopped);
+            }
+            obligations.step(graph.fair_classes(here, taken.place), &enabled(taken.to));
+            // A stutter is of no use in a loop that has to go on.
+            if taken.to != here || obligations.are_met() {
+                steps.push(taken);
+            }
+            here = taken.to;
+        }
+        walk = if !obligations.are_met() {
+            inner.walk(here, |from, taken| {
+                obligations.is_advanced_by(graph.fair_classes(from, taken.place), &enabled(taken.to))
+            })
+        } else if here != entry {
+            inner.walk(here, |_, taken| taken.to == entry)
+        } else {
+            None
+        };
+    }
+    Ok(steps)
+}
+
+/// Returns whether a fair maximal path can end or stutter in a state.
+fn is_trap(graph: &Graph, state: u32) -> bool {
+    let targets = graph.targets(state);
+    let ends = targets.is_empty() && graph.escapes[state as usize] & LEAVES == 0;
+    ends || targets.contains(&state) && graph.fair_enabled(state).next().is_none()
+}
+
+/// Removes states of a component that no fair loop visits: those that enable a strong class of which no step remains,
+/// and those that have no step left. Each removal may cause others, without another search for components.
+///
+/// States are named by their indices in the component.
+struct Pruning<'a> {
+    graph: &'a Graph,
+    component: &'a [u32],
+    classes: HashMap<Class, Usage>,
+    /// The steps within the component as target, source and classes, sorted by target.
+    incoming: Vec<(u32, u32, StepClasses)>,
+    /// Number of remaining steps from each state.
+    degrees: Vec<u32>,
+    is_removed: Vec<bool>,
+}
+
+/// The occurrences of a class in a component.
+#[derive(Default)]
+struct Usage {
+    /// Number of its steps between remaining states.
+    steps: usize,
+    /// The states that enable it.
+    enabling: Vec<u32>,
+}
+
+impl<'a> Pruning<'a> {
+    fn new(graph: &'a Graph, component: &'a [u32], stop: &dyn Fn() -> bool) -> Result<Self, Stopped> {
+        let (mut classes, mut incoming) = (HashMap::<Class, Usage>::new(), Vec::new());
+        let mut degrees = vec![0; component.len()];
+        for (&state, from) in component.iter().zip(0..) {
+            if stop() {
+                return Err(Stopped);
+            }
+            for class in graph.fair_enabled(state) {
+                let enabling = &mut classes.entry(class).or_default().enabling;
+                if enabling.last() != Some(&from) {
+                    enabling.push(from);
+                }
+            }
+            for (to, of_step) in inner_steps(graph, component, state) {
+                of_step.iter().for_each(|class| classes.entry(class).or_default().steps += 1);
+                incoming.push((to, from, of_step));
+                degrees[from as usize] += 1;
+            }
+        }
+        incoming.sort_unstable_by_key(|&(to, ..)| to);
+        Ok(Self { graph, component, classes, incoming, degrees, is_removed: vec![false; component.len()] })
+    }
+
+    /// Returns the states that remain. If all do, a loop through all their steps is fair.
+    fn remainder(mut self, stop: &dyn Fn() -> bool) -> Result<Vec<u32>, Stopped> {
+        let mut doomed = Vec::new();
+        for (class, usage) in self.classes.iter().filter(|(_, usage)| usage.steps == 0) {
+            if usage.enabling.len() == self.component.len() {
+                return Ok(Vec::new());
+            }
+            if class.is_strong {
+                doomed.extend(&usage.enabling);
+            }
+        }
+        while let Some(state) = doomed.pop() {
+            if stop() {
+                return Err(Stopped);
+            }
+            self.remove(state, &mut doomed);
+        }
+        let states = self.component.iter().zip(&self.is_removed);
+        Ok(states.filter(|(_, is_removed)| !**is_removed).map(|(&state, _)| state).collect())
+    }
+
+    /// Removes a state with its steps, and adds the states that this dooms.
+    fn remove(&mut self, state: u32, doomed: &mut Vec<u32>) {
+        if std::mem::replace(&mut self.is_removed[state as usize], true) {
+            return;
+        }
+        let first = self.incoming.partition_point(|&(to, ..)| to < state);
+        let incoming = self.incoming[first..].iter().take_while(|&&(to, ..)| to == state);
+        let incoming = incoming.map(|&(_, from, classes)| (from, classes));
+        let outgoing = inner_steps(self.graph, self.component, self.component[state as usize]);
+        let remains = |&(other, _): &(u32, StepClasses)| !self.is_removed[other as usize];
+        for (from, _) in incoming.clone().filter(remains) {
+            self.degrees[from as usize] -= 1;
+            if self.degrees[from as usize] == 0 {
+                doomed.push(from);
+            }
+        }
+        for class in incoming.chain(outgoing).filter(remains).flat_map(|(_, classes)| classes.iter()) {
+            let usage = self.classes.get_mut(&class).expect("the step was counted");
+            usage.steps -= 1;
+            if usage.steps == 0 && class.is_strong {
+                doomed.append(&mut usage.enabling);
+            }
+        }
+    }
+}
+
+/// Returns the steps of a state that stay in a component: the index of the target there, and the classes.
+fn inner_steps(graph: &Graph, component: &[u32], state: u32) -> impl Iterator<Item = (u32, StepClasses)> {
+    let steps = graph.targets(state).iter().enumerate();
+    steps.filter_map(move |(place, to)| {
+        Some((component.binary_search(to).ok()? as u32, graph.fair_classes(state, place)))
+    })
+}

@@ -1,0 +1,105 @@
+//! Fairness for Stateright's `eventually`, and symmetry by Stateright's `Representative`.
+
+mod echo;
+mod lamps;
+mod random;
+mod retransmit;
+
+use proofmark_check::actors::Actors;
+use proofmark_check::{Counterexample, Finding, Options, Outcome, check};
+use proofmark_vocabulary::{Adapted, Describe, Plain};
+use stateright::{Model, Property};
+use std::sync::Arc;
+
+fn outcome<D: Describe>(model: D, options: &Options) -> Outcome {
+    let outcome = check(&Arc::new(model), |_| true, options, &()).unwrap();
+    assert_eq!(outcome.cut, None);
+    outcome
+}
+
+/// Returns the counterexample to the model's last property, or `None` if that holds.
+fn violation<D: Describe>(model: D) -> Option<Counterexample> {
+    match outcome(model, &Options::default()).properties.pop().unwrap().finding {
+        Finding::Violated(found) => Some(*found),
+        Finding::Holds => None,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[track_caller]
+fn assert_advises<D: Describe>(model: D, parts: &[&str]) {
+    let explanation = violation(model).unwrap().explanation.unwrap();
+    assert!(parts.iter().all(|part| explanation.contains(part)), "{explanation}");
+}
+
+#[test]
+fn echo_is_answered_only_with_fair_delivery() {
+    assert_advises(
+        Actors::new(echo::model()),
+        &["the loop is unfair", "'!'", "stays enabled", "Actors::fair_delivery"],
+    );
+    assert_advises(Plain(echo::model()), &["'!'", "`Adapted::weakly_fair`"]);
+    assert!(violation(Actors::new(echo::model()).fair_timers()).is_some());
+    assert!(violation(Actors::new(echo::model()).fair_delivery()).is_none());
+}
+
+#[test]
+fn retransmission_overcomes_loss_with_fair_delivery() {
+    let model = |retransmits| Actors::new(retransmit::model(retransmits));
+    assert_advises(model(true).fair_timers(), &["actor 1 receives", "`Actors::fair_delivery`"]);
+    assert!(violation(model(true).fair_delivery().fair_timers()).is_none());
+    // No fairness helps a sender that gives up, so none is suggested.
+    assert_eq!(violation(model(false).fair_delivery().fair_timers()).unwrap().explanation, None);
+}
+
+#[test]
+fn lamps_have_five_orbits() {
+    let symmetric = Options { symmetry: true, ..Options::default() };
+    assert_eq!(outcome(Adapted::new(lamps::Lamps).symmetric(), &Options::default()).distinct, 16);
+    let reduced = outcome(Adapted::new(lamps::Lamps).symmetric(), &symmetric);
+    assert_eq!(reduced.distinct, 5);
+    assert!(matches!(reduced.properties[0].finding, Finding::Holds));
+    let refusal = check(&Arc::new(Plain(lamps::Lamps)), |_| true, &symmetric, &()).unwrap_err();
+    assert!(refusal.contains("`Adapted::symmetric`") && refusal.contains("`Actors::symmetric`"), "{refusal}");
+}
+
+/// Counts to a limit, and may be reset on the way. An action is the number that it leads to.
+struct Counter(u32);
+
+impl Model for Counter {
+    type State = u32;
+    type Action = u32;
+
+    fn init_states(&self) -> Vec<u32> {
+        vec![0]
+    }
+
+    fn actions(&self, &count: &u32, actions: &mut Vec<u32>) {
+        actions.extend([0, self.0.min(count + 1)]);
+    }
+
+    fn next_state(&self, _: &u32, next: u32) -> Option<u32> {
+        Some(next)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::eventually("reaches the limit", |counter: &Self, &count| count == counter.0)]
+    }
+}
+
+/// Each state is ruled out only by the removal of the next. A search for components after each would take minutes.
+#[test]
+fn a_long_chain_of_strong_classes_is_judged_quickly() {
+    let increment = |&next: &u32| (next > 0).then_some(next);
+    let options = Options { threads: 1, timeout: Some(std::time::Duration::from_secs(60)), ..Options::default() };
+    let strong = outcome(Adapted::new(Counter(10_000)).strongly_fair_per("increment", increment), &options);
+    assert!(matches!(strong.properties[0].finding, Finding::Holds));
+    let weak = Adapted::new(Counter(3)).weakly_fair_per("increment", increment);
+    assert_advises(weak, &["\"2\", which is enabled again and again", "`Adapted::strongly_fair`"]);
+}
+
+#[test]
+#[should_panic(expected = "two fairness classes of the same strength, `any` and `reset`")]
+fn overlapping_classes_of_one_strength_are_refused() {
+    violation(Adapted::new(Counter(3)).weakly_fair("any", |_| true).weakly_fair("reset", |&next| next == 0));
+}
