@@ -128,8 +128,10 @@ recorders() {
 
 benches() {
     step "format of the benches" in_workspace benches fmt --check -p proofmark-benches -p proofmark-detector-benches \
-        -p proofmark-large-benches -p proofmark-measurement -p proofmark-ring-benches -p proofmark-store-benches
+        -p proofmark-large-benches -p proofmark-measurement -p proofmark-ring-benches -p proofmark-store-benches \
+        -p proofmark-bench-runner
     step "clippy of the benches" in_workspace benches clippy --workspace --all-targets -- -D warnings
+    step "tests of the benchmark runner" in_workspace benches test -p proofmark-bench-runner
 }
 
 # Uses a tool if it is installed, else conda-forge's if micromamba is there, or else builds that version of its crate.

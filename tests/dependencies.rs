@@ -135,13 +135,23 @@ const RULE: &[Row] = &[
             "proofmark-vocabulary",
             "proofmark-models",
             "proofmark-harness",
+            "proofmark-measurement",
         ],
         stateright: true,
     },
-    Row { name: "proofmark-detector-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
-    Row { name: "proofmark-store-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
-    Row { name: "proofmark-large-benches", ours: &["proofmark-input"], stateright: true },
-    Row { name: "proofmark-ring-benches", ours: &["proofmark-ring"], stateright: false },
+    Row {
+        name: "proofmark-detector-benches",
+        ours: &["proofmark-core", "proofmark-impl", "proofmark-measurement"],
+        stateright: false,
+    },
+    Row {
+        name: "proofmark-store-benches",
+        ours: &["proofmark-core", "proofmark-impl", "proofmark-measurement"],
+        stateright: false,
+    },
+    Row { name: "proofmark-large-benches", ours: &["proofmark-input", "proofmark-measurement"], stateright: true },
+    Row { name: "proofmark-ring-benches", ours: &["proofmark-ring", "proofmark-measurement"], stateright: false },
+    Row { name: "proofmark-bench-runner", ours: &["proofmark-measurement"], stateright: false },
     Row { name: "proofmark-measurement", ours: &[], stateright: false },
     // Another workspace of its own, with the libraries that it records.
     Row {
@@ -157,12 +167,13 @@ const RULE: &[Row] = &[
 ];
 
 /// Packages that are workspaces of their own, with their directories.
-const ALONE: [(&str, &str); 12] = [
+const ALONE: [(&str, &str); 13] = [
     ("proofmark-benches", "benches"),
     ("proofmark-detector-benches", "benches"),
     ("proofmark-store-benches", "benches"),
     ("proofmark-large-benches", "benches"),
     ("proofmark-ring-benches", "benches"),
+    ("proofmark-bench-runner", "benches"),
     ("proofmark-measurement", "benches"),
     ("proofmark-raft-runs", "recorders"),
     ("proofmark-raft-rs", "recorders"),

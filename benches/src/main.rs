@@ -8,7 +8,6 @@ mod runner {
     pub(crate) mod contention;
     pub(crate) mod histories;
     pub(crate) mod locks;
-    pub(crate) mod measurement;
     pub(crate) mod programs;
     pub(crate) mod small;
 }
@@ -16,8 +15,8 @@ mod runner {
 use clap::{Parser, ValueEnum};
 use proofmark_benches::histories::Subject as History;
 use proofmark_benches::subjects::{Allocator, Subject};
+use proofmark_measurement::Measurement;
 use runner::bars::Figures;
-use runner::measurement::Measurement;
 use runner::{bars, chart, checks, contention, histories, locks, programs, small};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -140,7 +139,7 @@ fn all(arguments: &Arguments) -> Result<(), String> {
     bars::tell(&figures);
     // At last: cargo builds this very program anew for them, and the one that runs is no longer to be found.
     if !arguments.large {
-        small::measure(&chosen)?.iter().try_for_each(Measurement::tell)?;
+        small::measure(&chosen)?.iter().for_each(Measurement::print);
     }
     Ok(())
 }

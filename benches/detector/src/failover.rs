@@ -2,19 +2,19 @@
 
 mod cluster;
 
-use crate::table::{Summary, print_head, print_row};
 use anyhow::{Context, Result};
 use cluster::Cluster;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Client, ClientOptions, Protocol};
 use proofmark_impl::locks::client as locks;
+use proofmark_measurement::{Measurement, json};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
 #[derive(clap::Args)]
 pub struct Options {
-    /// The number of crashes for each row
+    /// The number of crashes for each case
     #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// The parent of the data directories. The system's temporary directory is no default, because it may be in memory
@@ -27,7 +27,6 @@ type Delays = [f64; 3];
 
 pub fn run(options: &Options) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let mut results = Vec::new();
     for protocol in [Protocol::Raft, Protocol::Paxos] {
         let (mut with, mut without) = (Vec::new(), Vec::new());
         for _ in 0..options.rounds {
@@ -41,15 +40,8 @@ pub fn run(options: &Options) -> Result<()> {
                 rounds.push(delays);
             }
         }
-        results.push((protocol, summaries(&with), summaries(&without)));
-    }
-    print_head(&["seconds after the crash: median (range)", "new leader", "first put", "first lock"]);
-    for (protocol, with, without) in results {
-        let cell = |Summary { least, median, most }| format!("{median:.2} ({least:.2} to {most:.2})");
-        print_row([format!("{protocol}, with the detector")].into_iter().chain(with.map(cell)));
-        print_row([format!("{protocol}, without")].into_iter().chain(without.map(cell)));
-        let ratios = with.iter().zip(without).map(|(with, without)| format!("{:.2}", with.median / without.median));
-        print_row([format!("{protocol}, ratio")].into_iter().chain(ratios));
+        print("proofmark", protocol, &with);
+        print("proofmark, without the detector", protocol, &without);
     }
     Ok(())
 }
@@ -90,8 +82,12 @@ async fn leader(cluster: &Cluster, old: Option<NodeId>) -> NodeId {
     }
 }
 
-fn summaries(rounds: &[Delays]) -> [Summary; 3] {
-    std::array::from_fn(|column| Summary::of(rounds.iter().map(|delays| delays[column])))
+fn print(subject: &str, protocol: Protocol, rounds: &[Delays]) {
+    for (column, event) in ["a new leader", "the first put", "the first lock"].into_iter().enumerate() {
+        let (params, metric) = (json!({ "protocol": protocol.to_string() }), format!("seconds until {event}"));
+        let delays = rounds.iter().map(|delays| delays[column]).collect();
+        Measurement::of("detector/failover", subject, params, &metric, delays).print();
+    }
 }
 
 /// The shortest time in which the cluster runs undisturbed before the crash.

@@ -3,12 +3,11 @@
 
 mod failover;
 mod simulate;
-mod table;
 
 use anyhow::Result;
 use clap::Parser;
 
-/// Measure the failure detector. Tables go to standard output, progress to standard error
+/// Measure the failure detector. Lines of JSON go to standard output, progress to standard error
 #[derive(Parser)]
 enum Suite {
     /// Simulated clusters with message loss, pauses and crashes, compared with foca

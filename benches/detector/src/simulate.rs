@@ -41,10 +41,10 @@ pub fn run(options: &Options) -> Result<()> {
     }
     for size in sizes {
         let scenarios: Vec<_> = (0..size.seeds * options.scale).map(|seed| Scenario::new(size, seed)).collect();
-        let measure = |row: Row| Ok((row.name(), row.measure(&scenarios)?));
-        let rows = ROWS.into_iter().map(measure).collect::<Result<Vec<_>>>()?;
-        println!("\n{} nodes, {} seeds of {} s", size.nodes, scenarios.len(), size.end.as_secs());
-        report::print(&rows, Row::Foca.name());
+        eprintln!("{} nodes, {} seeds of {} s", size.nodes, scenarios.len(), size.end.as_secs());
+        for row in ROWS {
+            report::print(row.name(), size.nodes, scenarios.len(), &row.measure(&scenarios)?);
+        }
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Checks two-phase commit at large sizes with proofmark, Stateright and TLC, and prints a Markdown table per size.
+//! Checks two-phase commit at large sizes with proofmark, Stateright and TLC.
 //!
 //! Each contender runs in a child process on all cores. Times are wall-clock times of the whole process. All contenders
 //! check the same invariants; only proofmark also checks step properties and a refinement. Needs Linux.
@@ -6,8 +6,8 @@
 mod child;
 mod measurement;
 mod proofmark;
+mod report;
 mod stateright;
-mod table;
 mod tlc;
 
 use anyhow::{Context, Result, ensure};
@@ -29,7 +29,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[derive(Parser)]
 struct Options {
     /// Numbers of participants
-    #[arg(long, value_name = "N", value_delimiter = ',', default_value = "9,10,11")]
+    #[arg(long, value_name = "N", value_delimiter = ',', default_value = "9")]
     #[arg(value_parser = value_parser!(u32).range(1..=16))]
     participants: Vec<u32>,
     /// The proofmark program (default: target/release/proofmark of this checkout)
@@ -49,10 +49,10 @@ struct Options {
     stateright_search: Option<u32>,
 }
 
-/// A row of the table.
+/// A checker with its settings.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Contender {
-    /// proofmark in memory: the baseline of all ratios
+    /// proofmark in memory
     Memory,
     /// proofmark with a quarter of that memory and --spill
     Spill,
@@ -70,8 +70,8 @@ impl Contender {
     fn label(self) -> &'static str {
         match self {
             Self::Memory => "proofmark, in memory",
-            Self::Spill => "proofmark, 1/4 of the memory, `--spill`",
-            Self::Checkpoint => "proofmark, 1/4 of the memory, `--checkpoint`",
+            Self::Spill => "proofmark, 1/4 of the memory, --spill",
+            Self::Checkpoint => "proofmark, 1/4 of the memory, --checkpoint",
             Self::Processes => "proofmark, 2 processes",
             Self::Stateright => "Stateright 0.31, breadth first",
             Self::Tlc => "TLC",
@@ -95,13 +95,12 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// Prints the tables. A failed row does not stop the others, but fails the run at its end.
+/// Prints the measurements. A failed row does not stop the others, but fails the run at its end.
 fn compare(options: &Options) -> Result<()> {
     let program = proofmark::find(options.program.as_deref())?;
     child::catch_signals()?;
     let mut failures = Vec::new();
     for &participants in &options.participants {
-        table::print_head(participants);
         let mut baseline = None;
         for &contender in Contender::value_variants().iter().filter(|&&contender| options.includes(contender)) {
             let directory = std::path::absolute(&options.dir)
@@ -109,16 +108,17 @@ fn compare(options: &Options) -> Result<()> {
                 .context("--dir must be a writable directory")?;
             let outcome = measure(contender, participants, baseline, &program, options.peer_limit, directory.path());
             child::check_signals()?;
-            let outcome = outcome.unwrap_or_else(|error| {
-                let row = format!("{} ({participants} participants)", contender.label());
-                eprintln!("error: {row}: {error:#}");
-                failures.push(row);
-                Outcome::Failed
-            });
-            if let (Contender::Memory, Outcome::Finished(measurement)) = (contender, &outcome) {
+            if let (Contender::Memory, Ok(Outcome::Finished(measurement))) = (contender, &outcome) {
                 baseline = Some(*measurement);
             }
-            table::print_row(contender.label(), &outcome, baseline);
+            match outcome {
+                Ok(outcome) => report::print(contender.label(), participants, &outcome),
+                Err(error) => {
+                    let row = format!("{} ({participants} participants)", contender.label());
+                    eprintln!("error: {row}: {error:#}");
+                    failures.push(row);
+                }
+            }
         }
     }
     ensure!(failures.is_empty(), "these rows failed: {}", failures.join("; "));

@@ -10,7 +10,6 @@ pub enum Outcome {
     Stopped(Limit, Option<Measurement>),
     /// The contender did not run, for this reason.
     Skipped(&'static str),
-    Failed,
 }
 
 /// The limit at which a peer was stopped.

@@ -18,10 +18,10 @@ const INVARIANTS: &str = "Agreement CommitValidity AbortValidity MessagesMatchDe
 /// Checks the specification in `directory`, on all cores, without symmetry or checkpoints.
 pub fn measure(participants: u32, limit: Duration, directory: &Path) -> Result<Outcome> {
     let Some(jar) = env::var_os("TLA2TOOLS").filter(|jar| Path::new(jar).is_file()) else {
-        return Ok(Outcome::Skipped("set `TLA2TOOLS` to the path of tla2tools.jar"));
+        return Ok(Outcome::Skipped("set TLA2TOOLS to the path of tla2tools.jar"));
     };
     if Command::new("java").arg("-version").output().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
-        return Ok(Outcome::Skipped("`java` is not installed"));
+        return Ok(Outcome::Skipped("Java is not installed"));
     }
     fs::write(directory.join("TwoPhaseCommit.tla"), SPECIFICATION)?;
     let configuration = format!("CONSTANT N = {participants}\nINIT Init\nNEXT Next\nINVARIANTS {INVARIANTS}\n");

@@ -1,8 +1,7 @@
 //! The lines of JSON that benchmark suites print on standard output, and that `proofmark bench` reads.
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value as Json;
-pub use serde_json::json;
+pub use serde_json::{Value as Json, json};
 
 /// One figure of one subject. Measurements with the same `bench`, `params` and `metric` are compared with each other.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -46,6 +45,12 @@ impl Measurement {
         let (bench, subject, metric) = (bench.to_owned(), subject.to_owned(), metric.to_owned());
         let median = f64::midpoint(values[last / 2], values[last.div_ceil(2)]);
         Self { bench, subject, params, metric, median, low: values[0], high: values[last], better: None }
+    }
+
+    /// Sets the better direction, for a metric whose name suggests the wrong one.
+    #[must_use]
+    pub fn better(self, better: Better) -> Self {
+        Self { better: Some(better), ..self }
     }
 
     /// Returns whether a higher value is better.

@@ -4,6 +4,7 @@ use crate::hashers::{BuildPrehashed, Prehashed};
 use crate::{MAGLEV_TABLE, MEMBERS, addresses, hashring};
 use jumphash::{CustomJumpHasher, JumpHasher};
 use maglev::{ConsistentHasher, Maglev};
+use proofmark_measurement::{Measurement, json};
 use proofmark_ring::{Anchor, Member, Ring, hash};
 use std::hint::black_box;
 use std::time::Instant;
@@ -38,27 +39,25 @@ pub fn report() {
         ("maglev", keys.rounds(|key| maglevs.0.get(key), |at| maglevs.1.get(&at))),
         ("jumphash", keys.rounds(|key| jumps.0.slot(&key, count), |at| jumps.1.slot(&at, count))),
     ];
-    let peers = contenders.len();
-    contenders.push(("Ring", keys.rounds(|key| ring.owner(key.as_bytes()), |at| ring.owner_at(at))));
+    contenders.push(("proofmark Ring", keys.rounds(|key| ring.owner(key.as_bytes()), |at| ring.owner_at(at))));
     for (name, anchor) in &anchors {
         contenders.push((name, keys.rounds(|key| anchor.bucket(key.as_bytes()), |at| anchor.bucket_at(at))));
     }
 
     // Rounds are short and interleaved, so other load on the machine affects all contenders alike. No
     // contender runs twice in a row, which would let the branch predictor learn the keys.
-    let mut best = vec![[f64::INFINITY; 3]; contenders.len()];
-    for column in (0..3).cycle().take(3 * ROUNDS) {
+    let mut best = vec![[[f64::INFINITY; RUNS]; HASHES.len()]; contenders.len()];
+    for turn in 0..RUNS * ROUNDS * HASHES.len() {
+        let (run, column) = (turn / (ROUNDS * HASHES.len()), turn % HASHES.len());
         for ((_, rounds), best) in contenders.iter().zip(&mut best) {
-            best[column] = best[column].min(rounds[column]());
+            best[column][run] = best[column][run].min(rounds[column]());
         }
     }
 
-    let fastest_peer = |column: usize| best[..peers].iter().map(|times| times[column]).fold(f64::INFINITY, f64::min);
-    println!("ns per lookup, and relative to the fastest peer; minimum of {ROUNDS} rounds of {KEYS} keys\n");
-    println!("| Contender | Default hash | XXH3 | Hashed before |\n| --- | ---: | ---: | ---: |");
     for ((name, _), times) in contenders.iter().zip(&best) {
-        let cells = [0, 1, 2].map(|i| format!("{:.1} ({:.2})", times[i], times[i] / fastest_peer(i)));
-        println!("| {name} | {} |", cells.join(" | "));
+        for (hash, runs) in HASHES.into_iter().zip(times) {
+            Measurement::of("ring", name, json!({ "hash": hash }), "nanoseconds/lookup", runs.to_vec()).print();
+        }
     }
 }
 
@@ -94,9 +93,13 @@ fn anchors(random: &mut fastrand::Rng) -> [(String, Anchor); 4] {
         for &bucket in &buckets[MEMBERS as usize..] {
             anchor.remove(bucket).expect("the bucket is working");
         }
-        (format!("Anchor, capacity {capacity}"), anchor)
+        (format!("proofmark Anchor, capacity {capacity}"), anchor)
     })
 }
 
 const KEYS: usize = 1 << 16;
-const ROUNDS: usize = 100;
+/// The ways to hash a key, in the order of [`Keys::rounds`].
+const HASHES: [&str; 3] = ["default", "XXH3", "none"];
+const RUNS: usize = 5;
+/// The result of a run is the fastest of this many rounds.
+const ROUNDS: usize = 20;

@@ -1,4 +1,4 @@
-//! Compares `proofmark-ring` with `hashring`, `maglev` and `jumphash`, and prints two Markdown tables.
+//! Compares `proofmark-ring` with `hashring`, `maglev` and `jumphash`.
 //!
 //! `docs/reference/ring.md` describes the method.
 
@@ -12,7 +12,6 @@ use std::hash::BuildHasher;
 
 fn main() {
     lookup::report();
-    println!();
     quality::report();
 }
 

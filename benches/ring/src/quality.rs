@@ -3,6 +3,7 @@
 use crate::{MAGLEV_TABLE, MEMBERS, addresses, hashring};
 use jumphash::JumpHasher;
 use maglev::{ConsistentHasher, Maglev};
+use proofmark_measurement::{Measurement, json};
 use proofmark_ring::{Anchor, BoundedLoads, Member, Ring};
 use std::collections::HashMap;
 
@@ -18,33 +19,31 @@ struct Sample {
 }
 
 pub fn report() {
-    println!("maximum load relative to the mean, and keys moved by a join relative to 1/{}\n", MEMBERS + 1);
-    println!("| Contender | Lists | Load: median | highest | above 1.2 | Moved: mean | highest |");
-    println!("| --- | ---: | ---: | ---: | ---: | ---: | ---: |");
-    print_row("Ring, exact shares", EXACT_LISTS, |names, _| exact(names));
+    report_lists("proofmark Ring", EXACT_LISTS, |names, _| exact(names));
     let contenders: [(&str, Place); 6] = [
         ("hashring", on_hashring),
         ("maglev", on_maglev),
         ("jumphash", on_jump),
-        ("Ring", on_ring),
-        ("Ring, load limit 120%", on_bounded_ring),
-        ("Anchor, capacity 200", on_anchor),
+        ("proofmark Ring", on_ring),
+        ("proofmark Ring, load limit 120%", on_bounded_ring),
+        ("proofmark Anchor, capacity 200", on_anchor),
     ];
     for (name, place) in contenders {
-        print_row(name, SAMPLED_LISTS, |names, seed| sampled(place, names, seed));
+        report_lists(name, SAMPLED_LISTS, |names, seed| sampled(place, names, seed));
     }
 }
 
 /// Measures the lists with the seeds `0..lists`. The last name of each list is the member that joins.
-fn print_row(name: &str, lists: u32, measure: impl Fn(&[String], u64) -> Sample) {
+fn report_lists(name: &str, lists: u32, measure: impl Fn(&[String], u64) -> Sample) {
     let list = |seed| addresses(MEMBERS as usize + 1, &mut fastrand::Rng::with_seed(seed));
-    let mut samples: Vec<_> = (0..lists.into()).map(|seed| measure(&list(seed), seed)).collect();
-    samples.sort_by(|a, b| a.max_load.total_cmp(&b.max_load));
-    let (median, highest) = (samples[samples.len() / 2].max_load, samples[samples.len() - 1].max_load);
-    let above = 100.0 * samples.iter().filter(|sample| sample.max_load > 1.2).count() as f64 / f64::from(lists);
-    let moved = || samples.iter().map(|sample| sample.moved);
-    let (mean, most) = (moved().sum::<f64>() / f64::from(lists), moved().fold(0.0, f64::max));
-    println!("| {name} | {lists} | {median:.3} | {highest:.3} | {above:.1}% | {mean:.3} | {most:.3} |");
+    let samples: Vec<_> = (0..lists.into()).map(|seed| measure(&list(seed), seed)).collect();
+    let print = |metric, values| Measurement::of("ring", name, json!({ "lists": lists }), metric, values).print();
+    print("highest load/mean load", samples.iter().map(|sample| sample.max_load).collect());
+    let above = samples.iter().filter(|sample| sample.max_load > 1.2).count();
+    print("percent of lists with a load above 1.2", vec![100.0 * above as f64 / f64::from(lists)]);
+    print("moved keys/fair share", samples.iter().map(|sample| sample.moved).collect());
+    let moved: f64 = samples.iter().map(|sample| sample.moved).sum();
+    print("mean of moved keys/fair share", vec![moved / f64::from(lists)]);
 }
 
 fn exact(names: &[String]) -> Sample {

@@ -2,10 +2,10 @@
 
 use super::contention::{self, LEAST_SHARE, LONGEST_WAIT, Load, RATE, SUBJECTS};
 use super::locks::{Suite, THREADS};
-use super::measurement::Measurement;
 use proofmark_benches::locks::contender::{Calls, Contender, EVENTUAL, KEPT, LOCKABLE, OURS, REMOVED, SHARDED};
 use proofmark_benches::locks::hand_over::BARE;
 use proofmark_benches::locks::keys::Keys;
+use proofmark_measurement::Measurement;
 use std::fmt::{self, Write as _};
 
 /// Figures by what they are of.

@@ -2,7 +2,6 @@
 
 use super::bars::Figures;
 use super::locks::THREADS;
-use super::measurement::Measurement;
 use crate::cannot;
 use plotters::coord::Shift;
 use plotters::prelude::*;
@@ -11,6 +10,7 @@ use proofmark_benches::locks::contender::{
     Calls, Contender, DASHMAP, EVENTUAL, KEPT, LOCKABLE, OURS, REMOVED, SHARDED,
 };
 use proofmark_benches::locks::keys::Keys;
+use proofmark_measurement::Measurement;
 use std::fs;
 use std::path::Path;
 

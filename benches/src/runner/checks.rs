@@ -1,9 +1,9 @@
 //! Checks of state spaces, each in a process of its own, so that its memory is its own.
 
-use super::measurement::Measurement;
 use super::programs;
 use proofmark_benches::sample::{Measure, Sample};
 use proofmark_benches::subjects::{Contender, Subject};
+use proofmark_measurement::Measurement;
 use serde_json::json;
 
 /// A figure of a sample.
@@ -28,7 +28,7 @@ pub(crate) fn measure(subject: Subject, participants: u16, runs: u16) -> Result<
         }
         agree(&samples)?;
         for (contender, samples) in Contender::ALL.into_iter().zip(&samples) {
-            report(subject, contender, params, samples)?;
+            report(subject, contender, params, samples);
         }
     }
     Ok(())
@@ -50,7 +50,7 @@ fn agree(samples: &[Vec<Sample>]) -> Result<(), String> {
     }
 }
 
-fn report(subject: Subject, contender: Contender, params: Params, samples: &[Sample]) -> Result<(), String> {
+fn report(subject: Subject, contender: Contender, params: Params, samples: &[Sample]) {
     let metrics: [(&str, Metric); 3] = [
         ("distinct states/s", |sample| sample.distinct as f64 / sample.seconds),
         ("generated states/s", |sample| sample.generated as f64 / sample.seconds),
@@ -60,7 +60,6 @@ fn report(subject: Subject, contender: Contender, params: Params, samples: &[Sam
     for (metric, of) in metrics {
         let params = json!({ "participants": participants, "threads": threads });
         let values = samples.iter().map(of).collect();
-        Measurement::of(&subject.name(), &contender.name(), params, metric, values).tell()?;
+        Measurement::of(&subject.name(), &contender.name(), params, metric, values).print();
     }
-    Ok(())
 }

@@ -1,11 +1,11 @@
 //! Blocking threads that contend for few keys, on an idle machine or next to busy processes.
 
 use super::locks::{Effort, Entrant, TIMED_RUNS};
-use super::measurement::Measurement;
 use super::programs::Background;
 use proofmark_benches::locks::contender::{Calls, EVENTUAL, LOCKABLE, OURS, SHARDED};
 use proofmark_benches::locks::crowd::{Crowd, Pass};
 use proofmark_benches::locks::keys::Keys;
+use proofmark_measurement::{Better, Measurement};
 use serde_json::{Value as Json, json};
 use std::time::Duration;
 
@@ -68,7 +68,8 @@ fn measure_case(suite: &str, keys: Keys, threads: usize, effort: Effort) -> Vec<
     let mut measured = Vec::new();
     for (entrant, figures) in entrants.iter().zip(figures) {
         for (metric, values) in [RATE, LEAST_SHARE, LONGEST_WAIT].into_iter().zip(figures) {
-            measured.push(Measurement::of(suite, entrant.contender.name, params(keys, threads), metric, values));
+            let line = Measurement::of(suite, entrant.contender.name, params(keys, threads), metric, values);
+            measured.push(if metric == LEAST_SHARE { line.better(Better::Higher) } else { line });
         }
     }
     measured

@@ -1,9 +1,9 @@
 //! Suites of histories: each checker judges the same one, in a process of its own.
 
-use super::measurement::Measurement;
 use super::programs;
 use proofmark_benches::histories::{Checked, Judge, Judged, Subject};
 use proofmark_benches::subjects::Allocator;
+use proofmark_measurement::Measurement;
 use serde_json::json;
 
 /// The size of a history.
@@ -60,7 +60,9 @@ fn report(subject: Subject, (by, allocator): Contender, params: OfHistory, sampl
     let name = format!("{}{note}{stopped}", by.name());
     let OfHistory { clients, operations } = params;
     let params = json!({ "clients": clients, "operations": operations });
-    let tell = |metric, values| Measurement::of(&subject.name(), &name, params.clone(), metric, values).tell();
+    let tell = |metric, values| {
+        proofmark_benches::print(&Measurement::of(&subject.name(), &name, params.clone(), metric, values))
+    };
     tell("seconds", samples.iter().map(|sample| sample.seconds).collect())?;
     let bytes = samples.iter().map(|sample| sample.peak_memory_bytes as f64 / operations as f64);
     tell("peak bytes/operation", bytes.collect())

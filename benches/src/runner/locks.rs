@@ -1,13 +1,13 @@
 //! The suites of the lock table.
 
 use super::contention::{self, Load};
-use super::measurement::Measurement;
 use super::programs;
 use proofmark_benches::locks::contender::{Calls, Contender};
 use proofmark_benches::locks::crowd::{Crowd, Done, Locks, Pass};
 use proofmark_benches::locks::hand_over;
 use proofmark_benches::locks::held::{Held, Hold};
 use proofmark_benches::locks::keys::Keys;
+use proofmark_measurement::Measurement;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::process;
@@ -87,7 +87,7 @@ pub(crate) fn measure(suites: &[Suite], effort: Effort) -> Result<Vec<Measuremen
             Suite::Fairness => fairness(effort),
             Suite::Memory => memory()?,
         };
-        lines.iter().try_for_each(Measurement::tell)?;
+        lines.iter().for_each(Measurement::print);
         measured.extend(lines);
     }
     Ok(measured)

@@ -1,10 +1,10 @@
 //! Criterion's suites of small sizes and single threads, run by cargo and read back from what criterion writes.
 
 use super::locks::{self, CYCLE};
-use super::measurement::Measurement;
 use super::programs::cargo;
 use crate::{Suite, cannot};
 use proofmark_benches::locks::contender::Calls;
+use proofmark_measurement::Measurement;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use std::fs;
@@ -105,6 +105,7 @@ fn line(directory: &Path) -> Result<Measurement, String> {
         median: rate(median.point_estimate),
         low: rate(median.confidence_interval.upper_bound),
         high: rate(median.confidence_interval.lower_bound),
+        better: None,
     })
 }
 

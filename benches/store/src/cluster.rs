@@ -9,6 +9,7 @@ use crate::results::{self, Sample, name};
 use anyhow::{Context, Result, ensure};
 use proofmark_impl::paxos::Paxos;
 use proofmark_impl::raft::Raft;
+use proofmark_measurement::json;
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::ops::Range;
@@ -55,7 +56,7 @@ trait Leader: Clone + Send + 'static {
     async fn check_replicas(&self, total: u64) -> Result<()>;
 }
 
-/// Runs the suite and prints its table.
+/// Runs the suite and prints its measurements.
 pub fn run(options: &Options) -> Result<()> {
     let duration = Duration::from_millis(options.milliseconds.into());
     let mut results = BTreeMap::<_, Vec<_>>::new();
@@ -73,10 +74,9 @@ pub fn run(options: &Options) -> Result<()> {
             }
         }
     }
-    results::print_header("threads | clients | library | commands per second | ratio to openraft | p50, µs | p99, µs");
-    for (&(threads, clients, contender), samples) in &results {
-        let peer = results.get(&(threads, clients, Contender::Openraft)).filter(|_| contender != Contender::Openraft);
-        println!("| {threads} | {clients} | {} | {} |", name(&contender), results::cells(samples, peer));
+    for ((threads, clients, contender), samples) in &results {
+        let params = json!({ "threads": threads, "clients": clients });
+        results::print("cluster", &name(contender), &params, "commands/s", samples);
     }
     Ok(())
 }

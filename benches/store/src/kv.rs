@@ -6,12 +6,13 @@ mod nodes;
 mod proofmark;
 mod workload;
 
-use crate::results::{self, Sample, median, name, number};
+use crate::results::{self, Sample, name};
 use crate::{load, log};
 use anyhow::{Context, Result, ensure};
 use clap::{ValueEnum, value_parser};
 use nodes::{Addresses, Nodes};
 use proofmark_impl::replicated::Bytes;
+use proofmark_measurement::{Measurement, json};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
@@ -89,16 +90,14 @@ struct Runs {
     syncs: Vec<f64>,
     /// Median time of a write and sync of a raw file just before the run, in microseconds.
     raw_syncs: Vec<f64>,
-    /// Checkpoints per node in all runs together.
-    checkpoints: f64,
 }
 
 type Results = BTreeMap<(Operation, u16, Contender), Runs>;
 
-/// Runs the suite and prints its table.
+/// Runs the suite and prints its measurements.
 pub fn run(options: &Options) -> Result<()> {
     for contender in results::turns(&options.only, NonZeroUsize::MIN) {
-        println!("{}", options.version(contender)?);
+        eprintln!("{}", options.version(contender)?);
     }
     let mut results = Results::new();
     for contender in results::turns(&options.only, options.runs) {
@@ -110,8 +109,7 @@ pub fn run(options: &Options) -> Result<()> {
             Contender::Etcd => runtime.block_on(turn::<etcd::Connection>(options, contender, &mut results)),
         }?;
     }
-    println!("Connections to the leader: {}\n", options.connections);
-    print(&results);
+    print(results, options.connections);
     Ok(())
 }
 
@@ -165,29 +163,30 @@ async fn measure<S: Store>(options: &Options, contender: Contender, nodes: &Node
             let after = nodes.means([S::SYNCS, S::CHECKPOINTS])?;
             ensure!(operation == Operation::Get || after[0] > before[0], "the metric {} has not grown", S::SYNCS);
             ensure!(nodes.leader(S::IS_LEADER)? == leader, "the leader has changed; run again on a quiet machine");
-            eprintln!("{}, {} × {clients}: {sample}", name(&contender), name(&operation));
+            let checkpoints = after[1] - before[1];
+            eprintln!(
+                "{}, {} × {clients}: {sample}, {checkpoints:.0} checkpoints per node",
+                name(&contender),
+                name(&operation)
+            );
             runs.samples.push(sample);
             runs.syncs.push((after[0] - before[0]) / sample.operations as f64);
-            runs.checkpoints += after[1] - before[1];
         }
     }
     workload.visit_all_keys(Operation::Get).await
 }
 
-fn print(results: &Results) {
-    results::print_header(
-        "operation | clients | store | per second | ratio to etcd | p50, µs | p99, µs | syncs | checkpoints",
-    );
-    for (&(operation, clients, contender), runs) in results {
-        let etcd = results.get(&(operation, clients, Contender::Etcd)).filter(|_| contender != Contender::Etcd);
-        let cells = results::cells(&runs.samples, etcd.map(|runs| &runs.samples));
-        let (operation, store, syncs) = (name(&operation), name(&contender), median(runs.syncs.iter().copied()));
-        println!("| {operation} | {clients} | {store} | {cells} | {syncs:.2} | {:.0} |", runs.checkpoints);
-    }
-    println!("\nSyncs are per node and operation. Checkpoints are per node, in all runs together.");
-    for ((_, _, contender), runs) in results.iter().filter(|(_, runs)| !runs.raw_syncs.is_empty()) {
-        let ratio = median(runs.samples.iter().zip(&runs.raw_syncs).map(|(put, sync)| put.p50 / sync));
-        let sync = number(median(runs.raw_syncs.iter().copied()));
-        println!("With 1 client, a put of {} takes as long as {ratio:.1} raw syncs of {sync} µs.", name(contender));
+fn print(results: Results, connections: NonZeroUsize) {
+    for ((operation, clients, contender), Runs { samples, syncs, raw_syncs }) in results {
+        let subject = name(&contender);
+        let params = json!({ "operation": name(&operation), "clients": clients, "connections": connections });
+        results::print("kv", &subject, &params, "operations/s", &samples);
+        let print = |metric, values| Measurement::of("kv", &subject, params.clone(), metric, values).print();
+        if operation == Operation::Put {
+            print("syncs per node and operation", syncs);
+        }
+        if !raw_syncs.is_empty() {
+            print("p50 in raw syncs", samples.iter().zip(raw_syncs).map(|(put, sync)| put.p50 / sync).collect());
+        }
     }
 }

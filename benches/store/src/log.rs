@@ -8,6 +8,7 @@ mod raw;
 use crate::interrupt;
 use crate::results::{self, Sample, name};
 use anyhow::{Context, Result, ensure};
+use proofmark_measurement::json;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::num::NonZeroUsize;
@@ -75,7 +76,7 @@ impl From<Vec<u8>> for Recovered {
     }
 }
 
-/// Runs the suite and prints its table.
+/// Runs the suite and prints its measurements.
 pub fn run(options: &Options) -> Result<()> {
     let mut results = BTreeMap::<_, Vec<_>>::new();
     for batch in options.records.iter().map(|records| records.get()) {
@@ -89,10 +90,8 @@ pub fn run(options: &Options) -> Result<()> {
             results.entry((batch, contender)).or_default().push(sample);
         }
     }
-    results::print_header("records per sync | log | syncs per second | ratio to raw | p50, µs | p99, µs");
-    for (&(batch, contender), samples) in &results {
-        let raw = results.get(&(batch, Contender::Raw)).filter(|_| contender != Contender::Raw);
-        println!("| {batch} | {} | {} |", name(&contender), results::cells(samples, raw));
+    for ((batch, contender), samples) in &results {
+        results::print("log", &name(contender), &json!({ "records": batch }), "syncs/s", samples);
     }
     Ok(())
 }

@@ -17,7 +17,7 @@ use tempfile::TempDir;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Measure proofmark and its peers in turn. Tables go to standard output, single runs to standard error
+/// Measure proofmark and its peers in turn. Lines of JSON go to standard output, single runs to standard error
 #[derive(Parser)]
 enum Suite {
     /// Three durable nodes on loopback, compared with etcd

@@ -1,6 +1,7 @@
-//! The order of runs, their statistics, and Markdown tables.
+//! The order of runs, and their statistics.
 
 use clap::ValueEnum;
+use proofmark_measurement::{Json, Measurement};
 use std::fmt;
 use std::num::NonZeroUsize;
 use std::time::Duration;
@@ -31,7 +32,7 @@ impl Sample {
 
 impl fmt::Display for Sample {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/s, p50 {} µs, p99 {} µs", number(self.rate), number(self.p50), number(self.p99))
+        write!(f, "{:.1}/s, p50 {:.1} µs, p99 {:.1} µs", self.rate, self.p50, self.p99)
     }
 }
 
@@ -46,38 +47,12 @@ pub fn name(value: &impl ValueEnum) -> String {
     value.to_possible_value().expect("no variant is skipped").get_name().to_owned()
 }
 
-/// Returns the median of at least one value.
-pub fn median(values: impl Iterator<Item = f64>) -> f64 {
-    let mut values: Vec<_> = values.collect();
-    values.sort_by(f64::total_cmp);
-    values[(values.len() - 1) / 2].midpoint(values[values.len() / 2])
-}
-
-/// Returns four table cells: the rate, its ratio to the baseline's in the same round, p50 and p99. All are medians,
-/// and the ratio also has its range.
-pub fn cells(samples: &[Sample], baseline: Option<&Vec<Sample>>) -> String {
-    let ratio = baseline.map_or_else(String::new, |baseline| {
-        let ratios = || samples.iter().zip(baseline).map(|(sample, base)| sample.rate / base.rate);
-        let (low, high) = (ratios().fold(f64::MAX, f64::min), ratios().fold(0.0, f64::max));
-        format!("{:.2} ({low:.2}–{high:.2})", median(ratios()))
-    });
-    let cell = |figure: fn(&Sample) -> f64| number(median(samples.iter().map(figure)));
-    format!("{} | {ratio} | {} | {}", cell(|run| run.rate), cell(|run| run.p50), cell(|run| run.p99))
-}
-
-/// Prints the header of a table, whose column names are separated by `|`.
-pub fn print_header(columns: &str) {
-    println!("| {columns} |\n|{}", " --- |".repeat(columns.split('|').count()));
-}
-
-/// Formats a positive number with thousands separators, or with one decimal if it is small.
-pub fn number(value: f64) -> String {
-    if value < 10.0 {
-        return format!("{value:.1}");
-    }
-    let mut digits = format!("{value:.0}");
-    for at in (1..digits.len().saturating_sub(2)).rev().step_by(3) {
-        digits.insert(at, ',');
-    }
-    digits
+/// Prints the rate and the latencies of a contender's runs. `rate` is the name of the first metric.
+pub fn print(bench: &str, subject: &str, params: &Json, rate: &str, samples: &[Sample]) {
+    let print = |metric, figure: fn(&Sample) -> f64| {
+        Measurement::of(bench, subject, params.clone(), metric, samples.iter().map(figure).collect()).print();
+    };
+    print(rate, |run| run.rate);
+    print("p50 microseconds", |run| run.p50);
+    print("p99 microseconds", |run| run.p99);
 }

@@ -448,7 +448,7 @@ Exit codes:
   21  vacuous: something was not tested, such as an action that never fired or an unmet `can` property
   30  the code diverges from its model
   31  a mutant survived
-  32  a count differs from the recorded one (`verify --check-counts`)
+  32  a count differs from the recorded one (`verify --check-counts`), or a benchmark has regressed
   70  internal error, a lost process, or an output could not be written
  130  interrupted";
 

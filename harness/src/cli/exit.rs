@@ -20,7 +20,7 @@ pub(super) const VACUOUS: u8 = 21;
 pub(super) const DIVERGED: u8 = 30;
 /// A mutant survived.
 pub(super) const SURVIVED: u8 = 31;
-/// A count differs from the recorded one.
+/// A count differs from the recorded one, or a benchmark has regressed.
 pub(super) const OTHER_COUNTS: u8 = 32;
 /// A mistake of this program or of a model: a panic.
 pub(super) const INTERNAL: u8 = 70;

@@ -12,6 +12,7 @@ use cases::Case;
 use clap::ValueEnum;
 use peers::{Etcd, Redis, RedisServer};
 use proofmark_impl::locks::client::{self, Client, Guard};
+use proofmark_measurement::json;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
@@ -70,7 +71,7 @@ struct Ours<const AWAITS_RELEASE: bool>(Client, Option<Guard>);
 
 type Results = BTreeMap<(Case, Contender), Vec<Sample>>;
 
-/// Runs the suite and prints its table.
+/// Runs the suite and prints its measurements.
 pub fn run(options: &Options) -> Result<()> {
     let mut results = Results::new();
     for contender in results::turns(&options.only, options.runs) {
@@ -82,14 +83,10 @@ pub fn run(options: &Options) -> Result<()> {
             results.entry((case, contender)).or_default().push(sample);
         }
     }
-    results::print_header("case | service | per second | ratio to etcd | p50, µs | p99, µs");
-    for (&(case, contender), samples) in &results {
-        let etcd = results.get(&(case, Contender::Etcd)).filter(|_| contender != Contender::Etcd);
-        println!("| {} | {} | {} |", name(&case), name(&contender), results::cells(samples, etcd));
+    for ((case, contender), samples) in &results {
+        let rate = if case.counts_cycles() { "cycles/s" } else { "acquisitions/s" };
+        results::print("locks", &name(contender), &json!({ "case": name(case) }), rate, samples);
     }
-    println!(
-        "\nFor hand-over and recovery, the rate is 1 divided by the median. Recovery counts from the end of the lease."
-    );
     Ok(())
 }
 
