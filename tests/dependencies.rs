@@ -135,13 +135,23 @@ const RULE: &[Row] = &[
             "proofmark-vocabulary",
             "proofmark-models",
             "proofmark-harness",
+            "proofmark-measurement",
         ],
         stateright: true,
     },
-    Row { name: "proofmark-detector-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
-    Row { name: "proofmark-store-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
-    Row { name: "proofmark-large-benches", ours: &["proofmark-input"], stateright: true },
-    Row { name: "proofmark-ring-benches", ours: &["proofmark-ring"], stateright: false },
+    Row {
+        name: "proofmark-detector-benches",
+        ours: &["proofmark-core", "proofmark-impl", "proofmark-measurement"],
+        stateright: false,
+    },
+    Row {
+        name: "proofmark-store-benches",
+        ours: &["proofmark-core", "proofmark-impl", "proofmark-measurement"],
+        stateright: false,
+    },
+    Row { name: "proofmark-large-benches", ours: &["proofmark-input", "proofmark-measurement"], stateright: true },
+    Row { name: "proofmark-ring-benches", ours: &["proofmark-ring", "proofmark-measurement"], stateright: false },
+    Row { name: "proofmark-bench-runner", ours: &["proofmark-measurement"], stateright: false },
     Row {
         name: "proofmark-actor-benches",
         ours: &["proofmark-check", "proofmark-measurement", "proofmark-vocabulary"],
@@ -162,13 +172,14 @@ const RULE: &[Row] = &[
 ];
 
 /// Packages that are workspaces of their own, with their directories.
-const ALONE: [(&str, &str); 12] = [
+const ALONE: &[(&str, &str)] = &[
     ("proofmark-benches", "benches"),
     ("proofmark-detector-benches", "benches"),
     ("proofmark-store-benches", "benches"),
     ("proofmark-large-benches", "benches"),
     ("proofmark-ring-benches", "benches"),
     ("proofmark-actor-benches", "benches"),
+    ("proofmark-bench-runner", "benches"),
     ("proofmark-measurement", "benches"),
     ("proofmark-raft-runs", "recorders"),
     ("proofmark-raft-rs", "recorders"),
@@ -240,7 +251,7 @@ fn imports_follow_the_rule() {
 
 #[test]
 fn workspaces_of_their_own_follow_it_too() {
-    for (_, directory) in ALONE {
+    for &(_, directory) in ALONE {
         let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join("Cargo.toml");
         if manifest.exists() {
             assert_eq!(violations(&workspace(&manifest)), Vec::<String>::new());

@@ -2,6 +2,7 @@
 
 mod actors;
 mod collisions;
+mod fairness;
 mod large;
 mod large_states;
 mod simulate;

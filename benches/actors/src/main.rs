@@ -49,7 +49,8 @@ fn main() {
 
 /// Measures all checkers in turn, so that a change in the machine's load affects them alike.
 fn measure(bench: &str, example: &Example, threads: usize, runs: u32) {
-    let subjects = Subject::value_variants().iter().filter(|&&subject| example.has_history || subject != Subject::History);
+    let subjects =
+        Subject::value_variants().iter().filter(|&&subject| example.has_history || subject != Subject::History);
     let mut results: Vec<_> = subjects.map(|&subject| (subject, Vec::new())).collect();
     for _ in 0..runs {
         for (subject, runs) in &mut results {

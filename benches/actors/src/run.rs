@@ -82,11 +82,8 @@ impl Job {
         };
         let started = Instant::now();
         // Stateright's clock stops before its tables are freed, and ours afterwards.
-        let finish = |states| Run {
-            states,
-            seconds: started.elapsed().as_secs_f64(),
-            peak_bytes: memory::high_water(),
-        };
+        let finish =
+            |states| Run { states, seconds: started.elapsed().as_secs_f64(), peak_bytes: memory::high_water() };
         match self.subject {
             Subject::Actors => finish(packed(Actors::new(model))),
             Subject::History => finish(packed(declare(Actors::new(model)))),

@@ -81,6 +81,12 @@ impl<T: PartialEq + Hash + Debug> Digested<T> {
     /// Returns the number of a value, after adding it if it is new.
     pub(super) fn intern(&self, value: T) -> u32 {
         let (number, equal) = self.pool.find_or_add(Entry { value, digest: OnceLock::new() });
+        assert!(
+            !self.pool.is_overwhelmed(),
+            "too many values of the kind `{}` have the same hash, and their Debug text cannot tell them apart: make Hash \
+             cover the variables that == compares",
+            self.kind
+        );
         if self.scope == Scope::Search
             && let Some(equal) = equal
             && self.compared.fetch_add(1, Relaxed) < COMPARED_TEXTS
@@ -106,11 +112,11 @@ impl<T: PartialEq + Hash + Debug> Digested<T> {
     }
 
     fn compute(&self, number: u32) -> Digest {
-        let value = self.get(number);
+        let (value, identity @ (hash, _)) = (self.get(number), self.pool.identity(number));
         if self.scope == Scope::Process {
-            return Digest::of(&(self.kind, value, self.pool.shares_hash(number).then_some(number)));
+            return Digest::of(&(self.kind, identity));
         }
-        let digest = Digest::of(&(self.kind, value, state_text::digest(value)));
+        let digest = Digest::of(&(self.kind, hash, state_text::digest(value)));
         let is_new = self.taken.lock().unwrap_or_else(PoisonError::into_inner).insert(digest);
         assert!(is_new, "{NEEDS_TEXT}, but two unequal values have the same hash and this text: {value:?}");
         digest

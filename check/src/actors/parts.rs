@@ -171,10 +171,11 @@ impl<A: CheckableActor, H: CheckableHistory> Parts<A, H> {
     fn first_step<C>(&self, model: &ActorModel<A, C, H>, local: u32, event: u32) -> Option<Step> {
         let step = self.compute(model, local, event);
         if self.repeated.fetch_add(1, Relaxed) < REPEATED_STEPS {
-            // A handler may send in the order of a hash set.
+            // A handler may send in the order of a hash set, except within a channel of an ordered network.
+            let is_ordered = matches!(model.init_network, Network::Ordered(_));
             let effect = |step: &Step| {
                 let mut sent = step.sent.to_vec();
-                sent.sort_unstable();
+                sent.sort_by_key(|&message| (self.events.get(message).channel, (!is_ordered).then_some(message)));
                 (step.local, sent)
             };
             assert!(

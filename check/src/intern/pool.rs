@@ -1,21 +1,26 @@
 //! A set that numbers its values.
 
+use crate::compare::table::MOST_ALIKE;
 use crate::distinct::equal;
 use crate::distinct::index::Index;
 use crate::state_text::digest;
 use foldhash::quality::FixedState;
 use std::fmt::Debug;
 use std::hash::{BuildHasher, Hash};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError};
 
 /// One copy of each value, by number. Values are compared with `==`, whatever their `Hash` omits.
 ///
 /// The numbers depend on the timing of threads. They must not decide an order, or leave the process.
 pub struct Pool<T> {
-    /// Each value, and whether an earlier one has the same hash.
-    values: boxcar::Vec<(T, bool)>,
+    values: boxcar::Vec<(T, Identity)>,
     shards: [Mutex<Shard>; SHARDS],
+    is_overwhelmed: AtomicBool,
 }
+
+/// The hash of a value, and its number if an earlier value has the same hash. No two values of a pool have the same.
+pub(crate) type Identity = (u64, Option<u32>);
 
 #[derive(Default)]
 struct Shard {
@@ -41,11 +46,15 @@ impl<T: PartialEq + Hash + Debug> Pool<T> {
         let Shard { index, numbers } = &mut *shard;
         let text = |place: Option<usize>| digest(place.map_or(&value, |place| self.get(numbers[place])));
         let is_equal = |place: usize| equal(&value, self.get(numbers[place]));
-        if let Some(place) = index.find_or_add(hash, numbers.len(), &is_equal, Some(&text)) {
+        let known = index.find_or_add(hash, numbers.len(), &is_equal, Some(&text));
+        if index.longest_scan() > MOST_ALIKE || index.may_have_duplicates() {
+            self.is_overwhelmed.store(true, Relaxed);
+        }
+        if let Some(place) = known {
             return (numbers[place], Some(value));
         }
         let shares_hash = index.first(hash) != Some(numbers.len());
-        let number = self.values.push((value, shares_hash));
+        let number = self.values.push_with(|number| (value, (hash, shares_hash.then_some(number as u32))));
         assert!(number < u32::MAX as usize, "a pool has too many values");
         numbers.push(number as u32);
         (number as u32, None)
@@ -59,15 +68,20 @@ impl<T> Pool<T> {
         &self.values[number as usize].0
     }
 
-    /// Returns whether a value has the hash of an unequal one that was added before it.
-    pub(crate) fn shares_hash(&self, number: u32) -> bool {
+    pub(crate) fn identity(&self, number: u32) -> Identity {
         self.values[number as usize].1
+    }
+
+    /// Returns whether very many values have one hash and their `Debug` texts fail to tell them apart. Adding one is then
+    /// slow, or may give it a second number.
+    pub(crate) fn is_overwhelmed(&self) -> bool {
+        self.is_overwhelmed.load(Relaxed)
     }
 }
 
 impl<T> Default for Pool<T> {
     fn default() -> Self {
-        Self { values: boxcar::Vec::new(), shards: Default::default() }
+        Self { values: boxcar::Vec::new(), shards: Default::default(), is_overwhelmed: false.into() }
     }
 }
 

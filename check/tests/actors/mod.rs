@@ -144,6 +144,39 @@ fn messages_that_ord_calls_equal_have_one_order() {
 }
 
 #[test]
+fn histories_whose_hash_has_no_length_are_kept_apart() {
+    #[derive(Clone, Debug, PartialEq)]
+    struct Log(Vec<u8>);
+    impl std::hash::Hash for Log {
+        fn hash<H: std::hash::Hasher>(&self, hasher: &mut H) {
+            self.0.iter().for_each(|&entry| hasher.write_u8(entry));
+        }
+    }
+    // Each delivery changes only the history, since the actors echo for ever.
+    struct Echo;
+    impl Actor for Echo {
+        type Msg = ();
+        type State = ();
+        type Timer = ();
+        type Random = ();
+        type Storage = ();
+
+        fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) {
+            out.send(id, ());
+        }
+
+        fn on_msg(&self, id: Id, _: &mut Cow<()>, _: Id, (): (), out: &mut Out<Self>) {
+            out.send(id, ());
+        }
+    }
+    let model = ActorModel::new((), Log(Vec::new()))
+        .actor(Echo)
+        .record_msg_in(|(), log, _| (log.0.len() < 40).then(|| Log(vec![0; log.0.len() + 1])));
+    let (found, _) = actors::check_with(&Arc::new(model.into()), &|_| true, &Settings::default(), &()).unwrap();
+    assert_eq!(found.distinct, 41);
+}
+
+#[test]
 fn a_handler_that_is_not_deterministic_has_no_verdict() {
     struct Counter(AtomicU8);
     impl Actor for Counter {
