@@ -12,10 +12,12 @@ pub(super) struct ActorProperty<A: CheckableActor, C, H: CheckableHistory> {
 
 /// A condition, by the part of a state that it reads.
 pub(super) enum Condition<A: CheckableActor, C, H: CheckableHistory> {
-    Whole(fn(&ActorModel<A, C, H>, &ActorModelState<A, H>) -> bool),
+    Whole(Predicate<ActorModel<A, C, H>>),
     History(fn(&C, &H) -> bool),
     Actors(Quantifier, fn(&C, Id, &A::State) -> bool),
 }
+
+type Predicate<M> = fn(&M, &<M as Model>::State) -> bool;
 
 /// The actors for which a condition must hold.
 #[derive(Clone, Copy)]

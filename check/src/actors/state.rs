@@ -55,8 +55,12 @@ impl PackedState {
         let mut messages = Messages { state: &mut state, parts, kind: NetworkKind::of(&whole.network) };
         match &whole.network {
             Network::UnorderedDuplicating(set, last) => {
-                set.iter().for_each(|envelope| messages.send(parts.message(envelope.clone())));
-                last.iter().for_each(|envelope| messages.remember(parts.message(envelope.clone())));
+                for envelope in set {
+                    messages.send(parts.message(envelope.clone()));
+                }
+                if let Some(envelope) = last {
+                    messages.remember(parts.message(envelope.clone()));
+                }
             }
             Network::UnorderedNonDuplicating(counts) => {
                 for (envelope, &count) in counts {
@@ -66,7 +70,9 @@ impl PackedState {
             }
             Network::Ordered(channels) => {
                 for (&(src, dst), queue) in channels {
-                    queue.iter().for_each(|msg| messages.send(parts.message(Envelope { src, dst, msg: msg.clone() })));
+                    for msg in queue {
+                        messages.send(parts.message(Envelope { src, dst, msg: msg.clone() }));
+                    }
                 }
             }
         }

@@ -91,7 +91,9 @@ impl<M: Clone + std::fmt::Debug + Eq + std::hash::Hash> Actor for Greeter<M> {
 
     fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> Vec<M> {
         for other in (0..3).map(Id::from).filter(|&other| other != id) {
-            self.0.iter().for_each(|message| out.send(other, message.clone()));
+            for message in &self.0 {
+                out.send(other, message.clone());
+            }
         }
         Vec::new()
     }
