@@ -1,4 +1,4 @@
-//! The fairness classes of [`Describe::fairness`], which restrict Stateright's `eventually`, and what they ask of a loop.
+//! The fairness classes of [`Describe::fairness`], which apply to Stateright's `eventually`, and fair loops.
 //!
 //! A stuttering step does not count as taking a class, nor as enabling it. A step that leaves the boundary enables its
 //! classes. The IDs of classes depend on the timing of threads, so no result may depend on their order.

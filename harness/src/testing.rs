@@ -5,6 +5,7 @@
 //! | [`check`] | any Stateright model |
 //! | [`check_with`] | the same, with limits of your own |
 //! | [`check_exactly`] | the same, and compares all states with `==` even if they are many |
+//! | [`check_described`] | a model with fairness or symmetry, or any other that implements [`Describe`] |
 //! | [`check_bounds`] | a [`Catalogued`] model, at all bounds of the profile `ci` |
 //! | [`check_bound`] | the same, at one bound |
 //! | [`conform_protocol`] | code against its model |
@@ -28,7 +29,7 @@ use proofmark_export::write_trace_page;
 use proofmark_registry::trace::{case_for, follow_inputs, open};
 use proofmark_registry::{ModelEntry, Registry, SystemEntry};
 use proofmark_report::format;
-use proofmark_vocabulary::{Catalogued, Checkable, Profile};
+use proofmark_vocabulary::{Catalogued, Checkable, Describe, Plain, Profile};
 use std::fmt::{Display, Write as _};
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
@@ -66,15 +67,35 @@ pub fn check_exactly<M: Checkable>(model: M, options: &Options) {
     check_plain(model, settings);
 }
 
+/// Checks all properties of a model that implements [`Describe`], such as an [`Adapted`](proofmark_vocabulary::Adapted)
+/// one. Its fairness is assumed, and its symmetry is used if [`Options::symmetry`] is set.
+///
+/// # Panics
+/// Unless the verdict is *ok*.
+#[track_caller]
+pub fn check_described<D: Describe>(model: D, options: &Options) {
+    check_named(model_name::<D>(), model, options.clone().into());
+}
+
 #[track_caller]
 fn check_plain<M: Checkable>(model: M, settings: Settings) {
-    let path = std::any::type_name::<M>().split('<').next().unwrap_or_default();
-    let name = path.rsplit("::").next().unwrap_or_default();
+    check_named(model_name::<M>(), Plain(model), settings);
+}
+
+#[track_caller]
+fn check_named<D: Describe>(name: &'static str, model: D, settings: Settings) {
     let model = Mutex::new(Some(model));
     let take = move || model.lock().unwrap_or_else(PoisonError::into_inner).take().expect("a model is made once");
-    let registry = Registry::new().plain(name, "", take);
+    let registry = Registry::new().described(name, "", take);
     let judgement = judge(&registry.models()[0], None, settings);
     accept(name, &judgement, &in_a_program("model", "check"));
+}
+
+/// Returns the name of a model's type without its path and parameters. An `Adapted` has the name of the model in it.
+fn model_name<M>() -> &'static str {
+    let mut paths = std::any::type_name::<M>().split(['<', '>']);
+    let path = paths.find(|path| !(path.starts_with("proofmark_vocabulary::") && path.ends_with("::Adapted")));
+    path.and_then(|path| path.rsplit("::").next()).unwrap_or_default()
 }
 
 /// Checks a model at all its bounds of the profile `ci`.

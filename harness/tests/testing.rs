@@ -324,3 +324,37 @@ fn a_trace_may_have_constants_of_its_model() {
     let (message, _) = failure(AssertUnwindSafe(|| testing::trace(&registry, "counter", &[&path])));
     assert!(message.contains("counter is 1 and should be"), "{message}");
 }
+
+/// A state that any action sets to its own value.
+struct Switch;
+
+impl Model for Switch {
+    type State = bool;
+    type Action = bool;
+
+    fn init_states(&self) -> Vec<bool> {
+        vec![false]
+    }
+
+    fn actions(&self, _: &bool, actions: &mut Vec<bool>) {
+        actions.extend([false, true]);
+    }
+
+    fn next_state(&self, _: &bool, is_on: bool) -> Option<bool> {
+        Some(is_on)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::eventually("is on", |_, &is_on| is_on)]
+    }
+}
+
+#[test]
+fn an_unfair_loop_names_the_option_that_rules_it_out() {
+    let adapted = || proofmark_vocabulary::Adapted::new(Switch);
+    let (message, _) = failure(|| testing::check_described(adapted(), &Options::default()));
+    let expected = "Switch violates `is on` (eventually):\nthe loop is unfair: it never takes the action \"true\", \
+                    which stays enabled; if the real system would take it, assume so with `Adapted::weakly_fair`\n";
+    assert!(message.starts_with(expected), "{message}");
+    testing::check_described(adapted().weakly_fair("switch on", |&is_on| is_on), &Options::default());
+}

@@ -140,6 +140,14 @@ pub(super) fn rows<'a>(registry: &'a Registry, names: &[String]) -> Result<Vec<&
 pub(super) fn refuse_symmetry(row: &ModelEntry, case: &Case) -> Result<(), Failure> {
     let behaviours = of_behaviours(case);
     let why = if !case.subject.has_symmetry() {
+        // A plain model has one bound, so no other constants could help.
+        if row.bounds.len() == 1 {
+            return Err(Failure::Usage(format!(
+                "--symmetry: {} has no symmetry with these constants; leave the option out, or declare one with \
+                 `Adapted::symmetric`, `Actors::symmetric` or `Describe::canonical`",
+                case.model
+            )));
+        }
         format!("--symmetry: {} has no symmetry with these constants", case.model)
     } else if !behaviours.is_empty() {
         format!(

@@ -4,7 +4,8 @@ use super::bound;
 use proofmark_check::state_text::structured;
 use proofmark_core::{Never, NodeId};
 use proofmark_vocabulary::{
-    Bound, Catalogued, Checkable, Constant, ConstantError, Constants, Describe, Model, Mutant, Scene, Temporal, Value,
+    ActionFairness, Bound, Catalogued, Checkable, Constant, ConstantError, Constants, Describe, Model, Mutant, Scene,
+    Temporal, Value,
 };
 use std::any::type_name;
 
@@ -85,6 +86,11 @@ impl<M: PlainModel> Describe for Described<M> {
 
     fn claims(&self) -> Vec<Temporal<Self>> {
         self.0.properties().iter().map(|p| Temporal::from_property(p, |model: &Self| &model.0)).collect()
+    }
+
+    /// A [`PlainModel`] has no option for fairness that a counterexample could suggest.
+    fn fairness(&self, _: &M::Action) -> ActionFairness {
+        ActionFairness::NONE
     }
 }
 

@@ -143,7 +143,8 @@ fn a_refused_symmetry_names_the_bounds_that_take_it() {
     );
     assert_eq!(
         refused(registry.find("chain").unwrap(), "ci"),
-        "--symmetry: chain has no symmetry with these constants; leave the option out"
+        "--symmetry: chain has no symmetry with these constants; leave the option out, or declare one with \
+         `Adapted::symmetric`, `Actors::symmetric` or `Describe::canonical`"
     );
 }
 
