@@ -1,14 +1,16 @@
 //! States of plain models, which are known by their `Debug` text alone. A hash set or a hash map lists its members there in
 //! another order each time.
 
+mod actors;
 mod digest;
 mod named;
 mod short;
 mod tree;
 
+pub use actors::{debug_text, is_of_actors, network_changes};
 pub(crate) use digest::digest;
 pub use named::with_names;
-pub use short::{debug_text, is_of_actors, short_fields};
+pub use short::short_fields;
 
 use proofmark_vocabulary::{Change, Value};
 use std::collections::{BTreeMap, BTreeSet};

@@ -73,17 +73,23 @@ impl Format<'_> {
 
     /// Returns the differences between two states as lines of text.
     fn changes(&self, before: &Value, after: &Value) -> Vec<String> {
+        let messages = state_text::network_changes(before, after);
         let changes = match (&state_text::debug_text(before), &state_text::debug_text(after)) {
             (Some(before), Some(after)) => match state_text::changes(before, after) {
                 Some(changes) => changes,
-                None => return self.line_changes(before, after),
+                None => {
+                    let messages = messages.iter().map(|message| self.escape_lines(message));
+                    return self.line_changes(before, after).into_iter().chain(messages).collect();
+                }
             },
             _ => before.changes(after),
         };
-        let width = changes.iter().map(|change| change.path.len()).max().unwrap_or(0).min(WIDE_PATH);
-        let lines = changes.iter().map(|change| match change.path.as_str() {
-            "" => becomes(change),
-            path => format!("{path:width$}  {}", becomes(change)),
+        let mut rows: Vec<_> = changes.iter().map(|change| (change.path.as_str(), becomes(change))).collect();
+        rows.extend(messages.into_iter().map(|message| ("network", message)));
+        let width = rows.iter().map(|(path, _)| path.len()).max().unwrap_or(0).min(WIDE_PATH);
+        let lines = rows.into_iter().map(|(path, change)| match path {
+            "" => change,
+            path => format!("{path:width$}  {change}"),
         });
         lines.map(|line| self.escape_lines(&line)).collect()
     }

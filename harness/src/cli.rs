@@ -8,6 +8,7 @@ mod cases;
 mod check;
 mod conform;
 mod depth;
+mod diagram;
 mod exit;
 mod explore;
 pub(crate) mod human;

@@ -61,6 +61,3 @@ struct OwnModel;
 pub use self::alignment as beside;
 #[doc(hidden)]
 pub use self::external_trace as outside;
-
-#[cfg(test)]
-mod actor_views;

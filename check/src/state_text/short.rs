@@ -1,27 +1,17 @@
 //! Shows the states of plain models and of actor models briefly, in Rust's notation.
 
+use super::actors::{self, is_of_actors};
 use super::tree::{Group, Tree};
 use proofmark_vocabulary::Value;
-use std::borrow::Cow;
-use std::fmt::{self, Debug};
 
-/// Returns whether a state has the fields that every actor model has.
-pub fn is_of_actors(state: &Value) -> bool {
-    matches!(state, Value::Record(fields) if fields.contains_key("actor0") && fields.contains_key("network"))
-}
-
-/// Returns the state of a plain model or of an actor model as `{:#?}` writes it; `None` for other states.
-pub fn debug_text(state: &Value) -> Option<Cow<'_, str>> {
-    match state {
-        Value::Text(text) => Some(text.into()),
-        state => is_of_actors(state).then(|| format!("State {:#?}", Rust(state)).into()),
-    }
-}
-
-/// Returns the fields of such a state, each with its path and on one line. A long value is split into its parts.
-/// `None` for other states, and for a text that is short already or cannot be read.
+/// Returns the fields of a state of a plain model or an actor model, each with its path and on one line. A long value
+/// is split into its parts. `None` for other states, and for a text that is short already or cannot be read.
 pub fn short_fields(state: &Value) -> Option<Vec<(String, String)>> {
-    let text = debug_text(state).filter(|text| is_of_actors(state) || text.lines().count() > FEW_LINES)?;
+    let text = match state {
+        Value::Text(text) if text.lines().count() > FEW_LINES => text.clone(),
+        Value::Record(fields) if is_of_actors(state) => actors::text(fields.iter()),
+        _ => return None,
+    };
     let mut fields = Vec::new();
     split(String::new(), &Tree::read(&text)?, &mut fields);
     Some(fields)
@@ -53,35 +43,6 @@ fn split(path: String, tree: &Tree<'_>, fields: &mut Vec<(String, String)>) {
             }
         }
         _ => fields.push((path, line)),
-    }
-}
-
-/// A value in Rust's notation, with a message as `0 → 1: Ping`.
-struct Rust<'a>(&'a Value);
-
-impl Debug for Rust<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0 {
-            Value::Text(text) if text.is_empty() => f.write_str("\"\""),
-            Value::Set(members) => f.debug_set().entries(members.iter().map(Rust)).finish(),
-            Value::List(members) => f.debug_list().entries(members.iter().map(Rust)).finish(),
-            Value::Record(fields) => {
-                let entries =
-                    fields.iter().map(|(name, value)| (fmt::from_fn(move |f| f.write_str(name)), Rust(value)));
-                f.debug_map().entries(entries).finish()
-            }
-            Value::Variant(name, content) => match &**content {
-                Value::Record(fields) if name == "Envelope" && fields.keys().eq(["dst", "msg", "src"]) => {
-                    write!(f, "({} → {}: {:?})", fields["src"], fields["dst"], Rust(&fields["msg"]))
-                }
-                Value::Record(fields) if name != "Some" => {
-                    let mut named = f.debug_struct(name);
-                    fields.iter().fold(&mut named, |named, (name, value)| named.field(name, &Rust(value))).finish()
-                }
-                content => f.debug_tuple(name).field(&Rust(content)).finish(),
-            },
-            scalar => write!(f, "{scalar}"),
-        }
     }
 }
 

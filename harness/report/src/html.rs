@@ -3,7 +3,21 @@
 use super::view::{Mark, PageView, Part, drawings};
 use super::{Report, WriteError, write_atomically};
 use askama::Template;
+use proofmark_vocabulary::Scene;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+
+/// The processes and scenes of a counterexample, from which a page draws its lanes and arrows.
+#[derive(Clone, Debug)]
+pub struct Diagram {
+    /// Names of the processes.
+    pub processes: Vec<String>,
+    /// One scene for each step after the initial state.
+    pub scenes: Vec<Scene>,
+}
+
+/// Diagrams by the IDs of their counterexamples.
+pub type Diagrams = BTreeMap<String, Diagram>;
 
 /// Returns the whole report as one page. The same report gives the same page.
 ///
@@ -14,14 +28,15 @@ pub fn page(report: &Report) -> String {
 }
 
 /// Returns the names and contents of the pages, the index first. A report on one model or system is a single page.
-pub(super) fn pages(report: &Report, models: &[(&str, &str)]) -> Vec<(String, String)> {
+pub(super) fn pages(report: &Report, models: &[(&str, &str)], diagrams: &Diagrams) -> Vec<(String, String)> {
+    let view = |report: &Report| PageView::new(report).with_diagrams(diagrams);
     let parts = Part::all(report, models);
     if parts.len() <= 1 {
-        return vec![(INDEX.to_owned(), page(report))];
+        return vec![(INDEX.to_owned(), render(report, view(report), &[], None))];
     }
     let mut pages = vec![(INDEX.to_owned(), render(report, PageView::of_index(report), &parts, None))];
     for part in &parts {
-        pages.push((part.file.clone(), render(&part.report, PageView::new(&part.report), &[], Some(part.name()))));
+        pages.push((part.file.clone(), render(&part.report, view(&part.report), &[], Some(part.name()))));
     }
     pages
 }
@@ -72,7 +87,20 @@ pub fn write(directory: &Path, report: &Report) -> Result<PathBuf, WriteError> {
 /// # Errors
 /// When a file cannot be written. An older file is then unchanged.
 pub fn write_with_models(directory: &Path, report: &Report, models: &[(&str, &str)]) -> Result<PathBuf, WriteError> {
-    for (file, page) in pages(report, models) {
+    write_with_diagrams(directory, report, models, &Diagrams::new())
+}
+
+/// Like [`write_with_models`], but also draws the counterexamples that have a diagram.
+///
+/// # Errors
+/// When a file cannot be written. An older file is then unchanged.
+pub fn write_with_diagrams(
+    directory: &Path,
+    report: &Report,
+    models: &[(&str, &str)],
+    diagrams: &Diagrams,
+) -> Result<PathBuf, WriteError> {
+    for (file, page) in pages(report, models, diagrams) {
         write_atomically(&directory.join(file), page)?;
     }
     for (file, drawing) in report.conformances.iter().flat_map(drawings) {

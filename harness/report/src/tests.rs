@@ -24,7 +24,7 @@ fn the_page_of_a_run_with_everything_that_can_go_wrong() {
 
 #[test]
 fn the_index_of_a_run_with_several_models() {
-    assert_data_eq!(&html::pages(&mixed(), MODELS)[0].1, file!["samples/index.html"].raw());
+    assert_data_eq!(&html::pages(&mixed(), MODELS, &html::Diagrams::new())[0].1, file!["samples/index.html"].raw());
 }
 
 const MODELS: &[(&str, &str)] = &[("two-phase-commit", "two-phase-commit")];
@@ -32,7 +32,7 @@ const MODELS: &[(&str, &str)] = &[("two-phase-commit", "two-phase-commit")];
 #[test]
 fn the_index_links_to_pages_that_have_every_result() {
     let report = mixed();
-    let pages = html::pages(&report, MODELS);
+    let pages = html::pages(&report, MODELS, &html::Diagrams::new());
     let ((_, index), parts) = pages.split_first().unwrap();
     assert!(parts.len() > 1);
     for (file, page) in parts {
@@ -56,7 +56,7 @@ fn the_index_stays_small_and_names_cannot_leave_its_directory() {
         check.judgement.model = name.into();
         report.checks.extend(vec![check; 150]);
     }
-    let pages = html::pages(&report, MODELS);
+    let pages = html::pages(&report, MODELS, &html::Diagrams::new());
     assert!(pages[0].1.len() < 30_000, "{}", pages[0].1.len());
     let files: Vec<_> = pages.iter().map(|(file, _)| file).filter(|file| file.contains("a-b")).collect();
     assert!(files.len() == 2 && files[0] == "model----a-b.html" && files[0] != files[1], "{files:?}");

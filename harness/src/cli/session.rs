@@ -6,6 +6,7 @@ use super::output::{BAD, DOUBT, Output, note, plain};
 use super::watch::Watcher;
 use super::{Failure, exit, human, interrupt, panics, report_failure};
 use proofmark_check::judgement::Judgement;
+use proofmark_check::state_text::is_of_actors;
 use proofmark_check::{Compared, Comparison, Options, Settings};
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::outcome::Conformance;
@@ -15,6 +16,7 @@ use proofmark_registry::mutants::MutantResult;
 use proofmark_registry::replay::load;
 use proofmark_registry::store::{self, Store};
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
+use proofmark_report::html::Diagrams;
 use proofmark_report::{self as report, Checked, Machine, Report, Run, WriteError, format};
 use proofmark_vocabulary::Counts;
 use std::collections::BTreeMap;
@@ -406,10 +408,11 @@ impl<'a> Session<'a> {
         }
         let mut report = self.assemble();
         if let Some(directory) = wanted {
-            report.pages = self.pages(&report);
+            let diagrams;
+            (report.pages, diagrams) = self.pages(&report);
             let systems = self.registry.systems().iter();
             let models: Vec<_> = systems.map(|system| (system.name, system.links.model())).collect();
-            match report::html::write_with_models(&directory, &report, &models) {
+            match report::html::write_with_diagrams(&directory, &report, &models, &diagrams) {
                 Ok(page) if !self.json() => self.out.line(format_args!("report: {}", page.display())),
                 Ok(_) => {}
                 Err(error) if self.global.report.is_some() => self.lose(&error),
@@ -426,21 +429,26 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// The pages in which counterexamples can be walked through: those of the checks, and those that links have kept.
-    fn pages(&self, report: &Report) -> BTreeMap<String, String> {
+    /// Returns the explorer's pages for the counterexamples of checks and links, and the diagrams of actor models.
+    fn pages(&self, report: &Report) -> (BTreeMap<String, String>, Diagrams) {
         let of_checks = report.checks.iter().flat_map(|check| store::counterexamples(&check.judgement));
         let of_links = report.conformances.iter().filter_map(|found| {
             let id = found.divergence.as_ref().map(|divergence| divergence.id.clone()).filter(|id| !id.is_empty())?;
             let (saved, _) = load(self.registry, &self.store.path(&id)).ok()?;
             Some((id, saved))
         });
-        let mut pages = BTreeMap::new();
+        let (mut pages, mut diagrams) = (BTreeMap::new(), Diagrams::new());
         for (id, saved) in of_checks.chain(of_links) {
             // One at a time: a desk keeps the states of what is open.
             let start = StartView::of(&saved);
             let request = start.asked();
             let desk = ExplorerState::new(Arc::clone(self.registry), self.store.clone(), self.program.clone(), start);
+            let has_actors = saved.steps.first().is_some_and(|step| is_of_actors(&step.state));
             desk.offer(id.clone(), saved);
+            // If the replay fails, so does the page, whose warning has the reason.
+            if has_actors && let Ok(Ok(replayed)) = panics::catch(|| desk.counterexample(&id)) {
+                diagrams.insert(id.clone(), super::diagram::of(replayed));
+            }
             let unwritten = match panics::catch(|| desk.page(&request, Some(&id))) {
                 Ok(Ok(page)) => {
                     pages.insert(id, page);
@@ -451,7 +459,7 @@ impl<'a> Session<'a> {
             };
             note(format_args!("warning: no page shows {id}: {unwritten}"));
         }
-        pages
+        (pages, diagrams)
     }
 
     /// The runner reads annotations from standard error too, where they are in nobody's JSON.

@@ -1,3 +1,4 @@
+mod actor_views;
 mod advice;
 mod verify;
 

@@ -1,6 +1,6 @@
 //! Counterexamples, step by step: each action and what it changed.
 
-use super::Entry;
+use super::{DiagramView, Entry};
 use crate::{Checked, Report, format};
 use proofmark_check::judgement::{JudgedProperty, PropertyVerdict};
 use proofmark_check::{Counterexample, Step, state_text};
@@ -11,10 +11,12 @@ use std::fmt;
 
 /// A counterexample.
 pub(crate) struct BehaviourView {
+    pub(crate) id: String,
     pub(crate) anchor: String,
     pub(crate) title: String,
     pub(crate) explanation: String,
     pub(crate) steps: Vec<StepView>,
+    pub(crate) diagram: Option<DiagramView>,
     /// Continuation after the last step; empty for a finite behaviour.
     pub(crate) ending: String,
     /// Place in the source where the property is stated; empty if unknown.
@@ -58,10 +60,12 @@ impl BehaviourView {
         let expected = if property.verdict == PropertyVerdict::Expected { " (expected)" } else { "" };
         let steps_in_words = format::plural(steps.len().saturating_sub(1), "step", "steps");
         Some(Self {
+            id: kept.id.clone(),
             anchor: anchor.to_owned(),
             title: format!("Counterexample to “{}”{expected}: {steps_in_words}", label(&property.name)),
             explanation: explanation.as_deref().map(format::explanation).unwrap_or_default(),
             steps: (0..steps.len()).map(|at| step(steps, at, *back_to)).collect(),
+            diagram: None,
             ending: back_to.map_or_else(String::new, |to| ending(to, steps.len())),
             stated: property.stated.as_ref().map_or_else(String::new, ToString::to_string),
             commands: vec![
@@ -87,6 +91,7 @@ impl fmt::Display for BehaviourView {
             for FieldView { path, before, after } in &step.fields {
                 match before {
                     Some(before) => writeln!(f, "       {path}: {before} → {after}")?,
+                    None if at > 0 && path == "network" => writeln!(f, "       {path}: {after}")?,
                     None => writeln!(f, "       {path} = {after}")?,
                 }
             }
@@ -123,7 +128,7 @@ fn step(steps: &[Step], at: usize, back_to: Option<usize>) -> StepView {
         (Some(before), Some(after)) => state_text::changes(&before, &after),
         _ => before.map(|before| before.changes(state)),
     };
-    let (fields, lines) = match (changes, state) {
+    let (mut fields, lines) = match (changes, state) {
         (Some(changes), _) => (changes.into_iter().map(changed).collect(), Vec::new()),
         (None, _) if let Some(fields) = state_text::short_fields(state).filter(|_| at == 0) => {
             (fields.into_iter().map(|(path, text)| initial(&path, &text.into())).collect(), Vec::new())
@@ -134,6 +139,8 @@ fn step(steps: &[Step], at: usize, back_to: Option<usize>) -> StepView {
         }
         (None, other) => (vec![initial("", other)], Vec::new()),
     };
+    let messages = before.into_iter().flat_map(|before| state_text::network_changes(before, state));
+    fields.extend(messages.map(|message| initial("network", &message.into())));
     StepView {
         words: action.clone().unwrap_or_else(|| "Initial state".to_owned()),
         loops: back_to == Some(at) && at + 1 < steps.len(),

@@ -111,8 +111,7 @@
     stroke-linecap: round;
     stroke-linejoin: round;
   }
-  .arrow.again,
-  .arrow.unsent {
+  .arrow.again {
     stroke-dasharray: 4 3;
   }
   .arrow.lost {

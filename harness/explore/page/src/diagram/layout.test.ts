@@ -84,8 +84,10 @@ test("a message may be lost in the step that sends it", () => {
 });
 
 test("what was sent before the behaviour starts comes from its start", () => {
-  const { arrows } = layout(processes, [step({ process: 1, received: [vote] })]);
-  expect(arrows.map(brief)).toEqual(["unsent 0:0 to 1:1"]);
+  const receipt = step({ process: 1, received: [vote] });
+  const { arrows, inFlight } = layout(processes, [receipt, receipt]);
+  expect(arrows.map(brief)).toEqual(["received 0:0 to 1:1", "again 0:0 to 2:1"]);
+  expect(inFlight).toEqual([1, 0, 0]);
 });
 
 test("texts that only look alike are other messages", () => {
@@ -93,7 +95,7 @@ test("texts that only look alike are other messages", () => {
     step({ process: 0, sent: [{ from: 0, to: 1, text: "1 a" }] }),
     step({ process: 1, received: [{ from: 0, to: 1, text: "1  a" }] }),
   ]);
-  expect(arrows.map(({ kind }) => kind).sort()).toEqual(["in-flight", "unsent"]);
+  expect(arrows.map(({ kind }) => kind).sort()).toEqual(["in-flight", "received"]);
 });
 
 test("a process is down from its crash to its restart", () => {

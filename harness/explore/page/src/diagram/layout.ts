@@ -17,9 +17,9 @@ export interface Row {
 export interface Arrow {
   /**
    * `received`: from a sending to its receipt. `again`: a further receipt of one sending. `lost`: to where the network
-   * loses it. `in-flight`: nobody receives it in this behaviour. `unsent`: received, and sent before the behaviour starts.
+   * loses it. `in-flight`: nobody receives it in this behaviour. A message that no step sends starts in row 0.
    */
-  kind: "received" | "again" | "lost" | "in-flight" | "unsent";
+  kind: "received" | "again" | "lost" | "in-flight";
   text: string;
   fromRow: number;
   fromLine: number;
@@ -147,6 +147,8 @@ class Network {
   private receive(row: number, message: Message, process: number | null): void {
     const to = this.receiver(message.to, process);
     const { sent, next, times } = this.of(message);
+    // No step has sent it, so it is in flight in the initial state.
+    if (sent.length === 0) this.send(0, message);
     const receiver = to ?? NOBODY;
     const index = firstNotLost(sent, next.get(receiver) ?? 0);
     const sending = sent[index];
@@ -159,14 +161,9 @@ class Network {
     }
     const count = (times.get(receiver) ?? 0) + 1;
     times.set(receiver, count);
-    const last = sent.at(-1);
-    if (last === undefined) {
-      this.arrows.push(this.arrow("unsent", message, 0, row, to, count));
-    } else {
-      // A copy that outlives the loss of another is a first receipt, not a further one.
-      const kind = count > 1 ? "again" : "received";
-      this.arrows.push(this.arrow(kind, message, last.row, row, to, count));
-    }
+    // A copy that outlives the loss of another is a first receipt, not a further one.
+    const kind = count > 1 ? "again" : "received";
+    this.arrows.push(this.arrow(kind, message, sent.at(-1)?.row ?? 0, row, to, count));
   }
 
   /** Another process may act on a message, and then is where it arrives; a line without a step only has messages. */

@@ -81,8 +81,7 @@ function lines(g: Geometry, plan: Layout): (Markup | null)[] {
 
 function arrowLook(look: string): Look {
   const [kind] = look.split(" ");
-  const dashed = kind === "again" || kind === "unsent";
-  const rest: Look = dashed ? { "stroke-dasharray": "4 3" } : {};
+  const rest: Look = kind === "again" ? { "stroke-dasharray": "4 3" } : {};
   const stroke = kind === "lost" ? light.open : light.soft;
   return { stroke, "stroke-width": 1.2, "stroke-linecap": "round", "stroke-linejoin": "round", ...rest };
 }
