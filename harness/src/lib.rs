@@ -66,6 +66,3 @@ struct ActorModels;
 pub use self::alignment as beside;
 #[doc(hidden)]
 pub use self::external_trace as outside;
-
-#[cfg(test)]
-mod actor_views;

@@ -7,6 +7,7 @@
 //! | [`check_exactly`] | the same, and compares all states with `==` even if they are many |
 //! | [`check_actors`] | an `ActorModel`, several times as fast |
 //! | [`check_actors_with`] | the same, with limits of your own |
+//! | [`check_described`] | a model with fairness or symmetry, or any other that implements [`Describe`] |
 //! | [`check_bounds`] | a [`Catalogued`] model, at all bounds of the profile `ci` |
 //! | [`check_bound`] | the same, at one bound |
 //! | [`conform_protocol`] | code against its model |
@@ -31,7 +32,7 @@ use proofmark_export::write_trace_page;
 use proofmark_registry::trace::{case_for, follow_inputs, open};
 use proofmark_registry::{ModelEntry, Registry, SystemEntry};
 use proofmark_report::format;
-use proofmark_vocabulary::{Catalogued, Checkable, Profile};
+use proofmark_vocabulary::{Catalogued, Checkable, Describe, Profile};
 use std::fmt::{Display, Write as _};
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
@@ -69,9 +70,19 @@ pub fn check_exactly<M: Checkable>(model: M, options: &Options) {
     check_plain(model, settings);
 }
 
+/// Checks all properties of a model that implements [`Describe`], such as an [`Adapted`](proofmark_vocabulary::Adapted)
+/// one. Its fairness is assumed, and its symmetry is used if [`Options::symmetry`] is set.
+///
+/// # Panics
+/// Unless the verdict is *ok*.
+#[track_caller]
+pub fn check_described<D: Describe>(model: D, options: &Options) {
+    check_only(&Registry::new().described(model_name::<D>(), "", once(model)), options.clone().into());
+}
+
 #[track_caller]
 fn check_plain<M: Checkable>(model: M, settings: Settings) {
-    check_only(&Registry::new().plain(short_name::<M>(), "", once(model)), settings);
+    check_only(&Registry::new().plain(model_name::<M>(), "", once(model)), settings);
 }
 
 /// Checks the only model of a registry.
@@ -79,12 +90,6 @@ fn check_plain<M: Checkable>(model: M, settings: Settings) {
 fn check_only(registry: &Registry, settings: Settings) {
     let entry = &registry.models()[0];
     accept(entry.name, &judge(entry, None, settings), &in_a_program("model", "check"));
-}
-
-/// Returns the name of a type without its path and its parameters.
-fn short_name<T>() -> &'static str {
-    let path = std::any::type_name::<T>().split('<').next().unwrap_or_default();
-    path.rsplit("::").next().unwrap_or_default()
 }
 
 /// Returns a function that yields the model, for a registry that asks for it once.
@@ -113,8 +118,15 @@ pub fn check_actors_with<A: CheckableActor, C: Send + Sync + 'static, H: Checkab
     model: impl Into<Actors<A, C, H>>,
     options: &Options,
 ) {
-    let name = short_name::<A>();
+    let name = model_name::<A>();
     check_only(&Registry::new().actors(name, "", once(model.into())), options.clone().into());
+}
+
+/// Returns the name of a model's type without its path and parameters. An `Adapted` has the name of the model in it.
+fn model_name<M>() -> &'static str {
+    let mut paths = std::any::type_name::<M>().split(['<', '>']);
+    let path = paths.find(|path| !(path.starts_with("proofmark_vocabulary::") && path.ends_with("::Adapted")));
+    path.and_then(|path| path.rsplit("::").next()).unwrap_or_default()
 }
 
 /// Checks a model at all its bounds of the profile `ci`.
