@@ -24,9 +24,11 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-input", ours: &["proofmark-vocabulary"], stateright: false },
     Row { name: "proofmark-check", ours: &["proofmark-vocabulary"], stateright: true },
     Row { name: "proofmark-network", ours: &["proofmark-check"], stateright: false },
+    // Programs of users depend on it alone.
+    Row { name: "proofmark-history", ours: &[], stateright: false },
     Row {
         name: "proofmark-conform",
-        ours: &["proofmark-core", "proofmark-vocabulary", "proofmark-input", "proofmark-check"],
+        ours: &["proofmark-core", "proofmark-vocabulary", "proofmark-input", "proofmark-check", "proofmark-history"],
         stateright: false,
     },
     Row {

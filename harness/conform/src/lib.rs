@@ -7,7 +7,7 @@
 //! | [`steps`] | a check of single steps, for protocols that do not terminate |
 //! | [`sim`], [`trace`] | the simulator, and the validation of its traces |
 //! | [`cover`], [`links`] | paths through the model that the code is driven along, and all links of a system |
-//! | [`history`] | the linearizability check |
+//! | [`history`] | checks of histories, such as linearizability |
 //! | [`interleave`], [`explain`] | interleavings of threads, and the check of their histories against the model |
 //! | [`outcome`] | the result of a link |
 //! | [`alignment`] | a run of the code next to its model, for display |
@@ -20,7 +20,6 @@ mod counts;
 pub mod cover;
 pub mod explain;
 pub mod external_trace;
-pub mod history;
 pub mod interleave;
 pub mod links;
 pub mod mapping;
@@ -29,6 +28,8 @@ pub mod sim;
 mod step;
 pub mod steps;
 pub mod trace;
+
+pub use proofmark_history as history;
 
 // Former names, which released programs use.
 #[doc(hidden)]

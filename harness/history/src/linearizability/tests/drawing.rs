@@ -1,4 +1,4 @@
-//! Compares drawings with golden samples. `SNAPSHOTS=overwrite cargo test -p proofmark-conform history` rewrites them;
+//! Compares drawings with golden samples. `SNAPSHOTS=overwrite cargo test -p proofmark-history drawing` rewrites them;
 //! inspect the new files afterwards.
 
 use super::*;
