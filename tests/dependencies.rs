@@ -22,10 +22,11 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-recorder", ours: &["proofmark-recorder"], stateright: false },
     Row { name: "proofmark-vocabulary", ours: &[], stateright: true },
     Row { name: "proofmark-input", ours: &["proofmark-vocabulary"], stateright: false },
-    Row { name: "proofmark-check", ours: &["proofmark-vocabulary"], stateright: true },
+    Row { name: "proofmark-shrink", ours: &[], stateright: false },
+    Row { name: "proofmark-check", ours: &["proofmark-vocabulary", "proofmark-shrink"], stateright: true },
     Row { name: "proofmark-network", ours: &["proofmark-check"], stateright: false },
     // Programs of users depend on it alone.
-    Row { name: "proofmark-history", ours: &[], stateright: false },
+    Row { name: "proofmark-history", ours: &["proofmark-shrink"], stateright: false },
     Row {
         name: "proofmark-conform",
         ours: &["proofmark-core", "proofmark-vocabulary", "proofmark-input", "proofmark-check", "proofmark-history"],

@@ -5,7 +5,6 @@
 #![forbid(unsafe_code)]
 
 mod linearizability;
-mod shrink;
 
 pub use linearizability::{
     Client, Drawing, Event, History, Linearizability, Obstacle, OperationId, Part, Recording, Sequential, Stuck,

@@ -2,7 +2,7 @@
 
 use super::search::{Search, SearchOp};
 use super::{Event, History, Linearizability, OperationId, Sequential, Stuck, linearize, parts};
-use crate::shrink::shrink;
+use proofmark_shrink::{Schedule, shrink};
 use std::collections::BTreeSet;
 
 /// A non-linearizable subset of a longer history.
@@ -120,10 +120,11 @@ impl FailingHistory<'_> {
 
     /// Returns those of the operations without which there would be an order, or another unexplained response.
     fn needed(&mut self, mut operations: Vec<usize>) -> Vec<usize> {
-        shrink(&mut operations, |rest| {
+        shrink(&mut operations, Schedule::FromWhole, |rest| {
             let with_culprit = rest.iter().copied().chain([self.culprit]).collect();
-            self.is_explained(&with_culprit) == Some(true)
-                && self.is_orderable_with_the_rest(&with_culprit) == Some(false)
+            let still_fails = self.is_explained(&with_culprit) == Some(true)
+                && self.is_orderable_with_the_rest(&with_culprit) == Some(false);
+            still_fails.then_some(rest).into()
         });
         operations
     }

@@ -3,6 +3,8 @@
 //! This is delta debugging with complements only (Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing
 //! Input*, 2002). Each pass tries to delete every chunk of one size, and the next pass halves the size.
 
+#![forbid(unsafe_code)]
+
 use std::ops::Range;
 
 /// Order in which chunks are tried.
@@ -63,7 +65,7 @@ pub fn shrink<T: Clone>(
 
 /// Like [`shrink`], for a sequence of length `len` that the caller holds. `delete` removes a chunk if the rest still
 /// fails, and returns the new length.
-pub(crate) fn delete_chunks(
+pub fn delete_chunks(
     mut len: usize,
     schedule: Schedule,
     delete: &mut dyn FnMut(Range<usize>) -> Attempt<usize>,
