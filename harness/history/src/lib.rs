@@ -4,9 +4,17 @@
 
 #![forbid(unsafe_code)]
 
+mod limits;
 mod linearizability;
+mod recorded;
+mod result;
+mod value;
 
+pub use limits::Limits;
 pub use linearizability::{
     Client, Drawing, Event, History, Linearizability, Obstacle, OperationId, Part, Recording, Sequential, Stuck,
     Violation, linearize, minimise,
 };
+pub use recorded::{Fault, HistoryBuilder, Operation, Outcome, Place, RecordedHistory};
+pub use result::{Anomaly, CheckResult, Edge, HistoryError, Sentence, Validity};
+pub use value::Value;

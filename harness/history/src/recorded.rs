@@ -1,0 +1,356 @@
+//! Histories as Jepsen records them: operations of processes, each with a function, values and an outcome.
+
+use crate::{HistoryError, Value};
+use foldhash::fast::FixedState;
+use std::collections::{HashMap, HashSet};
+use std::fmt;
+use std::sync::Arc;
+
+/// The operations of clients and the faults of a test, in the order of real time. Make one with a [`HistoryBuilder`].
+///
+/// Each invocation, completion and fault has its own *position*. An operation precedes another in real time if it
+/// completed at a lower position than the other was invoked, and its outcome is not [`Outcome::Info`].
+#[derive(Clone, Debug, Default)]
+pub struct RecordedHistory {
+    operations: Vec<Operation>,
+    faults: Vec<Fault>,
+    processes: Vec<Value>,
+    notes: Vec<String>,
+    positions: u32,
+}
+
+/// An invocation with its completion. Results refer to it by its index in [`RecordedHistory::operations`].
+#[derive(Clone, Debug)]
+pub struct Operation {
+    function: Arc<str>,
+    key: Value,
+    input: Value,
+    output: Value,
+    process: u32,
+    outcome: Outcome,
+    invoked: u32,
+    /// [`NEVER`] if there is no completion.
+    completed: u32,
+    places: [Place; 2],
+}
+
+/// The type of a completion.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Outcome {
+    /// The operation took effect between its invocation and its completion.
+    Ok,
+    /// The operation did not take effect.
+    Fail,
+    /// The operation may take effect at any time after its invocation, or never.
+    Info,
+}
+
+/// The line and the time of an event, as far as they are known. They are only shown, and never decide a verdict.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(C, packed(4))]
+pub struct Place {
+    /// `i64::MIN` if unknown.
+    time: i64,
+    /// 0 if unknown.
+    line: u32,
+}
+
+/// An event of the nemesis, such as the start of a partition.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Fault {
+    /// The name of the event, such as `start` or `kill`.
+    pub function: String,
+    /// Its details.
+    pub value: Value,
+    /// Its position among all events.
+    pub position: usize,
+    /// Its line and time.
+    pub place: Place,
+}
+
+/// Records events in the order of real time.
+///
+/// ```
+/// use proofmark_history::{HistoryBuilder, Outcome, Place, Value};
+///
+/// let mut builder = HistoryBuilder::new();
+/// let read = builder.invoke(0, "read", Value::NIL, Place::UNKNOWN);
+/// builder.complete(read, Outcome::Ok, 3, Place::UNKNOWN);
+/// assert_eq!(builder.finish().operations()[0].to_string(), "read 3");
+/// ```
+#[derive(Debug, Default)]
+pub struct HistoryBuilder {
+    history: RecordedHistory,
+    functions: HashSet<Arc<str>, FixedState>,
+    processes: HashMap<Value, u32, FixedState>,
+}
+
+impl RecordedHistory {
+    /// Returns the operations in the order of their invocations.
+    pub fn operations(&self) -> &[Operation] {
+        &self.operations
+    }
+
+    /// Returns the events of the nemesis.
+    pub fn faults(&self) -> &[Fault] {
+        &self.faults
+    }
+
+    /// Returns the names of the processes, in the order of their first invocations.
+    pub fn processes(&self) -> &[Value] {
+        &self.processes
+    }
+
+    /// Returns a number above all positions.
+    pub fn positions(&self) -> usize {
+        self.positions as usize
+    }
+
+    /// Returns sentences about irregularities of the recording.
+    pub fn notes(&self) -> &[String] {
+        &self.notes
+    }
+
+    /// Returns the name of an operation in sentences: `line 12`, where it completed or else was invoked, or
+    /// `operation 5` if the line is unknown or shared with other operations.
+    ///
+    /// # Panics
+    /// If there is no such operation.
+    pub fn label(&self, index: usize) -> String {
+        let line = self.operations[index].line();
+        let mut neighbours = [index.wrapping_sub(1), index + 1].into_iter().filter_map(|at| self.operations.get(at));
+        match line.filter(|_| neighbours.all(|other| other.line() != line)) {
+            Some(line) => format!("line {line}"),
+            None => format!("operation {}", index + 1),
+        }
+    }
+
+    /// Returns the indices of the operations of each key, in the order of the keys' first invocations.
+    pub fn by_key(&self) -> Vec<(Value, Vec<usize>)> {
+        let mut known: HashMap<&Value, usize, FixedState> = HashMap::default();
+        let mut groups: Vec<(Value, Vec<usize>)> = Vec::new();
+        for (index, operation) in self.operations.iter().enumerate() {
+            let group = *known.entry(&operation.key).or_insert(groups.len());
+            if group == groups.len() {
+                groups.push((operation.key.clone(), Vec::new()));
+            }
+            groups[group].1.push(index);
+        }
+        groups
+    }
+
+    /// Reads each value as `[key value]`, which Jepsen's `independent` workloads record.
+    ///
+    /// # Errors
+    /// If the value of an invocation or of an `ok` completion is no pair, or their keys differ.
+    pub fn split_keys(mut self) -> Result<Self, HistoryError> {
+        for index in 0..self.operations.len() {
+            let operation = &self.operations[index];
+            let refuse = || HistoryError::operation(&self, index, "its values must be [key value], with the same key");
+            let [key, input] = operation.input.as_tuple().ok_or_else(refuse)?;
+            let output = match operation.output.as_tuple() {
+                Some([same, output]) if same == key => output,
+                _ if operation.outcome == Outcome::Ok => return Err(refuse()),
+                _ => Value::NIL,
+            };
+            let operation = &mut self.operations[index];
+            (operation.key, operation.input, operation.output) = (key, input, output);
+        }
+        Ok(self)
+    }
+}
+
+impl Operation {
+    /// Returns the index of its process in [`RecordedHistory::processes`].
+    pub fn process(&self) -> usize {
+        self.process as usize
+    }
+
+    /// Returns Jepsen's `:f` in lower case, such as `read`. It is empty if none was recorded.
+    pub fn function(&self) -> &str {
+        &self.function
+    }
+
+    /// Returns the key of the independent object that it concerns, or `nil` if there is only one.
+    pub fn key(&self) -> &Value {
+        &self.key
+    }
+
+    /// Returns the value of the invocation.
+    pub fn input(&self) -> &Value {
+        &self.input
+    }
+
+    /// Returns the value of the completion, or `nil` if there is none.
+    pub fn output(&self) -> &Value {
+        &self.output
+    }
+
+    /// Returns the value of the completion if the outcome is `ok`, and otherwise that of the invocation.
+    pub fn value(&self) -> &Value {
+        if self.outcome == Outcome::Ok { &self.output } else { &self.input }
+    }
+
+    /// Returns the outcome, which is [`Outcome::Info`] if there is no completion.
+    pub fn outcome(&self) -> Outcome {
+        self.outcome
+    }
+
+    /// Returns the position of the invocation.
+    pub fn invoked(&self) -> usize {
+        self.invoked as usize
+    }
+
+    /// Returns the position of the completion. After an `info` completion, the operation may still take effect.
+    pub fn completed(&self) -> Option<usize> {
+        (self.completed != NEVER).then_some(self.completed as usize)
+    }
+
+    /// Returns the line and time of the invocation.
+    pub fn invocation(&self) -> Place {
+        self.places[0]
+    }
+
+    /// Returns the line and time of the completion.
+    pub fn completion(&self) -> Place {
+        self.places[1]
+    }
+
+    fn line(&self) -> Option<usize> {
+        self.completion().line().or(self.invocation().line())
+    }
+}
+
+/// Writes the function, the key and the value, such as `write 3` or `get k: 4`.
+impl fmt::Display for Operation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut words = vec![self.function.to_string()];
+        words.extend((!self.key.is_nil()).then(|| format!("{}:", self.key.brief())));
+        let value = if self.value().is_nil() { &self.input } else { self.value() };
+        words.extend((!value.is_nil() || self.outcome == Outcome::Ok).then(|| value.brief()));
+        f.write_str(words.join(" ").trim_start())
+    }
+}
+
+impl Outcome {
+    /// Returns Jepsen's name: `ok`, `fail` or `info`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Ok => "ok",
+            Self::Fail => "fail",
+            Self::Info => "info",
+        }
+    }
+}
+
+impl Place {
+    /// A place without line and time.
+    pub const UNKNOWN: Self = Self { time: i64::MIN, line: 0 };
+
+    /// Returns a place with a line, counted from 1, and a time in nanoseconds.
+    pub fn new(line: Option<usize>, time: Option<i64>) -> Self {
+        Self { time: time.unwrap_or(i64::MIN), line: line.and_then(|line| line.try_into().ok()).unwrap_or(0) }
+    }
+
+    /// Returns the line, counted from 1.
+    pub fn line(self) -> Option<usize> {
+        (self.line != 0).then_some(self.line as usize)
+    }
+
+    /// Returns the time in nanoseconds since any fixed instant. Times need not ascend with positions.
+    pub fn time(self) -> Option<i64> {
+        Some(self.time).filter(|&time| time != i64::MIN)
+    }
+}
+
+impl HistoryBuilder {
+    /// Returns a builder without events.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Appends an invocation, and returns the index of its operation.
+    pub fn invoke(&mut self, process: impl Into<Value>, function: &str, value: impl Into<Value>, at: Place) -> usize {
+        let known = &mut self.history.processes;
+        let process = *self.processes.entry(process.into()).or_insert_with_key(|name| {
+            known.push(name.clone());
+            known.len() as u32 - 1
+        });
+        let operation = Operation {
+            function: self.intern(function),
+            key: Value::NIL,
+            input: value.into(),
+            output: Value::NIL,
+            process,
+            outcome: Outcome::Info,
+            invoked: self.next_position(),
+            completed: NEVER,
+            places: [at, Place::UNKNOWN],
+        };
+        self.history.operations.push(operation);
+        self.history.operations.len() - 1
+    }
+
+    /// Names the independent object that an operation concerns.
+    ///
+    /// # Panics
+    /// If there is no such operation.
+    pub fn set_key(&mut self, operation: usize, key: impl Into<Value>) {
+        self.history.operations[operation].key = key.into();
+    }
+
+    /// Appends the completion of an operation.
+    ///
+    /// # Panics
+    /// If there is no such operation, or it has a completion.
+    pub fn complete(&mut self, operation: usize, outcome: Outcome, value: impl Into<Value>, at: Place) {
+        let (position, value) = (self.next_position(), value.into());
+        let operation = &mut self.history.operations[operation];
+        assert_eq!(operation.completed, NEVER, "an operation completes once");
+        // Most completions repeat the value of their invocation, and can share its memory.
+        operation.output = if value == operation.input { operation.input.clone() } else { value };
+        (operation.outcome, operation.completed, operation.places[1]) = (outcome, position, at);
+    }
+
+    /// Appends an event of the nemesis.
+    pub fn fault(&mut self, function: &str, value: impl Into<Value>, at: Place) {
+        let position = self.next_position() as usize;
+        self.history.faults.push(Fault { function: function.to_owned(), value: value.into(), position, place: at });
+    }
+
+    /// Adds a sentence about an irregularity of the recording.
+    pub fn note(&mut self, sentence: impl Into<String>) {
+        self.history.notes.push(sentence.into());
+    }
+
+    /// Returns the operations so far.
+    pub fn operations(&self) -> &[Operation] {
+        &self.history.operations
+    }
+
+    /// Returns the history.
+    pub fn finish(mut self) -> RecordedHistory {
+        self.history.operations.shrink_to_fit();
+        self.history
+    }
+
+    fn intern(&mut self, function: &str) -> Arc<str> {
+        self.functions.get(function).cloned().unwrap_or_else(|| {
+            let name: Arc<str> = function.to_ascii_lowercase().into();
+            self.functions.insert(name.clone());
+            name
+        })
+    }
+
+    fn next_position(&mut self) -> u32 {
+        assert!(self.history.positions < NEVER, "a history has fewer than 2^32 events");
+        self.history.positions += 1;
+        self.history.positions - 1
+    }
+}
+
+/// The position of a completion that was not recorded.
+const NEVER: u32 = u32::MAX;
+
+const _: () = assert!(size_of::<Operation>() <= 128);

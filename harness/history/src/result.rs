@@ -1,0 +1,159 @@
+//! What a checker returns: a verdict with its explanation, or an error in the input.
+
+use crate::RecordedHistory;
+use std::fmt;
+
+/// The result of checking a history. The terminal, JSON and the page all show this.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CheckResult {
+    /// The violations that were found.
+    pub anomalies: Vec<Anomaly>,
+    /// A sentence that says why the check is incomplete, if it is.
+    pub undecided: Option<String>,
+    /// Sentences that qualify the verdict, such as what the method cannot prove.
+    pub notes: Vec<String>,
+}
+
+/// The verdict on a history.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Validity {
+    /// The check is complete and found no anomaly.
+    Valid,
+    /// The check found an anomaly.
+    Violated,
+    /// The check found no anomaly, but is incomplete.
+    Undecided,
+}
+
+/// A violation, reduced to the operations that show it. Operations are indices in [`RecordedHistory::operations`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Anomaly {
+    /// The standard name, such as `G-single` or `lost-update`.
+    pub name: String,
+    /// The explanation. It names operations by [`RecordedHistory::label`].
+    pub sentences: Vec<Sentence>,
+    /// The operations involved, in ascending order.
+    pub operations: Vec<usize>,
+    /// The edges of a cycle of dependencies, in order, if the anomaly is one.
+    pub cycle: Vec<Edge>,
+}
+
+/// A sentence of an explanation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Sentence {
+    /// The text.
+    pub text: String,
+    /// The operations that it is about.
+    pub operations: Vec<usize>,
+}
+
+/// A dependency: one operation must come before another.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Edge {
+    /// The earlier operation.
+    pub from: usize,
+    /// The later operation.
+    pub to: usize,
+    /// The kind, such as `ww`, `wr`, `rw` or `rt` (real time).
+    pub kind: &'static str,
+    /// A sentence that says why.
+    pub reason: String,
+}
+
+/// Error for a history that cannot be read, or has an operation that the model does not understand.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HistoryError(String);
+
+impl CheckResult {
+    /// Returns the result of a complete check without anomalies.
+    pub fn valid() -> Self {
+        Self::default()
+    }
+
+    /// Returns the result of a complete check that found these anomalies.
+    pub fn of(anomalies: Vec<Anomaly>) -> Self {
+        Self { anomalies, ..Self::default() }
+    }
+
+    /// Returns the result of an incomplete check.
+    pub fn undecided(reason: impl Into<String>) -> Self {
+        Self { undecided: Some(reason.into()), ..Self::default() }
+    }
+
+    /// Returns the verdict.
+    pub fn validity(&self) -> Validity {
+        match (self.anomalies.is_empty(), &self.undecided) {
+            (false, _) => Validity::Violated,
+            (true, Some(_)) => Validity::Undecided,
+            (true, None) => Validity::Valid,
+        }
+    }
+}
+
+impl Validity {
+    /// Returns `valid`, `violated` or `undecided`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Valid => "valid",
+            Self::Violated => "violated",
+            Self::Undecided => "undecided",
+        }
+    }
+}
+
+impl Anomaly {
+    /// Returns an anomaly without an explanation.
+    pub fn new(name: impl Into<String>) -> Self {
+        Self { name: name.into(), sentences: Vec::new(), operations: Vec::new(), cycle: Vec::new() }
+    }
+
+    /// Appends a sentence about some operations, which become involved.
+    #[must_use]
+    pub fn sentence(mut self, text: impl Into<String>, operations: &[usize]) -> Self {
+        self.sentences.push(Sentence { text: text.into(), operations: operations.to_vec() });
+        self.involving(operations)
+    }
+
+    /// Appends an edge to the cycle. Its operations become involved.
+    #[must_use]
+    pub fn edge(mut self, from: usize, to: usize, kind: &'static str, reason: impl Into<String>) -> Self {
+        self.cycle.push(Edge { from, to, kind, reason: reason.into() });
+        self.involving(&[from, to])
+    }
+
+    /// Adds operations to those involved.
+    #[must_use]
+    pub fn involving(mut self, operations: &[usize]) -> Self {
+        self.operations.extend(operations);
+        self.operations.sort_unstable();
+        self.operations.dedup();
+        self
+    }
+}
+
+impl HistoryError {
+    /// Returns an error with this message.
+    pub fn new(message: impl Into<String>) -> Self {
+        Self(message.into())
+    }
+
+    /// Returns the error for an operation that a model does not understand. `problem` says what the model expects.
+    ///
+    /// # Panics
+    /// If there is no such operation.
+    pub fn operation(history: &RecordedHistory, index: usize, problem: impl fmt::Display) -> Self {
+        Self(format!("{}: cannot check `{}`: {problem}", history.label(index), history.operations()[index]))
+    }
+}
+
+impl fmt::Display for HistoryError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for HistoryError {}
