@@ -1,7 +1,8 @@
 //! L5: checks the operations of all clients against the specification.
 //!
 //! One order of the operations must explain all answers, including those of watches and stale reads, and the end of
-//! each lease. If there is none, the search is repeated with fewer requirements, to name the first one that fails.
+//! each lease. If there is none, the search is repeated with fewer requirements, to name the first one that fails,
+//! and then with fewer answers, to name the first one that no order explains.
 
 mod coverage;
 mod object;
@@ -13,7 +14,7 @@ pub(crate) use coverage::KINDS;
 use crate::recording::{Completion, Operation, Recording, violation};
 use crate::specification::State;
 use object::{Object, Step};
-use proofmark_conform::history::{History, Linearizability, OperationId, Sequential, Stuck, linearize};
+use proofmark_conform::history::{History, Linearizability, OperationId, Sequential, linearize};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_impl::kv::{Rejection, Request, Response};
@@ -52,28 +53,41 @@ pub(crate) fn check(recording: &Recording) -> Conformance {
 
 /// Returns the violation of the weakest level that fails.
 fn diagnose(operations: &[Operation]) -> Option<FoundDivergence> {
-    let mut states = Vec::new();
-    for (level, property) in LEVELS {
-        let search = Search::new(operations, level);
-        match search.run() {
-            Linearizability::Linearizable(order) => states = search.states(&order),
-            Linearizability::Unknown => {}
-            Linearizability::NotLinearizable { stuck } => {
-                // The order of the level before shows which watch or stale read is wrong.
-                let wrong = states.iter().find_map(|state| {
-                    let reason = format!("revision {} has the changes {:?}", state.revision, state.events);
-                    Some((search.object.contradiction(state)?, reason))
-                });
-                let (operation, reason) = wrong.or_else(|| search.obstacle(&stuck))?;
-                return Some(FoundDivergence {
-                    explanation: Some(format!("“{property}” is violated: {reason}")),
-                    events: operations.iter().filter(|other| other.invoked <= operation.invoked).count(),
-                    ..violation(property, operation)
-                });
-            }
-        }
+    let (level, property) = LEVELS.into_iter().find(|&(level, _)| is_violated(operations, level))?;
+    // The answers of weaker levels have an order, so they all stay. The last level has no answers of its own.
+    let is_suspect = |operation| level_of(operation).is_some_and(|own| own == level || level == Level::LeaseTimes);
+    let mut suspects: Vec<_> = (0..operations.len())
+        .filter(|&index| operations[index].answered().is_some() && is_suspect(&operations[index]))
+        .collect();
+    suspects.sort_by_key(|&index| operations[index].answered());
+    // A further answer never repairs a history, so a binary search finds the first one that no order explains.
+    let positions: Vec<_> = (0..suspects.len()).collect();
+    let first = positions.partition_point(|&last| !is_violated(&without(operations, &suspects[last + 1..]), level));
+    let blamed = *suspects.get(first)?;
+    let (before, with) = (without(operations, &suspects[first..]), without(operations, &suspects[first + 1..]));
+    let reason = Search::new(&with, level).reason(&with[blamed], &Search::new(&before, level))?;
+    let operation = &operations[blamed];
+    Some(FoundDivergence {
+        explanation: Some(format!("“{property}” is violated: {reason}")),
+        events: operations.iter().filter(|other| other.invoked <= operation.invoked).count(),
+        ..violation(property, operation)
+    })
+}
+
+fn is_violated(operations: &[Operation], level: Level) -> bool {
+    matches!(Search::new(operations, level).run(), Linearizability::NotLinearizable { .. })
+}
+
+/// Returns a history without some answers, which are given in the order of their arrival. An operation that had begun
+/// when the first of them arrived becomes pending, and a later one never happens.
+fn without(operations: &[Operation], answers: &[usize]) -> Vec<Operation> {
+    let end = answers.first().and_then(|&index| operations[index].answered());
+    let mut operations = operations.to_vec();
+    for &index in answers {
+        let has_begun = Some(operations[index].invoked) <= end;
+        operations[index].completion = if has_begun { Completion::Pending } else { Completion::Failed };
     }
-    None
+    operations
 }
 
 /// The search for an order at one level.
@@ -114,17 +128,28 @@ impl<'a> Search<'a> {
             .collect()
     }
 
-    /// Returns the operation that cannot be ordered, and the reason.
-    fn obstacle(&self, stuck: &Stuck) -> Option<(&'a Operation, String)> {
+    /// Explains why this search fails, given the one that lacks only the `blamed` answer.
+    fn reason(&self, blamed: &Operation, before: &Search<'_>) -> Option<String> {
+        let Linearizability::NotLinearizable { stuck } = self.run() else { return None };
         let state = self.states(&stuck.prefix).pop()?;
+        let Linearizability::Linearizable(order) = before.run() else {
+            return Some("no order explains the answers up to this one, but an earlier one may be wrong".to_owned());
+        };
+        let is_contradicted =
+            |other: &State| other.revision > state.revision && self.object.contradiction(other).is_some();
         let reached = format!("the longest order of the operations ends at revision {}", state.revision);
-        Some(match *self.history.operation(stuck.overdue)? {
-            Step::Call(call) if level_of(call) == Some(Level::Linearizable) => {
-                (call, format!("{reached}, where the answer is {:?}", state.execute(&call.request, call.response()).1))
+        let contradicted = before.states(&order).into_iter().find(is_contradicted);
+        let detail = match (contradicted, self.history.operation(stuck.overdue)?) {
+            (Some(State { revision, events, .. }), _) => {
+                format!("in an order of the earlier answers, revision {revision} has the changes {events:?}")
             }
-            Step::Call(call) => (call, format!("{reached}, where this answer is impossible")),
-            Step::Expiry { renewal, .. } => (renewal, format!("{reached}, where this lease cannot end")),
-        })
+            (None, &Step::Call(call)) if std::ptr::eq(call, blamed) && level_of(call) == Some(Level::Linearizable) => {
+                format!("{reached}, where the answer is {:?}", state.execute(&call.request, call.response()).1)
+            }
+            (None, Step::Call(_)) => reached,
+            (None, Step::Expiry { renewal, .. }) => format!("{reached}, where this lease cannot end: {renewal}"),
+        };
+        Some(format!("this is the first answer that no order explains; {detail}"))
     }
 }
 

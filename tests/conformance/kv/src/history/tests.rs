@@ -7,8 +7,19 @@ use proofmark_impl::kv::{
 };
 use std::sync::Arc;
 
-/// Returns the violated property. Operation `n` is invoked after `10 * n` ms, and takes 1 ms.
+/// Returns the violated property.
 fn violated(calls: impl IntoIterator<Item = (Request, Completion)>) -> Option<String> {
+    divergence(calls).map(|divergence| divergence.evidence)
+}
+
+/// Returns the violated property, and the index of the operation that is reported.
+fn blamed(calls: impl IntoIterator<Item = (Request, Completion)>) -> (String, usize) {
+    let divergence = divergence(calls).unwrap();
+    (divergence.evidence, divergence.events - 1)
+}
+
+/// Checks a history in which operation `n` is invoked after `10 * n` ms, and takes 1 ms.
+fn divergence(calls: impl IntoIterator<Item = (Request, Completion)>) -> Option<FoundDivergence> {
     let mut recording = Recording::default();
     for (n, (request, mut completion)) in (0..).zip(calls) {
         if let Completion::Answered(at, _) = &mut completion {
@@ -18,7 +29,7 @@ fn violated(calls: impl IntoIterator<Item = (Request, Completion)>) -> Option<St
     }
     let found = check(&recording);
     assert_eq!(found.verdict == ConformVerdict::Ok, found.divergence.is_none());
-    found.divergence.map(|divergence| divergence.evidence)
+    found.divergence
 }
 
 fn answer(outcome: Outcome) -> Completion {
@@ -36,6 +47,10 @@ fn put(value: &'static str, revision: u64) -> (Request, Completion) {
         Request::Put(PutRequest { key: "k".into(), value: value.into(), lease: 0 }),
         answer(Ok(Response::Put { revision })),
     )
+}
+
+fn pending(value: &'static str) -> (Request, Completion) {
+    (put(value, 0).0, Completion::Pending)
 }
 
 fn get(value: Option<&'static str>, revision: u64, serializable: bool) -> (Request, Completion) {
@@ -82,12 +97,31 @@ fn a_watch_has_each_change_once_and_in_order() {
 
 #[test]
 fn watches_must_agree_on_a_pending_write() {
-    let pending = |value| (put(value, 0).0, Completion::Pending);
     let run = |one, other| {
         violated([pending("a"), pending("b"), put("c", 3), watch(&[(one, 2)], 3), watch(&[(other, 2)], 3)])
     };
     assert_eq!((run("a", "a"), run("b", "b")), (None, None));
     assert_eq!(run("a", "b").unwrap(), WATCHES);
+}
+
+/// Either pending write may have created revision 2. An order that ignores the observers guesses one of them.
+#[test]
+fn a_correct_observer_is_not_blamed_for_a_later_wrong_one() {
+    for seen in ["a", "b"] {
+        let run = |correct, wrong| [pending("a"), pending("b"), put("c", 3), correct, wrong, put("d", 4)];
+        let watches = || run(watch(&[(seen, 2)], 3), watch(&[(seen, 2)], 4));
+        assert_eq!(blamed(watches()), (WATCHES.to_owned(), 4), "{seen}");
+        let explanation = divergence(watches()).unwrap().explanation.unwrap();
+        assert!(explanation.contains("revision 3 has the changes"), "{explanation}");
+        let reads = run(get(Some(seen), 2, true), get(Some(seen), 3, true));
+        assert_eq!(blamed(reads), (STALE_READS.to_owned(), 4), "{seen}");
+    }
+}
+
+#[test]
+fn a_correct_read_is_not_blamed_for_a_later_write_that_repeats_its_revision() {
+    let calls = [pending("a"), get(Some("a"), 2, false), put("b", 2), put("c", 3)];
+    assert_eq!(blamed(calls), (LINEARIZABLE.to_owned(), 2));
 }
 
 #[test]
@@ -96,8 +130,8 @@ fn a_key_lasts_as_long_as_the_last_renewal_of_its_lease() {
         let lease = answer(Ok(Response::Lease(LeaseResponse { id: 7, ttl_ms })));
         let attach = Request::Put(PutRequest { key: "k".into(), value: "a".into(), lease: 7 });
         let (grant, renew) = (Request::LeaseGrant { ttl_ms }, Request::LeaseKeepAlive(7));
-        violated([(grant, lease.clone()), (attach, put("a", 2).1), (renew, lease), get(None, 3, false)])
+        [(grant, lease.clone()), (attach, put("a", 2).1), (renew, lease), get(None, 3, false)]
     };
-    assert_eq!(run(11), None);
-    assert_eq!(run(12).unwrap(), LEASES_LAST);
+    assert_eq!(violated(run(11)), None);
+    assert_eq!(blamed(run(12)), (LEASES_LAST.to_owned(), 3));
 }
