@@ -4,6 +4,7 @@
 
 #![forbid(unsafe_code)]
 
+mod formats;
 mod limits;
 mod linearizability;
 mod recorded;
