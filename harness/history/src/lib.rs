@@ -7,6 +7,7 @@
 mod formats;
 mod limits;
 mod linearizability;
+pub mod objects;
 mod recorded;
 mod result;
 mod value;

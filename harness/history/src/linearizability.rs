@@ -295,6 +295,22 @@ pub fn linearize<S: Sequential>(
     Linearizability::Linearizable(merged(orders, &|id| history.operations[id.0].invoked))
 }
 
+/// Searches the whole history, and returns the evidence if it is not linearizable. The error is the limit's reason.
+pub(crate) fn find_stuck<S: Sequential>(
+    spec: &S,
+    history: &History<S::Operation, S::Response>,
+    limits: &crate::Limits,
+) -> Result<Option<Stuck>, String> {
+    const SLICE: u64 = 4096;
+    let mut search = Search::new(spec, history, (0..history.len()).map(|index| SearchOp::of(history, index)).collect());
+    loop {
+        match search.run(&mut { SLICE }) {
+            Some(is_linearizable) => return Ok((!is_linearizable).then(|| search.stuck())),
+            None => limits.advance(SLICE)?,
+        }
+    }
+}
+
 /// The operations by the part that they concern, in the order of the first operation of each.
 fn parts<S: Sequential>(spec: &S, history: &History<S::Operation, S::Response>) -> Vec<Vec<usize>> {
     let part_of: Option<Vec<Part>> = history.operations.iter().map(|entry| spec.part(&entry.input)).collect();
