@@ -85,7 +85,7 @@ built_page() {
     on_page npm run build
     local changed
     # Only the second column counts: a page that was built and staged is as good as a committed one.
-    changed=$(git status --porcelain -- "$page/dist" harness/export/dist | grep -v '^. ' || true)
+    changed=$(git status --porcelain -- "$page/dist" harness/{export,history}/dist | grep -v '^. ' || true)
     if [ -n "$changed" ]; then
         printf 'the built page is not the committed one:\n%s\n' "$changed" >&2
         return 1

@@ -8,6 +8,7 @@ mod formats;
 mod limits;
 mod linearizability;
 pub mod objects;
+pub mod page;
 mod recorded;
 mod result;
 mod value;

@@ -1,0 +1,144 @@
+//! One HTML page for a checked history, which needs neither a server nor the network.
+//!
+//! The script is in `harness/explore/page/src/history`, and `data.ts` there has the types of the data.
+
+use crate::{Anomaly, CheckResult, Fault, Operation, Place, RecordedHistory, Value};
+use serde_json::json;
+use std::collections::BTreeSet;
+
+/// Returns a page with the verdict, its explanation and a timeline.
+///
+/// Of more than 200,000 operations, it has those of the anomalies and 200,000 around the end of the first anomaly, and
+/// says so.
+pub fn html(title: &str, history: &RecordedHistory, result: &CheckResult) -> String {
+    let operations = history.operations();
+    let moment = |position: usize, place: Place| (position, place.line(), place.time());
+    let clients = window(operations.len(), &result.anomalies, WINDOW).into_iter().map(|id| {
+        let operation = &operations[id];
+        let process = history.processes()[operation.process()].brief();
+        let start = moment(operation.invoked(), operation.invocation());
+        let end = operation.completed().map(|position| moment(position, operation.completion()));
+        json!([
+            id,
+            history.label(id),
+            process,
+            operation.outcome().name(),
+            text(operation),
+            keys(operation),
+            start,
+            end
+        ])
+    });
+    let faults = bands(history.faults()).into_iter().zip(operations.len()..).map(|((start, end), id)| {
+        let value = if start.value.is_nil() { String::new() } else { format!(" {}", start.value.brief()) };
+        let [from, to] = [start, end].map(|event| moment(event.position, event.place));
+        json!([id, "fault", "nemesis", "fault", format!("{}{value}", start.function), [], from, to])
+    });
+    // Each entry becomes text at once, which takes a fraction of the memory.
+    let entries: Vec<_> = clients.chain(faults).map(|entry| entry.to_string()).collect();
+    let sentences = result.undecided.iter().chain(&result.notes).chain(history.notes());
+    let head = json!({
+        "title": title,
+        "verdict": result.validity().name(),
+        "summary": sentences.map(String::as_str).collect::<Vec<_>>().join(" "),
+        "total": operations.len(),
+        "violations": result.anomalies.iter().map(violation).collect::<Vec<_>>(),
+    });
+    let data = format!("[{head},[{}]]", entries.join(","));
+    // Only `<` can begin markup inside a script element.
+    TEMPLATE.replacen("@DATA@", &data.replace('<', "\\u003c"), 1)
+}
+
+fn violation(Anomaly { name, sentences, operations, cycle }: &Anomaly) -> serde_json::Value {
+    let sentences: Vec<_> = sentences.iter().map(|s| json!({"text": s.text, "operations": s.operations})).collect();
+    let cycle: Vec<_> =
+        cycle.iter().map(|e| json!({"from": e.from, "to": e.to, "kind": e.kind, "reason": e.reason})).collect();
+    json!({"name": name, "operations": operations, "sentences": sentences, "cycle": cycle})
+}
+
+/// Returns the text of an operation. Each step of a transaction is shortened by itself, so that none is hidden.
+fn text(operation: &Operation) -> String {
+    let steps: Vec<_> = steps(operation).map(|[f, key, value]| format!("[{f} {key} {}]", value.brief())).collect();
+    if steps.is_empty() { operation.to_string() } else { steps.join(" ") }
+}
+
+fn keys(operation: &Operation) -> BTreeSet<String> {
+    let keys = steps(operation).map(|[_, key, _]| key).chain([operation.key().clone()]);
+    keys.filter(|key| !key.is_nil()).map(|key| key.as_text().map_or_else(|| key.to_string(), str::to_owned)).collect()
+}
+
+/// Returns the reads and writes of a transaction, such as `[r 1 nil]`.
+fn steps(operation: &Operation) -> impl Iterator<Item = [Value; 3]> {
+    let steps = operation.value().as_mixed_list().unwrap_or_default();
+    steps.iter().filter_map(Value::as_tuple).filter(|[function, _, _]| function.as_text().is_some())
+}
+
+/// Returns the operations of the anomalies, and `size` operations around the end of the first one.
+fn window(total: usize, anomalies: &[Anomaly], size: usize) -> BTreeSet<usize> {
+    let centre = anomalies.first().and_then(|anomaly| anomaly.operations.last()).copied().unwrap_or(0);
+    let first = centre.saturating_sub(size / 2).min(total.saturating_sub(size));
+    (first..total).take(size).chain(anomalies.iter().flat_map(|anomaly| anomaly.operations.iter().copied())).collect()
+}
+
+/// Pairs the events that start and end each fault, by Jepsen's usual names. One without an end lasts an instant.
+fn bands(events: &[Fault]) -> Vec<(&Fault, &Fault)> {
+    let (mut bands, mut open) = (Vec::new(), Vec::<&Fault>::new());
+    // Jepsen records both the invocation and the completion of each event.
+    for event in events.chunk_by(|a, b| a.function == b.function).map(|same| &same[0]) {
+        let name = event.function.as_str();
+        let ends_all = matches!(name, "stop" | "heal" | "recover");
+        let is_ended = |start: &mut &Fault| match name {
+            "resume" => start.function == "pause",
+            "start" | "restart" => start.function == "kill",
+            _ => ends_all || name.strip_prefix("stop-").is_some_and(|fault| start.function == format!("start-{fault}")),
+        };
+        let before = bands.len();
+        bands.extend(open.extract_if(.., is_ended).map(|start| (start, event)));
+        if bands.len() == before && !ends_all && name != "resume" && !name.starts_with("stop-") {
+            bands.extend(open.extract_if(.., |start| start.function == name).map(|start| (start, start)));
+            open.push(event);
+        }
+    }
+    bands.extend(open.into_iter().map(|start| (start, start)));
+    bands
+}
+
+/// The built page: `npm run build` in `harness/explore/page` writes it.
+const TEMPLATE: &str = include_str!("../dist/page.html");
+const WINDOW: usize = 200_000;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{HistoryBuilder, Outcome};
+
+    #[test]
+    fn a_large_history_keeps_the_anomaly_and_a_window_around_it() {
+        let shown = |total, involved| Vec::from_iter(window(total, &[Anomaly::new("").involving(involved)], 4));
+        assert_eq!(shown(100, &[3, 50]), [3, 48, 49, 50, 51]);
+        assert_eq!(shown(100, &[99]), [96, 97, 98, 99]);
+        assert_eq!(shown(100, &[]), [0, 1, 2, 3]);
+        assert_eq!(shown(3, &[2]), [0, 1, 2]);
+    }
+
+    #[test]
+    fn faults_are_paired_by_their_names() {
+        let mut builder = HistoryBuilder::new();
+        for name in ["start", "start", "stop", "stop", "kill", "start-partition", "start", "stop-partition", "bump"] {
+            builder.fault(name, Value::NIL, Place::UNKNOWN);
+        }
+        let history = builder.finish();
+        let found: Vec<_> = bands(history.faults()).iter().map(|(start, end)| (start.position, end.position)).collect();
+        assert_eq!(found, [(0, 2), (4, 6), (5, 7), (8, 8)]);
+    }
+
+    #[test]
+    fn data_cannot_end_its_element() {
+        let mut builder = HistoryBuilder::new();
+        let read = builder.invoke(7, "</script>", Value::NIL, Place::new(Some(1), None));
+        builder.complete(read, Outcome::Ok, 3, Place::new(Some(2), Some(5)));
+        let page = html("<!--", &builder.finish(), &CheckResult::valid());
+        assert!(page.contains(r#""title":"\u003c!--""#));
+        assert!(page.contains(r#"},[[0,"line 2","7","ok","\u003c/script> 3",[],[0,1,null],[1,2,5]]]]</script>"#));
+    }
+}
