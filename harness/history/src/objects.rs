@@ -172,4 +172,4 @@ fn returned(history: &RecordedHistory, index: usize) -> Option<usize> {
 }
 
 /// Number of configurations that may be visited to make a violation smaller.
-const SHRINKING_BUDGET: u64 = 200_000;
+const SHRINKING_BUDGET: u64 = 20_000;
