@@ -5,6 +5,7 @@
 #![forbid(unsafe_code)]
 
 mod formats;
+pub mod invariants;
 mod limits;
 mod linearizability;
 pub mod objects;

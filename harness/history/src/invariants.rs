@@ -1,0 +1,282 @@
+//! Checks invariants of Jepsen's workloads, which need no search.
+
+#[cfg(test)]
+mod tests;
+
+use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
+use foldhash::fast::FixedState;
+use std::collections::HashMap;
+
+/// A workload with its invariant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Invariant {
+    /// The last `read` has each element whose `add` completed before it, and none that was not added.
+    Set,
+    /// No `read` has an element that was not added, and the last has each that was added or read before it.
+    SetFull,
+    /// Each `read` lies between the lowest and the highest sum that the `add`s allow. The counter starts at 0.
+    Counter,
+    /// Each `read` of all balances has the same total, and no balance is negative.
+    Bank,
+    /// No two `generate`s return the same value.
+    UniqueIds,
+}
+
+/// Options of the invariants.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// The total of the bank's balances. The default is that of the first read.
+    pub total: Option<i64>,
+    /// Whether the bank allows negative balances.
+    pub negative_balances: bool,
+    /// Whether `set-full` rejects a read that lacks an element which later reads have again.
+    pub linearizable: bool,
+}
+
+impl Invariant {
+    /// All invariants.
+    pub const ALL: [Self; 5] = [Self::Set, Self::SetFull, Self::Counter, Self::Bank, Self::UniqueIds];
+
+    /// Returns Jepsen's name, such as `set-full`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Set => "set",
+            Self::SetFull => "set-full",
+            Self::Counter => "counter",
+            Self::Bank => "bank",
+            Self::UniqueIds => "unique-ids",
+        }
+    }
+
+    /// Returns the function whose results are checked, and the function that changes the object.
+    fn functions(self) -> [&'static str; 2] {
+        match self {
+            Self::Set | Self::SetFull | Self::Counter => ["read", "add"],
+            Self::Bank => ["read", "transfer"],
+            Self::UniqueIds => ["generate"; 2],
+        }
+    }
+}
+
+/// Checks each key of a history, and reports the first anomaly of each kind. Limits apply between keys.
+///
+/// # Errors
+/// If an operation does not belong to the workload.
+pub fn check(
+    history: &RecordedHistory,
+    invariant: Invariant,
+    options: &Options,
+    limits: &Limits,
+) -> Result<CheckResult, HistoryError> {
+    let [read, update] = invariant.functions();
+    let mut checker = Checker { history, options, result: CheckResult::valid() };
+    if history.operations().is_empty() {
+        return Ok(CheckResult::undecided("The history has no operations."));
+    }
+    for (key, indices) in history.by_key() {
+        if let Err(reason) = limits.advance(indices.len() as u64) {
+            checker.result.undecided = Some(reason);
+            break;
+        }
+        let (mut reads, mut updates) = (Vec::new(), Vec::new());
+        for index in indices {
+            let operation = &history.operations()[index];
+            match (operation.function(), operation.outcome()) {
+                (name, Outcome::Ok) if name == read => reads.push((index, operation)),
+                (name, Outcome::Ok | Outcome::Info) if name == update => updates.push((index, operation)),
+                (name, _) if name == read || name == update => {}
+                _ => return Err(checker.refuse(index, &format!("`{}` has no such function", invariant.name()))),
+            }
+        }
+        match invariant {
+            _ if reads.is_empty() => {
+                let of_key = if key.is_nil() { String::new() } else { format!(" of the key {}", key.brief()) };
+                let unread = format!("No `{read}`{of_key} succeeded, so nothing was checked.");
+                // The invariant of a counter constrains only its reads, so it holds without any.
+                if invariant == Invariant::Counter && updates.iter().any(|(_, add)| end(add).is_some()) {
+                    checker.result.notes.push(unread);
+                } else {
+                    checker.result.undecided.get_or_insert(unread);
+                }
+            }
+            Invariant::Set => checker.set(&reads[reads.len() - 1..], &updates)?,
+            Invariant::SetFull => checker.set(&reads, &updates)?,
+            Invariant::Counter => checker.counter(&reads, &updates)?,
+            Invariant::Bank => checker.bank(&reads)?,
+            Invariant::UniqueIds => checker.unique_ids(&reads),
+        }
+    }
+    Ok(checker.result)
+}
+
+/// Operations with their indices, in the order of their invocations.
+type Indexed<'a> = [(usize, &'a Operation)];
+
+struct Checker<'a> {
+    history: &'a RecordedHistory,
+    options: &'a Options,
+    result: CheckResult,
+}
+
+/// An element of a set.
+struct Element {
+    value: Value,
+    /// The position of its first `add`.
+    invoked: usize,
+    /// The position of the first completion that shows it to be in the set, and the operation.
+    known: Option<(usize, usize)>,
+    /// Number of reads up to the last that has it.
+    seen: usize,
+    /// The last read that lacks it and is followed by one that has it.
+    missed: Option<usize>,
+}
+
+impl Checker<'_> {
+    fn set(&mut self, reads: &Indexed<'_>, adds: &Indexed<'_>) -> Result<(), HistoryError> {
+        let mut numbers: HashMap<&Value, usize, FixedState> = HashMap::default();
+        let mut elements = Vec::new();
+        for &(index, add) in adds {
+            let number = *numbers.entry(add.input()).or_insert(elements.len());
+            if number == elements.len() {
+                let value = add.input().clone();
+                elements.push(Element { value, invoked: add.invoked(), known: None, seen: 0, missed: None });
+            }
+            elements[number].known = elements[number].known.into_iter().chain(end(add).map(|at| (at, index))).min();
+        }
+        for (before, &(index, read)) in reads.iter().enumerate() {
+            let items = read.output().items().ok_or_else(|| self.refuse(index, "a read returns a list or a set"))?;
+            for item in items {
+                let element = numbers.get(&item).map(|&number| &mut elements[number]);
+                let Some(element) = element.filter(|element| Some(element.invoked) < end(read)) else {
+                    self.report("unexpected-element", [index], |[read]| {
+                        format!("The read at {read} has {}, which no add can have put there.", item.brief())
+                    });
+                    continue;
+                };
+                if element.seen < before {
+                    element.missed = Some(before - 1);
+                }
+                element.seen = before + 1;
+                element.known = element.known.into_iter().chain(end(read).map(|at| (at, index))).min();
+            }
+        }
+        let (mut stale, mut unread) = (0, 0);
+        for element in &elements {
+            let Some((known, witness)) = element.known else { continue };
+            let is_absent = element.seen < reads.len();
+            let Some(missed) = (if is_absent { Some(reads.len() - 1) } else { element.missed }) else { continue };
+            let (index, read) = reads[missed];
+            if read.invoked() < known {
+                unread += usize::from(is_absent);
+            } else if is_absent || self.options.linearizable {
+                self.report(if is_absent { "lost-element" } else { "stale-read" }, [witness, index], |[at, read]| {
+                    format!("The set has {} at {at}, but the later read at {read} lacks it.", element.value.brief())
+                });
+            } else {
+                stale += 1;
+            }
+        }
+        if stale > 0 {
+            self.result.notes.push(format!("Elements that stale reads lack, but that were not lost: {stale}."));
+        }
+        if unread > 0 {
+            let reason = format!("Elements that were added too late for the last read, and may be lost: {unread}.");
+            self.result.undecided.get_or_insert(reason);
+        }
+        Ok(())
+    }
+
+    fn counter(&mut self, reads: &Indexed<'_>, adds: &Indexed<'_>) -> Result<(), HistoryError> {
+        let (mut invoked, mut completed) = (Vec::new(), Vec::new());
+        for &(index, add) in adds {
+            let amount = add.input().as_int().ok_or_else(|| self.refuse(index, "an add takes an integer"))?;
+            invoked.push((add.invoked(), amount));
+            completed.extend(end(add).map(|at| (at, amount)));
+        }
+        completed.sort_unstable();
+        let (possible, certain) = (sums_before(&invoked), sums_before(&completed));
+        for &(index, read) in reads {
+            let value = read.output().as_int().ok_or_else(|| self.refuse(index, "a read returns an integer"))?;
+            let (possible, certain) = (possible(end(read).unwrap_or(usize::MAX)), certain(read.invoked()));
+            let (low, high) = (certain.0 + possible.1, possible.0 + certain.1);
+            if !(low..=high).contains(&value.into()) {
+                self.report("counter-out-of-range", [index], |[read]| {
+                    format!("The read at {read} returns {value}, but the adds allow only {low} to {high}.")
+                });
+            }
+        }
+        Ok(())
+    }
+
+    fn bank(&mut self, reads: &Indexed<'_>) -> Result<(), HistoryError> {
+        let mut first = None;
+        for &(index, read) in reads {
+            let accounts = read.output().entries();
+            let accounts = accounts.ok_or_else(|| self.refuse(index, "a read returns a map of balances"))?;
+            let mut total = 0;
+            for (account, balance) in accounts {
+                let amount = balance.as_int();
+                total += i128::from(amount.unwrap_or(0));
+                if amount.is_none_or(|amount| amount < 0 && !self.options.negative_balances) {
+                    self.report(
+                        if amount.is_some() { "negative-balance" } else { "invalid-balance" },
+                        [index],
+                        |[at]| format!("At {at}, the account {} has the balance {}.", account.brief(), balance.brief()),
+                    );
+                }
+            }
+            match (self.options.total, *first.get_or_insert((index, total))) {
+                (Some(expected), _) if total != expected.into() => self.report("wrong-total", [index], |[read]| {
+                    format!("The balances at {read} add up to {total} instead of {expected}.")
+                }),
+                (None, (first, expected)) if total != expected => {
+                    self.report("wrong-total", [first, index], |[a, b]| {
+                        format!("The balances add up to {expected} at {a}, but to {total} at {b}.")
+                    });
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn unique_ids(&mut self, generated: &Indexed<'_>) {
+        let mut seen: HashMap<&Value, usize, FixedState> = HashMap::default();
+        for &(index, operation) in generated {
+            if let Some(earlier) = seen.insert(operation.output(), index) {
+                self.report("duplicate-id", [earlier, index], |[a, b]| {
+                    format!("The ID {} is returned at {a} and at {b}.", operation.output().brief())
+                });
+            }
+        }
+    }
+
+    /// Reports an anomaly unless one of its kind is known. `sentence` takes the labels of the operations.
+    fn report<const N: usize>(&mut self, name: &str, operations: [usize; N], sentence: impl Fn([String; N]) -> String) {
+        if self.result.anomalies.iter().all(|known| known.name != name) {
+            let text = sentence(operations.map(|index| self.history.label(index)));
+            self.result.anomalies.push(Anomaly::new(name).sentence(text, &operations));
+        }
+    }
+
+    fn refuse(&self, index: usize, problem: &str) -> HistoryError {
+        HistoryError::operation(self.history, index, problem)
+    }
+}
+
+/// Returns the position by which an operation has certainly taken effect.
+fn end(operation: &Operation) -> Option<usize> {
+    operation.completed().filter(|_| operation.outcome() == Outcome::Ok)
+}
+
+/// Takes amounts at ascending positions. Returns the sums of the positive and of the negative ones before a position.
+fn sums_before(amounts: &[(usize, i64)]) -> impl Fn(usize) -> (i128, i128) {
+    let mut sums = vec![(0, 0)];
+    for &(_, amount) in amounts {
+        let (positive, negative) = sums[sums.len() - 1];
+        sums.push((positive + i128::from(amount.max(0)), negative + i128::from(amount.min(0))));
+    }
+    move |position| sums[amounts.partition_point(|&(at, _)| at < position)]
+}

@@ -1,0 +1,52 @@
+use super::*;
+use crate::Validity;
+use std::path::Path;
+
+fn run(invariant: Invariant, text: &str) -> CheckResult {
+    check(&RecordedHistory::parse(text).unwrap(), invariant, &Options::default(), &Limits::default()).unwrap()
+}
+
+#[test]
+fn unanswered_and_failed_updates_differ() {
+    for (invariant, outcome, amount, read, expected) in [
+        (Invariant::Set, "ok", 1, "[]", "lost-element"),
+        (Invariant::Set, "info", 1, "[]", ""),
+        (Invariant::SetFull, "info", 1, "[1]", ""),
+        (Invariant::SetFull, "fail", 1, "[1]", "unexpected-element"),
+        (Invariant::Counter, "info", -2, "-2", ""),
+        (Invariant::Counter, "ok", -2, "0", "counter-out-of-range"),
+        (Invariant::Counter, "fail", 2, "2", "counter-out-of-range"),
+    ] {
+        let log = format!("0 :invoke :add {amount}\n0 :{outcome} :add nil\n1 :invoke :read nil\n1 :ok :read {read}");
+        let names: String = run(invariant, &log).anomalies.into_iter().map(|anomaly| anomaly.name).collect();
+        assert_eq!(names, expected, "{log}");
+    }
+}
+
+#[test]
+fn a_duplicate_id_names_both_lines() {
+    let result = run(Invariant::UniqueIds, &"0 :invoke :generate nil\n0 :ok :generate 7\n".repeat(2));
+    assert_eq!(result.anomalies[0].sentences[0].text, "The ID 7 is returned at line 2 and at line 4.");
+}
+
+#[test]
+fn a_history_without_reads_is_undecided() {
+    for text in ["", "0 :invoke :add 1\n0 :ok :add 1"] {
+        assert_eq!(run(Invariant::Set, text).validity(), Validity::Undecided);
+    }
+}
+
+/// Reads other people's histories from `../shared/histories`, beside the repository.
+#[test]
+fn public_histories_get_their_verdicts() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/histories/elle-cli");
+    let Ok(table) = std::fs::read_to_string(folder.join("expected.tsv")) else {
+        return eprintln!("skipped: {} is absent", folder.display());
+    };
+    for row in table.lines().map(|row| row.split('\t').collect::<Vec<_>>()) {
+        let Some(invariant) = Invariant::ALL.into_iter().find(|invariant| invariant.name() == row[1]) else { continue };
+        let result = run(invariant, &std::fs::read_to_string(folder.join(row[0])).unwrap());
+        let expected = if row[3] == "true" { Validity::Valid } else { Validity::Violated };
+        assert_eq!(result.validity(), expected, "{}: {result:?}", row[0]);
+    }
+}
