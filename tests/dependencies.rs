@@ -142,6 +142,7 @@ const RULE: &[Row] = &[
         stateright: true,
     },
     Row { name: "proofmark-detector-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
+    Row { name: "proofmark-history-benches", ours: &["proofmark-history"], stateright: false },
     Row { name: "proofmark-store-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
     Row { name: "proofmark-large-benches", ours: &["proofmark-input"], stateright: true },
     Row { name: "proofmark-ring-benches", ours: &["proofmark-ring"], stateright: false },
@@ -159,8 +160,9 @@ const RULE: &[Row] = &[
 ];
 
 /// Packages that are workspaces of their own, with their directories.
-const ALONE: [(&str, &str); 11] = [
+const ALONE: [(&str, &str); 12] = [
     ("proofmark-benches", "benches"),
+    ("proofmark-history-benches", "benches"),
     ("proofmark-detector-benches", "benches"),
     ("proofmark-store-benches", "benches"),
     ("proofmark-large-benches", "benches"),

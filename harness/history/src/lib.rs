@@ -12,6 +12,7 @@ pub mod objects;
 pub mod page;
 mod recorded;
 mod result;
+pub mod transactions;
 mod value;
 
 pub use limits::Limits;

@@ -1,0 +1,187 @@
+//! Runs the workload `list-append` on Postgres, through one `psql` for each client.
+
+use proofmark_history::transactions::{Status, Transactions, Workload};
+use std::hash::{BuildHasher, RandomState};
+use std::io::{self, BufRead, BufReader, Write};
+use std::process::{Child, Command, Stdio};
+use std::sync::Mutex;
+use std::{iter, thread};
+
+/// A history, as lines of EDN and in memory.
+pub(crate) struct Recording {
+    pub(crate) lines: Vec<String>,
+    pub(crate) transactions: Transactions<usize, String>,
+}
+
+/// Records a history at an SQL isolation level. `psql` makes a command that connects.
+///
+/// The table `proofmark_lists` must not exist. It is created, and dropped at the end.
+pub(crate) fn record(psql: &(dyn Fn() -> Command + Sync), level: &str, count: usize) -> io::Result<Recording> {
+    let history = Mutex::new(Recording { lines: Vec::new(), transactions: Transactions::new(Workload::ListAppend) });
+    let connect = |process| Client::connect(psql(), process, level, &history);
+    let mut owner = connect(0)?;
+    owner.require("CREATE TABLE proofmark_lists (key bigint PRIMARY KEY, list bigint[] NOT NULL)")?;
+    let run = || {
+        attempt_write_skew([connect(0)?, connect(1)?])?;
+        thread::scope(|scope| {
+            let run = |process| connect(process)?.run_random((process..count).step_by(CLIENTS));
+            let clients: Vec<_> = (0..CLIENTS).map(|process| scope.spawn(move || run(process))).collect();
+            clients.into_iter().try_for_each(|client| client.join().expect("a client does not panic"))
+        })
+    };
+    let result = run();
+    let dropped = owner.require("DROP TABLE proofmark_lists");
+    result.and(dropped)?;
+    drop(owner);
+    Ok(history.into_inner().expect("a client does not panic"))
+}
+
+/// Two transactions each read one key, and then append to the other's. A serializable database aborts one of them.
+fn attempt_write_skew(mut clients: [Client; 2]) -> io::Result<()> {
+    for (key, client) in clients.iter_mut().enumerate() {
+        client.begin(vec![Step::Read(key), Step::Append(1 - key, 0)])?;
+        client.step()?;
+    }
+    clients.iter_mut().try_for_each(Client::step)?;
+    clients.iter_mut().try_for_each(Client::commit)
+}
+
+#[derive(Clone, Copy)]
+enum Step {
+    Read(usize),
+    Append(usize, usize),
+}
+
+struct Client<'a> {
+    psql: Child,
+    process: usize,
+    level: &'a str,
+    history: &'a Mutex<Recording>,
+    /// The steps of the open transaction, and the results of those that succeeded.
+    steps: Vec<Step>,
+    results: Vec<String>,
+    is_aborted: bool,
+    /// The line of its invocation.
+    invoked: usize,
+}
+
+impl<'a> Client<'a> {
+    fn connect(mut psql: Command, process: usize, level: &'a str, history: &'a Mutex<Recording>) -> io::Result<Self> {
+        // Conflicts are expected, so errors are only read from variables.
+        let psql = psql.arg("-XAtqw").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
+        Ok(Self {
+            psql,
+            process,
+            level,
+            history,
+            steps: Vec::new(),
+            results: Vec::new(),
+            is_aborted: false,
+            invoked: 0,
+        })
+    }
+
+    /// Runs transactions on four keys at a time. The keys change, so that the lists stay short.
+    fn run_random(&mut self, numbers: impl Iterator<Item = usize>) -> io::Result<()> {
+        let random = RandomState::new();
+        for number in numbers {
+            let mut steps = Vec::new();
+            for offset in 0..4 {
+                let key = 2 + number / 50 + offset;
+                // Keys are written in ascending order, which avoids waiting for the detection of deadlocks.
+                match random.hash_one((number, offset)) % 4 {
+                    0 => steps.push(Step::Append(key, number)),
+                    1 => steps.push(Step::Read(key)),
+                    2 => steps.extend([Step::Read(key), Step::Append(key, number)]),
+                    _ => {}
+                }
+            }
+            self.begin(steps)?;
+            (0..self.steps.len()).try_for_each(|_| self.step())?;
+            self.commit()?;
+        }
+        Ok(())
+    }
+
+    fn begin(&mut self, steps: Vec<Step>) -> io::Result<()> {
+        (self.steps, self.results, self.is_aborted) = (steps, Vec::new(), false);
+        self.invoked = self.log("invoke", &mut self.history.lock().expect("a client does not panic"));
+        self.require(&format!("BEGIN ISOLATION LEVEL {}", self.level))
+    }
+
+    fn step(&mut self) -> io::Result<()> {
+        if self.is_aborted {
+            return Ok(());
+        }
+        let result = self.execute(&match self.steps[self.results.len()] {
+            Step::Read(key) => format!("SELECT array_to_string(list, ' ') FROM proofmark_lists WHERE key = {key}"),
+            Step::Append(key, value) => format!(
+                "INSERT INTO proofmark_lists AS old VALUES ({key}, '{{{value}}}') \
+                 ON CONFLICT (key) DO UPDATE SET list = old.list || excluded.list"
+            ),
+        })?;
+        self.is_aborted = result.is_none();
+        self.results.extend(result);
+        Ok(())
+    }
+
+    fn commit(&mut self) -> io::Result<()> {
+        let is_done = self.execute(if self.is_aborted { "ROLLBACK" } else { "COMMIT" })?.is_some();
+        let (kind, status) =
+            if is_done && !self.is_aborted { ("ok", Status::Committed) } else { ("fail", Status::Failed) };
+        let mut history = self.history.lock().expect("a client does not panic");
+        let line = self.log(kind, &mut history);
+        let mut steps = history.transactions.add(line, status, self.invoked as u64..=line as u64);
+        for (step, result) in self.steps.iter().zip(self.results.iter().map(String::as_str).chain(iter::repeat(""))) {
+            match *step {
+                Step::Read(key) => steps.read(key, result.split_whitespace().map(str::to_owned)),
+                Step::Append(key, value) => steps.write(key, value.to_string()),
+            };
+        }
+        Ok(())
+    }
+
+    /// Adds an event to the history, and returns its line.
+    fn log(&self, kind: &str, history: &mut Recording) -> usize {
+        let steps = self.steps.iter().enumerate().map(|(index, step)| match step {
+            Step::Read(key) if kind == "ok" => format!("[:r {key} [{}]]", self.results[index]),
+            Step::Read(key) => format!("[:r {key} nil]"),
+            Step::Append(key, value) => format!("[:append {key} {value}]"),
+        });
+        let steps = steps.collect::<Vec<_>>().join(" ");
+        history.lines.push(format!("{{:type :{kind}, :process {}, :f :txn, :value [{steps}]}}\n", self.process));
+        history.lines.len()
+    }
+
+    fn require(&mut self, sql: &str) -> io::Result<()> {
+        self.execute(sql)?.map(drop).ok_or_else(|| io::Error::other(format!("{sql}: aborted by a conflict")))
+    }
+
+    /// Returns the output of a statement, or `None` if a conflict aborted the transaction.
+    fn execute(&mut self, sql: &str) -> io::Result<Option<String>> {
+        let gone = || io::Error::other("psql has no connection; run it alone to see why");
+        let input = self.psql.stdin.as_mut().ok_or_else(gone)?;
+        input.write_all(format!("{sql};\n\\echo = :SQLSTATE :LAST_ERROR_MESSAGE\n").as_bytes()).map_err(|_| gone())?;
+        let mut output = String::new();
+        for line in BufReader::new(self.psql.stdout.as_mut().ok_or_else(gone)?).lines() {
+            let line = line?;
+            match line.strip_prefix("= ").map(|state| state.split_once(' ').unwrap_or((state, ""))) {
+                None => output = line,
+                Some(("00000", _)) => return Ok(Some(output)),
+                // These are a serialization failure and a deadlock.
+                Some(("40001" | "40P01", _)) => return Ok(None),
+                Some((_, message)) => return Err(io::Error::other(format!("{sql}: {message}"))),
+            }
+        }
+        Err(gone())
+    }
+}
+
+impl Drop for Client<'_> {
+    fn drop(&mut self) {
+        // This closes the input of `psql`, which then exits.
+        let _ = self.psql.wait();
+    }
+}
+
+const CLIENTS: usize = 4;

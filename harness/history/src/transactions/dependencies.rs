@@ -1,0 +1,134 @@
+//! Builds the part of Adya's serialization graph that follows directly from the reads.
+
+use super::graph::{Edge, Kind};
+use super::table::{Status, Table};
+use super::versions::{Version, Versions};
+use super::{Consistency, Id, NONE, Workload};
+
+/// The dependencies between the committed transactions that matter at a consistency level.
+pub(super) struct Dependencies {
+    /// Number of transactions and auxiliary nodes.
+    pub(super) nodes: Id,
+    pub(super) edges: Vec<Edge>,
+    /// The time of each transaction's completion, or `u64::MAX` if it is not known to have committed by then.
+    pub(super) completions: Vec<u64>,
+    /// For each key, the first version of each chain whose position is unknown.
+    pub(super) unordered: Vec<Vec<Id>>,
+}
+
+impl Dependencies {
+    pub(super) fn of(table: &Table, versions: &Versions, workload: Workload, level: Consistency) -> Self {
+        let completions = table.transactions.iter().map(|transaction| match transaction.status {
+            Status::Committed => transaction.completed,
+            Status::Failed | Status::Unknown => u64::MAX,
+        });
+        let mut graph = Self {
+            nodes: table.transactions.len() as Id,
+            edges: Vec::new(),
+            completions: completions.collect(),
+            unordered: unordered(table, versions, workload),
+        };
+        for read in &versions.reads {
+            graph.add(Kind::WriteRead, (versions.get(read.version).writer, read.version), (read.reader, NONE));
+        }
+        if workload == Workload::ListAppend {
+            graph.add_write_dependencies(versions);
+        }
+        if level >= Consistency::SnapshotIsolation {
+            graph.add_anti_dependencies(versions);
+        }
+        if level == Consistency::StrictSerializable {
+            graph.add_real_time(table, versions);
+        }
+        graph
+    }
+
+    /// Adds an edge between two nodes, each with its version.
+    fn add(&mut self, kind: Kind, (from, earlier): (Id, Id), (to, later): (Id, Id)) {
+        if from != NONE && from != to {
+            self.edges.push(Edge { from, to, kind, earlier, later });
+        }
+    }
+
+    fn add_node(&mut self) -> Id {
+        self.nodes += 1;
+        self.nodes - 1
+    }
+
+    /// Adds an edge to the writer of each chain of a key whose position is unknown.
+    fn add_to_unordered(&mut self, kind: Kind, from: (Id, Id), key: Id, versions: &Versions) {
+        for index in 0..self.unordered[key as usize].len() {
+            let later = self.unordered[key as usize][index];
+            self.add(kind, from, (versions.get(later).writer, later));
+        }
+    }
+
+    fn add_write_dependencies(&mut self, versions: &Versions) {
+        for (&Version { key, writer, next, .. }, id) in versions.all.iter().zip(0..) {
+            match versions.last_known[key as usize] {
+                NONE => {}
+                last if last == id => self.add_to_unordered(Kind::WriteWrite, (writer, id), key, versions),
+                _ if next != NONE => self.add(Kind::WriteWrite, (writer, id), (versions.get(next).writer, next)),
+                _ => {}
+            }
+        }
+    }
+
+    fn add_anti_dependencies(&mut self, versions: &Versions) {
+        let mut hubs = vec![NONE; self.unordered.len()];
+        for read in &versions.reads {
+            let Version { key, next, update, .. } = *versions.get(read.version);
+            let (from, last) = ((read.reader, read.version), versions.last_known[key as usize]);
+            if last != NONE && next != NONE {
+                self.add(Kind::ReadWrite, from, (versions.get(next).writer, next));
+            } else if last != read.version || self.unordered[key as usize].is_empty() {
+                // No later version is known.
+            } else if !read.updates {
+                if hubs[key as usize] == NONE {
+                    hubs[key as usize] = self.add_node();
+                    self.add_to_unordered(Kind::ToWriter, (hubs[key as usize], NONE), key, versions);
+                }
+                self.add(Kind::ReadWrite, from, (hubs[key as usize], NONE));
+            } else if versions.get(update).writer == read.reader {
+                // The hub would lead back to the reader. Any other reader that writes is a lost update already.
+                self.add_to_unordered(Kind::ReadWrite, from, key, versions);
+            }
+        }
+    }
+
+    /// Adds a chain of auxiliary nodes, one for each run of completions that no invocation interrupts.
+    fn add_real_time(&mut self, table: &Table, versions: &Versions) {
+        let committed = (0..table.transactions.len() as Id).filter(|&id| versions.committed[id as usize]);
+        let mut invoked: Vec<_> = committed.map(|id| (table.transactions[id as usize].invoked, id)).collect();
+        let mut completed: Vec<_> = table.committed().map(|id| (self.completions[id as usize], id)).collect();
+        invoked.sort_unstable();
+        completed.sort_unstable();
+        let (mut completed, mut instant) = (completed.as_slice(), NONE);
+        for (time, transaction) in invoked {
+            let (before, rest) = completed.split_at(completed.iter().take_while(|(end, _)| *end < time).count());
+            completed = rest;
+            if !before.is_empty() {
+                let previous = std::mem::replace(&mut instant, self.add_node());
+                self.add(Kind::ToLater, (previous, NONE), (instant, NONE));
+                for &(_, earlier) in before {
+                    self.add(Kind::RealTime, (earlier, NONE), (instant, NONE));
+                }
+            }
+            self.add(Kind::ToLater, (instant, NONE), (transaction, NONE));
+        }
+    }
+}
+
+fn unordered(table: &Table, versions: &Versions, workload: Workload) -> Vec<Vec<Id>> {
+    let mut unordered = vec![Vec::new(); table.keys as usize];
+    for (version, id) in versions.all.iter().zip(0..).skip(table.keys as usize) {
+        let represents_writer = match workload {
+            Workload::ListAppend => version.own_previous == NONE || versions.get(version.own_previous).has_previous,
+            Workload::RwRegister => version.own_next == NONE,
+        };
+        if represents_writer && !version.has_previous && versions.committed[version.writer as usize] {
+            unordered[version.key as usize].push(id);
+        }
+    }
+    unordered
+}

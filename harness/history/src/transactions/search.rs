@@ -1,0 +1,351 @@
+//! Searches for an order of the versions that the reads leave unordered.
+//!
+//! A *chain* is a sequence of versions that must be adjacent. Of two chains of a key, one comes first, and its last
+//! writer and readers then precede the first writer of the other. The search keeps a topological order of the graph,
+//! and only looks at pairs of chains that overlap in it. If one order of a pair would close a cycle, the other is
+//! inferred. If neither would, one is guessed. If both would, the latest guess that they rest on is reversed, and only
+//! what rests on that guess is withdrawn (Ginsberg, *Dynamic Backtracking*, 1993).
+
+use super::dependencies::Dependencies;
+use super::graph::{Edge, Graph, Kind, Link, Paths, Shape, join};
+use super::versions::{Read, Versions};
+use super::{Id, NONE};
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+pub(super) enum Outcome {
+    /// There is an order without a forbidden cycle.
+    Ordered,
+    Refuted(Refutation),
+    Stopped,
+}
+
+/// The proof that every order of the versions has a forbidden cycle.
+pub(super) struct Refutation {
+    /// The cycles that the two orders of one pair of chains close, unless the proof needs more cases. The first edge of
+    /// each follows from the order.
+    pub(super) cycles: Option<[Vec<Step>; 2]>,
+    /// All transactions that the proof uses.
+    pub(super) transactions: BTreeSet<Id>,
+}
+
+/// An edge of a cycle.
+pub(super) struct Step {
+    pub(super) edge: Edge,
+    pub(super) basis: Basis,
+}
+
+/// The reason for the order of an edge's versions.
+pub(super) enum Basis {
+    /// The reads show it.
+    Observed,
+    /// The opposite order would close this cycle.
+    Cycle(Vec<Edge>),
+    /// The opposite order closes a cycle in each of several cases.
+    Cases,
+}
+
+/// Completes the order of the versions. The dependencies must have no cycle.
+pub(super) fn order_versions(
+    dependencies: Dependencies,
+    versions: &Versions,
+    shape: Shape,
+    must_stop: &dyn Fn() -> bool,
+) -> Outcome {
+    let mut keys: Vec<Vec<Chain>> = (dependencies.unordered.iter())
+        .filter(|firsts| firsts.len() > 1)
+        .map(|firsts| firsts.iter().map(|&first| Chain::starting_at(first, versions)).collect())
+        .collect();
+    if keys.is_empty() {
+        return Outcome::Ordered;
+    }
+    let mut search = Search::new(dependencies, versions, shape);
+    for chain in keys.iter_mut().flatten() {
+        let before = |version: Id| search.reads.partition_point(|read| read.version < version) as Id;
+        chain.readers = (before(chain.last), before(chain.last + 1));
+    }
+    loop {
+        let overlaps = search.overlaps(&mut keys);
+        if overlaps.is_empty() {
+            return Outcome::Ordered;
+        }
+        for order in overlaps {
+            while !search.holds(order) && !search.holds(order.reversed()) {
+                if must_stop() {
+                    return Outcome::Stopped;
+                }
+                if let Err(refutation) = search.settle(order) {
+                    return Outcome::Refuted(refutation);
+                }
+            }
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Chain {
+    first: Id,
+    last: Id,
+    /// The range of `Search::reads` that read the last version.
+    readers: (Id, Id),
+}
+
+impl Chain {
+    fn starting_at(first: Id, versions: &Versions) -> Self {
+        let mut last = first;
+        while versions.get(last).next != NONE {
+            last = versions.get(last).next;
+        }
+        Self { first, last, readers: (0, 0) }
+    }
+}
+
+/// The statement that one chain precedes another.
+#[derive(Clone, Copy)]
+struct Order(Chain, Chain);
+
+impl Order {
+    fn reversed(self) -> Self {
+        Self(self.1, self.0)
+    }
+}
+
+/// An order that was guessed or inferred.
+struct Choice {
+    order: Order,
+    edges: Range<usize>,
+    /// `None` for a guess.
+    proof: Option<Proof>,
+    /// The choices that have this one as a premise.
+    consequences: Vec<Id>,
+    is_withdrawn: bool,
+}
+
+/// The proof that an order is impossible.
+#[derive(Default)]
+struct Proof {
+    /// The choices that it rests on.
+    premises: Vec<Id>,
+    /// The cycle that the order closes, with the choice that added each edge. It is empty if the proof has cases.
+    cycle: Vec<(Edge, Id)>,
+    transactions: Vec<Id>,
+}
+
+struct Search<'a> {
+    versions: &'a Versions,
+    /// Sorted by version.
+    reads: Vec<Read>,
+    shape: Shape,
+    graph: Graph,
+    /// The edges of `graph`, and then those of the choices.
+    edges: Vec<Edge>,
+    /// The links of the choices, for each vertex.
+    added: Vec<Vec<Link>>,
+    choices: Vec<Choice>,
+    /// The vertices in a topological order, and the position of each in it.
+    sorted: Vec<Id>,
+    positions: Vec<Id>,
+    paths: Paths,
+}
+
+impl<'a> Search<'a> {
+    fn new(dependencies: Dependencies, versions: &'a Versions, shape: Shape) -> Self {
+        let graph = Graph::new(dependencies.nodes, &dependencies.edges, shape, |_| true);
+        let positions = graph.ranks(&dependencies.completions);
+        let mut sorted = vec![0; positions.len()];
+        for (&position, vertex) in positions.iter().zip(0..) {
+            sorted[position as usize] = vertex;
+        }
+        let mut reads = versions.reads.clone();
+        reads.sort_by_key(|read| read.version);
+        let (added, paths) = (vec![Vec::new(); graph.vertices()], Paths::new(graph.vertices()));
+        let edges = dependencies.edges;
+        Self { versions, reads, shape, graph, edges, added, choices: Vec::new(), sorted, positions, paths }
+    }
+
+    fn position(&self, chain: Chain) -> Id {
+        self.positions[self.shape.commit(self.versions.get(chain.first).writer) as usize]
+    }
+
+    /// Returns the neighbouring chains that overlap in the topological order, earliest first.
+    fn overlaps(&self, keys: &mut [Vec<Chain>]) -> Vec<Order> {
+        let mut overlaps = Vec::new();
+        for chains in keys {
+            chains.sort_by_key(|&chain| self.position(chain));
+            overlaps.extend(chains.windows(2).map(|pair| Order(pair[0], pair[1])).filter(|&order| !self.holds(order)));
+        }
+        overlaps.sort_by_key(|order| self.position(order.1));
+        overlaps
+    }
+
+    /// Returns the edges that follow from an order: a write dependency, and then the anti-dependencies.
+    fn edges_of(&self, Order(before, after): Order) -> impl Iterator<Item = Edge> {
+        let (earlier, later) = (before.last, after.first);
+        let to = self.versions.get(later).writer;
+        let readers = self.reads[before.readers.0 as usize..before.readers.1 as usize].iter();
+        let sources = [(self.versions.get(earlier).writer, Kind::WriteWrite)].into_iter();
+        let sources = sources.chain(readers.map(|read| (read.reader, Kind::ReadWrite)));
+        sources.map(move |(from, kind)| Edge { from, to, kind, earlier, later })
+    }
+
+    /// Whether the topological order agrees with an order of chains.
+    fn holds(&self, order: Order) -> bool {
+        let mut ends = self.edges_of(order).map(|edge| self.shape.ends(&edge));
+        ends.all(|(from, to)| self.positions[from as usize] < self.positions[to as usize])
+    }
+
+    /// Orders a pair of chains, or reverses a guess that prevents it.
+    fn settle(&mut self, order: Order) -> Result<(), Refutation> {
+        match (self.disprove(order), self.disprove(order.reversed())) {
+            (None, proof) => self.choose(order, proof),
+            (proof, None) => self.choose(order.reversed(), proof),
+            (Some(one), Some(other)) => return self.backtrack([one, other]),
+        }
+        Ok(())
+    }
+
+    /// Searches from a vertex for any of the goals, which are sorted, among the vertices up to the last of them.
+    fn reach(&mut self, from: Id, goals: &[Id]) -> Option<Id> {
+        let Self { graph, added, positions, .. } = self;
+        let bound = goals.iter().map(|&goal| positions[goal as usize]).max()?;
+        let links = |vertex| graph.links(vertex).iter().chain(&added[vertex as usize]);
+        let may_enter = |vertex: Id| positions[vertex as usize] <= bound;
+        self.paths.search(&self.edges, from, NONE, links, may_enter, |vertex| goals.binary_search(&vertex).is_ok())
+    }
+
+    /// Returns the edges of an order that have this kind and point backwards, with their target and sorted sources.
+    fn backward(&self, order: Order, kind: Kind) -> Option<(Vec<Edge>, Id, Vec<Id>)> {
+        let points_back = |edge: &Edge| {
+            let (from, to) = self.shape.ends(edge);
+            edge.kind == kind && self.positions[from as usize] > self.positions[to as usize]
+        };
+        let edges: Vec<Edge> = self.edges_of(order).filter(points_back).collect();
+        let target = self.shape.ends(edges.first()?).1;
+        let sources = edges.iter().map(|edge| self.shape.ends(edge).0).collect();
+        Some((edges, target, sources))
+    }
+
+    /// Returns a cycle that an order would close.
+    fn disprove(&mut self, order: Order) -> Option<Proof> {
+        [Kind::WriteWrite, Kind::ReadWrite].into_iter().find_map(|kind| {
+            let (edges, target, sources) = self.backward(order, kind)?;
+            let source = self.reach(target, &sources)?;
+            let mut cycle = vec![(edges[sources.partition_point(|&other| other < source)], NONE)];
+            let path = self.paths.path_to(source).into_iter();
+            cycle.extend(path.map(|index| (self.edges[index as usize], self.choice_of(index as usize))));
+            let premises = cycle.iter().map(|&(_, choice)| choice).filter(|&choice| choice != NONE).collect();
+            let mut transactions: Vec<Id> = edges_of(&cycle).iter().map(|edge| edge.from).collect();
+            transactions.extend(self.edges_of(order).take(1).map(|edge| edge.from));
+            Some(Proof { premises, cycle, transactions })
+        })
+    }
+
+    fn choice_of(&self, edge: usize) -> Id {
+        let started = self.choices.partition_point(|choice| choice.edges.start <= edge);
+        started.checked_sub(1).map_or(NONE, |choice| choice as Id)
+    }
+
+    /// Adds the edges of an order that closes no cycle.
+    fn choose(&mut self, order: Order, proof: Option<Proof>) {
+        for kind in [Kind::WriteWrite, Kind::ReadWrite] {
+            if let Some((_, target, sources)) = self.backward(order, kind) {
+                self.postpone(target, &sources);
+            }
+        }
+        let (id, start) = (self.choices.len() as Id, self.edges.len());
+        for edge in self.edges_of(order).collect::<Vec<_>>() {
+            let (from, to) = self.shape.ends(&edge);
+            self.added[from as usize].push(Link { to, edge: self.edges.len() as Id });
+            self.edges.push(edge);
+        }
+        for &premise in proof.iter().flat_map(|proof| &proof.premises) {
+            self.choices[premise as usize].consequences.push(id);
+        }
+        let edges = start..self.edges.len();
+        self.choices.push(Choice { order, edges, proof, consequences: Vec::new(), is_withdrawn: false });
+    }
+
+    /// Moves a vertex, and what it reaches, behind all of the sources.
+    fn postpone(&mut self, vertex: Id, sources: &[Id]) {
+        assert!(self.reach(vertex, sources).is_none(), "an order that closes a cycle was chosen");
+        let start = self.positions[vertex as usize];
+        let end = sources.iter().map(|&source| self.positions[source as usize]).fold(start, Id::max);
+        let window = &mut self.sorted[start as usize..=end as usize];
+        window.sort_by_key(|&vertex| self.paths.has_reached(vertex));
+        for (&vertex, position) in window.iter().zip(start..) {
+            self.positions[vertex as usize] = position;
+        }
+    }
+
+    /// Resolves the conflict that both orders of a pair are impossible.
+    fn backtrack(&mut self, mut conflict: [Proof; 2]) -> Result<(), Refutation> {
+        loop {
+            let support = self.support(&conflict);
+            let mut transactions: BTreeSet<Id> =
+                conflict.iter().flat_map(|proof| &proof.transactions).copied().collect();
+            let Some(&guess) = support.iter().rfind(|&&id| self.choices[id as usize].proof.is_none()) else {
+                transactions.extend(support.iter().flat_map(|&id| self.transactions_of(id)));
+                let has_cycles = conflict.iter().all(|proof| !proof.cycle.is_empty());
+                let cycles = has_cycles.then(|| conflict.map(|proof| self.steps(&proof)));
+                return Err(Refutation { cycles, transactions });
+            };
+            self.withdraw(guess);
+            let (withdrawn, premises): (Vec<Id>, Vec<Id>) =
+                support.iter().partition(|&&id| self.choices[id as usize].is_withdrawn);
+            transactions.extend(withdrawn.iter().flat_map(|&id| self.transactions_of(id)));
+            let proof = Proof { premises, cycle: Vec::new(), transactions: transactions.into_iter().collect() };
+            let order = self.choices[guess as usize].order.reversed();
+            let Some(other) = self.disprove(order) else {
+                self.choose(order, Some(proof));
+                return Ok(());
+            };
+            conflict = [proof, other];
+        }
+    }
+
+    /// Returns all choices that the proofs rest on, directly or not.
+    fn support(&self, proofs: &[Proof]) -> BTreeSet<Id> {
+        let mut support = BTreeSet::new();
+        let mut open: Vec<Id> = proofs.iter().flat_map(|proof| &proof.premises).copied().collect();
+        while let Some(id) = open.pop() {
+            if support.insert(id) {
+                open.extend(self.choices[id as usize].proof.iter().flat_map(|proof| &proof.premises));
+            }
+        }
+        support
+    }
+
+    fn transactions_of(&self, choice: Id) -> impl Iterator<Item = Id> {
+        self.choices[choice as usize].proof.iter().flat_map(|proof| &proof.transactions).copied()
+    }
+
+    /// Removes the edges of a choice and of its consequences. The topological order stays valid.
+    fn withdraw(&mut self, choice: Id) {
+        let mut open = vec![choice];
+        while let Some(id) = open.pop() {
+            let choice = &mut self.choices[id as usize];
+            if !std::mem::replace(&mut choice.is_withdrawn, true) {
+                open.append(&mut choice.consequences);
+                for index in choice.edges.clone() {
+                    let (from, _) = self.shape.ends(&self.edges[index]);
+                    self.added[from as usize].retain(|link| link.edge as usize != index);
+                }
+            }
+        }
+    }
+
+    fn steps(&self, proof: &Proof) -> Vec<Step> {
+        let choices = proof.cycle.iter().filter(|(edge, _)| !edge.kind.is_continuation());
+        let bases =
+            choices.map(|&(_, id)| match self.choices.get(id as usize).and_then(|choice| choice.proof.as_ref()) {
+                None => Basis::Observed,
+                Some(proof) if proof.cycle.is_empty() => Basis::Cases,
+                Some(proof) => Basis::Cycle(edges_of(&proof.cycle)),
+            });
+        edges_of(&proof.cycle).into_iter().zip(bases).map(|(edge, basis)| Step { edge, basis }).collect()
+    }
+}
+
+fn edges_of(cycle: &[(Edge, Id)]) -> Vec<Edge> {
+    join(cycle.iter().map(|&(edge, _)| edge))
+}

@@ -1,0 +1,289 @@
+//! Tests the checker with histories from the literature, against brute force, and with a simulated database.
+
+mod brute_force;
+mod database;
+
+use super::Consistency::{ReadCommitted, Serializable, SnapshotIsolation, StrictSerializable};
+use super::Workload::{ListAppend, RwRegister};
+use super::*;
+use database::{Bug, Setup, Step, Transaction};
+use std::collections::BTreeSet;
+
+/// Parses transactions such as `rx=1,2 wy=3`, separated by `|` if they overlap and by `;` if they do not. A transaction
+/// may start with `fail` or `info`.
+fn parse(text: &str, workload: Workload) -> Transactions<String, usize> {
+    let mut history = Transactions::new(workload);
+    let transactions = text.split(';').zip(0..).flat_map(|(group, time)| group.split('|').map(move |one| (one, time)));
+    for ((transaction, time), line) in transactions.zip(1..) {
+        let status = match transaction.split_whitespace().next() {
+            Some("fail") => Status::Failed,
+            Some("info") => Status::Unknown,
+            _ => Status::Committed,
+        };
+        let mut steps = history.add(line, status, time..=time);
+        for (access, values) in transaction.split_whitespace().filter_map(|step| step.split_once('=')) {
+            let mut values = values.split_terminator(',').map(|value| value.parse().unwrap());
+            match access.split_at(1) {
+                ("r", key) => steps.read(key.to_owned(), values),
+                (_, key) => steps.write(key.to_owned(), values.next().unwrap()),
+            };
+        }
+    }
+    history
+}
+
+fn findings(verdict: Result<Verdict, RepeatedWrite>) -> Vec<Finding> {
+    match verdict.unwrap() {
+        Verdict::Valid => Vec::new(),
+        Verdict::Violated(findings) => findings,
+        Verdict::Undecided => panic!("no limit was set"),
+    }
+}
+
+fn check_text(text: &str, workload: Workload, level: Consistency) -> Vec<Finding> {
+    findings(parse(text, workload).check(level, &|| false))
+}
+
+fn check_run(transactions: &[Transaction], workload: Workload, level: Consistency) -> Vec<Finding> {
+    let mut history = Transactions::new(workload);
+    for (transaction, line) in transactions.iter().zip(1..) {
+        let times = transaction.invoked as u64..=transaction.completed as u64;
+        let mut steps = history.add(line, transaction.outcome, times);
+        for step in &transaction.steps {
+            match step {
+                Step::Read(key, values) => steps.read(*key, values.iter().copied()),
+                Step::Write(key, value) => steps.write(*key, *value),
+            };
+        }
+    }
+    findings(history.check(level, &|| false))
+}
+
+fn names(findings: &[Finding]) -> Vec<&'static str> {
+    findings.iter().map(|finding| finding.name).collect()
+}
+
+#[test]
+fn each_anomaly_is_named_and_forbidden_from_its_level_on() {
+    let both = [ListAppend, RwRegister].as_slice();
+    let (lists, registers) = both.split_at(1);
+    for (workloads, text, weakest, name) in [
+        (both, "wx=1 | rx=2", ReadCommitted, "unwritten-value"),
+        (lists, "wx=1 | rx=1,1", ReadCommitted, "duplicate-element"),
+        (both, "fail wx=1 | rx=1", ReadCommitted, "G1a"),
+        (both, "wx=1 wx=2 | rx=1", ReadCommitted, "G1b"),
+        (both, "wx=1 rx=", ReadCommitted, "internal"),
+        (both, "rx=1 wx=1", ReadCommitted, "internal"),
+        (both, "wx=1 | rx= rx=1", SnapshotIsolation, "internal"),
+        (lists, "wx=1 | wx=2 | rx=1,2 | rx=2,1", ReadCommitted, "incompatible-order"),
+        (lists, "wx=1 wx=2 | rx=2", ReadCommitted, "incompatible-order"),
+        (lists, "wx=1 wy=1 | wx=2 wy=2 | rx=1,2 ry=2,1", ReadCommitted, "G0"),
+        (both, "wx=1 ry=2 | wy=2 rx=1", ReadCommitted, "G1c"),
+        (both, "rx= wx=1 | rx= wx=2", SnapshotIsolation, "lost-update"),
+        (both, "wx=1 wy=1 | rx= ry=1", SnapshotIsolation, "G-single"),
+        (both, "info wx=1 wy=1 | rx= ry=1", SnapshotIsolation, "G-single"),
+        (both, "wx=1 | wy=1 | rx=1 ry= | rx= ry=1", SnapshotIsolation, "G-nonadjacent"),
+        (both, "rx= wy=1 | ry= wx=1", Serializable, "G2-item"),
+        // Fekete, O'Neil and O'Neil, *A read-only transaction anomaly under snapshot isolation* (2004).
+        (both, "ry= wy=1 | rx= ry= wx=1 | rx= ry=1", Serializable, "G2-item"),
+        (both, "wx=1 ; rx=", StrictSerializable, "G-single-realtime"),
+        (both, "rx=1 ; info wx=1", StrictSerializable, "G1c-realtime"),
+        (lists, "wx=1 ; wx=2 ; rx=2,1", StrictSerializable, "G0-realtime"),
+        (registers, "wx=1 ; wx=2 ; rx=1", StrictSerializable, "G-single-realtime"),
+        // Write skew, but both also write a third key, in an order that nobody has read.
+        (both, "rx= wy=1 wz=1 | ry= wx=1 wz=2", SnapshotIsolation, "G-single"),
+    ] {
+        for &workload in workloads {
+            assert!(names(&check_text(text, workload, weakest)).contains(&name), "{text}: {workload:?}");
+            for level in Consistency::ALL {
+                let found = check_text(text, workload, level);
+                assert_eq!(found.is_empty(), level < weakest, "{text}: {workload:?} {level:?} {found:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn failed_and_unanswered_transactions_cause_no_false_alarm() {
+    for text in ["", "info wx=1 ; rx= ; rx=1", "info wx=1 ; rx=", "fail wx=1 ; wx=1 ; rx=1", "fail rx=7 | info rx=8"] {
+        for workload in [ListAppend, RwRegister] {
+            assert_eq!(check_text(text, workload, StrictSerializable), [], "{text}");
+        }
+    }
+}
+
+#[test]
+fn each_edge_has_a_reason() {
+    let reasons = |text, workload| {
+        let found = check_text(text, workload, StrictSerializable).remove(0);
+        found.cycle.into_iter().map(|edge| edge.reason).collect::<Vec<_>>()
+    };
+    assert_eq!(
+        reasons("wx=1 | wx=2 wy=3 | rx=1 ry=3 | rx=1,2", ListAppend),
+        [
+            "T3 read key x up to 1, and T2 appended 2 next, as the read of T4 shows.",
+            "T2 appended 3 to key y, and T3 read that."
+        ]
+    );
+    assert_eq!(
+        reasons("wx=1 ; wx=2 ; rx=1", RwRegister),
+        [
+            "T3 read key x as 1, and T2 wrote 2 later. Writing 2 before 1 would close the cycle T2 -ww-> T1 -rt-> T2.",
+            "T2 completed before T3 was invoked."
+        ]
+    );
+}
+
+#[test]
+fn a_repeated_write_is_refused_with_its_line() {
+    let error = parse("wx=1 | wy=1 | info wx=1", RwRegister).check(Serializable, &|| false).unwrap_err();
+    assert_eq!(error.to_string(), "line 3: 1 was already written to key x in line 1; give each write its own value");
+}
+
+#[test]
+fn a_check_that_is_stopped_at_any_point_is_never_valid() {
+    for text in ["wx=1 ; wx=2 ; rx=1", "wx=1 ; rx="] {
+        let verdicts = (0..20).map(|allowed| {
+            let calls = std::cell::Cell::new(0);
+            parse(text, RwRegister).check(StrictSerializable, &|| calls.replace(calls.get() + 1) >= allowed).unwrap()
+        });
+        let verdicts: Vec<_> = verdicts.collect();
+        assert!(matches!(verdicts[..], [Verdict::Undecided, .., Verdict::Violated(_)]));
+        assert!(!verdicts.contains(&Verdict::Valid));
+    }
+}
+
+#[test]
+fn agrees_with_brute_force() {
+    let bugs = [None, Some(Bug::ReadsAnyVersion), Some(Bug::SkipsConflictCheck), Some(Bug::LosesWrites)];
+    let bugs = [&bugs[..], &bugs, &[Some(Bug::PublishesEachWrite), Some(Bug::HidesOwnWrites), Some(Bug::WritesTwice)]];
+    let (bugs, mut seen) = (bugs.concat(), BTreeSet::new());
+    for seed in 0..if std::env::var_os("PROOFMARK_DEEP").is_some() { 300_000 } else { 2_000 } {
+        let (workload, level) = ([ListAppend, RwRegister][seed % 2], Consistency::ALL[seed / 2 % 4]);
+        let (bug, transactions, keys) = (bugs[seed % bugs.len()], 3 + seed / 8 % 4, 1 + seed % 3);
+        let history = database::run(Setup { workload, level, bug, transactions, clients: 3, keys }, seed as u64);
+        for level in Consistency::ALL {
+            let found = check_run(&history, workload, level);
+            let expected = brute_force::is_valid(&history, workload, level);
+            assert_eq!(found.is_empty(), expected, "seed {seed}, {level:?}: {found:#?} {history:?}");
+            found.iter().for_each(assert_is_simple_cycle);
+            seen.extend(names(&found));
+        }
+    }
+    assert!(seen.len() >= 12, "{seen:?}");
+}
+
+fn assert_is_simple_cycle(finding: &Finding) {
+    let mut pairs = finding.cycle.iter().zip(finding.cycle.iter().cycle().skip(1));
+    assert!(pairs.all(|(edge, next)| edge.to == next.from && edge.from != edge.to), "{finding:?}");
+    let members: BTreeSet<_> = finding.cycle.iter().map(|edge| edge.from).collect();
+    assert!(members.len() == finding.cycle.len() && members.iter().all(|id| finding.transactions.contains(id)));
+}
+
+/// Encodes formulas as histories, so that the search must guess and backtrack, which simulated runs rarely need.
+///
+/// Each variable is a register with two writers, and each of those has a reader. A clause is a cycle that exists only
+/// if all its literals are false.
+#[test]
+fn decides_histories_that_encode_formulas() {
+    let (variables, mut random, mut satisfiable) = (6, database::Random(1), 0);
+    for _ in 0..30 {
+        let mut clause = || {
+            let first = random.below(variables);
+            let chosen = [first, first + 1 + random.below(2), first + 3 + random.below(3)];
+            chosen.map(|variable| 2 * (variable % variables) + random.below(2))
+        };
+        let clauses: Vec<_> = (0..30).map(|_| clause()).collect();
+        let is_true = |literal: usize, values: usize| values >> (literal / 2) & 1 == literal % 2;
+        let satisfies = |values| clauses.iter().all(|clause| clause.iter().any(|&literal| is_true(literal, values)));
+        let expected = (0..1 << variables).any(satisfies);
+        assert_eq!(check_run(&encode(variables, &clauses), RwRegister, Serializable).is_empty(), expected);
+        satisfiable += usize::from(expected);
+    }
+    assert!((5..25).contains(&satisfiable), "{satisfiable}");
+}
+
+/// Returns a history that is serializable if and only if the clauses can be satisfied.
+///
+/// Each occurrence of a literal has a register of its own, so that edges of different clauses form no cycles together.
+fn encode(variables: usize, clauses: &[[usize; 3]]) -> Vec<Transaction> {
+    #[derive(Default)]
+    struct Encoder {
+        transactions: Vec<Vec<Step>>,
+        keys: usize,
+    }
+    impl Encoder {
+        /// Adds a register with two writers, and returns the edge that exists if the first, or the second, comes first.
+        fn choice(&mut self) -> [(usize, usize); 2] {
+            let (key, id) = (self.keys, self.transactions.len());
+            self.keys += 1;
+            let steps = [Step::Write(key, 0), Step::Write(key, 1), Step::Read(key, vec![0]), Step::Read(key, vec![1])];
+            self.transactions.extend(steps.map(|step| vec![step]));
+            [(id + 2, id + 1), (id + 3, id)]
+        }
+
+        /// Closes a cycle if all the edges exist.
+        fn exclude(&mut self, edges: &[(usize, usize)]) {
+            for (&(_, writer), &(reader, _)) in edges.iter().zip(edges.iter().cycle().skip(1)) {
+                self.transactions[writer].push(Step::Write(self.keys, 0));
+                self.transactions[reader].push(Step::Read(self.keys, vec![0]));
+                self.keys += 1;
+            }
+        }
+    }
+    let mut encoder = Encoder::default();
+    let literals: Vec<_> = (0..variables).flat_map(|_| encoder.choice()).collect();
+    for clause in clauses {
+        let unused = clause.map(|literal| {
+            let [used, unused] = encoder.choice();
+            encoder.exclude(&[used, literals[literal ^ 1]]);
+            unused
+        });
+        encoder.exclude(&unused);
+    }
+    let commit = |steps| Transaction { outcome: Status::Committed, invoked: 0, completed: 0, steps };
+    encoder.transactions.into_iter().map(commit).collect()
+}
+
+fn simulate(workload: Workload, level: Consistency, bug: Option<Bug>) -> Vec<Transaction> {
+    database::run(
+        Setup { workload, level, bug, transactions: 2_000, clients: 5, keys: if bug.is_some() { 3 } else { 10 } },
+        1,
+    )
+}
+
+#[test]
+fn a_correct_database_has_its_level_and_no_stronger_one() {
+    for workload in [ListAppend, RwRegister] {
+        for provided in Consistency::ALL {
+            let history = simulate(workload, provided, None);
+            for level in Consistency::ALL {
+                let found = check_run(&history, workload, level);
+                assert_eq!(found.is_empty(), level <= provided, "{workload:?} {provided:?} {level:?}: {found:#?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn each_planted_bug_causes_its_anomaly() {
+    let both = [ListAppend, RwRegister].as_slice();
+    for (workloads, bug, level, name) in [
+        (both, Bug::AbortKeepsWrites, ReadCommitted, "G1a"),
+        (&both[1..], Bug::PublishesEachWrite, ReadCommitted, "G1b"),
+        (both, Bug::HidesOwnWrites, ReadCommitted, "internal"),
+        (&both[..1], Bug::WritesTwice, ReadCommitted, "duplicate-element"),
+        (both, Bug::CorruptsValue, ReadCommitted, "unwritten-value"),
+        (both, Bug::SkipsConflictCheck, SnapshotIsolation, "lost-update"),
+        (&both[..1], Bug::ReadsAnyVersion, SnapshotIsolation, "incompatible-order"),
+        (&both[1..], Bug::ReadsAnyVersion, SnapshotIsolation, "G-single"),
+        (&both[..1], Bug::LosesWrites, StrictSerializable, "incompatible-order"),
+        (&both[1..], Bug::LosesWrites, StrictSerializable, "G-single-realtime"),
+    ] {
+        for &workload in workloads {
+            let found = names(&check_run(&simulate(workload, level, Some(bug)), workload, level));
+            let is_named = |found: &&str| *found == name || Some(*found) == name.strip_suffix("-realtime");
+            assert!(found.iter().any(is_named), "{workload:?} {bug:?}: {found:?}");
+        }
+    }
+}

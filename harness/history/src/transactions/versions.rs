@@ -1,0 +1,350 @@
+//! Matches reads with writes, infers what they show of the order of versions, and finds the anomalies that are no
+//! cycles.
+
+use super::anomaly::Anomaly;
+use super::table::{Access, Status, Table};
+use super::{Consistency, Id, NONE, Workload};
+use foldhash::fast::FixedState;
+use std::collections::{BTreeMap, HashMap};
+
+/// All versions of all keys. The initial version of a key has the key's ID.
+pub(super) struct Versions {
+    pub(super) all: Vec<Version>,
+    /// The reads that precede the reader's own writes of the key.
+    pub(super) reads: Vec<Read>,
+    /// For each key, the last version whose position is known. All versions without a known position follow it. It is
+    /// `NONE` if the reads of the key contradict each other.
+    pub(super) last_known: Vec<Id>,
+    /// For each key of a list, the longest read.
+    pub(super) longest: Vec<Observation>,
+    /// Whether each transaction committed: it says so, or one of its writes was read.
+    pub(super) committed: Vec<bool>,
+    /// The first example of each anomaly.
+    pub(super) flaws: BTreeMap<Anomaly, Flaw>,
+}
+
+/// The state of a key after one write.
+#[derive(Clone, Copy)]
+pub(super) struct Version {
+    pub(super) key: Id,
+    pub(super) value: Id,
+    pub(super) writer: Id,
+    /// The writer's previous version of the key.
+    pub(super) own_previous: Id,
+    /// The writer's next version of the key.
+    pub(super) own_next: Id,
+    /// The version that is known to come next.
+    pub(super) next: Id,
+    /// The version of the first transaction that read this one and then wrote the key.
+    pub(super) update: Id,
+    /// Whether this is the `next` of another version.
+    pub(super) has_previous: bool,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Read {
+    pub(super) version: Id,
+    pub(super) reader: Id,
+    /// Whether the reader went on to write the key.
+    pub(super) updates: bool,
+}
+
+/// A step of a transaction that reads.
+#[derive(Clone, Copy)]
+pub(super) struct Observation {
+    pub(super) reader: Id,
+    pub(super) step: Id,
+}
+
+/// The evidence of an anomaly that is no cycle.
+#[derive(Clone, Copy)]
+pub(super) enum Flaw {
+    Unwritten { read: Observation, value: Id },
+    Duplicate { read: Observation, value: Id },
+    Aborted { read: Observation, version: Id },
+    Intermediate { read: Observation, version: Id },
+    MissesOwnWrite { read: Observation, version: Id },
+    SeesOwnFuture { read: Observation, version: Id },
+    NotRepeatable { read: Observation, first: Observation },
+    NoPrefix { read: Observation, longest: Observation },
+    OutOfOrder { read: Observation, version: Id },
+    LostUpdate { read: Id, updates: [Id; 2] },
+}
+
+impl Flaw {
+    fn anomaly(self) -> Anomaly {
+        match self {
+            Self::Unwritten { .. } => Anomaly::UnwrittenValue,
+            Self::Duplicate { .. } => Anomaly::DuplicateElement,
+            Self::Aborted { .. } => Anomaly::AbortedRead,
+            Self::Intermediate { .. } => Anomaly::IntermediateRead,
+            Self::MissesOwnWrite { .. } | Self::SeesOwnFuture { .. } | Self::NotRepeatable { .. } => Anomaly::Internal,
+            Self::NoPrefix { .. } | Self::OutOfOrder { .. } => Anomaly::IncompatibleOrder,
+            Self::LostUpdate { .. } => Anomaly::LostUpdate,
+        }
+    }
+}
+
+/// Two writes of the same value to the same key, neither of which failed.
+pub(super) struct Ambiguity(pub(super) [Version; 2]);
+
+impl Versions {
+    pub(super) fn infer(table: &Table, workload: Workload, level: Consistency) -> Result<Self, Ambiguity> {
+        let versions = Self {
+            all: (0..table.keys).map(|key| Version::new(key, NONE, NONE)).collect(),
+            reads: Vec::new(),
+            last_known: (0..table.keys).collect(),
+            longest: vec![NO_READ; table.keys as usize],
+            committed: table.transactions.iter().map(|transaction| transaction.status == Status::Committed).collect(),
+            flaws: BTreeMap::new(),
+        };
+        let mut inference = Inference {
+            table,
+            workload,
+            has_snapshots: level >= Consistency::SnapshotIsolation,
+            versions,
+            by_value: HashMap::default(),
+            of_step: vec![NONE; table.steps.len()],
+            orders: vec![Vec::new(); table.keys as usize],
+            listed_by: Vec::new(),
+        };
+        inference.index_writes()?;
+        if workload == Workload::ListAppend {
+            inference.order_lists();
+        }
+        let mut views = vec![View::of(NONE); table.keys as usize];
+        for transaction in table.committed() {
+            inference.replay(transaction, &mut views);
+        }
+        Ok(inference.versions)
+    }
+
+    pub(super) fn get(&self, version: Id) -> &Version {
+        &self.all[version as usize]
+    }
+
+    fn report(&mut self, flaw: Flaw) {
+        self.flaws.entry(flaw.anomaly()).or_insert(flaw);
+    }
+
+    fn link(&mut self, earlier: Id, later: Id) {
+        self.all[earlier as usize].next = later;
+        self.all[later as usize].has_previous = true;
+    }
+}
+
+impl Version {
+    fn new(key: Id, value: Id, writer: Id) -> Self {
+        Self { key, value, writer, own_previous: NONE, own_next: NONE, next: NONE, update: NONE, has_previous: false }
+    }
+}
+
+struct Inference<'a> {
+    table: &'a Table,
+    workload: Workload,
+    /// Whether a transaction must read from one snapshot, and may only overwrite what that contains.
+    has_snapshots: bool,
+    versions: Versions,
+    by_value: HashMap<(Id, Id), Id, FixedState>,
+    /// The version that each step writes.
+    of_step: Vec<Id>,
+    /// For each key of a list, the versions of its longest read, up to the first flaw.
+    orders: Vec<Vec<Id>>,
+    /// For each version, the last step in whose list it was found.
+    listed_by: Vec<Id>,
+}
+
+/// What a transaction has done to a key so far.
+#[derive(Clone, Copy)]
+struct View {
+    transaction: Id,
+    /// The first read, and the version of another transaction that it shows.
+    snapshot: Option<(Observation, Id)>,
+    /// Index of the first read in `Versions::reads`.
+    read: Id,
+    last_write: Id,
+    writes: usize,
+}
+
+impl View {
+    fn of(transaction: Id) -> Self {
+        Self { transaction, snapshot: None, read: NONE, last_write: NONE, writes: 0 }
+    }
+}
+
+impl Inference<'_> {
+    fn index_writes(&mut self) -> Result<(), Ambiguity> {
+        let (table, all) = (self.table, &mut self.versions.all);
+        let has_failed = |version: &Version| table.status(version.writer) == Status::Failed;
+        let mut latest: Vec<Id> = (0..table.keys).collect();
+        self.by_value.reserve(table.steps.iter().filter(|step| matches!(step.access, Access::Write(_))).count());
+        for writer in 0..table.transactions.len() as Id {
+            for (index, step) in table.steps_of(writer) {
+                let Access::Write(value) = step.access else { continue };
+                let (id, mut version) = (all.len() as Id, Version::new(step.key, value, writer));
+                let previous = std::mem::replace(&mut latest[step.key as usize], id);
+                if all[previous as usize].writer == writer {
+                    (version.own_previous, all[previous as usize].own_next) = (previous, id);
+                }
+                all.push(version);
+                self.of_step[index as usize] = id;
+                // A client may write the values of a failed transaction again.
+                let known = self.by_value.entry((step.key, value)).or_insert(id);
+                if has_failed(&all[*known as usize]) {
+                    *known = id;
+                } else if *known != id && !has_failed(&version) {
+                    return Err(Ambiguity([all[*known as usize], version]));
+                }
+            }
+        }
+        self.listed_by = vec![NONE; all.len()];
+        Ok(())
+    }
+
+    /// Takes the order of each key's versions from its longest read.
+    fn order_lists(&mut self) {
+        let table = self.table;
+        let mut lengths = vec![0; table.keys as usize];
+        for reader in table.committed() {
+            for (index, step) in table.steps_of(reader) {
+                let length = table.values_read(index).len();
+                if length > lengths[step.key as usize] {
+                    lengths[step.key as usize] = length;
+                    self.versions.longest[step.key as usize] = Observation { reader, step: index };
+                }
+            }
+        }
+        for key in (0..table.keys as usize).filter(|&key| lengths[key] > 0) {
+            let order = self.resolve(self.versions.longest[key]);
+            let mut last = key as Id;
+            for &version in &order {
+                self.versions.link(last, version);
+                last = version;
+            }
+            self.versions.last_known[key] = if order.len() == lengths[key] { last } else { NONE };
+            self.orders[key] = order;
+        }
+    }
+
+    /// Returns the version of each value that a step read, up to the first flaw, which it reports.
+    fn resolve(&mut self, read: Observation) -> Vec<Id> {
+        let values = self.table.values_read(read.step);
+        values.iter().map_while(|&value| self.resolve_value(read, value)).collect()
+    }
+
+    fn resolve_value(&mut self, read: Observation, value: Id) -> Option<Id> {
+        let key = self.table.steps[read.step as usize].key;
+        let Some(&version) = self.by_value.get(&(key, value)) else {
+            self.versions.report(Flaw::Unwritten { read, value });
+            return None;
+        };
+        let Version { writer, own_previous, .. } = *self.versions.get(version);
+        let is_listed = |version: Id| self.listed_by[version as usize] == read.step;
+        let flaw = if self.table.status(writer) == Status::Failed {
+            Flaw::Aborted { read, version }
+        } else if is_listed(version) {
+            Flaw::Duplicate { read, value }
+        } else if self.workload == Workload::ListAppend && own_previous != NONE && !is_listed(own_previous) {
+            Flaw::OutOfOrder { read, version }
+        } else {
+            self.listed_by[version as usize] = read.step;
+            self.versions.committed[writer as usize] = true;
+            return Some(version);
+        };
+        self.versions.report(flaw);
+        None
+    }
+
+    /// Checks the steps of a committed transaction in their order.
+    fn replay(&mut self, transaction: Id, views: &mut [View]) {
+        for (index, step) in self.table.steps_of(transaction) {
+            let view = &mut views[step.key as usize];
+            if view.transaction != transaction {
+                *view = View::of(transaction);
+            }
+            let read = Observation { reader: transaction, step: index };
+            match (step.access, self.workload) {
+                (Access::Write(_), _) => self.write(self.of_step[index as usize], view),
+                (Access::Read { .. }, Workload::ListAppend) => self.read_list(read, step.key, view),
+                (Access::Read { .. }, Workload::RwRegister) => self.read_register(read, step.key, view),
+            }
+        }
+    }
+
+    fn write(&mut self, mut version: Id, view: &mut View) {
+        (view.last_write, view.writes) = (version, view.writes + 1);
+        if view.writes > 1 || view.read == NONE || !self.has_snapshots {
+            return;
+        }
+        // Others see only the last value that a transaction writes to a register.
+        while self.workload == Workload::RwRegister && self.versions.get(version).own_next != NONE {
+            version = self.versions.get(version).own_next;
+        }
+        self.versions.reads[view.read as usize].updates = true;
+        let read = self.versions.reads[view.read as usize].version;
+        let Version { update, writer, .. } = *self.versions.get(read);
+        if update != NONE {
+            return self.versions.report(Flaw::LostUpdate { read, updates: [update, version] });
+        }
+        self.versions.all[read as usize].update = version;
+        if self.workload == Workload::RwRegister && writer != NONE {
+            self.versions.link(read, version);
+        }
+    }
+
+    fn read_register(&mut self, read: Observation, key: Id, view: &mut View) {
+        let value = self.table.values_read(read.step).first();
+        let Some(version) = value.map_or(Some(key), |&value| self.resolve_value(read, value)) else { return };
+        if view.writes == 0 {
+            self.observe(read, version, view);
+        } else if version != view.last_write {
+            self.versions.report(Flaw::MissesOwnWrite { read, version: view.last_write });
+        }
+    }
+
+    fn read_list(&mut self, read: Observation, key: Id, view: &mut View) {
+        let (values, longest) = (self.table.values_read(read.step), self.versions.longest[key as usize]);
+        let resolved;
+        let order = if values.is_empty() || self.table.values_read(longest.step).starts_with(values) {
+            &self.orders[key as usize]
+        } else {
+            self.versions.report(Flaw::NoPrefix { read, longest });
+            self.versions.last_known[key as usize] = NONE;
+            resolved = self.resolve(read);
+            &resolved
+        };
+        let Some(list) = order.get(..values.len()) else { return };
+        let mut own = view.last_write;
+        let mut rest = list.iter().rev();
+        while own != NONE {
+            if rest.next() != Some(&own) {
+                return self.versions.report(Flaw::MissesOwnWrite { read, version: own });
+            }
+            own = self.versions.get(own).own_previous;
+        }
+        let version = rest.next().copied().unwrap_or(key);
+        self.observe(read, version, view);
+    }
+
+    /// Records that a read shows this version, apart from the reader's earlier writes.
+    fn observe(&mut self, read: Observation, version: Id, view: &mut View) {
+        let Version { writer, own_next, .. } = *self.versions.get(version);
+        if writer == read.reader {
+            return self.versions.report(Flaw::SeesOwnFuture { read, version });
+        }
+        if own_next != NONE {
+            return self.versions.report(Flaw::Intermediate { read, version });
+        }
+        match view.snapshot {
+            Some((_, seen)) if seen == version => return,
+            Some((first, _)) if self.has_snapshots => return self.versions.report(Flaw::NotRepeatable { read, first }),
+            _ => view.snapshot = Some((read, version)),
+        }
+        if view.writes == 0 {
+            view.read = self.versions.reads.len() as Id;
+            self.versions.reads.push(Read { version, reader: read.reader, updates: false });
+        }
+    }
+}
+
+const NO_READ: Observation = Observation { reader: NONE, step: NONE };
