@@ -1,17 +1,22 @@
 //! Checks histories of transactions for the anomalies that a consistency level forbids.
 //!
 //! ```
-//! use proofmark_history::transactions::{Consistency, Status, Transactions, Verdict, Workload};
+//! use proofmark_history::transactions::{Consistency, Workload, check};
+//! use proofmark_history::{Limits, RecordedHistory, Validity};
 //!
 //! // Each transaction finds one list empty and appends to the other: write skew.
-//! let mut history = Transactions::new(Workload::ListAppend);
-//! history.add(1, Status::Committed, 0..=10).read("x", []).write("y", 1);
-//! history.add(2, Status::Committed, 0..=10).read("y", []).write("x", 2);
-//!
-//! assert_eq!(history.check(Consistency::SnapshotIsolation, &|| false), Ok(Verdict::Valid));
-//! let Ok(Verdict::Violated(found)) = history.check(Consistency::Serializable, &|| false) else { panic!() };
-//! assert_eq!(found[0].name, "G2-item");
-//! assert_eq!(found[0].cycle[0].reason, "T1 read key x as empty, and T2 appended 2 later.");
+//! let history = RecordedHistory::parse(
+//!     "{:process 0, :type :invoke, :value [[:r 1 nil] [:append 2 7]]}
+//!      {:process 1, :type :invoke, :value [[:r 2 nil] [:append 1 8]]}
+//!      {:process 0, :type :ok, :value [[:r 1 []] [:append 2 7]]}
+//!      {:process 1, :type :ok, :value [[:r 2 []] [:append 1 8]]}",
+//! )?;
+//! let at = |level| check(&history, Workload::ListAppend, level, &Limits::default());
+//! assert_eq!(at(Consistency::SnapshotIsolation)?.validity(), Validity::Valid);
+//! let anomaly = &at(Consistency::Serializable)?.anomalies[0];
+//! assert_eq!(anomaly.name, "G2-item");
+//! assert_eq!(anomaly.cycle[0].reason, "T1 read key 1 as empty, and T2 appended 8 later.");
+//! # Ok::<(), proofmark_history::HistoryError>(())
 //! ```
 //!
 //! The levels are those of Adya (*Weak Consistency*, MIT 1999), and snapshot isolation is characterised as by Cerone
@@ -24,21 +29,19 @@ mod cycles;
 mod dependencies;
 mod explain;
 mod graph;
+mod input;
 mod search;
 mod table;
 #[cfg(test)]
 mod tests;
 mod versions;
 
-pub use explain::{Dependency, Finding};
-pub use table::{Status, Steps, Transactions};
-
+use crate::{CheckResult, HistoryError, Limits, RecordedHistory};
 use anomaly::{Anomaly, Cycle};
 use dependencies::Dependencies;
 use explain::Explainer;
 use graph::Shape;
 use search::Outcome;
-use std::fmt::{self, Display};
 use table::{Names, Table};
 use versions::Versions;
 
@@ -67,26 +70,40 @@ pub enum Consistency {
     StrictSerializable,
 }
 
-/// The result of a check.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Verdict {
-    /// The level allows the history.
-    Valid,
-    /// The level forbids the history. There is one finding for each kind of anomaly that was found.
-    Violated(Vec<Finding>),
-    /// The check was stopped before it had found an anomaly.
-    Undecided,
+/// Checks a history in which the value of each operation is a list of steps, such as `[[:r 1 [7]] [:append 1 8]]`.
+///
+/// # Errors
+/// If an operation is no transaction of the workload, or if a value is written to a key twice and neither writer failed.
+pub fn check(
+    history: &RecordedHistory,
+    workload: Workload,
+    level: Consistency,
+    limits: &Limits,
+) -> Result<CheckResult, HistoryError> {
+    let has_lines = input::has_lines(history);
+    let verdict = input::transactions(history, workload, has_lines)?.check(level, &|| limits.advance(1).is_err());
+    let names = if has_lines { "T7 is the transaction invoked in line 7." } else { "T7 is the seventh transaction." };
+    match verdict.map_err(|error| HistoryError::operation(history, error.transaction, error.message))? {
+        Verdict::Valid => Ok(CheckResult::valid()),
+        Verdict::Violated(anomalies) => Ok(CheckResult { notes: vec![names.to_owned()], ..CheckResult::of(anomalies) }),
+        Verdict::Undecided => {
+            let reason = limits.advance(0).err().unwrap_or_else(|| "The history has too many steps.".to_owned());
+            Ok(CheckResult::undecided(reason))
+        }
+    }
 }
 
-/// The error for a history that writes a value to a key twice, so that a read does not identify its write.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct RepeatedWrite {
-    /// The line of the transaction with the second write.
-    pub line: usize,
-    /// Names the key, the value and the line of the first write.
-    pub message: String,
+impl Workload {
+    /// All workloads.
+    pub const ALL: [Self; 2] = [Self::ListAppend, Self::RwRegister];
+
+    /// Returns the name of the workload on the command line.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::ListAppend => "list-append",
+            Self::RwRegister => "rw-register",
+        }
+    }
 }
 
 impl Consistency {
@@ -118,15 +135,22 @@ impl Consistency {
     }
 }
 
-impl Display for RepeatedWrite {
-    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
-        write!(f, "line {}: {}", self.line, self.message)
-    }
+#[derive(Debug, PartialEq, Eq)]
+enum Verdict {
+    Valid,
+    Violated(Vec<crate::Anomaly>),
+    /// The check was stopped before it had found an anomaly.
+    Undecided,
 }
 
-impl std::error::Error for RepeatedWrite {}
+/// The error for a second write of a value to a key, after which a read does not identify its write.
+#[derive(Debug)]
+struct RepeatedWrite {
+    transaction: usize,
+    message: String,
+}
 
-fn check(
+fn decide(
     table: &Table,
     names: &dyn Names,
     workload: Workload,

@@ -5,7 +5,8 @@
 #[path = "../examples/postgres/record.rs"]
 mod record;
 
-use proofmark_history::transactions::{Consistency, Verdict};
+use proofmark_history::transactions::{Consistency, Workload, check};
+use proofmark_history::{Limits, RecordedHistory};
 use std::io::{self, Write};
 use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
@@ -26,21 +27,22 @@ fn each_isolation_level_of_postgres_shows_its_anomalies() {
     };
     let postgres = Postgres::start(programs);
     let record = |level| record::record(&|| postgres.psql(), level, 300).unwrap();
-    let anomalies = |history: &record::Recording, level| match history.transactions.check(level, &|| false).unwrap() {
-        Verdict::Valid => Vec::new(),
-        Verdict::Violated(findings) => findings.iter().map(|finding| finding.name).collect(),
-        other => panic!("{other:?}"),
+    let anomalies = |text: &str, level| {
+        let result = check(&RecordedHistory::parse(text).unwrap(), Workload::ListAppend, level, &Limits::default());
+        let result = result.unwrap();
+        assert_eq!(result.undecided, None);
+        result.anomalies.into_iter().map(|anomaly| anomaly.name).collect::<Vec<_>>()
     };
 
     // Each history starts with a fixed schedule of two transactions, so these results do not depend on chance.
     let history = record("read committed");
-    assert_eq!(anomalies(&history, Consistency::ReadCommitted), NOTHING, "{}", history.lines.concat());
+    assert_eq!(anomalies(&history, Consistency::ReadCommitted), NOTHING, "{history}");
     let history = record("repeatable read");
-    assert_eq!(anomalies(&history, Consistency::SnapshotIsolation), NOTHING, "{}", history.lines.concat());
-    assert_eq!(anomalies(&history, Consistency::Serializable), ["G2-item"], "{}", history.lines.concat());
+    assert_eq!(anomalies(&history, Consistency::SnapshotIsolation), NOTHING, "{history}");
+    assert_eq!(anomalies(&history, Consistency::Serializable), ["G2-item"], "{history}");
     let history = record("serializable");
-    assert_eq!(anomalies(&history, Consistency::Serializable), NOTHING, "{}", history.lines.concat());
-    assert!(history.lines.iter().any(|line| line.contains(":ok") && line.contains(":append")));
+    assert_eq!(anomalies(&history, Consistency::Serializable), NOTHING, "{history}");
+    assert!(history.lines().any(|line| line.contains(":ok") && line.contains(":append")));
 }
 
 /// A server that listens only on a socket in its directory.

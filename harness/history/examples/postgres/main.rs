@@ -1,14 +1,14 @@
-//! Records a history of the workload `list-append` from your Postgres, prints it, and checks it at each level.
+//! Records a history of the workload `list-append` from your Postgres, and prints it.
 //!
 //! ```sh
 //! cargo run -p proofmark-history --example postgres -- "dbname=test" "repeatable read" > history.edn
+//! proofmark history list-append history.edn --consistency serializable
 //! ```
 //!
 //! The first argument is passed to `psql`. The example creates the table `proofmark_lists`, and drops it at the end.
 
 mod record;
 
-use proofmark_history::transactions::{Consistency, Verdict};
 use std::process::{Command, ExitCode};
 
 fn main() -> ExitCode {
@@ -27,20 +27,7 @@ fn main() -> ExitCode {
     };
     match record::record(&psql, level, 2_000) {
         Ok(history) => {
-            print!("{}", history.lines.concat());
-            for level in Consistency::ALL {
-                match history.transactions.check(level, &|| false) {
-                    Ok(Verdict::Violated(findings)) => {
-                        for finding in findings {
-                            eprintln!("{}: {}: {}", level.name(), finding.name, finding.summary);
-                            finding.cycle.iter().for_each(|edge| eprintln!("  {}", edge.reason));
-                        }
-                    }
-                    Ok(Verdict::Valid) => eprintln!("{}: valid", level.name()),
-                    Ok(_) => eprintln!("{}: undecided", level.name()),
-                    Err(error) => eprintln!("{}: {error}", level.name()),
-                }
-            }
+            print!("{history}");
             ExitCode::SUCCESS
         }
         Err(error) => {

@@ -1,23 +1,16 @@
 //! Runs the workload `list-append` on Postgres, through one `psql` for each client.
 
-use proofmark_history::transactions::{Status, Transactions, Workload};
 use std::hash::{BuildHasher, RandomState};
 use std::io::{self, BufRead, BufReader, Write};
 use std::process::{Child, Command, Stdio};
 use std::sync::Mutex;
-use std::{iter, thread};
+use std::thread;
 
-/// A history, as lines of EDN and in memory.
-pub(crate) struct Recording {
-    pub(crate) lines: Vec<String>,
-    pub(crate) transactions: Transactions<usize, String>,
-}
-
-/// Records a history at an SQL isolation level. `psql` makes a command that connects.
+/// Records a history at an SQL isolation level, and returns it as EDN. `psql` makes a command that connects.
 ///
 /// The table `proofmark_lists` must not exist. It is created, and dropped at the end.
-pub(crate) fn record(psql: &(dyn Fn() -> Command + Sync), level: &str, count: usize) -> io::Result<Recording> {
-    let history = Mutex::new(Recording { lines: Vec::new(), transactions: Transactions::new(Workload::ListAppend) });
+pub(crate) fn record(psql: &(dyn Fn() -> Command + Sync), level: &str, count: usize) -> io::Result<String> {
+    let history = Mutex::new(String::new());
     let connect = |process| Client::connect(psql(), process, level, &history);
     let mut owner = connect(0)?;
     owner.require("CREATE TABLE proofmark_lists (key bigint PRIMARY KEY, list bigint[] NOT NULL)")?;
@@ -56,29 +49,18 @@ struct Client<'a> {
     psql: Child,
     process: usize,
     level: &'a str,
-    history: &'a Mutex<Recording>,
+    history: &'a Mutex<String>,
     /// The steps of the open transaction, and the results of those that succeeded.
     steps: Vec<Step>,
     results: Vec<String>,
     is_aborted: bool,
-    /// The line of its invocation.
-    invoked: usize,
 }
 
 impl<'a> Client<'a> {
-    fn connect(mut psql: Command, process: usize, level: &'a str, history: &'a Mutex<Recording>) -> io::Result<Self> {
+    fn connect(mut psql: Command, process: usize, level: &'a str, history: &'a Mutex<String>) -> io::Result<Self> {
         // Conflicts are expected, so errors are only read from variables.
         let psql = psql.arg("-XAtqw").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
-        Ok(Self {
-            psql,
-            process,
-            level,
-            history,
-            steps: Vec::new(),
-            results: Vec::new(),
-            is_aborted: false,
-            invoked: 0,
-        })
+        Ok(Self { psql, process, level, history, steps: Vec::new(), results: Vec::new(), is_aborted: false })
     }
 
     /// Runs transactions on four keys at a time. The keys change, so that the lists stay short.
@@ -105,7 +87,7 @@ impl<'a> Client<'a> {
 
     fn begin(&mut self, steps: Vec<Step>) -> io::Result<()> {
         (self.steps, self.results, self.is_aborted) = (steps, Vec::new(), false);
-        self.invoked = self.log("invoke", &mut self.history.lock().expect("a client does not panic"));
+        self.log("invoke");
         self.require(&format!("BEGIN ISOLATION LEVEL {}", self.level))
     }
 
@@ -127,30 +109,20 @@ impl<'a> Client<'a> {
 
     fn commit(&mut self) -> io::Result<()> {
         let is_done = self.execute(if self.is_aborted { "ROLLBACK" } else { "COMMIT" })?.is_some();
-        let (kind, status) =
-            if is_done && !self.is_aborted { ("ok", Status::Committed) } else { ("fail", Status::Failed) };
-        let mut history = self.history.lock().expect("a client does not panic");
-        let line = self.log(kind, &mut history);
-        let mut steps = history.transactions.add(line, status, self.invoked as u64..=line as u64);
-        for (step, result) in self.steps.iter().zip(self.results.iter().map(String::as_str).chain(iter::repeat(""))) {
-            match *step {
-                Step::Read(key) => steps.read(key, result.split_whitespace().map(str::to_owned)),
-                Step::Append(key, value) => steps.write(key, value.to_string()),
-            };
-        }
+        self.log(if is_done && !self.is_aborted { "ok" } else { "fail" });
         Ok(())
     }
 
-    /// Adds an event to the history, and returns its line.
-    fn log(&self, kind: &str, history: &mut Recording) -> usize {
+    /// Adds an event to the history.
+    fn log(&self, kind: &str) {
         let steps = self.steps.iter().enumerate().map(|(index, step)| match step {
             Step::Read(key) if kind == "ok" => format!("[:r {key} [{}]]", self.results[index]),
             Step::Read(key) => format!("[:r {key} nil]"),
             Step::Append(key, value) => format!("[:append {key} {value}]"),
         });
         let steps = steps.collect::<Vec<_>>().join(" ");
-        history.lines.push(format!("{{:type :{kind}, :process {}, :f :txn, :value [{steps}]}}\n", self.process));
-        history.lines.len()
+        let line = format!("{{:type :{kind}, :process {}, :f :txn, :value [{steps}]}}\n", self.process);
+        self.history.lock().expect("a client does not panic").push_str(&line);
     }
 
     fn require(&mut self, sql: &str) -> io::Result<()> {

@@ -8,47 +8,6 @@ use super::versions::{Ambiguity, Flaw, Observation, Version, Versions};
 use super::{Id, NONE, RepeatedWrite, Workload};
 use std::collections::BTreeSet;
 
-/// An anomaly with its evidence. Transactions are identified by their indices, in the order in which they were added.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Finding {
-    /// The name of the anomaly, such as `G-single`.
-    pub name: &'static str,
-    /// A sentence that describes it.
-    pub summary: String,
-    /// The transactions that show it, in ascending order.
-    pub transactions: Vec<usize>,
-    /// The edges of its cycle, if it has one.
-    pub cycle: Vec<Dependency>,
-}
-
-/// An edge of a cycle: one transaction must precede another.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Dependency {
-    /// The earlier transaction.
-    pub from: usize,
-    /// The later transaction.
-    pub to: usize,
-    /// `ww`, `wr`, `rw` (an anti-dependency) or `rt` (real time).
-    pub kind: &'static str,
-    /// The reason, with the key and the values.
-    pub reason: String,
-}
-
-impl Finding {
-    fn new(anomaly: Anomaly, summary: String, transactions: BTreeSet<Id>, cycle: Vec<Dependency>) -> Self {
-        let transactions = transactions.into_iter().map(|id| id as usize).collect();
-        Self { name: anomaly.name(), summary, transactions, cycle }
-    }
-}
-
-impl Dependency {
-    fn new(edge: &Edge, reason: String) -> Self {
-        Self { from: edge.from as usize, to: edge.to as usize, kind: edge.kind.abbreviation(), reason }
-    }
-}
-
 pub(super) struct Explainer<'a> {
     pub(super) table: &'a Table,
     pub(super) names: &'a dyn Names,
@@ -57,7 +16,7 @@ pub(super) struct Explainer<'a> {
 }
 
 impl Explainer<'_> {
-    pub(super) fn flaw(&self, anomaly: Anomaly, flaw: Flaw) -> Finding {
+    pub(super) fn flaw(&self, anomaly: Anomaly, flaw: Flaw) -> crate::Anomaly {
         let writer = |version| self.versions.get(version).writer;
         let (read, other, rest) = match flaw {
             Flaw::Unwritten { read, value } => {
@@ -93,7 +52,7 @@ impl Explainer<'_> {
         let key = self.names.key(self.table.steps[read.step as usize].key);
         let summary = format!("{} read key {key} as {}, but {rest}.", self.name(read.reader), self.seen(read));
         let transactions = [read.reader, other].into_iter().filter(|&id| id != NONE).collect();
-        Finding::new(anomaly, summary, transactions, Vec::new())
+        finding(anomaly, summary, transactions, Vec::new())
     }
 
     fn divergence(&self, read: Observation, longest: Observation) -> String {
@@ -104,17 +63,17 @@ impl Explainer<'_> {
         format!("{name} read it as {list}: element {} is {one} in one and {other} in the other", position + 1)
     }
 
-    fn lost_update(&self, read: Id, updates: [Id; 2]) -> Finding {
+    fn lost_update(&self, read: Id, updates: [Id; 2]) -> crate::Anomaly {
         let writers = updates.map(|version| self.versions.get(version).writer);
         let ([one, other], [first, second]) = (writers.map(|id| self.name(id)), updates.map(|id| self.value(id)));
         let read = self.read(read);
         let summary = format!("{one} and {other} both {read}, then wrote {first} and {second} to it, and committed.");
-        Finding::new(Anomaly::LostUpdate, summary, writers.into(), Vec::new())
+        finding(Anomaly::LostUpdate, summary, writers.into(), Vec::new())
     }
 
-    pub(super) fn cycle(&self, anomaly: Anomaly, edges: &[Edge]) -> Finding {
-        let cycle = edges.iter().map(|edge| Dependency::new(edge, format!("{}.", self.reason(edge)))).collect();
-        Finding::new(anomaly, self.summary(edges), edges.iter().map(|edge| edge.from).collect(), cycle)
+    pub(super) fn cycle(&self, anomaly: Anomaly, edges: &[Edge]) -> crate::Anomaly {
+        let cycle = edges.iter().map(|edge| (*edge, format!("{}.", self.reason(edge)))).collect();
+        finding(anomaly, self.summary(edges), edges.iter().map(|edge| edge.from).collect(), cycle)
     }
 
     fn summary(&self, cycle: &[Edge]) -> String {
@@ -122,7 +81,7 @@ impl Explainer<'_> {
     }
 
     /// Explains the cycle with more anti-dependencies. The other one is the reason for its first edge.
-    pub(super) fn refutation(&self, Refutation { cycles, transactions }: Refutation) -> Finding {
+    pub(super) fn refutation(&self, Refutation { cycles, transactions }: Refutation) -> crate::Anomaly {
         let edges = |steps: &[Step]| steps.iter().map(|step| step.edge).collect::<Vec<_>>();
         let Some(mut cycles) = cycles else {
             let names: Vec<_> = transactions.iter().take(MOST_NAMES).map(|&id| self.name(id)).collect();
@@ -131,7 +90,7 @@ impl Explainer<'_> {
             let summary = format!(
                 "Every order of the writes closes a forbidden cycle among these {count} transactions: {names}{more}."
             );
-            return Finding::new(Anomaly::NoVersionOrder, summary, transactions, Vec::new());
+            return finding(Anomaly::NoVersionOrder, summary, transactions, Vec::new());
         };
         cycles.sort_by_key(|steps| steps.iter().filter(|step| step.edge.kind == Kind::ReadWrite).count());
         let [other, mut steps] = cycles;
@@ -141,8 +100,8 @@ impl Explainer<'_> {
             Anomaly::Cycle { cycle: Cycle::G0 | Cycle::G1c, .. } => Anomaly::NoVersionOrder,
             anomaly => anomaly,
         };
-        let cycle = steps.iter().map(|step| Dependency::new(&step.edge, self.inferred_reason(step))).collect();
-        Finding::new(anomaly, self.summary(&edges(&steps)), transactions, cycle)
+        let cycle = steps.iter().map(|step| (step.edge, self.inferred_reason(step))).collect();
+        finding(anomaly, self.summary(&edges(&steps)), transactions, cycle)
     }
 
     fn inferred_reason(&self, Step { edge, basis }: &Step) -> String {
@@ -227,15 +186,23 @@ impl Explainer<'_> {
     }
 
     fn name(&self, transaction: Id) -> String {
-        format!("T{}", self.table.line(transaction))
+        format!("T{}", self.table.number(transaction))
     }
+}
+
+fn finding(kind: Anomaly, summary: String, transactions: BTreeSet<Id>, cycle: Vec<(Edge, String)>) -> crate::Anomaly {
+    let operations: Vec<usize> = transactions.into_iter().map(|id| id as usize).collect();
+    let anomaly = crate::Anomaly::new(kind.name()).sentence(summary, &operations);
+    cycle.into_iter().fold(anomaly, |anomaly, (edge, reason)| {
+        anomaly.edge(edge.from as usize, edge.to as usize, edge.kind.abbreviation(), reason)
+    })
 }
 
 /// Says why a history with a repeated write cannot be checked.
 pub(super) fn ambiguity(table: &Table, names: &dyn Names, Ambiguity([first, second]): &Ambiguity) -> RepeatedWrite {
-    let (value, key, line) = (names.value(second.value), names.key(second.key), table.line(first.writer));
-    let message = format!("{value} was already written to key {key} in line {line}; give each write its own value");
-    RepeatedWrite { line: table.line(second.writer), message }
+    let (value, key, number) = (names.value(second.value), names.key(second.key), table.number(first.writer));
+    let message = format!("{value} was already written to key {key} by T{number}; give each write its own value");
+    RepeatedWrite { transaction: second.writer as usize, message }
 }
 
 /// Maximum number of values or transactions that a sentence lists.

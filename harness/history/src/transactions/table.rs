@@ -8,7 +8,7 @@ use std::hash::Hash;
 use std::ops::RangeInclusive;
 
 /// A history of transactions with keys `K` and values `V`.
-pub struct Transactions<K, V> {
+pub(super) struct Transactions<K, V> {
     workload: Workload,
     table: Table,
     keys: Interner<K>,
@@ -17,8 +17,7 @@ pub struct Transactions<K, V> {
 
 /// The outcome of a transaction, as its client saw it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Status {
+pub(super) enum Status {
     /// It committed: Jepsen's `ok`.
     Committed,
     /// It had no effect: Jepsen's `fail`. Its reads are ignored.
@@ -28,44 +27,36 @@ pub enum Status {
 }
 
 /// Adds the steps of a transaction, in their order.
-pub struct Steps<'a, K, V>(&'a mut Transactions<K, V>);
+pub(super) struct Steps<'a, K, V>(&'a mut Transactions<K, V>);
 
 impl<K: Clone + Eq + Hash + Display, V: Clone + Eq + Hash + Display> Transactions<K, V> {
     /// Returns an empty history.
-    pub fn new(workload: Workload) -> Self {
+    pub(super) fn new(workload: Workload) -> Self {
         Self { workload, table: Table::default(), keys: Interner::new(), values: Interner::new() }
     }
 
-    /// Adds a transaction with the times of its invocation and completion. Explanations call it `T` and its line.
-    pub fn add(&mut self, line: usize, status: Status, times: RangeInclusive<u64>) -> Steps<'_, K, V> {
+    /// Adds a transaction with the times of its invocation and completion. Explanations call it `T` and its number.
+    pub(super) fn add(&mut self, number: usize, status: Status, times: RangeInclusive<u64>) -> Steps<'_, K, V> {
         let (invoked, completed) = times.into_inner();
         let (completed, first_step) = (completed.max(invoked), self.table.steps.len() as Id);
-        self.table.transactions.push(Transaction { line, status, invoked, completed, first_step });
+        self.table.transactions.push(Transaction { number, status, invoked, completed, first_step });
         Steps(self)
     }
 
     /// Checks the history. `must_stop` is called between phases and for each step of a search; it can enforce limits.
     /// A history with 2^28 transactions and steps, or 2^32 values in its reads, is too large to be decided.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if transactions that did not fail write the same value to a key twice.
-    pub fn check(&self, level: Consistency, must_stop: &dyn Fn() -> bool) -> Result<Verdict, RepeatedWrite> {
+    pub(super) fn check(&self, level: Consistency, must_stop: &dyn Fn() -> bool) -> Result<Verdict, RepeatedWrite> {
         let Table { transactions, steps, values, .. } = &self.table;
         if transactions.len() + steps.len() >= 1 << 28 || values.len() + steps.len() >= Id::MAX as usize {
             return Ok(Verdict::Undecided);
         }
-        super::check(&self.table, self, self.workload, level, must_stop)
+        super::decide(&self.table, self, self.workload, level, must_stop)
     }
 }
 
 impl<K: Clone + Eq + Hash, V: Clone + Eq + Hash> Steps<'_, K, V> {
     /// Adds a read. It returned the elements of a list, or the value of a register, if that has one.
-    ///
-    /// # Panics
-    ///
-    /// Panics if a register is given several values.
-    pub fn read(&mut self, key: K, values: impl IntoIterator<Item = V>) -> &mut Self {
+    pub(super) fn read(&mut self, key: K, values: impl IntoIterator<Item = V>) -> &mut Self {
         let Transactions { workload, table, values: ids, .. } = &mut *self.0;
         let start = table.values.len();
         table.values.extend(values.into_iter().map(|value| ids.intern(value)));
@@ -75,7 +66,7 @@ impl<K: Clone + Eq + Hash, V: Clone + Eq + Hash> Steps<'_, K, V> {
     }
 
     /// Adds an append to a list, or a write to a register.
-    pub fn write(&mut self, key: K, value: V) -> &mut Self {
+    pub(super) fn write(&mut self, key: K, value: V) -> &mut Self {
         let value = self.0.values.intern(value);
         self.push(key, Access::Write(value))
     }
@@ -115,7 +106,7 @@ pub(super) struct Table {
 }
 
 pub(super) struct Transaction {
-    line: usize,
+    number: usize,
     pub(super) status: Status,
     pub(super) invoked: u64,
     pub(super) completed: u64,
@@ -138,8 +129,8 @@ pub(super) enum Access {
 }
 
 impl Table {
-    pub(super) fn line(&self, transaction: Id) -> usize {
-        self.transactions[transaction as usize].line
+    pub(super) fn number(&self, transaction: Id) -> usize {
+        self.transactions[transaction as usize].number
     }
 
     pub(super) fn status(&self, transaction: Id) -> Status {

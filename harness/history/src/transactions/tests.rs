@@ -5,7 +5,9 @@ mod database;
 
 use super::Consistency::{ReadCommitted, Serializable, SnapshotIsolation, StrictSerializable};
 use super::Workload::{ListAppend, RwRegister};
+use super::table::{Status, Transactions};
 use super::*;
+use crate::{Anomaly as Finding, Validity};
 use database::{Bug, Setup, Step, Transaction};
 use std::collections::BTreeSet;
 
@@ -59,8 +61,8 @@ fn check_run(transactions: &[Transaction], workload: Workload, level: Consistenc
     findings(history.check(level, &|| false))
 }
 
-fn names(findings: &[Finding]) -> Vec<&'static str> {
-    findings.iter().map(|finding| finding.name).collect()
+fn names(findings: &[Finding]) -> Vec<String> {
+    findings.iter().map(|finding| finding.name.clone()).collect()
 }
 
 #[test]
@@ -94,7 +96,7 @@ fn each_anomaly_is_named_and_forbidden_from_its_level_on() {
         (both, "rx= wy=1 wz=1 | ry= wx=1 wz=2", SnapshotIsolation, "G-single"),
     ] {
         for &workload in workloads {
-            assert!(names(&check_text(text, workload, weakest)).contains(&name), "{text}: {workload:?}");
+            assert!(names(&check_text(text, workload, weakest)).contains(&name.to_owned()), "{text}: {workload:?}");
             for level in Consistency::ALL {
                 let found = check_text(text, workload, level);
                 assert_eq!(found.is_empty(), level < weakest, "{text}: {workload:?} {level:?} {found:?}");
@@ -135,9 +137,31 @@ fn each_edge_has_a_reason() {
 }
 
 #[test]
-fn a_repeated_write_is_refused_with_its_line() {
-    let error = parse("wx=1 | wy=1 | info wx=1", RwRegister).check(Serializable, &|| false).unwrap_err();
-    assert_eq!(error.to_string(), "line 3: 1 was already written to key x in line 1; give each write its own value");
+fn a_repeated_write_or_an_unknown_step_is_refused_with_its_line() {
+    for (step, problem) in [("[:w 1 2]", "2 was already written to key 1 by T1"), ("[:append 1 3]", "[w KEY VALUE]")] {
+        let line = |process, step| format!("{{:process {process}, :type :invoke, :value [{step}]}}\n");
+        let history = RecordedHistory::parse(&(line(0, "[:w 1 2]") + &line(1, step))).unwrap();
+        let error = check(&history, RwRegister, Serializable, &Limits::default()).unwrap_err().to_string();
+        assert!(error.contains("line 2") && error.contains(problem), "{error}");
+    }
+}
+
+/// The histories of elle-cli are other people's, so they are read from `../shared`, and skipped if they are absent.
+#[test]
+fn public_histories_get_their_expected_verdicts() {
+    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/histories/elle-cli");
+    let Ok(expected) = std::fs::read_to_string(folder.join("expected.tsv")) else { return };
+    let mut checked = 0;
+    for row in expected.lines() {
+        let [file, model, level, valid] = row.split('\t').collect::<Vec<_>>()[..] else { panic!("{row}") };
+        let Some(workload) = Workload::ALL.into_iter().find(|workload| workload.name() == model) else { continue };
+        let level = Consistency::ALL.into_iter().find(|known| known.name() == level).unwrap_or_default();
+        let history = RecordedHistory::parse(&std::fs::read_to_string(folder.join(file)).unwrap()).unwrap();
+        let validity = check(&history, workload, level, &Limits::default()).unwrap().validity();
+        assert_eq!(validity, if valid == "true" { Validity::Valid } else { Validity::Violated }, "{file}");
+        checked += 1;
+    }
+    assert!(checked > 0);
 }
 
 #[test]
@@ -177,7 +201,7 @@ fn assert_is_simple_cycle(finding: &Finding) {
     let mut pairs = finding.cycle.iter().zip(finding.cycle.iter().cycle().skip(1));
     assert!(pairs.all(|(edge, next)| edge.to == next.from && edge.from != edge.to), "{finding:?}");
     let members: BTreeSet<_> = finding.cycle.iter().map(|edge| edge.from).collect();
-    assert!(members.len() == finding.cycle.len() && members.iter().all(|id| finding.transactions.contains(id)));
+    assert!(members.len() == finding.cycle.len() && members.iter().all(|id| finding.operations.contains(id)));
 }
 
 /// Encodes formulas as histories, so that the search must guess and backtrack, which simulated runs rarely need.
@@ -282,7 +306,7 @@ fn each_planted_bug_causes_its_anomaly() {
     ] {
         for &workload in workloads {
             let found = names(&check_run(&simulate(workload, level, Some(bug)), workload, level));
-            let is_named = |found: &&str| *found == name || Some(*found) == name.strip_suffix("-realtime");
+            let is_named = |found: &String| found == name || Some(found.as_str()) == name.strip_suffix("-realtime");
             assert!(found.iter().any(is_named), "{workload:?} {bug:?}: {found:?}");
         }
     }

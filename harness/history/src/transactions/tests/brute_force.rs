@@ -2,7 +2,8 @@
 //! that a transaction may read, as in Crooks et al., *Seeing is Believing* (PODC 2017).
 
 use super::database::{Step, Transaction, apply};
-use crate::transactions::{Consistency, Status, Workload};
+use crate::transactions::table::Status;
+use crate::transactions::{Consistency, Workload};
 use std::collections::BTreeMap;
 
 type State = BTreeMap<usize, Vec<usize>>;

@@ -1,6 +1,7 @@
 //! A simulated database with several versions of each key, and the clients that record its history.
 
-use crate::transactions::{Consistency, Status, Workload};
+use crate::transactions::table::Status;
+use crate::transactions::{Consistency, Workload};
 
 #[derive(Clone, Debug)]
 pub(super) struct Transaction {
