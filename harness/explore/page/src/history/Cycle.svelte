@@ -1,6 +1,7 @@
 <!-- A cycle of transactions from top to bottom, with the reason beside each edge. The last edge returns to the top. -->
 <script lang="ts">
   import { type History, type Violation } from "./data";
+  import Sentence from "./Sentence.svelte";
 
   interface Props {
     history: History;
@@ -17,7 +18,7 @@
       <button class="node" onclick={() => select([from])}>
         {#if operation}<b>{operation.name}</b> <code>{operation.text}</code>{:else}operation {from}{/if}
       </button>
-      <p><button class="button" onclick={() => select([from, to])}>{kind}</button> {reason}</p>
+      <p><button class="button" onclick={() => select([from, to])}>{kind}</button> <Sentence text={reason} /></p>
     </li>
   {/each}
 </ol>

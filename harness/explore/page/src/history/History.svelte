@@ -4,6 +4,7 @@
   import Cycle from "./Cycle.svelte";
   import { describe, type History, type Operation } from "./data";
   import { layOut } from "./layout";
+  import Sentence from "./Sentence.svelte";
   import Timeline from "./Timeline.svelte";
 
   const { history }: { history: History } = $props();
@@ -51,7 +52,7 @@
 
 <main>
   <h1><span class={COLOURS[history.verdict]}>{history.verdict}:</span> {history.title}</h1>
-  <p>{history.summary}</p>
+  <p><Sentence text={history.summary} /></p>
   {#if history.total > count(history.operations)}
     <p class="open">
       This page has only {count(history.operations).toLocaleString("en")} of {history.total.toLocaleString("en")} operations:
@@ -70,7 +71,7 @@
     <h2>{violation.name}</h2>
     {#each violation.sentences as { text, operations }}
       <p>
-        {text}
+        <Sentence {text} />
         {#each listed(operations) as operation}
           <button class="button" onclick={() => select([operation.id])}>{operation.name}</button>{" "}
         {/each}

@@ -53,14 +53,14 @@ export class Painter {
     const { view, colours } = this;
     const first = partitionPoint(bars, ({ to }) => to < view.from);
     const prominent: [Bar, number][] = [];
-    let drawn = -Infinity;
+    const drawn: Record<string, number> = {};
     for (let index = Math.max(0, first - 1), bar; (bar = bars[index]) && bar.from <= view.to; index++) {
       const { id, outcome } = bar.operation;
       const room = this.x(bars[index + 1]?.from ?? Infinity);
       if (marked.has(id) || selected.has(id)) prominent.push([bar, room]);
-      // Bars that end in the same pixel are drawn once.
-      else if (outcome !== "ok" || this.x(bar.to) >= drawn + 1) {
-        drawn = this.x(bar.to);
+      // Bars of one outcome that end in the same pixel are drawn once.
+      else if (this.x(bar.to) >= (drawn[outcome] ?? -1) + 1) {
+        drawn[outcome] = this.x(bar.to);
         this.bar(bar, y, room, outcome === "ok" || outcome === "fail" ? colours.soft : colours.open, false);
       }
     }
@@ -119,7 +119,7 @@ export class Painter {
   }
 
   private text(text: string, colour: string, x: number, y: number, room: number): void {
-    if (room < 18) return;
+    if (room < 36) return;
     let shown = text.slice(0, room / 3);
     for (let length = shown.length; length > 0 && this.pen.measureText(shown).width > room;) {
       length = Math.floor(length * 0.9);
