@@ -134,6 +134,9 @@ fn check_key(
         }
     }
     let Some(stuck) = find_stuck(spec, &searched, limits)? else { return Ok(None) };
+    if let Some(anomaly) = explain::surplus(history, steps, steps[stuck.overdue.index()].0) {
+        return Ok(Some(anomaly));
+    }
     let (shown, overdue): (Vec<_>, _) = match minimise(spec, &searched, SHRINKING_BUDGET) {
         Some(small) => {
             let overdue = small.operations[small.stuck.overdue.index()];

@@ -21,6 +21,34 @@ pub(super) fn stuck(history: &RecordedHistory, shown: &[usize], overdue: usize) 
     listed(history, shown).sentence(text, &[overdue])
 }
 
+/// Explains a violation of a lock by counting up to the completion of `overdue`, if that is possible. Acquisitions and
+/// releases alternate. Deleting operations would not help: where clients always wait, each earlier one matters.
+pub(super) fn surplus(history: &RecordedHistory, steps: &[Step], overdue: usize) -> Option<Anomaly> {
+    let operations = history.operations();
+    let function = operations[overdue].function();
+    let (opposite, allowed, rule) = match function {
+        "acquire" => ("release", 1, "So two processes held the lock at once."),
+        "release" => ("acquire", 0, "So a free lock was released."),
+        _ => return None,
+    };
+    let end = super::returned(history, overdue)?;
+    let all = |name| steps.iter().map(|step| step.0).filter(move |&index| operations[index].function() == name);
+    let mut same: Vec<_> = all(function).filter_map(|index| Some((super::returned(history, index)?, index))).collect();
+    same.retain(|&(position, _)| position <= end);
+    same.sort_unstable();
+    let others: Vec<_> = all(opposite).filter(|&index| operations[index].invoked() < end).collect();
+    (same.len() > others.len() + allowed).then(|| {
+        let mut shown: Vec<_> = same.iter().rev().take(2).map(|last| last.1).chain(others.last().copied()).collect();
+        shown.sort_unstable();
+        let (label, succeeded, possible) = (history.label(overdue), same.len(), others.len());
+        let text = format!(
+            "Up to {label}, the count of successful `{function}` is {succeeded}, and that of `{opposite}` is at most \
+             {possible}. {rule}"
+        );
+        listed(history, &shown).sentence(text, &[overdue])
+    })
+}
+
 /// Returns an anomaly with a sentence for each operation. They must be in the order of their invocations.
 fn listed(history: &RecordedHistory, shown: &[usize]) -> Anomaly {
     shown.iter().fold(Anomaly::new("not-linearizable"), |anomaly, &index| {

@@ -36,6 +36,13 @@ fn each_model_refuses_the_last_operation() {
     }
 }
 
+#[test]
+fn a_lock_that_is_acquired_twice_is_shown_by_its_last_operations() {
+    let mut calls = vec![[("acquire", Value::NIL), ("release", Value::NIL)]; 50].concat();
+    calls.extend([("acquire", Value::NIL), ("acquire", Value::NIL)]);
+    assert_eq!(run(Model::Mutex, &calls, &Limits::default()).unwrap().anomalies[0].operations, [99, 100, 101]);
+}
+
 /// The histories of Porcupine, Knossos and elle-cli are not ours, so they are read from beside the repository.
 #[test]
 fn public_histories_get_their_expected_verdicts() {
@@ -54,6 +61,9 @@ fn public_histories_get_their_expected_verdicts() {
             let limits = Limits::default().with_timeout(std::time::Duration::from_secs(10));
             let result = RecordedHistory::parse(&read(fields[0])).and_then(|it| check(&it, model, options, &limits));
             let expected = if row.ends_with("true") { Validity::Valid } else { Validity::Violated };
+            if let (Model::Mutex, Ok(result)) = (model, &result) {
+                assert!(result.anomalies.iter().all(|anomaly| anomaly.operations.len() < 10), "{result:?}");
+            }
             let found = result.map(|result| result.validity());
             checked += 1;
             wrong.extend((found != Ok(expected)).then(|| format!("{folder}/{}: {found:?}", fields[0])));
