@@ -73,7 +73,7 @@ pub enum Consistency {
 /// Checks a history in which the value of each operation is a list of steps, such as `[[:r 1 [7]] [:append 1 8]]`.
 ///
 /// # Errors
-/// If an operation is no transaction of the workload, or if a value is written to a key twice and neither writer failed.
+/// If an operation is no transaction of the workload, or two writes that did not fail have the same key and value.
 pub fn check(
     history: &RecordedHistory,
     workload: Workload,
