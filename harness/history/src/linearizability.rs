@@ -20,6 +20,7 @@ mod tests;
 mod visited;
 
 pub use drawing::Drawing;
+pub(crate) use minimal::minimise_while;
 pub use minimal::{Violation, minimise};
 pub use recording::{Client, Recording};
 
@@ -295,20 +296,15 @@ pub fn linearize<S: Sequential>(
     Linearizability::Linearizable(merged(orders, &|id| history.operations[id.0].invoked))
 }
 
-/// Searches the whole history, and returns the evidence if it is not linearizable. The error is the limit's reason.
-pub(crate) fn find_stuck<S: Sequential>(
-    spec: &S,
-    history: &History<S::Operation, S::Response>,
-    limits: &crate::Limits,
-) -> Result<Option<Stuck>, String> {
-    const SLICE: u64 = 4096;
-    let mut search = Search::new(spec, history, (0..history.len()).map(|index| SearchOp::of(history, index)).collect());
-    loop {
-        match search.run(&mut { SLICE }) {
-            Some(is_linearizable) => return Ok((!is_linearizable).then(|| search.stuck())),
-            None => limits.advance(SLICE)?,
-        }
-    }
+/// Returns a function that continues a search of the whole history for a number of configurations. It returns `None`
+/// until the search ends, and must not be called after that.
+pub(crate) fn searching<'a, S: Sequential>(
+    spec: &'a S,
+    history: &'a History<S::Operation, S::Response>,
+) -> impl FnMut(u64) -> Option<Result<(), Stuck>> {
+    let ops = (0..history.len()).map(|index| SearchOp::of(history, index)).collect();
+    let mut search = Some(Search::new(spec, history, ops));
+    move |mut budget| Some(if search.as_mut()?.run(&mut budget)? { Ok(()) } else { Err(search.take()?.stuck()) })
 }
 
 /// The operations by the part that they concern, in the order of the first operation of each.

@@ -1,13 +1,19 @@
 //! Checks that a recorded history of a register, a key-value store, a lock or a queue is linearizable.
 
+mod custom;
+mod decide;
 mod explain;
 mod spec;
+mod strings;
+mod sweep;
 #[cfg(test)]
 mod tests;
 mod unique_writes;
 
-use crate::linearizability::find_stuck;
-use crate::{Anomaly, CheckResult, History, HistoryError, Limits, Outcome, RecordedHistory, Value, minimise};
+pub use custom::{Specification, check_with};
+
+use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
+use decide::Key;
 use foldhash::fast::FixedState;
 use spec::{Action, Spec};
 use std::collections::HashMap;
@@ -75,22 +81,39 @@ pub fn check(
     options: &Options,
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
-    let action = |(index, operation)| {
-        Action::of(operation, model, options).map_err(|problem| HistoryError::operation(history, index, problem))
-    };
-    let actions = history.operations().iter().enumerate().map(action).collect::<Result<Vec<_>, _>>()?;
     let spec = Spec::of(model, options);
+    let action = |operation: &Operation| Action::of(operation, model, options);
+    each_key(history, limits, action, |steps| match (accesses(history, &spec, steps), model) {
+        (Some(accesses), _) => Ok(unique_writes::conflict(&accesses).map(|it| explain::conflict(history, steps, &it))),
+        (None, Model::Kv) => strings::check(history, steps, limits),
+        (None, Model::Queue) => Key::new(history, steps, limits).check(&spec),
+        (None, _) => Key::new(history, steps, limits).check_finite(&spec, &spec),
+    })
+}
+
+/// Turns the operations into actions, and checks those of each key.
+fn each_key<A: Sync>(
+    history: &RecordedHistory,
+    limits: &Limits,
+    action: impl Fn(&Operation) -> Result<Option<A>, String>,
+    check_key: impl Fn(&[Step<A>]) -> Verdict + Sync,
+) -> Result<CheckResult, HistoryError> {
+    let mut actions = Vec::with_capacity(history.operations().len());
+    for (index, operation) in history.operations().iter().enumerate() {
+        actions.push(action(operation).map_err(|problem| HistoryError::operation(history, index, problem))?);
+    }
     let (keys, next) = (history.by_key(), AtomicUsize::new(0));
     let work = || {
         let mut results = Vec::new();
         while let Some((_, indices)) = keys.get(next.fetch_add(1, Ordering::Relaxed)) {
             let steps: Vec<_> = indices.iter().filter_map(|&index| Some((index, actions[index].as_ref()?))).collect();
-            results.push((indices[0], check_key(history, &spec, &steps, limits)));
+            results.push((indices[0], limits.advance(steps.len() as u64).and_then(|()| check_key(&steps))));
         }
         results
     };
+    let threads = if keys.len() > 1 && actions.len() >= PARALLEL { limits.threads().min(keys.len()) } else { 1 };
     let mut results = std::thread::scope(|scope| {
-        let others: Vec<_> = (1..limits.threads().min(keys.len())).map(|_| scope.spawn(work)).collect();
+        let others: Vec<_> = (1..threads).map(|_| scope.spawn(work)).collect();
         let mut results = work();
         for other in others {
             results.extend(other.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)));
@@ -109,47 +132,13 @@ pub fn check(
 }
 
 /// An operation's index in the history, and its meaning.
-type Step<'a> = (usize, &'a Action);
+type Step<'a, A> = (usize, &'a A);
 
-/// Returns the anomaly of one key, if it has one. The error is the reason why that is undecided.
-fn check_key(
-    history: &RecordedHistory,
-    spec: &Spec,
-    steps: &[Step],
-    limits: &Limits,
-) -> Result<Option<Anomaly>, String> {
-    limits.advance(steps.len() as u64)?;
-    if let Some(accesses) = accesses(history, spec, steps) {
-        return Ok(unique_writes::conflict(&accesses).map(|conflict| explain::conflict(history, steps, &conflict)));
-    }
-    let spec = &spec.observing(steps.iter().map(|&(_, action)| action));
-    let mut events: Vec<_> = steps.iter().map(|&(index, _)| history.operations()[index].invoked()).zip(0..).collect();
-    events.extend(steps.iter().zip(0..).filter_map(|(&(index, _), step)| Some((returned(history, index)?, step))));
-    events.sort_unstable();
-    let (mut searched, mut ids) = (History::new(), Vec::new());
-    for (_, step) in events {
-        match ids.get(step) {
-            Some(&id) => _ = searched.respond(id, ()),
-            None => ids.push(searched.invoke(steps[step].1.clone())),
-        }
-    }
-    let Some(stuck) = find_stuck(spec, &searched, limits)? else { return Ok(None) };
-    if let Some(anomaly) = explain::surplus(history, steps, steps[stuck.overdue.index()].0) {
-        return Ok(Some(anomaly));
-    }
-    let (shown, overdue): (Vec<_>, _) = match minimise(spec, &searched, SHRINKING_BUDGET) {
-        Some(small) => {
-            let overdue = small.operations[small.stuck.overdue.index()];
-            (small.operations, overdue)
-        }
-        None => (stuck.next.iter().map(|&(id, _)| id).collect(), stuck.overdue),
-    };
-    let shown: Vec<_> = shown.iter().map(|id| steps[id.index()].0).collect();
-    Ok(Some(explain::stuck(history, &shown, steps[overdue.index()].0)))
-}
+/// The anomaly of one key, if it has one. The error is the reason why that is undecided.
+type Verdict = Result<Option<Anomaly>, String>;
 
 /// Returns the steps as accesses if they are only reads, and writes of distinct values.
-fn accesses(history: &RecordedHistory, spec: &Spec, steps: &[Step]) -> Option<Vec<Access>> {
+fn accesses(history: &RecordedHistory, spec: &Spec, steps: &[Step<Action>]) -> Option<Vec<Access>> {
     // The number of each value, and whether it has a source.
     let mut values: HashMap<&Value, (u32, bool), FixedState> = HashMap::default();
     values.insert(&spec.initial, (0, true));
@@ -174,5 +163,5 @@ fn returned(history: &RecordedHistory, index: usize) -> Option<usize> {
     operation.completed().filter(|_| operation.outcome() != Outcome::Info)
 }
 
-/// Number of configurations that may be visited to make a violation smaller.
-const SHRINKING_BUDGET: u64 = 20_000;
+/// Number of operations from which it pays to start threads.
+const PARALLEL: usize = 500;

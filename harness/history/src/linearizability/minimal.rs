@@ -38,10 +38,20 @@ where
     S::Operation: Clone,
     S::Response: Clone,
 {
+    minimise_while(spec, history, budget, &|| true)
+}
+
+/// Like [`minimise`], but removes nothing more once `may_continue` returns false.
+pub(crate) fn minimise_while<S: Sequential<Operation: Clone, Response: Clone>>(
+    spec: &S,
+    history: &History<S::Operation, S::Response>,
+    budget: u64,
+    may_continue: &dyn Fn() -> bool,
+) -> Option<Violation<S::Operation, S::Response>> {
     let Linearizability::NotLinearizable { stuck } = linearize(spec, history, budget) else { return None };
     let part = parts(spec, history).into_iter().find(|part| part.contains(&stuck.overdue.index()))?;
     let ops: Vec<_> = part.iter().map(|&operation| SearchOp::of(history, operation)).collect();
-    let search = &|ops, budget: &mut u64| Search::new(spec, history, ops).run(budget);
+    let search = &|ops, budget: &mut u64| may_continue().then(|| Search::new(spec, history, ops).run(budget))?;
     let operations = minimal_operations(Checker { search, budget }, &ops);
     let history = history.only(&operations);
     // What was shown of it was shown without the answers that came after the culprit's: with these, less is possible.

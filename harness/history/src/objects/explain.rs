@@ -5,7 +5,7 @@ use super::unique_writes::Conflict;
 use crate::{Anomaly, Outcome, RecordedHistory};
 
 /// Explains why a register with unique writes is not linearizable.
-pub(super) fn conflict(history: &RecordedHistory, steps: &[Step], conflict: &Conflict) -> Anomaly {
+pub(super) fn conflict<A>(history: &RecordedHistory, steps: &[Step<A>], conflict: &Conflict) -> Anomaly {
     let (shown, conclusion) = match conflict {
         Conflict::Unwritten { read } => (vec![*read], "No write that may have taken effect has this value."),
         Conflict::Early { read, write } => (vec![*read, *write], "The read completed before the write was invoked."),
@@ -15,15 +15,43 @@ pub(super) fn conflict(history: &RecordedHistory, steps: &[Step], conflict: &Con
     listed(history, &shown).sentence(conclusion, &shown)
 }
 
-/// Explains that no order includes the operation `overdue`.
-pub(super) fn stuck(history: &RecordedHistory, shown: &[usize], overdue: usize) -> Anomaly {
-    let text = format!("No order of the operations explains the result at {}.", history.label(overdue));
-    listed(history, shown).sentence(text, &[overdue])
+/// Explains a violation that `shown` have, whichever other operations took effect.
+pub(super) fn reduced(history: &RecordedHistory, shown: &[usize], culprit: usize) -> Anomaly {
+    let label = history.label(culprit);
+    let text = format!("No order explains the result at {label}, whichever of the other operations took effect.");
+    listed(history, shown).sentence(text, &[culprit])
+}
+
+/// Points to a violation that could not be reduced to a few operations.
+pub(super) fn unreduced(history: &RecordedHistory, shown: &[usize], culprit: usize) -> Anomaly {
+    let text = format!(
+        "The operations have no valid order, and the search got no further than {}. The violation could not be reduced \
+         to a few operations, so its cause may be among those that are not shown.",
+        history.label(culprit)
+    );
+    listed(history, shown).sentence(text, &[culprit])
+}
+
+/// Explains that a get shows `first` before `second`, which may be the get itself, against the order of real time.
+pub(super) fn reversed(history: &RecordedHistory, get: usize, first: usize, second: usize) -> Anomaly {
+    let [at, early, late] = [get, first, second].map(|index| history.label(index));
+    let text = format!("The result at {at} shows that {early} took effect before {late}, but it was invoked too late.");
+    listed(history, &[get, first, second]).sentence(text, &[get])
+}
+
+/// Explains that a get lacks the text of `missing`, although it has that of an `earlier` operation or no put at all.
+pub(super) fn missing(history: &RecordedHistory, get: usize, missing: usize, earlier: Option<usize>) -> Anomaly {
+    let reason = earlier.map_or("it begins with the text of no put".to_owned(), |earlier| {
+        format!("it has the earlier text of {}", history.label(earlier))
+    });
+    let [at, lost] = [get, missing].map(|index| history.label(index));
+    let text = format!("The result at {at} lacks the text of {lost}. No later put explains that, since {reason}.");
+    listed(history, &[get, missing, earlier.unwrap_or(get)]).sentence(text, &[get])
 }
 
 /// Explains a violation of a lock by counting up to the completion of `overdue`, if that is possible. Acquisitions and
 /// releases alternate. Deleting operations would not help: where clients always wait, each earlier one matters.
-pub(super) fn surplus(history: &RecordedHistory, steps: &[Step], overdue: usize) -> Option<Anomaly> {
+pub(super) fn surplus(history: &RecordedHistory, indices: &[usize], overdue: usize) -> Option<Anomaly> {
     let operations = history.operations();
     let function = operations[overdue].function();
     let (opposite, allowed, rule) = match function {
@@ -32,14 +60,13 @@ pub(super) fn surplus(history: &RecordedHistory, steps: &[Step], overdue: usize)
         _ => return None,
     };
     let end = super::returned(history, overdue)?;
-    let all = |name| steps.iter().map(|step| step.0).filter(move |&index| operations[index].function() == name);
+    let all = |name| indices.iter().copied().filter(move |&index| operations[index].function() == name);
     let mut same: Vec<_> = all(function).filter_map(|index| Some((super::returned(history, index)?, index))).collect();
     same.retain(|&(position, _)| position <= end);
     same.sort_unstable();
     let others: Vec<_> = all(opposite).filter(|&index| operations[index].invoked() < end).collect();
     (same.len() > others.len() + allowed).then(|| {
-        let mut shown: Vec<_> = same.iter().rev().take(2).map(|last| last.1).chain(others.last().copied()).collect();
-        shown.sort_unstable();
+        let shown: Vec<_> = same.iter().rev().take(2).map(|last| last.1).chain(others.last().copied()).collect();
         let (label, succeeded, possible) = (history.label(overdue), same.len(), others.len());
         let text = format!(
             "Up to {label}, the count of successful `{function}` is {succeeded}, and that of `{opposite}` is at most \
@@ -49,8 +76,11 @@ pub(super) fn surplus(history: &RecordedHistory, steps: &[Step], overdue: usize)
     })
 }
 
-/// Returns an anomaly with a sentence for each operation. They must be in the order of their invocations.
+/// Returns an anomaly with a sentence for each operation, in the order of their invocations.
 fn listed(history: &RecordedHistory, shown: &[usize]) -> Anomaly {
+    let mut shown = shown.to_vec();
+    shown.sort_unstable();
+    shown.dedup();
     shown.iter().fold(Anomaly::new("not-linearizable"), |anomaly, &index| {
         let operation = &history.operations()[index];
         let outcome = match operation.outcome() {

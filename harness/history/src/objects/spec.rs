@@ -1,18 +1,19 @@
 //! The meaning of the models' operations.
 
+use super::decide::Finite;
 use super::{Model, Options};
 use crate::{Operation, Outcome, Sequential, Value};
 use std::collections::BTreeMap;
 
 /// An operation together with its result.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Action {
     Read(Value),
     Write(Value),
     Cas(Value, Value),
     /// A failed compare-and-set, which saw another value than this.
     Differs(Value),
-    Append(String),
+    Append(Value),
     /// Reads and writes, each with its key.
     Transaction(Vec<(Value, Action)>),
     /// A process takes a fenced lock, and gets a token unless it is pending.
@@ -30,7 +31,7 @@ impl Action {
         let has_failed = operation.outcome() == Outcome::Fail;
         let read =
             |seen: &Value| (is_ok && !(seen.is_nil() && options.nil_reads_anything)).then(|| Self::Read(seen.clone()));
-        let text = |value: &Value| value.as_text().map(str::to_owned).ok_or("its value must be a string");
+        let text = |value: &Value| value.as_text().map(|_| value.clone()).ok_or("its value must be a string");
         let process = i64::from(operation.process() as u32);
         let action = match (model, operation.function()) {
             (Model::Register | Model::CasRegister, "read") => read(output),
@@ -56,9 +57,9 @@ impl Action {
                 Some(Self::Transaction(parts))
             }
             (Model::Kv, "get") if output.is_nil() => read(output).map(|_| Self::Read("".into())),
-            (Model::Kv, "get") if is_ok => Some(Self::Read(text(output)?.as_str().into())),
+            (Model::Kv, "get") if is_ok => Some(Self::Read(text(output)?)),
             (Model::Kv, "get") => None,
-            (Model::Kv, "put") => Some(Self::Write(text(input)?.as_str().into())),
+            (Model::Kv, "put") => Some(Self::Write(text(input)?)),
             (Model::Kv, "append") => Some(Self::Append(text(input)?)),
             (Model::Mutex, "acquire") => Some(Self::Cas(false.into(), true.into())),
             (Model::Mutex, "release") => Some(Self::Cas(true.into(), false.into())),
@@ -81,8 +82,6 @@ pub(super) struct Spec {
     pub(super) initial: Value,
     /// The value of a multi-register's keys before their first write.
     unwritten: Value,
-    /// The strings that reads returned, sorted.
-    observed: Vec<String>,
 }
 
 impl Spec {
@@ -95,23 +94,7 @@ impl Spec {
             Model::FencedLock => Value::list([Value::NIL, Value::NIL]),
             Model::Queue => Value::list::<Value>([]),
         };
-        Self { initial, unwritten: options.initial.clone(), observed: Vec::new() }
-    }
-
-    /// Returns the specification for a key with these actions. It merges all strings that begin no observed string
-    /// into the state `nil`: whatever is appended to them, no read is allowed before the next `put`.
-    pub(super) fn observing<'a>(&self, actions: impl Iterator<Item = &'a Action>) -> Self {
-        let seen =
-            |action: &Action| if let Action::Read(seen) = action { seen.as_text().map(str::to_owned) } else { None };
-        let mut observed: Vec<_> = actions.filter_map(seen).collect();
-        observed.sort_unstable();
-        Self { initial: self.initial.clone(), unwritten: self.unwritten.clone(), observed }
-    }
-
-    fn appended(&self, state: &Value, suffix: &str) -> Option<Value> {
-        let text = [state.as_text()?, suffix].concat();
-        let next = self.observed.get(self.observed.partition_point(|seen| *seen < text))?;
-        next.starts_with(&text).then(|| text.as_str().into())
+        Self { initial, unwritten: options.initial.clone() }
     }
 }
 
@@ -131,7 +114,7 @@ impl Sequential for Spec {
             Action::Write(value) => Some(value.clone()),
             Action::Cas(old, new) => (old == state).then(|| new.clone()),
             Action::Differs(old) => (is_pending || old != state).then(|| state.clone()),
-            Action::Append(suffix) => Some(self.appended(state, suffix).unwrap_or_default()),
+            Action::Append(_) => unreachable!("strings have a specification of their own"),
             Action::Transaction(parts) => {
                 let mut registers: BTreeMap<_, _> = state.entries()?.iter().cloned().collect();
                 for (key, part) in parts {
@@ -161,5 +144,16 @@ impl Sequential for Spec {
 
     fn only_reads(&self, action: &Action, _: Option<&()>) -> bool {
         matches!(action, Action::Read(_) | Action::Differs(_))
+    }
+}
+
+/// Not for queues, which grow without a bound.
+impl Finite for Spec {
+    fn written(action: &Action) -> Option<&Value> {
+        if let Action::Write(value) | Action::Cas(_, value) = action { Some(value) } else { None }
+    }
+
+    fn needed(action: &Action) -> Option<&Value> {
+        if let Action::Read(value) | Action::Cas(value, _) = action { Some(value) } else { None }
     }
 }

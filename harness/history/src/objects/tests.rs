@@ -1,5 +1,7 @@
 //! Tests each model with a valid history and a wrong one.
 
+mod random;
+
 use super::*;
 use crate::{HistoryBuilder, Place, Validity};
 
@@ -11,6 +13,10 @@ fn run(model: Model, calls: &[(&str, Value)], limits: &Limits) -> Result<CheckRe
         builder.complete(id, Outcome::Ok, value.clone(), place);
     }
     check(&builder.finish(), model, &Options::default(), limits)
+}
+
+fn is_reduced(anomaly: &Anomaly) -> bool {
+    anomaly.sentences.iter().all(|sentence| !sentence.text.contains("could not be reduced"))
 }
 
 #[test]
@@ -61,8 +67,8 @@ fn public_histories_get_their_expected_verdicts() {
             let limits = Limits::default().with_timeout(std::time::Duration::from_secs(10));
             let result = RecordedHistory::parse(&read(fields[0])).and_then(|it| check(&it, model, options, &limits));
             let expected = if row.ends_with("true") { Validity::Valid } else { Validity::Violated };
-            if let (Model::Mutex, Ok(result)) = (model, &result) {
-                assert!(result.anomalies.iter().all(|anomaly| anomaly.operations.len() < 10), "{result:?}");
+            for anomaly in result.iter().flat_map(|result| &result.anomalies) {
+                assert!(anomaly.operations.len() < 10 && is_reduced(anomaly), "{row}: {anomaly:?}");
             }
             let found = result.map(|result| result.validity());
             checked += 1;
