@@ -128,7 +128,8 @@ recorders() {
 
 benches() {
     step "format of the benches" in_workspace benches fmt --check -p proofmark-benches -p proofmark-detector-benches \
-        -p proofmark-history-benches -p proofmark-large-benches -p proofmark-ring-benches -p proofmark-store-benches
+        -p proofmark-history-benches -p proofmark-large-benches -p proofmark-measurement \
+        -p proofmark-ring-benches -p proofmark-store-benches
     step "clippy of the benches" in_workspace benches clippy --workspace --all-targets -- -D warnings
 }
 

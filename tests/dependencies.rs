@@ -142,10 +142,11 @@ const RULE: &[Row] = &[
         stateright: true,
     },
     Row { name: "proofmark-detector-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
-    Row { name: "proofmark-history-benches", ours: &["proofmark-history"], stateright: false },
+    Row { name: "proofmark-history-benches", ours: &["proofmark-history", "proofmark-measurement"], stateright: false },
     Row { name: "proofmark-store-benches", ours: &["proofmark-core", "proofmark-impl"], stateright: false },
     Row { name: "proofmark-large-benches", ours: &["proofmark-input"], stateright: true },
     Row { name: "proofmark-ring-benches", ours: &["proofmark-ring"], stateright: false },
+    Row { name: "proofmark-measurement", ours: &[], stateright: false },
     // Another workspace of its own, with the libraries that it records.
     Row {
         name: "proofmark-raft-runs",
@@ -167,6 +168,7 @@ const ALONE: [(&str, &str); 12] = [
     ("proofmark-store-benches", "benches"),
     ("proofmark-large-benches", "benches"),
     ("proofmark-ring-benches", "benches"),
+    ("proofmark-measurement", "benches"),
     ("proofmark-raft-runs", "recorders"),
     ("proofmark-raft-rs", "recorders"),
     ("proofmark-openraft", "recorders"),

@@ -6,8 +6,8 @@ use adya::r#gen::{GenOpts, Kind};
 use adya::sim::{Isolation, SimOpts};
 use proofmark_history::transactions::{Consistency, Workload, check};
 use proofmark_history::{Limits, RecordedHistory, Validity};
-use rustix::time::{ClockId, clock_gettime};
-use serde_json::json;
+use proofmark_history_benches::timed;
+use proofmark_measurement::{Measurement, json};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -42,11 +42,7 @@ fn measure(kind: Kind, isolation: Isolation, levels: &[Consistency], size: usize
         let print = |subject: &str, reading: f64, checking: f64| {
             for (metric, seconds) in [("seconds to check", checking), ("seconds to read and check", reading + checking)]
             {
-                let line = json!({
-                    "bench": name, "subject": subject, "params": params, "metric": metric,
-                    "median": seconds, "low": seconds, "high": seconds,
-                });
-                println!("{line}");
+                Measurement::of(name, subject, params.clone(), metric, vec![seconds]).print();
             }
         };
         let (result, seconds) = timed(|| check(&history, ours, level, &Limits::default().with_timeout(LIMIT)));
@@ -63,12 +59,6 @@ fn measure(kind: Kind, isolation: Isolation, levels: &[Consistency], size: usize
             "only adya found an anomaly"
         );
     }
-}
-
-fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
-    let now = || Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).expect("processor time is positive");
-    let (start, result) = (now(), work());
-    (result, now().saturating_sub(start).as_secs_f64())
 }
 
 /// The workload, the isolation that the database provides, and the levels that are checked.

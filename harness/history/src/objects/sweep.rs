@@ -1,7 +1,7 @@
 //! Sweeps over the events of a history with the set of all configurations that are possible so far.
 //!
 //! Unlike the depth-first search, the sweep can *relax* an operation: let it take effect any number of times while it
-//! is in progress. That only adds orders, so a relaxed history without an order refutes the real one. The configurations
+//! is in progress. That only adds orders, so a relaxed history without an order refutes the real one. Configurations
 //! do not record how often such an operation was used, which keeps them few. The model must have finitely many states.
 
 use crate::{Event, History, Limits, Sequential};
