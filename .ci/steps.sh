@@ -85,7 +85,7 @@ built_page() {
     on_page npm run build
     local changed
     # Only the second column counts: a page that was built and staged is as good as a committed one.
-    changed=$(git status --porcelain -- "$page/dist" harness/export/dist | grep -v '^. ' || true)
+    changed=$(git status --porcelain -- "$page/dist" harness/{export,history}/dist | grep -v '^. ' || true)
     if [ -n "$changed" ]; then
         printf 'the built page is not the committed one:\n%s\n' "$changed" >&2
         return 1
@@ -129,7 +129,7 @@ recorders() {
 benches() {
     step "format of the benches" in_workspace benches fmt --check -p proofmark-benches -p proofmark-detector-benches \
         -p proofmark-large-benches -p proofmark-measurement -p proofmark-ring-benches -p proofmark-store-benches \
-        -p proofmark-bench-runner -p proofmark-actor-benches
+        -p proofmark-bench-runner -p proofmark-actor-benches -p proofmark-history-benches
     step "clippy of the benches" in_workspace benches clippy --workspace --all-targets -- -D warnings
     step "tests of the benchmark runner" in_workspace benches test -p proofmark-bench-runner
 }

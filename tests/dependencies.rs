@@ -22,11 +22,14 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-recorder", ours: &["proofmark-recorder"], stateright: false },
     Row { name: "proofmark-vocabulary", ours: &[], stateright: true },
     Row { name: "proofmark-input", ours: &["proofmark-vocabulary"], stateright: false },
-    Row { name: "proofmark-check", ours: &["proofmark-vocabulary"], stateright: true },
+    Row { name: "proofmark-shrink", ours: &[], stateright: false },
+    Row { name: "proofmark-check", ours: &["proofmark-vocabulary", "proofmark-shrink"], stateright: true },
     Row { name: "proofmark-network", ours: &["proofmark-check"], stateright: false },
+    // Programs of users depend on it alone.
+    Row { name: "proofmark-history", ours: &["proofmark-shrink"], stateright: false },
     Row {
         name: "proofmark-conform",
-        ours: &["proofmark-core", "proofmark-vocabulary", "proofmark-input", "proofmark-check"],
+        ours: &["proofmark-core", "proofmark-vocabulary", "proofmark-input", "proofmark-check", "proofmark-history"],
         stateright: false,
     },
     Row {
@@ -157,6 +160,7 @@ const RULE: &[Row] = &[
         ours: &["proofmark-check", "proofmark-measurement", "proofmark-vocabulary"],
         stateright: true,
     },
+    Row { name: "proofmark-history-benches", ours: &["proofmark-history", "proofmark-measurement"], stateright: false },
     Row { name: "proofmark-measurement", ours: &[], stateright: false },
     // Another workspace of its own, with the libraries that it records.
     Row {
@@ -174,6 +178,7 @@ const RULE: &[Row] = &[
 /// Packages that are workspaces of their own, with their directories.
 const ALONE: &[(&str, &str)] = &[
     ("proofmark-benches", "benches"),
+    ("proofmark-history-benches", "benches"),
     ("proofmark-detector-benches", "benches"),
     ("proofmark-store-benches", "benches"),
     ("proofmark-large-benches", "benches"),

@@ -20,6 +20,7 @@ mod tests;
 mod visited;
 
 pub use drawing::Drawing;
+pub(crate) use minimal::minimise_while;
 pub use minimal::{Violation, minimise};
 pub use recording::{Client, Recording};
 
@@ -293,6 +294,17 @@ pub fn linearize<S: Sequential>(
         open = undecided;
     }
     Linearizability::Linearizable(merged(orders, &|id| history.operations[id.0].invoked))
+}
+
+/// Returns a function that continues a search of the whole history for a number of configurations. It returns `None`
+/// until the search ends, and must not be called after that.
+pub(crate) fn searching<'a, S: Sequential>(
+    spec: &'a S,
+    history: &'a History<S::Operation, S::Response>,
+) -> impl FnMut(u64) -> Option<Result<(), Stuck>> {
+    let ops = (0..history.len()).map(|index| SearchOp::of(history, index)).collect();
+    let mut search = Some(Search::new(spec, history, ops));
+    move |mut budget| Some(if search.as_mut()?.run(&mut budget)? { Ok(()) } else { Err(search.take()?.stuck()) })
 }
 
 /// The operations by the part that they concern, in the order of the first operation of each.

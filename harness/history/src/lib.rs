@@ -1,0 +1,25 @@
+//! Checks histories of clients' operations.
+//!
+//! [`linearize`] checks a [`History`] in memory against a [`Sequential`] specification.
+
+#![forbid(unsafe_code)]
+
+mod formats;
+pub mod invariants;
+mod limits;
+mod linearizability;
+pub mod objects;
+pub mod page;
+mod recorded;
+mod result;
+pub mod transactions;
+mod value;
+
+pub use limits::Limits;
+pub use linearizability::{
+    Client, Drawing, Event, History, Linearizability, Obstacle, OperationId, Part, Recording, Sequential, Stuck,
+    Violation, linearize, minimise,
+};
+pub use recorded::{Fault, HistoryBuilder, Operation, Outcome, Place, RecordedHistory};
+pub use result::{Anomaly, CheckResult, Edge, HistoryError, Sentence, Validity};
+pub use value::Value;
