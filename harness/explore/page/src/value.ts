@@ -81,6 +81,7 @@ export function entriesOf(now: Value | undefined, before: Value | undefined): En
     }));
   }
   if (x.kind === "list" && y.kind === "list") {
+    if (isEnvelope(x.items[0] ?? y.items[0])) return messages(x.items, y.items);
     return Array.from({ length: Math.max(x.items.length, y.items.length) }, (_, i) => ({
       label: `${i}`,
       key: `${i}`,
@@ -114,6 +115,22 @@ export function entriesOf(now: Value | undefined, before: Value | undefined): En
     return x.tag === y.tag ? entriesOf(a ? x.value : undefined, b ? y.value : undefined) : null;
   }
   return null;
+}
+
+/** Whether a value is a message in the network of an actor model. */
+function isEnvelope(value: Value | undefined): boolean {
+  const shape = value === undefined ? null : shapeOf(value);
+  return shape?.kind === "variant" && shape.tag === "Envelope";
+}
+
+/** Pairs equal messages, since a delivery moves all later ones to other positions. Each copy counts. */
+function messages(now: readonly Value[], before: readonly Value[]): Entry[] {
+  const removed = [...before];
+  const kept = now.map((item, i) => {
+    const at = removed.findIndex((old) => equal(old, item));
+    return { label: `${i}`, key: `${i}`, now: item, before: at < 0 ? undefined : removed.splice(at, 1)[0] };
+  });
+  return [...kept, ...removed.map((item, i) => ({ label: null, key: `removed ${i}`, now: undefined, before: item }))];
 }
 
 /** The empty value of a shape, in the place of one that is not there. */
