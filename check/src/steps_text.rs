@@ -75,13 +75,13 @@ impl Format<'_> {
     fn changes(&self, before: &Value, after: &Value) -> Vec<String> {
         let messages = state_text::network_changes(before, after);
         let changes = match (&state_text::debug_text(before), &state_text::debug_text(after)) {
-            (Some(before), Some(after)) => match state_text::changes(before, after) {
-                Some(changes) => changes,
-                None => {
+            (Some(before), Some(after)) => {
+                let Some(changes) = state_text::changes(before, after) else {
                     let messages = messages.iter().map(|message| self.escape_lines(message));
                     return self.line_changes(before, after).into_iter().chain(messages).collect();
-                }
-            },
+                };
+                changes
+            }
             _ => before.changes(after),
         };
         let mut rows: Vec<_> = changes.iter().map(|change| (change.path.as_str(), becomes(change))).collect();

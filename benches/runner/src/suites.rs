@@ -20,6 +20,18 @@ pub const SUITES: &[Suite] = &[
         .with_parts()
         .taking(&["--runs"]),
     Suite::new(
+        "linearizability",
+        "recorded histories, against porcupine-rs",
+        "--release -p proofmark-history-benches --bin linearizability --",
+    )
+    .needing(&[Need::Unix]),
+    Suite::new(
+        "transactions",
+        "transaction isolation, against adya",
+        "--release -p proofmark-history-benches --bin transactions --",
+    )
+    .needing(&[Need::Unix]),
+    Suite::new(
         "replication",
         "the replicated log, against raft-rs and omnipaxos",
         "--release -p proofmark-benches --bin replication --",

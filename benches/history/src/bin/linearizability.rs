@@ -233,6 +233,6 @@ impl porcupine_rs::Model for Kv {
     }
 }
 
-const BENCH: &str = "history/linearizability";
+const BENCH: &str = "linearizability";
 /// The time after which the check of one history is stopped.
 const LIMIT: Duration = Duration::from_secs(10);

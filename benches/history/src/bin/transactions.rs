@@ -29,8 +29,8 @@ fn main() -> ExitCode {
 
 fn measure(kind: Kind, isolation: Isolation, levels: &[Consistency], size: usize) {
     let (name, ours, theirs) = match kind {
-        Kind::ListAppend => ("history/list-append", Workload::ListAppend, adya::Workload::ListAppend),
-        Kind::RwRegister => ("history/rw-register", Workload::RwRegister, adya::Workload::RwRegister),
+        Kind::ListAppend => ("transactions/list-append", Workload::ListAppend, adya::Workload::ListAppend),
+        Kind::RwRegister => ("transactions/rw-register", Workload::RwRegister, adya::Workload::RwRegister),
     };
     let r#gen = GenOpts { kind, ..GenOpts::default() };
     let text = adya::sim::run(&SimOpts { isolation, processes: 10, txns: size, r#gen, ..SimOpts::default() });
