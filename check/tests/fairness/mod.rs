@@ -91,7 +91,7 @@ impl Model for Counter {
 #[test]
 fn a_long_chain_of_strong_classes_is_judged_quickly() {
     let increment = |&next: &u32| (next > 0).then_some(next);
-    let options = Options { threads: 1, timeout: Some(std::time::Duration::from_secs(60)), ..Options::default() };
+    let options = Options { threads: 1, timeout: Some(std::time::Duration::from_mins(1)), ..Options::default() };
     let strong = outcome(Adapted::new(Counter(10_000)).strongly_fair_per("increment", increment), &options);
     assert!(matches!(strong.properties[0].finding, Finding::Holds));
     let weak = Adapted::new(Counter(3)).weakly_fair_per("increment", increment);
