@@ -7,6 +7,7 @@ mod named;
 mod short;
 mod tree;
 
+pub(crate) use actors::value_changes;
 pub use actors::{debug_text, is_of_actors, network_changes};
 pub(crate) use digest::digest;
 pub use named::with_names;

@@ -4,7 +4,7 @@ use crate::Fingerprint;
 use crate::distinct::equal;
 use crate::distinct::index::Index;
 use crate::fingerprint::Fingerprinter;
-use crate::state_text::digest;
+use crate::state_text::{digest, value_changes};
 use proofmark_vocabulary::{Change, Clause, Describe, Formula, Scene, Temporal, Value};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
@@ -274,7 +274,7 @@ impl<D: Describe> Space<D> {
             action: self.model.action_in_words(action),
             kind: self.kind_of(action),
             to,
-            changes: value.changes(&self.model.value(next)),
+            changes: value_changes(value, &self.model.value(next)),
             violates: violated(&*self.model, &self.claims, before, action, next),
             scene: self.model.scene(before, action, next),
             note: self.model.note(before, action),

@@ -1,6 +1,6 @@
 //! Shows the states of actor models in Rust's notation, and the messages that a step adds and removes.
 
-use proofmark_vocabulary::Value;
+use proofmark_vocabulary::{Change, Value};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
@@ -43,6 +43,21 @@ pub fn network_changes(before: &Value, after: &Value) -> Vec<String> {
     }
     let lines = |sign, messages: Vec<_>| messages.into_iter().map(move |message| format!("{sign} {:?}", Rust(message)));
     lines('-', removed).chain(lines('+', added)).collect()
+}
+
+/// Like [`Value::changes`], but the network of an actor model changes as a whole, since its messages change positions.
+pub(crate) fn value_changes(before: &Value, after: &Value) -> Vec<Change> {
+    let mut changes = before.changes(after);
+    let all = changes.len();
+    if is_of_actors(before) {
+        changes.retain(|change| !change.path.starts_with("network["));
+    }
+    if changes.len() < all {
+        let [before, after] =
+            [before, after].map(|state| network(state).map(|all| Value::list(all.into_iter().cloned())));
+        changes.push(Change { path: "network".to_owned(), before, after });
+    }
+    changes
 }
 
 /// Returns the fields of a state as `{:#?}` writes a struct.
