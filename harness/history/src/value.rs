@@ -55,6 +55,10 @@ impl Value {
         Self(Repr::Map(entries.into()))
     }
 
+    pub(crate) fn ints(ints: &[i64]) -> Self {
+        Self(Repr::Ints(ints.into()))
+    }
+
     /// Removes the items from `start` on, and returns them as a list.
     pub(crate) fn take_list(items: &mut Vec<Self>, start: usize) -> Self {
         if items[start..].iter().all(|item| item.as_int().is_some()) {

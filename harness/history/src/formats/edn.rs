@@ -1,5 +1,11 @@
 //! Parses EDN one value at a time, and counts lines. Tags are dropped.
+//!
+//! No crate fits. `edn-rs` is deprecated. `clojure-reader` and `edn-format` return a tree of their own for a whole
+//! form, and a history is often one vector: that tree would have a node for each of its millions of integers, beside
+//! our compact copy, and nothing could be checked of a file that is cut off. They also do not read the JSON objects
+//! that may stand in the same list.
 
+use super::CUT_OFF;
 use crate::Value;
 
 /// A position in a text.
@@ -48,10 +54,20 @@ impl<'a> Cursor<'a> {
         self.peek() == Some(byte) && !self.skip(1).is_empty()
     }
 
+    /// Skips white space, comments, and each `#_` with the value after it.
+    pub(super) fn discard(&mut self, depth: usize) -> Result<(), String> {
+        while self.peek() == Some(b'#') && self.rest.starts_with("#_") {
+            self.skip(2);
+            self.value(depth + 1)?;
+        }
+        Ok(())
+    }
+
     pub(super) fn value(&mut self, depth: usize) -> Result<Value, String> {
         if depth > DEEPEST {
             return Err(format!("a value is nested deeper than the limit of {DEEPEST} levels"));
         }
+        self.discard(depth)?;
         match self.peek().ok_or(CUT_OFF)? {
             open @ (b'[' | b'(') => {
                 let start = self.collection(if open == b'[' { b']' } else { b')' }, depth)?;
@@ -70,7 +86,6 @@ impl<'a> Cursor<'a> {
                 let start = self.collection(b'}', depth)?;
                 Ok(Value::set(self.items.drain(start..)))
             }
-            b'#' if self.rest.starts_with("#_") => Err("EDN's `#_` is not supported; delete what it discards".into()),
             b'#' => match self.word() {
                 word if word.starts_with("##") => Ok(Value::number(word)),
                 _ => self.value(depth + 1),
@@ -85,11 +100,14 @@ impl<'a> Cursor<'a> {
     fn collection(&mut self, close: u8, depth: usize) -> Result<usize, String> {
         self.skip(1);
         let start = self.items.len();
-        while !self.eat(close) {
+        loop {
+            self.discard(depth)?;
+            if self.eat(close) {
+                return Ok(start);
+            }
             let item = self.value(depth + 1)?;
             self.items.push(item);
         }
-        Ok(start)
     }
 
     fn word(&mut self) -> &'a str {
@@ -138,5 +156,3 @@ fn atom(word: &str) -> Value {
 
 /// Largest nesting depth. It protects the stack.
 const DEEPEST: usize = 127;
-
-const CUT_OFF: &str = "the history is cut off";

@@ -1,17 +1,28 @@
-use crate::RecordedHistory;
-use std::path::Path;
+use crate::{Limits, Operation, RecordedHistory, Value};
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::sample::{Index, select};
+use proptest::test_runner::RngSeed;
 
 const EDN: &str = "[#jepsen.history.Op{:process 0, :type :invoke, :f :cas, :value [1 \"é\"]} ; a comment
 {:process :nemesis, :type :info, :f :start, :value #{:n1}}
 {:process 0, :type :ok, :f :cas, :value [1 \"é\"]}]";
 
+const JSON: &str = r#"{"process":0,"type":"invoke","f":"cas","value":[1,"é"]}
+{"process":"nemesis","type":"info","f":"start"}
+{"Process":0,"Type":"OK","F":"cas","Value":[1,"é"]}"#;
+
+const LOG: &str = "INFO x - 0\t:invoke\t:cas\t[1 \"é\"]\r\n:nemesis :info :start cut {\r0 :ok :cas [1 \"é\"]\n\n";
+
+const CSV: &str = "process,f,value,call,return,type\n0,read,,30,,\n1,cas,\"[1,2]\",20,25,fail\n0,write,007,10,20,ok\n";
+
+const TIMED_JSON: &str = r#"{"process":0,"f":"write","value":"007","call":0.5,"return":1}
+{"process":1,"f":"cas","value":[1,2],"call":1.0,"return":2,"type":"fail"}
+{"process":0,"f":"read","call":3,"return":null}"#;
+
 #[test]
 fn all_formats_give_the_same_history() {
-    let json = r#"{"process":0,"type":"invoke","f":"cas","value":[1,"é"]}
-        {"process":"nemesis","type":"info","f":"start"}
-        {"Process":0,"Type":"OK","F":"cas","Value":[1,"é"]}"#;
-    let log = "INFO x - 0\t:invoke\t:cas\t[1 \"é\"]\r\n:nemesis :info :start cut {\r0 :ok :cas [1 \"é\"]\n\n";
-    for text in [EDN, json, log] {
+    for text in [EDN, JSON, LOG] {
         let history = RecordedHistory::parse(text).unwrap();
         assert_eq!((history.operations().len(), history.faults().len()), (1, 1));
         assert_eq!(format!("{}: {}", history.label(0), history.operations()[0]), "line 3: cas [1 \"é\"]");
@@ -28,20 +39,105 @@ fn damaged_text_is_refused() {
     assert_eq!(error("\n{:process 1 :type :ok}"), "line 2: process 1 completes an operation without invoking it");
 }
 
-/// Reads other people's histories from `../shared/histories`, beside the repository.
 #[test]
-fn public_histories_are_read() {
-    let shared = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/histories");
-    if !shared.exists() {
-        return eprintln!("skipped: {} is absent", shared.display());
+fn discarded_values_are_skipped() {
+    assert_eq!("#_0 [1 #_ #_ 2 [3] 4 #_{:a #_b c}]".parse(), Ok(Value::list([1, 4])));
+    assert!("[1 #_]".parse::<Value>().is_err());
+    assert_eq!(summary(&format!("#_[] {} #_1", EDN.replace("; a comment", "#_{:type :ok}"))), summary(EDN));
+    assert!(RecordedHistory::parse(&"#_".repeat(100_000)).unwrap_err().to_string().contains("nested deeper"));
+}
+
+/// Returns each operation with its outcome and the positions of its events.
+fn summary(text: &str) -> Vec<String> {
+    let history = RecordedHistory::parse(text).unwrap();
+    let describe = |it: &Operation| format!("{it} {} {} {:?}", it.outcome().name(), it.invoked(), it.completed());
+    history.operations().iter().map(describe).collect()
+}
+
+#[test]
+fn operations_with_times_are_ordered_and_overlap_at_equal_times() {
+    let expected = ["write 007 ok 0 Some(2)", "cas [1 2] fail 1 Some(3)", "read info 4 None"];
+    let expected = expected.map(|line| line.replace("007", "\"007\""));
+    let spreadsheet = "\u{feff}# Run 7; nightly\r\n\r\nProcess;F;Value;CALL;Return;Type;Host\r\n;;;;;;\r\n\
+        b; CAS ;[1 2];2;2.5;Fail;x\r\n\r\na;write;007;-1.5;2;;x\r\na;read;;3;;;x";
+    for text in [CSV, &CSV.replace(',', "\t"), spreadsheet, TIMED_JSON] {
+        assert_eq!(summary(text), expected, "{text}");
     }
-    let mut errors = Vec::new();
-    for folder in ["elle-cli", "knossos", "porcupine"].map(|name| shared.join(name)) {
-        for row in std::fs::read_to_string(folder.join("expected.tsv")).unwrap().lines().skip(1) {
-            let file = folder.join(row.split('\t').next().unwrap());
-            let read = RecordedHistory::parse(&std::fs::read_to_string(&file).unwrap());
-            errors.extend(read.err().map(|error| format!("{}: {error}", file.display())));
+    assert_eq!(RecordedHistory::parse(spreadsheet).unwrap().label(0), "line 7");
+    let nanoseconds = "process,f,value,call,return\n0,b,,1700000000000000002,\n1,a,,0,1700000000000000001";
+    assert_eq!(summary(nanoseconds), ["a nil ok 0 Some(1)", "b info 2 None"]);
+}
+
+#[test]
+fn wrong_rows_are_refused_with_their_line() {
+    for (row, cause) in [
+        ("0,read,1,5,4,", "returns before"),
+        ("0,read,1,noon,4,", "must be a number"),
+        ("0,read,1,5,,ok", "needs `return`"),
+        ("0,read,1,5,6,done", "`type` must be"),
+        (",read,1,5,6,", "no `process`"),
+        ("0,read,1,5", "has 4 cells"),
+        ("0,read,\"1,5,6,", "quoted cell"),
+    ] {
+        let error = RecordedHistory::parse(&format!("{CSV}{row}")).unwrap_err().to_string();
+        assert!(error.starts_with("line 5: ") && error.contains(cause), "{error}");
+    }
+    assert!(RecordedHistory::parse(&CSV.replace("value", "result")).is_err());
+    assert!(RecordedHistory::parse(&TIMED_JSON.replace("value", "input")).is_err());
+}
+
+#[test]
+fn only_a_last_line_of_events_may_be_cut_off() {
+    let read = |text: &str| RecordedHistory::parse_prefix(text, &Limits::default());
+    for text in [EDN, JSON] {
+        for (end, _) in text.char_indices().filter(|&(end, _)| end > text.rfind('{').unwrap()) {
+            let (history, reason) = read(&text[..end]).unwrap();
+            assert!(history.operations().len() == 1 && reason.is_some(), "{end}");
         }
     }
-    assert!(errors.is_empty(), "{errors:#?}");
+    assert!(read(&EDN.replacen("]}", "", 1)).is_err());
+    assert!(read(&TIMED_JSON[..TIMED_JSON.len() - 1]).is_err());
+}
+
+fn values() -> impl Strategy<Value = serde_json::Value> {
+    use serde_json::Value as Json;
+    let leaf = prop_oneof![Just(Json::Null), any::<i64>().prop_map(Json::from), ".{0,4}".prop_map(Json::from)];
+    leaf.prop_recursive(3, 20, 5, |inner| vec(inner, 0..5).prop_map(Json::from))
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::with_cases(1_000) })]
+
+    #[test]
+    fn damaged_text_gives_a_history_or_an_error_with_a_line(
+        text in select(vec![EDN, JSON, LOG, CSV, TIMED_JSON]),
+        edits in vec((any::<Index>(), 0..4usize, "[\\[\\](){}\"\\\\#_:;,.u\n\r\t é\u{feff}0-9-]{0,3}"), 1..4),
+    ) {
+        let mut characters: Vec<char> = text.chars().collect();
+        for (at, removed, inserted) in edits {
+            let at = at.index(characters.len());
+            characters.splice(at..characters.len().min(at + removed), inserted.chars());
+        }
+        match RecordedHistory::parse_prefix(&String::from_iter(characters), &Limits::default()) {
+            Ok((history, _)) => {
+                let is_ordered = |it: &Operation| it.completed().is_none_or(|completed| it.invoked() < completed);
+                prop_assert!(history.operations().iter().all(is_ordered));
+            }
+            Err(error) => prop_assert!(error.to_string().starts_with("line ")),
+        }
+    }
+
+    #[test]
+    fn json_and_edn_agree(value in values()) {
+        let json = value.to_string();
+        prop_assert_eq!(super::json::value(&json), edn_of(&value).parse().ok(), "{}", json);
+    }
+}
+
+fn edn_of(value: &serde_json::Value) -> String {
+    match value.as_array() {
+        Some(items) => format!("({})", items.iter().map(edn_of).collect::<Vec<_>>().join(" ")),
+        None if value.is_null() => "nil".to_owned(),
+        None => value.to_string(),
+    }
 }

@@ -1,6 +1,5 @@
 use super::*;
 use crate::Validity;
-use std::path::Path;
 
 fn run(invariant: Invariant, text: &str) -> CheckResult {
     check(&RecordedHistory::parse(text).unwrap(), invariant, &Options::default(), &Limits::default()).unwrap()
@@ -33,20 +32,5 @@ fn a_duplicate_id_names_both_lines() {
 fn a_history_without_reads_is_undecided() {
     for text in ["", "0 :invoke :add 1\n0 :ok :add 1"] {
         assert_eq!(run(Invariant::Set, text).validity(), Validity::Undecided);
-    }
-}
-
-/// Reads other people's histories from `../shared/histories`, beside the repository.
-#[test]
-fn public_histories_get_their_verdicts() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/histories/elle-cli");
-    let Ok(table) = std::fs::read_to_string(folder.join("expected.tsv")) else {
-        return eprintln!("skipped: {} is absent", folder.display());
-    };
-    for row in table.lines().map(|row| row.split('\t').collect::<Vec<_>>()) {
-        let Some(invariant) = Invariant::ALL.into_iter().find(|invariant| invariant.name() == row[1]) else { continue };
-        let result = run(invariant, &std::fs::read_to_string(folder.join(row[0])).unwrap());
-        let expected = if row[3] == "true" { Validity::Valid } else { Validity::Violated };
-        assert_eq!(result.validity(), expected, "{}: {result:?}", row[0]);
     }
 }

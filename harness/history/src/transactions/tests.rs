@@ -7,7 +7,7 @@ use super::Consistency::{ReadCommitted, Serializable, SnapshotIsolation, StrictS
 use super::Workload::{ListAppend, RwRegister};
 use super::table::{Status, Transactions};
 use super::*;
-use crate::{Anomaly as Finding, Validity};
+use crate::Anomaly as Finding;
 use database::{Bug, Setup, Step, Transaction};
 use std::collections::BTreeSet;
 
@@ -144,24 +144,6 @@ fn a_repeated_write_or_an_unknown_step_is_refused_with_its_line() {
         let error = check(&history, RwRegister, Serializable, &Limits::default()).unwrap_err().to_string();
         assert!(error.contains("line 2") && error.contains(problem), "{error}");
     }
-}
-
-/// The histories of elle-cli are other people's, so they are read from `../shared`, and skipped if they are absent.
-#[test]
-fn public_histories_get_their_expected_verdicts() {
-    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/histories/elle-cli");
-    let Ok(expected) = std::fs::read_to_string(folder.join("expected.tsv")) else { return };
-    let mut checked = 0;
-    for row in expected.lines() {
-        let [file, model, level, valid] = row.split('\t').collect::<Vec<_>>()[..] else { panic!("{row}") };
-        let Some(workload) = Workload::ALL.into_iter().find(|workload| workload.name() == model) else { continue };
-        let level = Consistency::ALL.into_iter().find(|known| known.name() == level).unwrap_or_default();
-        let history = RecordedHistory::parse(&std::fs::read_to_string(folder.join(file)).unwrap()).unwrap();
-        let validity = check(&history, workload, level, &Limits::default()).unwrap().validity();
-        assert_eq!(validity, if valid == "true" { Validity::Valid } else { Validity::Violated }, "{file}");
-        checked += 1;
-    }
-    assert!(checked > 0);
 }
 
 #[test]

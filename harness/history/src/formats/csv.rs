@@ -1,0 +1,92 @@
+//! Reads CSV with a header, and one operation on each line.
+
+use super::{Record, json};
+use crate::Value;
+use csv_core::{ReadFieldResult, Reader, ReaderBuilder};
+
+/// The columns of a file.
+pub(super) struct Header {
+    /// Its line, from 1.
+    pub(super) line: usize,
+    names: Vec<String>,
+    reader: Reader,
+}
+
+impl Header {
+    /// Finds the line that names the columns `call` and `return`. The lines before it are a title.
+    pub(super) fn find(text: &str) -> Option<Self> {
+        let lines = text.lines().zip(1..).filter(|(line, _)| !line.trim().is_empty()).take(LONGEST_TITLE + 1);
+        let mut lines = lines.filter(|(line, _)| line.len() < 4096 && !line.contains(['{', '[']));
+        lines.find_map(|(text, line)| {
+            b",;\t|".iter().filter(|separator| text.as_bytes().contains(separator)).find_map(|&separator| {
+                let mut reader = ReaderBuilder::new().delimiter(separator).build();
+                let names = cells(&mut reader, text).ok()?;
+                let header = Self { line, names, reader };
+                let present = header.present();
+                (!present.call.is_nil() && !present.returned.is_nil()).then_some(header)
+            })
+        })
+    }
+
+    /// Returns a record whose fields are `true` if they have a column.
+    fn present(&self) -> Record {
+        Record::of(self.names.iter().map(|name| (name.as_str(), true.into())))
+    }
+
+    /// Returns the names of the columns that are not read.
+    ///
+    /// # Errors
+    /// If there is no column `value`, without which all values would be `nil`.
+    pub(super) fn ignored(&self) -> Result<Vec<&str>, String> {
+        if self.present().value.is_nil() {
+            return Err("the header has no column `value`".to_owned());
+        }
+        let names = self.names.iter().map(String::as_str);
+        Ok(names.filter(|name| !name.is_empty() && Record::default().field(name).is_none()).collect())
+    }
+
+    /// Returns the record of a line, or `None` if all its cells are empty.
+    pub(super) fn record(&mut self, line: &str) -> Result<Option<Record>, String> {
+        let cells = cells(&mut self.reader, line)?;
+        if cells.iter().all(String::is_empty) {
+            return Ok(None);
+        }
+        if cells.len() != self.names.len() {
+            return Err(format!("the row has {} cells, but the header has {}", cells.len(), self.names.len()));
+        }
+        Ok(Some(Record::of(self.names.iter().zip(&cells).map(|(name, cell)| (name.as_str(), value(cell))))))
+    }
+}
+
+/// Returns the cells of a line, without white space around them.
+fn cells(reader: &mut Reader, line: &str) -> Result<Vec<String>, String> {
+    let mut cells = Vec::new();
+    let line = [line.as_bytes(), b"\n"].concat();
+    let (mut rest, mut cell) = (&line[..], vec![0; line.len()]);
+    while line.len() > 1 {
+        let (ReadFieldResult::Field { record_end }, read, written) = reader.read_field(rest, &mut cell) else {
+            return Err("a quoted cell does not end on its line".to_owned());
+        };
+        cells.push(String::from_utf8_lossy(&cell[..written]).trim().to_owned());
+        rest = &rest[read..];
+        if record_end {
+            break;
+        }
+    }
+    Ok(cells)
+}
+
+/// Returns the value of a cell. Anything that is not clearly something else is text, such as `007`.
+fn value(cell: &str) -> Value {
+    let parsed = match cell.as_bytes() {
+        b"" | b"nil" | b"null" => Some(Value::NIL),
+        b"true" | b"false" | [b'[' | b'{' | b'"', ..] | [b'#', b'{', ..] => {
+            json::value(cell).or_else(|| cell.parse().ok())
+        }
+        _ => cell.parse::<i64>().ok().filter(|int| int.to_string() == cell).map(Value::from),
+    };
+    parsed.unwrap_or_else(|| cell.into())
+}
+
+/// Number of lines with text that may precede the header.
+const LONGEST_TITLE: usize = 20;
