@@ -10,6 +10,7 @@ mod conform;
 mod depth;
 mod exit;
 mod explore;
+mod history;
 pub(crate) mod human;
 mod interrupt;
 mod large;
@@ -130,13 +131,17 @@ fn run(registry: &Arc<Registry>, added: &[clap::Command], arguments: &[OsString]
 }
 
 fn execute(session: &mut Session<'_>, command: Option<Command>, added: &[clap::Command]) -> CommandResult {
-    session.registry.validate()?;
+    // `history` uses nothing from the registry, which may even be empty.
+    if !matches!(command, Some(Command::History(_))) {
+        session.registry.validate()?;
+    }
     match command {
         None => verify::run(session, &args::Verify::default()),
         Some(Command::Verify(options)) => verify::run(session, &options),
         Some(Command::List { names, all }) => list::run(session, &names, all),
         Some(Command::Check(options)) => check::run(session, &options),
         Some(Command::Trace(options)) => trace::run(session, &options),
+        Some(Command::History(options)) => history::run(session, &options),
         Some(Command::Conform(options)) => conform::run(session, &options),
         Some(Command::Mutants { targets }) => mutants::run(session, &targets),
         Some(Command::Replay { counterexample }) => replay::run(session, &counterexample),

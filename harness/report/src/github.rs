@@ -3,12 +3,11 @@
 //! GitHub shows ten errors of a step and 4,096 characters of each, and drops a summary of more than 1 MiB. So the worst
 //! findings come first, and omitted ones are counted.
 
-mod text;
+pub(crate) mod text;
 
 use super::view::{BehaviourView, LinkView, Mark, PageView, SystemView, expectation, outcome};
-use super::{Report, WriteError, format};
+use super::{Report, Run, WriteError, format};
 use proofmark_check::judgement::{JudgedProperty, PropertyVerdict, violation_code};
-use proofmark_check::place::Place;
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_registry::labels::label;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
@@ -21,12 +20,15 @@ use text::{html_block, html_line, html_size, markdown, shortened};
 ///
 /// The runner shows the first ten as annotations and writes the others to the log. A warning then says so.
 pub fn annotations(report: &Report) -> String {
-    let mut findings = findings(report);
+    commands(findings(report))
+}
+
+pub(crate) fn commands(mut findings: Vec<Finding<'_>>) -> String {
     findings.sort_by_key(|finding| finding.severity);
     let mut lines = String::new();
     for Finding { place, title, message, .. } in &findings {
-        let file = place.map_or_else(String::new, |place| format!("file={},", text::property(&place.file)));
-        let line = place.and_then(|place| place.line).map_or_else(String::new, |line| format!("line={line},"));
+        let file = place.map_or_else(String::new, |(file, _)| format!("file={},", text::property(file)));
+        let line = place.and_then(|(_, line)| line).map_or_else(String::new, |line| format!("line={line},"));
         let message = shortened(message, LONGEST_MESSAGE, char::len_utf16);
         let _ = writeln!(lines, "::error {file}{line}title={}::{}", text::property(title), text::message(&message));
     }
@@ -43,16 +45,25 @@ pub fn annotations(report: &Report) -> String {
 }
 
 /// A finding that keeps the run from being ok.
-struct Finding<'a> {
-    severity: Severity,
-    place: Option<&'a Place>,
-    title: String,
-    message: String,
+pub(crate) struct Finding<'a> {
+    pub(crate) severity: Severity,
+    /// A file, and a line in it.
+    pub(crate) place: Option<(&'a str, Option<usize>)>,
+    pub(crate) title: String,
+    pub(crate) message: String,
+}
+
+impl Finding<'_> {
+    /// Returns the finding that a run was not completed, if so.
+    pub(crate) fn of_run(run: &Run) -> Option<Self> {
+        let message = format!("The run was not completed: {}.", run.undone.as_ref()?);
+        Some(Self { severity: Severity::Incomplete, place: None, title: "incomplete: run".to_owned(), message })
+    }
 }
 
 /// Order in which findings are reported. It is that of the exit codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Severity {
+pub(crate) enum Severity {
     Safety,
     Deadlock,
     Liveness,
@@ -107,7 +118,8 @@ fn findings(report: &Report) -> Vec<Finding<'_>> {
             let told = told.map_or_else(String::new, |behaviour| behaviour.to_string());
             let message = format!("{} ({}) is violated.\n{told}", label(&property.name), property.kind);
             let severity = Severity::of_property(property);
-            add(severity, property.stated.as_ref(), format!("violated: {title}"), message);
+            let place = property.stated.as_ref().map(|place| (&*place.file, place.line.map(|line| line as usize)));
+            add(severity, place, format!("violated: {title}"), message);
         }
         if let Some(doubt) = check.doubt() {
             let message = format!("The check is incomplete: {doubt}.");
@@ -123,9 +135,8 @@ fn findings(report: &Report) -> Vec<Finding<'_>> {
         let message = format!("{}.\n{told}", format::capitalised(&link.findings.join("; ")));
         add(Severity::of_link(link), None, format!("{}: {}", link.verdict, link.in_full), message);
     }
-    if let Some(undone) = &report.run.undone {
-        let message = format!("The run was not completed: {undone}.");
-        add(Severity::Incomplete, None, "incomplete: run".to_owned(), message);
+    if let Some(Finding { severity, place, title, message }) = Finding::of_run(&report.run) {
+        add(severity, place, title, message);
     }
     for mutant in report.mutants.iter().filter(|mutant| !mutant.foreseen) {
         let details = format::capitalised(&expectation(mutant));
@@ -144,12 +155,7 @@ pub fn summary(report: &Report) -> String {
 /// Returns the summary in at most `most` bytes; empty if there is no room for its headline.
 fn summary_within(report: &Report, most: usize) -> String {
     let page = PageView::new(report);
-    let mut summary = Summary { text: String::new(), most };
-    let headline = format!("## {} {}\n\n", symbol(page.tone), markdown(&page.headline));
-    let lead = if page.lead.is_empty() { String::new() } else { format!("{}\n\n", markdown(&page.lead)) };
-    if !summary.push(&(headline + &lead)) {
-        return String::new();
-    }
+    let Some(mut summary) = Summary::new(most, page.tone, &page.headline, &page.lead) else { return String::new() };
     let remarks = page.remarks.iter().map(|remark| format!("- {} {}\n", symbol(remark.tone), markdown(&remark.words)));
     summary.list("", &remarks.collect::<Vec<_>>());
     summary.table_of_models(&page);
@@ -160,12 +166,20 @@ fn summary_within(report: &Report, most: usize) -> String {
 }
 
 /// Markdown of at most so many bytes. It consists of whole rows and elements; those that do not fit are counted.
-struct Summary {
-    text: String,
+pub(crate) struct Summary {
+    pub(crate) text: String,
     most: usize,
 }
 
 impl Summary {
+    /// Starts a summary; `None` if there is no room for its headline.
+    pub(crate) fn new(most: usize, tone: &str, headline: &str, lead: &str) -> Option<Self> {
+        let mut summary = Self { text: String::new(), most };
+        let headline = format!("## {} {}\n\n", symbol(tone), markdown(headline));
+        let lead = if lead.is_empty() { String::new() } else { format!("{}\n\n", markdown(lead)) };
+        summary.push(&(headline + &lead)).then_some(summary)
+    }
+
     /// Appends a text if it fits, with room for a note after it.
     fn push(&mut self, text: &str) -> bool {
         let fits = self.text.len() + text.len() + NOTE <= self.most;
@@ -184,7 +198,7 @@ impl Summary {
     }
 
     /// Appends lines under their head. Lists leave half of the room to counterexamples.
-    fn list(&mut self, head: &str, lines: &[String]) {
+    pub(crate) fn list(&mut self, head: &str, lines: &[String]) {
         if lines.is_empty() {
             return;
         }
@@ -265,13 +279,18 @@ impl Summary {
 /// # Errors
 /// When the file cannot be written.
 pub fn append_summary(path: &Path, report: &Report) -> Result<(), WriteError> {
+    append(path, |most| summary_within(report, most))
+}
+
+/// Appends the summary that `within` returns for the number of bytes that are left.
+pub(crate) fn append(path: &Path, within: impl FnOnce(usize) -> String) -> Result<(), WriteError> {
     let earlier = match std::fs::metadata(path) {
         Ok(there) if there.is_file() => std::fs::read(path).map_err(WriteError::at(path))?,
         _ => Vec::new(),
     };
     // A heading needs a line of its own.
     let gap = if earlier.is_empty() || earlier.ends_with(b"\n\n") { "" } else { "\n\n" };
-    let summary = summary_within(report, LARGEST_SUMMARY.saturating_sub(earlier.len() + gap.len()));
+    let summary = within(LARGEST_SUMMARY.saturating_sub(earlier.len() + gap.len()));
     let mut file = std::fs::OpenOptions::new().append(true).create(true).open(path).map_err(WriteError::at(path))?;
     if summary.is_empty() {
         return Ok(());
@@ -284,7 +303,7 @@ fn is_good(mark: &Mark) -> bool {
 }
 
 /// Returns the symbol of a tone. The words beside it say the same.
-fn symbol(tone: &str) -> &'static str {
+pub(crate) fn symbol(tone: &str) -> &'static str {
     match tone {
         "good" => "✅",
         "bad" => "❌",

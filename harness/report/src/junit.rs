@@ -11,7 +11,7 @@
 //! The reason of a failure is in the attribute `message` and in the content, because GitLab shows the content alone.
 
 use super::view::{BehaviourView, LinkView, SystemView, expectation};
-use super::{Checked, Report, WriteError, format, write_atomically};
+use super::{Checked, Report, Run, WriteError, format, write_atomically};
 use proofmark_check::judgement::{JudgedProperty, PropertyVerdict};
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus, TestSuite};
@@ -23,17 +23,23 @@ use std::time::Duration;
 /// # Panics
 /// Never: the document is built and written in memory.
 pub fn xml(report: &Report) -> String {
-    let mut document = quick_junit::Report::new(report.run.program.as_str());
-    document.set_time(seconds(report.run.seconds));
-    document.add_test_suites(report.checks.iter().map(|check| suite(report, check)));
-    document.add_test_suites(SystemView::all(report).iter().map(system_suite));
+    let mut suites: Vec<_> = report.checks.iter().map(|check| suite(report, check)).collect();
+    suites.extend(SystemView::all(report).iter().map(system_suite));
     if !report.mutants.is_empty() {
         let mut suite = TestSuite::new("mutants");
         suite.set_time(seconds(report.mutants.iter().map(|mutant| mutant.seconds).sum()));
         suite.add_test_cases(report.mutants.iter().map(|mutant| mutant_case(report, mutant)));
-        document.add_test_suite(suite);
+        suites.push(suite);
     }
-    if let Some(undone) = &report.run.undone {
+    document(&report.run, suites)
+}
+
+/// Returns the XML of the suites, with one more if the run was not completed.
+pub(crate) fn document(run: &Run, suites: impl IntoIterator<Item = TestSuite>) -> String {
+    let mut document = quick_junit::Report::new(run.program.as_str());
+    document.set_time(seconds(run.seconds));
+    document.add_test_suites(suites);
+    if let Some(undone) = &run.undone {
         let mut suite = TestSuite::new("run");
         let failure = Failure::new("incomplete", format!("incomplete: {undone}"));
         suite.add_test_case(case("run", "came to its end", Some(failure)));
@@ -90,10 +96,10 @@ fn link_case(system: &SystemView, link: &LinkView) -> TestCase {
     case
 }
 
-struct Failure {
-    kind: &'static str,
-    message: String,
-    description: String,
+pub(crate) struct Failure {
+    pub(crate) kind: &'static str,
+    pub(crate) message: String,
+    pub(crate) description: String,
 }
 
 impl Failure {
@@ -102,7 +108,7 @@ impl Failure {
     }
 }
 
-fn case(class: &str, name: &str, failure: Option<Failure>) -> TestCase {
+pub(crate) fn case(class: &str, name: &str, failure: Option<Failure>) -> TestCase {
     let status = failure.map_or_else(TestCaseStatus::success, |failure| {
         let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
         let Failure { kind, message, description } = failure;
@@ -173,6 +179,6 @@ fn mutant_case(report: &Report, mutant: &MutantResult) -> TestCase {
     case
 }
 
-fn seconds(seconds: f64) -> Duration {
+pub(crate) fn seconds(seconds: f64) -> Duration {
     Duration::try_from_secs_f64(seconds).unwrap_or_default()
 }

@@ -5,6 +5,7 @@
 
 pub mod format;
 pub mod github;
+pub mod histories;
 pub mod html;
 pub mod junit;
 #[cfg(test)]

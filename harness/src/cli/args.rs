@@ -57,6 +57,8 @@ pub(super) enum Command {
     Conform(Conform),
     /// Check a program's recorded trace against a model
     Trace(Trace),
+    /// Check recorded histories for linearizability, transaction isolation or an invariant
+    History(super::history::History),
     /// Plant bugs and show which property or link catches each
     Mutants {
         /// Models, systems and services whose mutants are planted (default: all models and systems)
@@ -433,7 +435,7 @@ fn address(text: &str) -> Result<SocketAddr, String> {
 }
 
 /// No process fits into 1 MiB, so a smaller number without a unit cannot mean bytes.
-fn size(text: &str) -> Result<u64, InputError> {
+pub(super) fn size(text: &str) -> Result<u64, InputError> {
     parse_size(text, (1 << 20) - 1)
 }
 

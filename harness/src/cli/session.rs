@@ -15,6 +15,7 @@ use proofmark_registry::mutants::MutantResult;
 use proofmark_registry::replay::load;
 use proofmark_registry::store::{self, Store};
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
+use proofmark_report::histories::HistoryReport;
 use proofmark_report::{self as report, Checked, Machine, Report, Run, WriteError, format};
 use proofmark_vocabulary::Counts;
 use std::collections::BTreeMap;
@@ -311,7 +312,7 @@ impl<'a> Session<'a> {
     }
 
     /// An output that was asked for could not be written: the run fails, whatever it found.
-    fn lose(&mut self, error: &WriteError) {
+    pub(super) fn lose(&mut self, error: &WriteError) {
         self.lost = true;
         note(format_args!("{BAD}error{BAD:#}: {error}"));
     }
@@ -365,9 +366,10 @@ impl<'a> Session<'a> {
         &self,
         outputs: &[(&str, &Option<PathBuf>)],
         inputs: &[PathBuf],
+        input_name: &str,
     ) -> Result<(), Failure> {
         let outputs = [outputs, &[("--junit", &self.global.junit)]].concat();
-        let mut taken: Vec<_> = inputs.iter().map(|input| (place(input), "the trace".to_owned())).collect();
+        let mut taken: Vec<_> = inputs.iter().map(|input| (place(input), input_name.to_owned())).collect();
         for (option, file) in outputs.into_iter().filter_map(|(option, file)| Some((option, file.as_ref()?))) {
             let here = place(file);
             if let Some((_, other)) = taken.iter().find(|(taken, _)| *taken == here) {
@@ -426,6 +428,25 @@ impl<'a> Session<'a> {
         }
     }
 
+    /// Writes the reports on histories that were asked for.
+    pub(super) fn write_history_reports(&mut self, report: &HistoryReport) {
+        let mut written = Vec::new();
+        if let Some(page) = self.global.report.as_ref().map(|directory| directory.join("index.html")) {
+            written.push(report::write_atomically(&page, report.html()));
+            if written[0].is_ok() && !self.json() {
+                self.out.line(format_args!("report: {}", page.display()));
+            }
+        }
+        written.extend(self.global.junit.as_ref().map(|file| report::write_atomically(file, report.junit())));
+        if self.global.github {
+            self.print_annotations(&report.annotations());
+            written.extend(summary_file().map(|file| report.append_summary(&file)));
+        }
+        for error in written.into_iter().filter_map(Result::err) {
+            self.lose(&error);
+        }
+    }
+
     /// The pages in which counterexamples can be walked through: those of the checks, and those that links have kept.
     fn pages(&self, report: &Report) -> BTreeMap<String, String> {
         let of_checks = report.checks.iter().flat_map(|check| store::counterexamples(&check.judgement));
@@ -455,13 +476,16 @@ impl<'a> Session<'a> {
     }
 
     /// The runner reads annotations from standard error too, where they are in nobody's JSON.
-    fn annotate(&mut self, report: &Report) {
-        let annotations = report::github::annotations(&within_repository(report.clone()));
+    fn print_annotations(&mut self, annotations: &str) {
         if self.json() {
             note(annotations.trim_end());
         } else {
             self.out.text(annotations);
         }
+    }
+
+    fn annotate(&mut self, report: &Report) {
+        self.print_annotations(&report::github::annotations(&within_repository(report.clone())));
         if let Some(summary) = summary_file()
             && let Err(error) = report::github::append_summary(&summary, report)
         {
@@ -469,22 +493,27 @@ impl<'a> Session<'a> {
         }
     }
 
-    fn assemble(&mut self) -> Report {
+    /// Returns the description of the run for its report.
+    pub(super) fn run(&mut self) -> Run {
         let started = humantime::format_rfc3339_seconds(self.started).to_string();
-        Report {
-            run: Run {
-                program: self.program.clone(),
-                command: self.command.clone(),
-                version: env!("CARGO_PKG_VERSION").to_owned(),
-                started: started.replace('T', " ").replace('Z', " UTC"),
-                seconds: self.seconds(),
-                machine: Machine {
-                    cores: Options::default().threads,
-                    system: format!("{} {}", std::env::consts::OS, std::env::consts::ARCH),
-                },
-                options: self.limits.clone(),
-                undone: self.undone.take(),
+        Run {
+            program: self.program.clone(),
+            command: self.command.clone(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            started: started.replace('T', " ").replace('Z', " UTC"),
+            seconds: self.seconds(),
+            machine: Machine {
+                cores: Options::default().threads,
+                system: format!("{} {}", std::env::consts::OS, std::env::consts::ARCH),
             },
+            options: self.limits.clone(),
+            undone: self.undone.take(),
+        }
+    }
+
+    fn assemble(&mut self) -> Report {
+        Report {
+            run: self.run(),
             checks: std::mem::take(&mut self.checks),
             conformances: std::mem::take(&mut self.conformances),
             mutants: std::mem::take(&mut self.mutants),

@@ -21,7 +21,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
     let variant = &asked.variant;
     let row = registry.find(&asked.model)?;
     session.refuse_unwritable()?;
-    session.refuse_overwriting(&[("--page", &asked.page), ("--shrink", &asked.shrink)], &asked.files)?;
+    session.refuse_overwriting(&[("--page", &asked.page), ("--shrink", &asked.shrink)], &asked.files, "the trace")?;
     let inputs = open(&asked.files)?;
     let (bound, mutant) = (variant.bound.as_deref(), variant.mutant.as_deref());
     let case = ending_at_once(|| case_for(&inputs, row, bound, &variant.set, mutant))?;

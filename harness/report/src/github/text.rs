@@ -11,7 +11,7 @@ pub(super) fn property(text: &str) -> String {
 }
 
 /// Escapes text within a line or a table of Markdown.
-pub(super) fn markdown(text: &str) -> String {
+pub(crate) fn markdown(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for (at, c) in text.char_indices() {
         if "\\`*_[]|~".contains(c) {

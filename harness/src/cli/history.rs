@@ -1,0 +1,274 @@
+//! `history`: checks recorded histories for linearizability, transaction isolation or an invariant.
+
+mod checker;
+#[cfg(test)]
+mod tests;
+
+use super::output::{BAD, DOUBT, GOOD, note, plain};
+use super::session::Session;
+use super::watch::Watcher;
+use super::{CommandResult, Failure, args, exit, interrupt};
+use checker::{Checker, Rules};
+use proofmark_check::{Progress, Watch, memory};
+use proofmark_conform::history::{Anomaly, CheckResult, HistoryError, Limits, RecordedHistory, Validity, page};
+use proofmark_input::Input;
+use proofmark_input::units::parse_positive_duration;
+use proofmark_report::histories::{CheckedHistory, HistoryReport};
+use proofmark_report::{format, write_atomically};
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::{Duration, Instant};
+
+/// Arguments of `history`.
+#[derive(Debug, clap::Args)]
+pub(super) struct History {
+    /// Model or workload
+    #[arg(value_name = "MODEL", ignore_case = true, value_parser = Checker::parser())]
+    model: Checker,
+    /// Histories in EDN, JSON, CSV or Jepsen's log format, plain or gzip; `-` is standard input
+    #[arg(value_name = "FILE", required = true)]
+    files: Vec<PathBuf>,
+    /// Read each value as [key value], and check each key separately
+    #[arg(long)]
+    independent: bool,
+    /// Write the page with the timeline to this file, whatever the verdict (default: for a violation, into
+    /// .proofmark/histories)
+    #[arg(long, value_name = "FILE")]
+    page: Option<PathBuf>,
+    /// Number of threads for independent keys (default: one per processor)
+    #[arg(long, value_name = "N")]
+    threads: Option<NonZeroUsize>,
+    /// Memory limit of the process, such as 512M or 4GiB (default: 80 % of what is available)
+    #[arg(long, value_name = "SIZE", value_parser = args::size)]
+    memory: Option<u64>,
+    /// Time limit for each history, such as 90s or 1h30m
+    #[arg(long, value_name = "DUR", value_parser = parse_positive_duration)]
+    timeout: Option<Duration>,
+    #[command(flatten)]
+    rules: Rules,
+}
+
+pub(super) fn run(session: &mut Session<'_>, args: &History) -> CommandResult {
+    refuse_misuse(session, args)?;
+    let (mut code, mut checked) = (exit::OK, Vec::new());
+    let mut page_names = BTreeSet::from(["index.html".to_owned()]);
+    for (index, file) in args.files.iter().enumerate() {
+        if interrupt::by_user() {
+            session.stopped(format!("{} of {} histories were not checked", args.files.len() - index, args.files.len()));
+            break;
+        }
+        let name = if is_stdin(file) { "stdin".to_owned() } else { file.display().to_string() };
+        let started = Instant::now();
+        let tried = within_limits(args, &session.watcher(plain(&name)), |limits| check(args, file, &name, limits));
+        let Some((history, result)) = session.attempt(tried) else { continue };
+        let mut summary = CheckedHistory::new(&name, &args.model.title(&args.rules), &history, &result);
+        summary.seconds = started.elapsed().as_secs_f64();
+        let page_name = page_name(&name, &mut page_names);
+        let page = write_page(session, args, &page_name, &summary, || page::html(&summary.title(), &history, &result));
+        summary.page = Some(page_name);
+        if session.json() {
+            session.json_line(&json_of(args, &summary, &history, &result, page.as_deref()))?;
+        } else {
+            show(session, &summary, page.as_deref());
+        }
+        code = exit::worse(code, code_of(summary.validity));
+        checked.push(summary);
+    }
+    let report = HistoryReport::new(session.run(), checked);
+    session.write_history_reports(&report);
+    Ok(exit::ended(session.with_failures(code), !interrupt::by_user()))
+}
+
+fn refuse_misuse(session: &Session<'_>, args: &History) -> Result<(), Failure> {
+    args.model.refuse_other_rules(&args.rules).map_err(Failure::Usage)?;
+    let problem = if session.global.itf.is_some() {
+        "`history` does not take --itf; `verify`, `check` and `conform` do"
+    } else if args.page.is_some() && args.files.len() > 1 {
+        "--page takes one history; use --report DIR for a page of each"
+    } else if args.files.iter().filter(|file| is_stdin(file)).count() > 1 {
+        "`-` is named twice, but standard input can be read only once"
+    } else {
+        session.refuse_unwritable()?;
+        return session.refuse_overwriting(&[("--page", &args.page)], &args.files, "the history");
+    };
+    Err(Failure::Usage(problem.to_owned()))
+}
+
+/// Runs `work` while another thread shows its progress, and stops it at Ctrl-C or at the memory limit.
+fn within_limits<T>(args: &History, watcher: &Watcher, work: impl FnOnce(&Limits) -> T) -> T {
+    let limits = args.timeout.into_iter().fold(Limits::default(), Limits::with_timeout);
+    let limits = &args.threads.into_iter().fold(limits, Limits::with_threads);
+    let (most_memory, started) = (args.memory.or_else(memory::safe_share), Instant::now());
+    let poll = move || {
+        let (memory, steps, elapsed) = (memory::resident(), limits.steps(), started.elapsed());
+        if interrupt::by_user() {
+            limits.stop("The check was interrupted.");
+        }
+        if let Some(most) = most_memory.filter(|&most| memory > most) {
+            limits.stop(&format!("The memory limit of {} was reached.", format::bytes(most)));
+        }
+        let (phase, queue) = ("steps", None);
+        watcher.progress(&Progress { phase, generated: steps, distinct: steps, queue, depth: 0, memory, elapsed });
+    };
+    poll();
+    std::thread::scope(|scope| {
+        // The sender is dropped when the work returns or panics, which ends the thread.
+        let (_running, ended) = mpsc::channel::<()>();
+        scope.spawn(move || {
+            while ended.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                poll();
+            }
+        });
+        work(limits)
+    })
+}
+
+/// Reads and checks one file.
+fn check(args: &History, file: &Path, name: &str, limits: &Limits) -> Result<(RecordedHistory, CheckResult), Failure> {
+    let refuse = |error: HistoryError| Failure::Usage(plain(&format!("{name}: {error}")));
+    // A pipe may block for ever.
+    let text = match interrupt::ending_at_once(|| read(file, name, limits))? {
+        Ok(text) => text,
+        Err(reason) => return Ok((RecordedHistory::default(), CheckResult::undecided(reason))),
+    };
+    let (history, incomplete) = RecordedHistory::parse_prefix(&text, limits).map_err(refuse)?;
+    drop(text);
+    let history = if args.independent { history.split_keys().map_err(refuse)? } else { history };
+    let mut result = if history.operations().is_empty() {
+        CheckResult::undecided("The history has no operations.")
+    } else if incomplete.is_some() && !args.model.can_check_prefix() {
+        CheckResult::default()
+    } else {
+        args.model.check(&history, &args.rules, limits).map_err(refuse)?
+    };
+    result.undecided = incomplete.or(result.undecided);
+    Ok((history, result))
+}
+
+/// Returns the text of a file of any size, or the reason why a limit stopped reading it.
+fn read(file: &Path, name: &str, limits: &Limits) -> Result<Result<String, String>, Failure> {
+    let input = if is_stdin(file) { Input::pipe(name, std::io::stdin()) } else { Input::open(file) }?;
+    let (mut lines, mut text) = (input.lines()?, String::new());
+    while let Some((_, line)) = lines.next_line()? {
+        if let Err(reason) = limits.advance(1) {
+            return Ok(Err(reason));
+        }
+        text.extend([line, "\n"]);
+    }
+    Ok(Ok(text))
+}
+
+fn is_stdin(file: &Path) -> bool {
+    file.as_os_str() == "-"
+}
+
+/// Returns a name for the page of a file that is safe in a link, and that no other page of this run has.
+fn page_name(file: &str, taken: &mut BTreeSet<String>) -> String {
+    let stem = Path::new(file).file_stem().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
+    let stem: String = stem.chars().take(80).map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).collect();
+    let name = format!("{stem}.html");
+    let name = if taken.contains(&name) { format!("{stem}.{}.html", taken.len()) } else { name };
+    taken.insert(name.clone());
+    name
+}
+
+/// Writes the page where it was requested, or for a violation to the default directory. Returns its first path.
+fn write_page(
+    session: &mut Session<'_>,
+    args: &History,
+    name: &str,
+    summary: &CheckedHistory,
+    html: impl FnOnce() -> String,
+) -> Option<PathBuf> {
+    let in_report = session.global.report.as_ref().map(|directory| directory.join(name));
+    let requested: Vec<_> = args.page.clone().into_iter().chain(in_report).collect();
+    if !requested.is_empty() {
+        let html = html();
+        let written = |path: &PathBuf| write_atomically(path, &html).map_err(|error| session.lose(&error)).is_ok();
+        return requested.into_iter().filter(written).reduce(|first, _| first);
+    }
+    let path = (summary.validity == Validity::Violated).then(|| Path::new(PAGES).join(name))?;
+    let written = write_atomically(&path, html());
+    written.map_err(|error| note(format_args!("warning: no page was written: {error}"))).ok().map(|()| path)
+}
+
+fn show(session: &mut Session<'_>, summary: &CheckedHistory, page: Option<&Path>) {
+    let style = match summary.validity {
+        Validity::Valid => GOOD,
+        Validity::Violated => BAD,
+        Validity::Undecided => DOUBT,
+    };
+    session.out.line(format_args!(
+        "{style}{}{style:#}: {}, {}, {}",
+        summary.validity.name(),
+        plain(&summary.title()),
+        format::plural(summary.operations, "operation", "operations"),
+        format::duration(summary.seconds)
+    ));
+    if !session.global.quiet {
+        for line in &summary.explanation {
+            session.out.line(format_args!("  {}", plain(line)));
+        }
+        if let Some(page) = page {
+            session.out.line(format_args!("  page: {}", plain(&page.display().to_string())));
+        }
+    }
+}
+
+fn json_of(
+    args: &History,
+    summary: &CheckedHistory,
+    history: &RecordedHistory,
+    result: &CheckResult,
+    page: Option<&Path>,
+) -> serde_json::Value {
+    let anomaly = |anomaly: &Anomaly| {
+        let operations = anomaly.operations.iter().map(|&index| {
+            let operation = &history.operations()[index];
+            json!({
+                "index": index,
+                "process": history.processes()[operation.process()].to_string(),
+                "operation": operation.to_string(),
+                "outcome": operation.outcome().name(),
+                "invocation_line": operation.invocation().line(),
+                "completion_line": operation.completion().line(),
+            })
+        });
+        let edges = anomaly.cycle.iter();
+        let edges =
+            edges.map(|edge| json!({"from": edge.from, "to": edge.to, "kind": edge.kind, "reason": edge.reason}));
+        json!({
+            "name": anomaly.name,
+            "explanation": anomaly.sentences.iter().map(|sentence| &sentence.text).collect::<Vec<_>>(),
+            "operations": operations.collect::<Vec<_>>(),
+            "cycle": edges.collect::<Vec<_>>(),
+        })
+    };
+    json!({
+        "file": summary.file,
+        "model": args.model.name(),
+        "consistency": args.model.consistency(&args.rules),
+        "verdict": summary.validity.name(),
+        "operations": summary.operations,
+        "anomalies": result.anomalies.iter().map(anomaly).collect::<Vec<_>>(),
+        "undecided": result.undecided,
+        "notes": result.notes.iter().chain(history.notes()).collect::<Vec<_>>(),
+        "page": page.map(Path::to_string_lossy),
+        "seconds": summary.seconds,
+    })
+}
+
+fn code_of(validity: Validity) -> u8 {
+    match validity {
+        Validity::Valid => exit::OK,
+        Validity::Violated => exit::SAFETY,
+        Validity::Undecided => exit::INCOMPLETE,
+    }
+}
+
+/// Directory for the pages of violations, unless an option names another place.
+const PAGES: &str = ".proofmark/histories";
+const POLL_INTERVAL: Duration = Duration::from_millis(50);

@@ -1,0 +1,136 @@
+//! The models of `history`, and the options that only some of them take.
+
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use proofmark_conform::history::invariants::{self, Invariant};
+use proofmark_conform::history::objects::{self, Model};
+use proofmark_conform::history::transactions::{self, Consistency, Workload};
+use proofmark_conform::history::{CheckResult, HistoryError, Limits, RecordedHistory, Value};
+
+/// A model with the algorithm that checks it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Checker {
+    Object(Model),
+    Transactions(Workload),
+    Invariant(Invariant),
+}
+
+/// Options that only some models take.
+#[derive(Debug, clap::Args)]
+#[command(next_help_heading = "Rules of the models")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
+pub(super) struct Rules {
+    /// Transactions: consistency level (default: strict-serializable)
+    #[arg(long, value_name = "LEVEL", ignore_case = true)]
+    #[arg(value_parser = named(Consistency::ALL.into(), Consistency::name))]
+    consistency: Option<Consistency>,
+    /// Registers: value before the first write, in EDN (default: nil)
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true, value_parser = str::parse::<Value>)]
+    initial: Option<Value>,
+    /// Registers: a read of nil may have seen any value, as in Knossos
+    #[arg(long)]
+    nil_reads_anything: bool,
+    /// cas-register: a failed cas saw another value, as in Porcupine's tests (default: it did not happen)
+    #[arg(long)]
+    failed_cas_compares: bool,
+    /// bank: total of all balances (default: that of the first read)
+    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    total: Option<i64>,
+    /// bank: allow negative balances
+    #[arg(long)]
+    negative_balances: bool,
+    /// set-full: reject stale reads
+    #[arg(long)]
+    linearizable: bool,
+}
+
+impl Checker {
+    fn all() -> Vec<Self> {
+        let objects = Model::ALL.iter().copied().map(Self::Object);
+        objects.chain(Workload::ALL.map(Self::Transactions)).chain(Invariant::ALL.map(Self::Invariant)).collect()
+    }
+
+    pub(super) fn parser() -> impl TypedValueParser<Value = Self> {
+        named(Self::all(), Self::name)
+    }
+
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Object(model) => model.name(),
+            Self::Transactions(workload) => workload.name(),
+            Self::Invariant(invariant) => invariant.name(),
+        }
+    }
+
+    /// Returns the name of the consistency level, if the model has one.
+    pub(super) fn consistency(self, rules: &Rules) -> Option<&'static str> {
+        matches!(self, Self::Transactions(_)).then(|| rules.consistency.unwrap_or_default().name())
+    }
+
+    /// Returns the name with the consistency level.
+    pub(super) fn title(self, rules: &Rules) -> String {
+        self.consistency(rules).map_or_else(|| self.name().to_owned(), |level| format!("{} at {level}", self.name()))
+    }
+
+    /// Returns whether a violation in the start of a history is one of the whole. A set is judged by its last read.
+    pub(super) fn can_check_prefix(self) -> bool {
+        !matches!(self, Self::Invariant(Invariant::Set | Invariant::SetFull))
+    }
+
+    /// Refuses an option that this model would ignore.
+    pub(super) fn refuse_other_rules(self, rules: &Rules) -> Result<(), String> {
+        let registers = [Model::Register, Model::CasRegister, Model::MultiRegister].map(Self::Object);
+        let bank = [Self::Invariant(Invariant::Bank)];
+        let options: [(_, _, &[Self]); 7] = [
+            ("--consistency", rules.consistency.is_some(), &Workload::ALL.map(Self::Transactions)),
+            ("--initial", rules.initial.is_some(), &registers),
+            ("--nil-reads-anything", rules.nil_reads_anything, &registers),
+            ("--failed-cas-compares", rules.failed_cas_compares, &[Self::Object(Model::CasRegister)]),
+            ("--total", rules.total.is_some(), &bank),
+            ("--negative-balances", rules.negative_balances, &bank),
+            ("--linearizable", rules.linearizable, &[Self::Invariant(Invariant::SetFull)]),
+        ];
+        let Some((option, _, models)) = options.iter().find(|(_, given, models)| *given && !models.contains(&self))
+        else {
+            return Ok(());
+        };
+        let names: Vec<_> = models.iter().map(|model| model.name()).collect();
+        Err(format!("`{}` does not take {option}, which applies to: {}", self.name(), names.join(", ")))
+    }
+
+    pub(super) fn check(
+        self,
+        history: &RecordedHistory,
+        rules: &Rules,
+        limits: &Limits,
+    ) -> Result<CheckResult, HistoryError> {
+        match self {
+            Self::Object(model) => {
+                let mut options = objects::Options::default();
+                options.initial = rules.initial.clone().unwrap_or_default();
+                options.nil_reads_anything = rules.nil_reads_anything;
+                options.failed_cas_compares = rules.failed_cas_compares;
+                objects::check(history, model, &options, limits)
+            }
+            Self::Transactions(workload) => {
+                transactions::check(history, workload, rules.consistency.unwrap_or_default(), limits)
+            }
+            Self::Invariant(invariant) => {
+                let mut options = invariants::Options::default();
+                options.total = rules.total;
+                options.negative_balances = rules.negative_balances;
+                options.linearizable = rules.linearizable;
+                invariants::check(history, invariant, &options, limits)
+            }
+        }
+    }
+}
+
+/// Returns a parser that finds an item by its name, and lists the names in the help.
+fn named<T: Copy + Send + Sync + 'static>(
+    items: Vec<T>,
+    name: fn(T) -> &'static str,
+) -> impl TypedValueParser<Value = T> {
+    PossibleValuesParser::new(items.iter().map(|&item| name(item))).try_map(move |typed| {
+        items.iter().copied().find(|&item| name(item).eq_ignore_ascii_case(&typed)).ok_or("there is no such name")
+    })
+}

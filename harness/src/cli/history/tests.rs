@@ -1,0 +1,142 @@
+use super::super::args::{Cli, Command};
+use super::*;
+use clap::Parser;
+use proofmark_registry::Registry;
+use std::ffi::OsString;
+use std::fs;
+use tempfile::TempDir;
+
+const WRITE: &str = "0 :invoke :write 1\n0 :ok :write 1\n";
+const STALE: &str = "0 :invoke :write 1\n0 :ok :write 1\n1 :invoke :read nil\n1 :ok :read nil\n";
+const WRITE_SKEW: &str = include_str!("samples/write-skew.edn");
+
+/// Runs `history` on a file for each text, with a report in the returned directory.
+fn run_on(arguments: &str, texts: &[&[u8]]) -> (u8, TempDir) {
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name);
+    let mut words: Vec<OsString> = format!("toy history {arguments} --quiet").split(' ').map(Into::into).collect();
+    words.extend(["--report".into(), path("").into(), "--junit".into(), path("junit.xml").into()]);
+    for (index, text) in texts.iter().enumerate() {
+        let file = path(&format!("{index}/<h>.txt"));
+        write_atomically(&file, text).unwrap();
+        words.push(file.into());
+    }
+    (super::super::run(&Registry::new().into(), &[], &words), directory)
+}
+
+#[test]
+fn verdicts_and_options_decide_the_exit_code() {
+    let overdrawn = "0 :invoke :read nil\n0 :ok :read {0 -1, 1 5}";
+    let stale_set =
+        "0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read []\n0 :invoke :read nil\n0 :ok :read [1]";
+    let failed_cas = format!("{WRITE}0 :invoke :cas [1 2]\n0 :fail :cas [1 2]");
+    let two_keys = "0 :invoke :write [x 1]\n0 :ok :write [x 1]\n0 :invoke :read [y nil]\n0 :ok :read [y nil]";
+    for (arguments, text, expected) in [
+        ("Register", WRITE, exit::OK),
+        ("register", STALE, exit::SAFETY),
+        ("register --nil-reads-anything", STALE, exit::OK),
+        ("register --initial -3", "0 :invoke :read nil\n0 :ok :read -3", exit::OK),
+        ("register", two_keys, exit::SAFETY),
+        ("register --independent --threads 2", two_keys, exit::OK),
+        ("cas-register", &failed_cas, exit::OK),
+        ("cas-register --failed-cas-compares", &failed_cas, exit::SAFETY),
+        ("list-append", WRITE_SKEW, exit::SAFETY),
+        ("list-append --consistency snapshot-isolation", WRITE_SKEW, exit::OK),
+        ("bank", overdrawn, exit::SAFETY),
+        ("bank --negative-balances", overdrawn, exit::OK),
+        ("bank --negative-balances --total 5", overdrawn, exit::SAFETY),
+        ("set-full", stale_set, exit::OK),
+        ("set-full --linearizable", stale_set, exit::SAFETY),
+        ("set-full", stale_set.trim_end_matches(']'), exit::INCOMPLETE),
+        ("register", "\n", exit::INCOMPLETE),
+        ("register", &format!("{WRITE}0 :invoke :write [1"), exit::INCOMPLETE),
+        ("register", &format!("{STALE}0 :invoke :write [1"), exit::SAFETY),
+        ("register --timeout 1ns", WRITE, exit::INCOMPLETE),
+        ("register --memory 1MiB", WRITE, exit::INCOMPLETE),
+        ("mutex", WRITE, exit::USAGE),
+        ("register", "a shopping list", exit::USAGE),
+        ("register --consistency serializable", WRITE, exit::USAGE),
+        ("register --itf unused", WRITE, exit::USAGE),
+        ("register --page unused.html -", WRITE, exit::USAGE),
+        ("registre", WRITE, exit::USAGE),
+    ] {
+        assert_eq!(run_on(arguments, &[text.as_bytes()]).0, expected, "{arguments}: {text}");
+    }
+}
+
+#[test]
+fn reports_have_each_history_and_each_file_that_was_refused() {
+    let utf16: Vec<u8> = format!("\u{feff}{STALE}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let (code, directory) = run_on("register", &[WRITE.as_bytes(), b"{:type :what}", &utf16]);
+    assert_eq!(code, exit::USAGE);
+    let read = |name: &str| fs::read_to_string(directory.path().join(name)).unwrap();
+    let (index, junit) = (read("index.html"), read("junit.xml"));
+    assert!(junit.contains(r#"tests="3""#) && junit.contains(r#"failures="2""#), "{junit}");
+    assert!(index.contains("line 4") && index.contains("`type` must be") && !index.contains("<h>"), "{index}");
+    for (page, verdict) in [("-h-.html", "valid"), ("-h-.2.html", "violated")] {
+        assert!(index.contains(&format!(r#"href="{page}""#)), "{index}");
+        assert!(read(page).contains(&format!(r#""verdict":"{verdict}""#)), "{page}");
+    }
+}
+
+fn parsed(arguments: &str) -> History {
+    match Cli::parse_from(format!("toy history {arguments} -").split_whitespace()).command {
+        Some(Command::History(args)) => args,
+        other => panic!("{other:?}"),
+    }
+}
+
+fn checked(args: &History, file: &Path) -> (RecordedHistory, CheckResult) {
+    match check(args, file, &file.display().to_string(), &Limits::default().with_timeout(Duration::from_mins(1))) {
+        Ok(checked) => checked,
+        Err(Failure::Usage(error) | Failure::Internal(error) | Failure::Lost(error)) => panic!("{error}"),
+    }
+}
+
+#[test]
+fn json_and_github_locate_an_anomaly() {
+    let args = parsed("list-append --consistency serializable");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/cli/history/samples/write-skew.edn");
+    let (history, result) = checked(&args, &file);
+    let summary = CheckedHistory::new("skew.edn", &args.model.title(&args.rules), &history, &result);
+    let json = json_of(&args, &summary, &history, &result, None);
+    assert_eq!([&json["verdict"], &json["consistency"]], ["violated", "serializable"]);
+    let anomaly = &json["anomalies"][0];
+    assert_eq!([&anomaly["name"], &anomaly["cycle"][1]["kind"]], ["G2-item", "rw"]);
+    assert_eq!(anomaly["operations"][1]["completion_line"], 4);
+
+    let registry = Registry::new().into();
+    let run = Session::new(&registry, Cli::parse_from(["toy"]).global, "toy", String::new()).run();
+    let annotations = HistoryReport::new(run, vec![summary]).annotations();
+    assert!(annotations.starts_with("::error file=skew.edn,line=4,title=violated"), "{annotations}");
+}
+
+/// The histories of Porcupine, Knossos and elle-cli are not ours, so they are read from beside the repository.
+#[test]
+fn public_histories_get_their_expected_verdicts() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/histories");
+    if !root.exists() {
+        return eprintln!("skipped: {} is absent", root.display());
+    }
+    let mut count = 0;
+    for tool in ["porcupine", "knossos", "elle-cli"] {
+        for row in fs::read_to_string(root.join(tool).join("expected.tsv")).unwrap().lines().skip(1) {
+            let [file, model, ref level @ .., valid] = row.split('\t').collect::<Vec<_>>()[..] else { panic!("{row}") };
+            let options = match (tool, model, level) {
+                // There is no model for this workload.
+                (_, "long-fork", _) => continue,
+                ("porcupine", "cas-register", _) => "--failed-cas-compares".to_owned(),
+                (_, "cas-register" | "multi-register", _) => "--initial 0 --nil-reads-anything".to_owned(),
+                (_, _, [level]) if !level.is_empty() => format!("--consistency {level}"),
+                _ => String::new(),
+            };
+            let (_, result) = checked(&parsed(&format!("{model} {options}")), &root.join(tool).join(file));
+            let expected = if valid == "true" { Validity::Valid } else { Validity::Violated };
+            assert_eq!(result.validity(), expected, "{tool}/{file}: {result:?}");
+            let is_reduced = result.anomalies.iter().all(|anomaly| anomaly.operations.len() < 10);
+            assert!(is_reduced || model != "mutex", "{tool}/{file}: {result:?}");
+            count += 1;
+        }
+    }
+    assert!(count > 240, "{count}");
+}
