@@ -8,7 +8,7 @@ use proofmark_harness::report::count;
 use proofmark_vocabulary::{Bound, Counts, Profile};
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 #[test]
 fn the_transcripts_of_the_readme_are_real() {
@@ -55,17 +55,36 @@ fn the_transcripts_of_the_concepts_are_real() {
     }
 }
 
+#[test]
+fn the_transcripts_of_the_tutorial_on_histories_are_real() {
+    let page = page("docs/tutorials/check-history.md");
+    let samples = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/tutorials/histories")).unwrap();
+    let samples: Vec<_> = samples.map(|entry| entry.unwrap().path()).filter(|path| path.is_file()).collect();
+    for sample in &samples {
+        assert!(page.contains(&fs::read_to_string(sample).unwrap()), "{}", sample.display());
+    }
+    transcripts_are_real_with(&page, &samples);
+}
+
 fn page(path: &str) -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap()
 }
 
 fn transcripts_are_real(page: &str) {
+    transcripts_are_real_with(page, &[]);
+}
+
+/// Runs the commands of a page in a directory that has copies of `files`.
+fn transcripts_are_real_with(page: &str, files: &[PathBuf]) {
     let directory = tempfile::tempdir().unwrap();
     let timeless = directory.path().join("page.md");
     let lines = page.lines().map(|line| without_measurements(line) + "\n");
     fs::write(&timeless, lines.collect::<String>()).unwrap();
     // The commands run here, and leave behind what they leave behind.
     fs::create_dir(directory.path().join("page.in")).unwrap();
+    for file in files {
+        fs::copy(file, directory.path().join("page.in").join(file.file_name().unwrap())).unwrap();
+    }
 
     trycmd::TestCases::new().case(timeless).run();
 }
