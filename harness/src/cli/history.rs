@@ -134,17 +134,21 @@ fn check(args: &History, file: &Path, name: &str, limits: &Limits) -> Result<(Re
         Ok(text) => text,
         Err(reason) => return Ok((RecordedHistory::default(), CheckResult::undecided(reason))),
     };
+    if text.trim().is_empty() {
+        return Ok((RecordedHistory::default(), CheckResult::undecided("The file is empty.")));
+    }
     let (history, incomplete) = RecordedHistory::parse_prefix(&text, limits).map_err(refuse)?;
     drop(text);
     let history = if args.independent { history.split_keys().map_err(refuse)? } else { history };
-    let mut result = if history.operations().is_empty() {
-        CheckResult::undecided("The history has no operations.")
-    } else if incomplete.is_some() && !args.model.can_check_prefix() {
+    let mut result = if incomplete.is_some() && !args.model.can_check_prefix() {
         CheckResult::default()
     } else {
         args.model.check(&history, &args.rules, limits).map_err(refuse)?
     };
     result.undecided = incomplete.or(result.undecided);
+    if history.operations().is_empty() && result.validity() == Validity::Valid {
+        result.notes.push("The history has no operations, so nothing was checked.".to_owned());
+    }
     Ok((history, result))
 }
 

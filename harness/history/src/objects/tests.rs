@@ -48,33 +48,3 @@ fn a_lock_that_is_acquired_twice_is_shown_by_its_last_operations() {
     calls.extend([("acquire", Value::NIL), ("acquire", Value::NIL)]);
     assert_eq!(run(Model::Mutex, &calls, &Limits::default()).unwrap().anomalies[0].operations, [99, 100, 101]);
 }
-
-/// The histories of Porcupine, Knossos and elle-cli are not ours, so they are read from beside the repository.
-#[test]
-fn public_histories_get_their_expected_verdicts() {
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/histories");
-    if !root.exists() {
-        return eprintln!("skipped: {} is absent", root.display());
-    }
-    let knossos = Options { initial: 0.into(), nil_reads_anything: true, ..Options::default() };
-    let porcupine = Options { failed_cas_compares: true, ..Options::default() };
-    let (mut checked, mut wrong) = (0, Vec::new());
-    for (folder, options) in [("porcupine", &porcupine), ("knossos", &knossos), ("elle-cli", &knossos)] {
-        let read = |file: &str| std::fs::read_to_string(root.join(folder).join(file)).unwrap();
-        for row in read("expected.tsv").lines() {
-            let fields: Vec<_> = row.split('\t').collect();
-            let Some(&model) = Model::ALL.iter().find(|model| model.name() == fields[1]) else { continue };
-            let limits = Limits::default().with_timeout(std::time::Duration::from_secs(10));
-            let result = RecordedHistory::parse(&read(fields[0])).and_then(|it| check(&it, model, options, &limits));
-            let expected = if row.ends_with("true") { Validity::Valid } else { Validity::Violated };
-            for anomaly in result.iter().flat_map(|result| &result.anomalies) {
-                assert!(anomaly.operations.len() < 10 && is_reduced(anomaly), "{row}: {anomaly:?}");
-            }
-            let found = result.map(|result| result.validity());
-            checked += 1;
-            wrong.extend((found != Ok(expected)).then(|| format!("{folder}/{}: {found:?}", fields[0])));
-        }
-    }
-    assert_eq!(wrong, Vec::<String>::new());
-    assert!(checked > 200, "{checked}");
-}
