@@ -118,7 +118,7 @@ fn findings(report: &Report) -> Vec<Finding<'_>> {
             let told = told.map_or_else(String::new, |behaviour| behaviour.to_string());
             let message = format!("{} ({}) is violated.\n{told}", label(&property.name), property.kind);
             let severity = Severity::of_property(property);
-            let place = property.stated.as_ref().map(|place| (&*place.file, place.line.map(|line| line as usize)));
+            let place = property.stated.as_ref().map(|place| (&*place.file, place.line));
             add(severity, place, format!("violated: {title}"), message);
         }
         if let Some(doubt) = check.doubt() {
