@@ -100,13 +100,17 @@ impl<M: Model> Temporal<M> {
         M: 'static,
     {
         let condition = property.condition;
-        let holds = Box::new(move |model: &M, state: &M::State| condition(inner(model), state));
-        let formula = match property.expectation {
+        Self::expecting(&property.expectation, property.name, Box::new(move |model, state| condition(inner(model), state)))
+    }
+
+    /// Returns the property that Stateright states with this expectation.
+    pub fn expecting(expectation: &Expectation, name: &'static str, holds: StatePredicate<M>) -> Self {
+        let formula = match expectation {
             Expectation::Always => Formula::Always(holds),
             Expectation::Sometimes => Formula::Can(holds),
             Expectation::Eventually => Formula::Inevitable(holds),
         };
-        Self { name: property.name, formula }
+        Self { name, formula }
     }
 
     /// Returns the property that every state satisfies `holds`.

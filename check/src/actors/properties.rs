@@ -1,7 +1,7 @@
 //! The properties of an actor model. Those that read only one part of a state are evaluated once for each such part.
 
 use super::{Actors, CheckableActor, CheckableHistory};
-use proofmark_vocabulary::{Expectation, Formula, Model, StatePredicate, Temporal};
+use proofmark_vocabulary::{Expectation, Model, StatePredicate, Temporal};
 use stateright::actor::{ActorModel, ActorModelState, Id};
 
 pub(super) struct ActorProperty<A: CheckableActor, C, H: CheckableHistory> {
@@ -81,12 +81,7 @@ impl<A: CheckableActor, C, H: CheckableHistory> ActorProperty<A, C, H> {
 
     /// Returns the property for a model in whose states `holds` evaluates the condition.
     pub(super) fn claim<M: Model>(&self, holds: StatePredicate<M>) -> Temporal<M> {
-        let formula = match self.expectation {
-            Expectation::Always => Formula::Always(holds),
-            Expectation::Sometimes => Formula::Can(holds),
-            Expectation::Eventually => Formula::Inevitable(holds),
-        };
-        Temporal { name: self.name, formula }
+        Temporal::expecting(&self.expectation, self.name, holds)
     }
 
     /// Evaluates the condition in a state that is not packed.

@@ -108,16 +108,17 @@ impl Predicate {
     fn evaluate(&self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> Result<cel::Value, String> {
         let mut context = Context::with_env(Arc::clone(&self.environment));
         let value = walk.value(id);
-        let named = with_fields(&value);
-        if let Value::Record(fields) = &named {
+        let parsed = matches!(value, Value::Text(_)).then(|| with_fields(&value));
+        let named = parsed.as_ref().unwrap_or(&value);
+        if let Value::Record(fields) = named {
             for (name, field) in fields.iter().filter(|(name, _)| self.uses(name)) {
                 context.add_variable_from_value(name.as_str(), converted(field));
             }
         }
         if self.uses("state") {
             // The state of a plain model stays a text, unless the expression asks for its fields.
-            let is_text = matches!(value, Value::Text(_)) && self.names.fields.is_empty();
-            context.add_variable_from_value("state", converted(if is_text { &value } else { &named }));
+            let is_text = matches!(value, Value::Text(_)) && self.names.fields.is_empty() && !self.names.tests_fields;
+            context.add_variable_from_value("state", converted(if is_text { &value } else { named }));
         }
         if self.uses("properties") {
             let truths = walk.truths(id);

@@ -15,6 +15,8 @@ pub(super) struct Expression {
     pub(super) types: BTreeSet<String>,
     /// The fields accessed as `state.name` or `state["name"]`, except in tests for their presence.
     pub(super) fields: BTreeSet<String>,
+    /// Whether it tests for the presence of a field, as `has(state.name)` does.
+    pub(super) tests_fields: bool,
     /// The properties that are accessed.
     pub(super) properties: BTreeSet<String>,
     /// The variables that the enclosing macros bind.
@@ -92,7 +94,10 @@ impl Expression {
     fn add_member(&mut self, part: &IdedExpr) {
         let (of, name) = match &part.expr {
             Expr::Select(select) if !select.test => (&*select.operand, select.field.as_str()),
-            Expr::Select(select) => return self.add_member(&select.operand),
+            Expr::Select(select) => {
+                self.tests_fields |= matches!(&select.operand.expr, Expr::Ident(variable) if variable == "state");
+                return self.add_member(&select.operand);
+            }
             Expr::Call(call) if call.func_name == operators::INDEX => match call.args.as_slice() {
                 [of, IdedExpr { expr: Expr::Literal(LiteralValue::String(name)), .. }] => (of, name.inner()),
                 _ => return,
