@@ -296,7 +296,7 @@ const RECENT: usize = 1 << 9;
 const LARGE_STATE: usize = 1 << 10;
 
 /// Bytes of large states that the frontier may keep.
-const KEPT_BYTES: usize = 32 << 20;
+const KEPT_BYTES: usize = 128 << 20;
 
 /// Up to this level, a path is made again at every level that is a power of two.
 const TRIED_DEPTH: u64 = 64;

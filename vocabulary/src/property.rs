@@ -100,7 +100,11 @@ impl<M: Model> Temporal<M> {
         M: 'static,
     {
         let condition = property.condition;
-        Self::expecting(&property.expectation, property.name, Box::new(move |model, state| condition(inner(model), state)))
+        Self::expecting(
+            &property.expectation,
+            property.name,
+            Box::new(move |model, state| condition(inner(model), state)),
+        )
     }
 
     /// Returns the property that Stateright states with this expectation.

@@ -68,7 +68,8 @@ impl Predicate {
         let asked: BTreeSet<String> = names.variables.difference(&names.types).chain(&names.fields).cloned().collect();
         let mut look = |walk: &dyn Walk, states: usize| {
             for id in 0..walk.met().min(states) {
-                if let Value::Record(fields) = with_fields(&walk.value(id)) {
+                let value = walk.value(id);
+                if let Value::Record(fields) = with_fields(&value).unwrap_or(value) {
                     known.extend(fields.into_keys());
                 }
                 if asked.is_subset(&known) {
@@ -108,7 +109,7 @@ impl Predicate {
     fn evaluate(&self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> Result<cel::Value, String> {
         let mut context = Context::with_env(Arc::clone(&self.environment));
         let value = walk.value(id);
-        let parsed = matches!(value, Value::Text(_)).then(|| with_fields(&value));
+        let parsed = with_fields(&value);
         let named = parsed.as_ref().unwrap_or(&value);
         if let Value::Record(fields) = named {
             for (name, field) in fields.iter().filter(|(name, _)| self.uses(name)) {
@@ -161,12 +162,12 @@ fn key_of(name: &str, truth: &Truth) -> String {
     }
 }
 
-/// Returns a state with the fields that an expression can name.
-fn with_fields(state: &Value) -> Value {
+/// Returns a state with the fields that an expression can name, unless it has them already.
+fn with_fields(state: &Value) -> Option<Value> {
     match state {
-        Value::Text(text) => flattened(with_names(text)),
-        state if is_of_actors(state) => flattened(state.clone()),
-        state => state.clone(),
+        Value::Text(text) => Some(flattened(with_names(text))),
+        state if is_of_actors(state) => Some(flattened(state.clone())),
+        _ => None,
     }
 }
 
