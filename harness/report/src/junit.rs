@@ -2,7 +2,7 @@
 //!
 //! | Suite | Cases |
 //! | --- | --- |
-//! | a model at a bound | each property; whether the search was exhaustive; whether it was not vacuous |
+//! | a model at a bound | each property, and a skipped case for those not selected; whether the search was exhaustive; whether it was not vacuous |
 //! | a system | each link |
 //! | mutants | each mutant and link |
 //! | run | only if the run was not completed: a failure that says so |
@@ -68,6 +68,14 @@ fn suite(report: &Report, check: &Checked) -> TestSuite {
     suite.add_properties(counts.map(|(name, count)| Property::new(name, count.to_string())));
 
     suite.add_test_cases(judgement.properties.iter().map(|property| property_case(report, check, property)));
+    if let Some(options) = report.selection() {
+        let mut status = TestCaseStatus::skipped();
+        status.set_message(printable(&format!("not checked because of {options}")));
+        status.set_description(printable(&check.purpose));
+        let mut case = TestCase::new("properties that were not selected", status);
+        case.set_classname(printable(&check.title()));
+        suite.add_test_case(case);
+    }
     suite.add_test_case(case(
         &check.title(),
         "explored exhaustively",

@@ -132,6 +132,13 @@ impl Report {
         }
     }
 
+    /// Returns the options by which the run selected properties; `None` if it checked all.
+    fn selection(&self) -> Option<String> {
+        let selects = |option: &&str| option.starts_with("--property") || option.starts_with("--skip-property");
+        let options: Vec<_> = self.run.options.iter().map(String::as_str).filter(selects).collect();
+        (!options.is_empty()).then(|| options.join(" "))
+    }
+
     /// Returns the properties of all checks, each with its check.
     fn properties(&self) -> impl Iterator<Item = (&Checked, &JudgedProperty)> {
         self.checks.iter().flat_map(|check| check.judgement.properties.iter().map(move |property| (check, property)))

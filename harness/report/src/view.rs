@@ -275,6 +275,7 @@ fn headline(report: &Report) -> String {
 fn sound_headline(report: &Report) -> &'static str {
     let missed = report.mutants.iter().any(|mutant| mutant.verdict != MutantVerdict::Killed);
     match (report.checks.is_empty(), report.conformances.is_empty()) {
+        (false, true) if report.selection().is_some() => "The selected properties passed, within the bounds",
         (false, true) => "All checks passed, exhaustively within the bounds",
         (false, false) => "All checks passed, and the code conforms to its model",
         (true, false) => "The code conforms to its model",
@@ -317,6 +318,10 @@ fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> 
         .collect();
     let undone = report.run.undone.as_ref();
     remarks.extend(undone.map(|undone| Mark::new("open", format!("The run was not completed: {undone}."))));
+    let selection = report.selection();
+    remarks.extend(
+        selection.map(|options| Mark::new("open", format!("Only selected properties were checked: {options}"))),
+    );
     for check in &report.checks {
         let title = check.title();
         if let Some(doubt) = check.doubt() {

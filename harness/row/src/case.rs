@@ -1,6 +1,6 @@
 //! A model that is built and ready to be checked.
 
-use crate::{Claim, Subject};
+use crate::{Claim, Subject, labels};
 use proofmark_check::judgement::{CheckRequest, Judgement};
 use proofmark_check::place::Place;
 use proofmark_check::{Comparison, Counterexample, Options, Outcome, Settings, Watch, twin, two_of_one_name};
@@ -22,12 +22,57 @@ pub struct Case {
     pub subject: Box<dyn Subject>,
     /// The source file that adds the model to the registry.
     pub(crate) added_in: &'static str,
+    /// The properties of the bound that [`Self::select`] has left out.
+    pub(crate) skipped: Vec<&'static str>,
 }
 
 impl Case {
-    /// The claims that this bound checks.
+    /// Returns the properties that are checked: those of the bound, unless they are skipped.
     pub fn claims(&self) -> Vec<Claim> {
-        self.subject.claims().into_iter().filter(|claim| self.bound.properties.includes(claim.name)).collect()
+        self.subject.claims().into_iter().filter(|claim| self.checks(claim.name)).collect()
+    }
+
+    /// Returns whether the property with this name is checked.
+    pub fn checks(&self, property: &str) -> bool {
+        self.bound.properties.includes(property) && !self.skipped.contains(&property)
+    }
+
+    /// Returns the names of the bound's properties that are not checked.
+    pub fn skipped(&self) -> &[&'static str] {
+        &self.skipped
+    }
+
+    /// Skips the properties in `skip` and, unless `only` is empty, all that are not in it. Both have names or labels.
+    ///
+    /// # Errors
+    /// If the model has no such property, the bound does not check one of `only`, or no property would remain.
+    pub fn select(&mut self, only: &[String], skip: &[String]) -> Result<(), InputError> {
+        if only.is_empty() && skip.is_empty() {
+            return Ok(());
+        }
+        let Self { model, bound, .. } = &*self;
+        let all: Vec<_> = self.subject.claims().iter().map(|claim| claim.name).collect();
+        let resolve = |given: &String| {
+            let labels = all.iter().map(|name| labels::label(name));
+            labels::resolve(given, all.iter().copied())
+                .ok_or_else(|| InputError::unknown(&format!("property of {model}"), given, labels))
+        };
+        let only = only.iter().map(resolve).collect::<Result<Vec<_>, _>>()?;
+        let skip = skip.iter().map(resolve).collect::<Result<Vec<_>, _>>()?;
+        if let Some(name) = only.iter().find(|name| !bound.properties.includes(name)) {
+            let (label, bound) = (labels::label(name), bound.name);
+            return Err(InputError::new(format!(
+                "{model} does not check `{label}` at `{bound}`; choose another bound"
+            )));
+        }
+        let of_bound = all.iter().copied().filter(|name| bound.properties.includes(name));
+        let (checked, skipped): (Vec<_>, Vec<_>) =
+            of_bound.partition(|name| (only.is_empty() || only.contains(name)) && !skip.contains(name));
+        if checked.is_empty() {
+            return Err(InputError::new(format!("no property of {model} at `{}` is left to check", bound.name)));
+        }
+        self.skipped = skipped;
+        Ok(())
     }
 
     /// Returns whether symmetry reduction is possible: the model has a symmetry, and no liveness property is checked.
@@ -48,7 +93,7 @@ impl Case {
     /// # Errors
     /// If the settings do not fit the model: nothing was explored.
     pub fn check_with(&self, settings: &Settings, watch: &dyn Watch) -> Result<(Judgement, Comparison), String> {
-        let selected = |name: &str| self.bound.properties.includes(name);
+        let selected = |name: &str| self.checks(name);
         let mut at_bound = settings.clone();
         at_bound.options = self.options(&settings.options);
         let (outcome, comparison) = self.subject.check_with(&selected, &at_bound, watch)?;

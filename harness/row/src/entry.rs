@@ -134,7 +134,15 @@ impl ModelEntry {
             let subject = (self.build)(&constants, mutant)
                 .map_err(|refused| InputError::new(format!("{}: {refused}", self.name)))?;
             let mutant = mutant.map(ToOwned::to_owned);
-            let case = Case { model: self.name, bound, constants, mutant, subject, added_in: self.added_in };
+            let case = Case {
+                model: self.name,
+                bound,
+                constants,
+                mutant,
+                subject,
+                added_in: self.added_in,
+                skipped: Vec::new(),
+            };
             case.validate_unique_names()?;
             case.validate_expected_failures()?;
             Ok(case)

@@ -267,6 +267,12 @@ pub(super) struct Check {
     pub(super) all: bool,
     #[command(flatten)]
     pub(super) variant: Variant,
+    /// Check only this property; may be repeated
+    #[arg(long, value_name = "NAME")]
+    pub(super) property: Vec<String>,
+    /// Do not check this property; may be repeated
+    #[arg(long, value_name = "NAME")]
+    pub(super) skip_property: Vec<String>,
     /// Stop at a model's first violation
     #[arg(long)]
     pub(super) fail_fast: bool,
@@ -393,9 +399,10 @@ impl Check {
         self.simulation.simulate.then_some(walks)
     }
 
-    /// The limits that were given, as they were: a report's commands repeat them.
+    /// Returns the limits and the selection of properties as options, which a report's commands repeat.
     pub(super) fn limits(&self) -> Vec<String> {
-        let mut limits = Vec::new();
+        let mut limits: Vec<_> = self.property.iter().map(|name| with_value("--property", name)).collect();
+        limits.extend(self.skip_property.iter().map(|name| with_value("--skip-property", name)));
         if self.fingerprint == FingerprintArg::Bits128 {
             limits.push("--fingerprint 128".to_owned());
         }
@@ -417,6 +424,16 @@ impl Check {
 /// Returns the options of a search where the command line gives none. A time limit of the run is one of the search.
 pub(super) fn defaults() -> Options {
     Options { memory: memory::safe_share(), timeout: interrupt::left(), ..Options::default() }
+}
+
+/// Returns an option with its value as it is typed in a shell.
+pub(super) fn with_value(option: &str, value: &str) -> String {
+    let separator = if value.starts_with('-') { '=' } else { ' ' };
+    if !value.is_empty() && value.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c)) {
+        format!("{option}{separator}{value}")
+    } else {
+        format!("{option}{separator}'{}'", value.replace('\'', r"'\''"))
+    }
 }
 
 fn setting(text: &str) -> Result<(String, String), String> {

@@ -1,6 +1,6 @@
 //! `check`: models at a bound.
 
-use super::args::{Check, Variant};
+use super::args::{Check, Variant, with_value};
 use super::human::Extra;
 use super::large::Large;
 use super::session::Session;
@@ -22,7 +22,8 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
     let Variant { bound, set, mutant } = &args.variant;
     let mut cases = Vec::new();
     for row in rows {
-        let Some(case) = session.case(row, bound.as_deref(), set, mutant.as_deref())? else { continue };
+        let Some(mut case) = session.case(row, bound.as_deref(), set, mutant.as_deref())? else { continue };
+        case.select(&args.property, &args.skip_property)?;
         if args.symmetry {
             refuse_symmetry(row, &case)?;
         }
@@ -84,10 +85,11 @@ fn in_memory(case: &Case, settings: &Settings, watch: &dyn Watch) -> Result<(Jud
     let (judgement, comparison) = case.check_with(settings, watch)?;
     let mut extra = Extra { comparison, ..Extra::default() };
     if settings.options.memory.is_some_and(|limit| judgement.cut == Some(Cut::Memory(limit).to_string())) {
-        let advice = match of_behaviours(case).as_slice() {
-            _ if settings.exact => "without --exact, the search keeps only fingerprints",
-            [] => "--spill DIR continues on disk",
-            _ => "try --simulate",
+        let advice = match skip_liveness(case) {
+            _ if settings.exact => "without --exact, the search keeps only fingerprints".to_owned(),
+            _ if of_behaviours(case).is_empty() => "--spill DIR continues on disk".to_owned(),
+            Some(skip) => format!("try --simulate, or --spill DIR {skip}"),
+            None => "try --simulate".to_owned(),
         };
         extra.remarks.push(format!("the states do not fit into memory; {advice}"));
     }
@@ -98,6 +100,9 @@ fn in_memory(case: &Case, settings: &Settings, watch: &dyn Watch) -> Result<(Jud
 pub(super) fn survival(mutant: &MutantEntry, link: Link, case: &Case, judgement: &Judgement) -> Option<String> {
     let unnoticed = |verdict| matches!(verdict, PropertyVerdict::Holds | PropertyVerdict::Expected);
     if !judgement.complete || !judgement.properties.iter().all(|property| unnoticed(property.verdict)) {
+        return None;
+    }
+    if mutant.evidence(link).iter().any(|property| case.skipped().contains(property)) {
         return None;
     }
     let MutantEntry { name, bound, .. } = mutant;
@@ -140,7 +145,7 @@ pub(super) fn rows<'a>(registry: &'a Registry, names: &[String]) -> Result<Vec<&
 /// Refuses `--symmetry` where it cannot be had, with the bounds that take it.
 pub(super) fn refuse_symmetry(row: &ModelEntry, case: &Case) -> Result<(), Failure> {
     let behaviours = of_behaviours(case);
-    let why = if !case.subject.has_symmetry() {
+    let (why, remedy) = if !case.subject.has_symmetry() {
         // A plain model has one bound, so no other constants could help.
         if row.bounds.len() == 1 {
             return Err(Failure::Usage(format!(
@@ -149,18 +154,19 @@ pub(super) fn refuse_symmetry(row: &ModelEntry, case: &Case) -> Result<(), Failu
                 case.model
             )));
         }
-        format!("--symmetry: {} has no symmetry with these constants", case.model)
+        (format!("--symmetry: {} has no symmetry with these constants", case.model), None)
     } else if !behaviours.is_empty() {
-        format!(
+        let why = format!(
             "--symmetry is not sound for liveness properties, and {} checks some at `{}` ({})",
             case.model,
             case.bound.name,
             behaviours.join(", ")
-        )
+        );
+        (why, skip_liveness(case))
     } else {
         return Ok(());
     };
-    Err(refusal(row, &why, Case::takes_symmetry))
+    Err(refusal(row, &why, remedy, Case::takes_symmetry))
 }
 
 /// Refuses an option for large state spaces at a bound with liveness properties.
@@ -175,15 +181,23 @@ fn refuse_liveness(option: &str, row: &ModelEntry, case: &Case) -> Result<(), Fa
         case.bound.name,
         behaviours.join(", ")
     );
-    Err(refusal(row, &why, |case| of_behaviours(case).is_empty()))
+    Err(refusal(row, &why, skip_liveness(case), |case| of_behaviours(case).is_empty()))
 }
 
-/// Returns the error for an option that a bound does not support, with the bounds that do.
-fn refusal(row: &ModelEntry, why: &str, supports: fn(&Case) -> bool) -> Failure {
+/// Returns the options that skip all liveness properties; `None` if no property would remain.
+fn skip_liveness(case: &Case) -> Option<String> {
+    let skip = |name| with_value("--skip-property", labels::label(name));
+    let options: Vec<_> = of_behaviours(case).into_iter().map(skip).collect();
+    (options.len() < case.claims().len()).then(|| options.join(" "))
+}
+
+/// Returns the error for an option that a bound does not support, with the bounds that do. `skip` has the options that
+/// leave out the properties that are in the way.
+fn refusal(row: &ModelEntry, why: &str, skip: Option<String>, supports: fn(&Case) -> bool) -> Failure {
     // A bound that cannot be made says so when it is chosen.
     let takes_it = |bound: &&Bound| row.case(Some(bound.name), &[], None).is_ok_and(|case| supports(&case));
     let bounds: Vec<_> = row.bounds.iter().filter(takes_it).map(|bound| bound.name).collect();
-    Failure::Usage(match bounds.as_slice() {
+    let refusal = match bounds.as_slice() {
         [] if row.bounds.len() == 1 => format!("{why}; leave the option out"),
         [] => format!("{why}; leave the option out: no bound supports it"),
         bounds => {
@@ -192,7 +206,9 @@ fn refusal(row: &ModelEntry, why: &str, supports: fn(&Case) -> bool) -> Failure 
                 bounds.join(", ")
             )
         }
-    })
+    };
+    let remedy = skip.map(|options| format!("\n  to check only the other properties, add: {options}"));
+    Failure::Usage(refusal + &remedy.unwrap_or_default())
 }
 
 /// The properties of whole behaviours that a case checks.

@@ -16,6 +16,8 @@ use std::fmt::Write as _;
 pub(super) struct Extra {
     /// Method by which states were compared.
     pub(super) comparison: Comparison,
+    /// Names of the bound's properties that the user has left out.
+    pub(super) skipped: Vec<&'static str>,
     /// Lines below the figures.
     pub(super) remarks: Vec<String>,
     /// Whether the steps of each action are shown even if all were taken.
@@ -30,6 +32,14 @@ impl Extra {
     pub(super) fn with_json(name: &str, value: &impl serde::Serialize) -> Self {
         let field = serde_json::to_value(value).ok().map(|value| (name.to_owned(), value));
         Self { json: field.into_iter().collect(), ..Self::default() }
+    }
+
+    /// Returns the clause that follows the verdict if properties were skipped.
+    fn skipped_clause(&self) -> String {
+        match self.skipped.len() {
+            0 => String::new(),
+            number => format!("; {} skipped", plural(number, "property was", "properties were")),
+        }
     }
 }
 
@@ -53,13 +63,16 @@ pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement, extr
         let (name, kind) = (plain(label(&property.name)), property.kind);
         out.line(format_args!("  {style}{word:8}{style:#}  {name:width$}  {FAINT}{kind}{FAINT:#}"));
     }
+    for name in &extra.skipped {
+        out.line(format_args!("  {DOUBT}{:8}{DOUBT:#}  {}", "skipped", plain(label(name))));
+    }
     let misses_action = !judgement.vacuities.is_empty() && judgement.actions.iter().any(|action| action.generated == 0);
     if misses_action || extra.shows_coverage && !judgement.actions.is_empty() {
         coverage(out, judgement);
     }
     failures(out, program, &judgement.properties.iter().collect::<Vec<_>>());
     out.line("");
-    out.line(format_args!("  {}", verdict(judgement)));
+    out.line(format_args!("  {}{}", verdict(judgement), extra.skipped_clause()));
 }
 
 /// Prints a judgement in one line, and the counterexamples of unexpected failures.
@@ -101,8 +114,8 @@ pub(super) fn again(case: &Case) -> String {
 }
 
 /// The verdict alone, in one line.
-pub(super) fn quiet(out: &mut Output, judgement: &Judgement) {
-    out.line(format_args!("{}: {}", title(judgement), verdict(judgement)));
+pub(super) fn quiet(out: &mut Output, judgement: &Judgement, extra: &Extra) {
+    out.line(format_args!("{}: {}{}", title(judgement), verdict(judgement), extra.skipped_clause()));
 }
 
 /// Returns the model, its bound and its planted bug.

@@ -96,7 +96,7 @@ impl Large {
         let names =
             [("model", case.model), ("bound", case.bound.name), ("mutant", case.mutant.as_deref().unwrap_or("none"))];
         self.plan.identity = constants.chain(names.map(|(name, value)| (name.to_owned(), value.to_owned()))).collect();
-        let selected = |name: &str| case.bound.properties.includes(name);
+        let selected = |name: &str| case.checks(name);
         case.subject.search(&selected, (&case.options(options), &self.plan), self.network.as_mut(), watch)
     }
 

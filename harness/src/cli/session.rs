@@ -15,7 +15,7 @@ use proofmark_explore::view::StartView;
 use proofmark_registry::mutants::MutantResult;
 use proofmark_registry::replay::load;
 use proofmark_registry::store::{self, Store};
-use proofmark_registry::{Case, InputError, ModelEntry, Registry};
+use proofmark_registry::{Case, InputError, ModelEntry, Registry, labels};
 use proofmark_report::histories::HistoryReport;
 use proofmark_report::html::Diagrams;
 use proofmark_report::{self as report, Checked, Machine, Report, Run, WriteError, format};
@@ -153,7 +153,7 @@ impl<'a> Session<'a> {
         let watcher = Watcher::new(label.clone(), self.global.quiet, Some(case.bound.expected));
         let checked = panics::catch(|| check(&watcher));
         drop(watcher);
-        let (judgement, extra) = match checked {
+        let (judgement, mut extra) = match checked {
             Ok(Ok(checked)) => checked,
             Ok(Err(refused)) => return Err(Failure::Usage(format!("{label}: {refused}"))),
             Err(panicked) => return Err(Failure::Internal(format!("while checking {label}: {panicked}"))),
@@ -163,6 +163,11 @@ impl<'a> Session<'a> {
         let mut purpose = case.bound.about.to_owned();
         if extra.comparison.is_hash_partial() {
             purpose = format!("{}. Note: {}.", purpose.trim_end_matches('.'), extra.comparison);
+        }
+        extra.skipped = case.skipped().to_vec();
+        if !extra.skipped.is_empty() {
+            let labels: Vec<_> = extra.skipped.iter().map(|name| format!("“{}”", labels::label(name))).collect();
+            purpose = format!("{}. Skipped: {}.", purpose.trim_end_matches('.'), format::all_of(&labels));
         }
         let checked = Checked {
             judgement: judgement.clone(),
@@ -277,14 +282,17 @@ impl<'a> Session<'a> {
             #[serde(flatten)]
             judgement: &'a Judgement,
             comparison: &'a Comparison,
+            #[serde(skip_serializing_if = "<[_]>::is_empty")]
+            skipped_properties: &'a [&'a str],
             #[serde(flatten)]
             extra: &'a serde_json::Map<String, serde_json::Value>,
         }
         if self.json() {
-            return self.json_line(&Line { judgement, comparison: &extra.comparison, extra: &extra.json });
+            let Extra { comparison, skipped, json, .. } = extra;
+            return self.json_line(&Line { judgement, comparison, skipped_properties: skipped, extra: json });
         }
         if self.global.quiet {
-            human::quiet(&mut self.out, judgement);
+            human::quiet(&mut self.out, judgement, extra);
         } else {
             human::block(&mut self.out, &self.program, judgement, extra);
         }

@@ -15,7 +15,7 @@ pub(super) fn check(
     walks: &Walks,
     watch: &dyn Watch,
 ) -> Result<(Judgement, Extra), String> {
-    let selected = |name: &str| case.bound.properties.includes(name);
+    let selected = |name: &str| case.checks(name);
     let Simulated { mut outcome, reason, comparison, summary, .. } =
         simulate(&case.subject.model(), &selected, &case.options(options), walks, watch)?;
     // Only actions that the constants allow can be missed.

@@ -168,7 +168,7 @@ fn check(session: &mut Session<'_>, cases: &[(&ModelEntry, Case)], depth: Depth)
             } else if is_listed && !(is_ok && depth == Depth::Quick) {
                 session.show_briefly(&judgement, width, case);
             } else if !is_ok {
-                human::quiet(&mut session.out, &judgement);
+                human::quiet(&mut session.out, &judgement, &human::Extra::default());
             }
         }
         if is_listed && depth == Depth::Quick {

@@ -1,6 +1,7 @@
 //! Refusals and surviving mutants come with advice.
 
 use super::{Chain, ends};
+use crate::cli::args::with_value;
 use crate::cli::check::{refuse_symmetry, survival};
 use crate::cli::{Failure, exit};
 use proofmark_check::{Options, check};
@@ -139,13 +140,51 @@ fn a_refused_symmetry_names_the_bounds_that_take_it() {
     assert_eq!(
         refused(pair, "twins-move"),
         "--symmetry is not sound for liveness properties, and pair checks some at `twins-move` (moves); \
-         leave the option out, or choose a bound that supports it\n  available: twins"
+         leave the option out, or choose a bound that supports it\n  available: twins\n  \
+         to check only the other properties, add: --skip-property moves"
     );
     assert_eq!(
         refused(registry.find("chain").unwrap(), "ci"),
         "--symmetry: chain has no symmetry with these constants; leave the option out, or declare one with \
          `Adapted::symmetric`, `Actors::symmetric` or `Describe::canonical`"
     );
+}
+
+#[test]
+fn a_selection_is_resolved_or_refused() {
+    let registry = registry();
+    let select = |bound, only: &[&str], skip: &[&str]| {
+        let owned = |names: &[&str]| names.iter().map(ToString::to_string).collect::<Vec<_>>();
+        let mut case = registry.find("pair").unwrap().case(Some(bound), &[], None).unwrap();
+        case.select(&owned(only), &owned(skip)).map_or_else(|error| error.to_string(), |()| case.skipped().join(", "))
+    };
+    assert_eq!(select("ci", &["small"], &[]), "moves");
+    assert_eq!(select("ci", &["small", "moves"], &["small"]), "small");
+    assert_eq!(select("one", &[], &["moves"]), "");
+    assert_eq!(select("one", &["moves"], &[]), "pair does not check `moves` at `one`; choose another bound");
+    assert_eq!(select("one", &[], &["small"]), "no property of pair at `one` is left to check");
+    assert_eq!(
+        select("ci", &[], &["smal"]),
+        "no property of pair is named `smal`; did you mean `small`?\n  available: small, moves"
+    );
+    assert_eq!(with_value("--property", "-it's"), r"--property='-it'\''s'");
+}
+
+#[test]
+fn skipped_properties_are_not_checked_and_are_reported() {
+    let directory = tempfile::tempdir().unwrap();
+    let (path, junit) = (directory.path().to_str().unwrap(), directory.path().join("junit.xml"));
+    let check = |options: &[&str]| ends(registry(), &[&["check", "pair", "--quiet"], options].concat());
+    assert_eq!(check(&["--bound", "twins-move", "--symmetry"]), exit::USAGE);
+    assert_eq!(check(&["--bound", "twins-move", "--symmetry", "--skip-property", "moves"]), exit::OK);
+
+    let broken = ["--bound", "ci", "--set", "most=1", "--mutant", "goes-to-two", "--property", "moves"];
+    assert_eq!(check(&[&broken[..], &["--simulate", "--walks", "9"]].concat()), exit::INCOMPLETE);
+    assert_eq!(check(&[&broken[..], &["--report", path, "--junit", junit.to_str().unwrap()]].concat()), exit::OK);
+    let xml = std::fs::read_to_string(junit).unwrap();
+    assert!(xml.contains("<skipped message=\"not checked because of --property moves\""), "{xml}");
+    let page = std::fs::read_to_string(directory.path().join("index.html")).unwrap();
+    assert!(page.contains("Skipped: “small”.") && !page.contains("All checks passed"));
 }
 
 /// The error for a wrong value names only its constant; that for an unknown name lists all constants.
