@@ -10,6 +10,7 @@
 //! | [`actors`] | the same search for Stateright's actor models, with each part of a state stored once |
 //! | [`large`] | the same search on disk, with checkpoints and on several processes |
 //! | [`simulate`] | random walks, for models that are too large to search |
+//! | [`size`] | which variables and actions make a model large |
 //! | [`shrink`] | the shrinker, which deletes chunks of a failing sequence |
 //! | [`judgement`] | the verdict on an outcome at a bound |
 //! | [`saved`] | a counterexample with everything that replaying it needs |
@@ -58,6 +59,7 @@ pub mod saved;
 mod scope;
 mod search;
 pub mod simulate;
+pub mod size;
 mod slots;
 pub mod state_text;
 mod stepper;

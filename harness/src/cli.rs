@@ -25,6 +25,7 @@ mod replay;
 mod services;
 mod session;
 mod simulate;
+mod size;
 pub(crate) mod trace;
 #[cfg(unix)]
 mod tuning;

@@ -8,6 +8,7 @@ pub mod github;
 pub mod histories;
 pub mod html;
 pub mod junit;
+pub mod size;
 #[cfg(test)]
 mod tests;
 mod view;

@@ -276,6 +276,12 @@ pub(super) struct Check {
     /// Stop at a model's first violation
     #[arg(long)]
     pub(super) fail_fast: bool,
+    /// Show which variables and actions make a model large, instead of checking it (default limits: 100000 states, 5s)
+    #[arg(long, conflicts_with_all = [
+        "property", "skip_property", "fail_fast", "engine", "exact", "fingerprint", "simulate", "spill", "checkpoint",
+        "resume", "processes", "hosts",
+    ])]
+    pub(super) explain_size: bool,
     /// Search engine
     #[arg(long, value_enum, default_value_t)]
     engine: EngineArg,

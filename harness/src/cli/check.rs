@@ -4,7 +4,7 @@ use super::args::{Check, Variant, with_value};
 use super::human::Extra;
 use super::large::Large;
 use super::session::Session;
-use super::{CommandResult, Failure, exit, interrupt, simulate};
+use super::{CommandResult, Failure, exit, interrupt, simulate, size};
 use proofmark_check::judgement::{Judgement, PropertyVerdict};
 use proofmark_check::{Cut, Settings, Watch};
 use proofmark_conform::links::Link;
@@ -24,7 +24,8 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
     for row in rows {
         let Some(mut case) = session.case(row, bound.as_deref(), set, mutant.as_deref())? else { continue };
         case.select(&args.property, &args.skip_property)?;
-        if args.symmetry {
+        // Liveness is no obstacle where no property is checked.
+        if args.symmetry && !(args.explain_size && case.subject.has_symmetry()) {
             refuse_symmetry(row, &case)?;
         }
         if let Some(option) = args.scale.option() {
@@ -36,6 +37,9 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
         return Err(Failure::Usage(format!("{option} is for one model; name only one")));
     }
     session.refuse_unwritable()?;
+    if args.explain_size {
+        return size::run(session, &cases.iter().map(|(_, case)| case).collect::<Vec<_>>(), args.options());
+    }
     session.limits = args.limits();
     session.exact = args.exact;
 
@@ -65,6 +69,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
         });
         let Some((judgement, mut extra)) = session.attempt(checked) else { continue };
         extra.remarks.extend(case.subject.advice().map(ToOwned::to_owned));
+        extra.remarks.extend(size::hint(judgement.cut.as_deref(), &options).filter(|_| args.walks().is_none()));
         let planted = mutant.as_deref().map(|mutant| row.mutant(mutant)).transpose()?;
         let survival = planted.and_then(|planted| survival(planted, row.target.1, case, &judgement));
         session.show(&judgement, &extra, survival.as_deref())?;
