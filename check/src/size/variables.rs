@@ -68,7 +68,7 @@ impl Variables {
             }
             Value::Record(fields) => {
                 let is_map = !fields.keys().all(|name| is_identifier(name));
-                let members = is_map.then(|| self.members(column, hash(Vec::from_iter(fields.keys()))));
+                let members = is_map.then(|| self.members(column, hash(fields.keys().collect::<Vec<_>>())));
                 for (name, value) in fields {
                     let part = members.unwrap_or_else(|| self.part(column?, without_actor_number(name)));
                     add(self.variable(part, hash((place, name)), value));
