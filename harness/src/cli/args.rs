@@ -52,7 +52,7 @@ pub(super) enum Command {
         all: bool,
     },
     /// Check models
-    Check(Check),
+    Check(Box<Check>),
     /// Check code against its model
     Conform(Conform),
     /// Check a program's recorded trace against a model

@@ -130,8 +130,8 @@ fn timeouts_losses_crashes_and_restarts_have_scenes_and_each_copy_of_a_message_c
     let loss = r#"the network loses "<b>" from <pinger> 0 to <pinger> 1"#;
     let (scenes, lines) = take(pingers(), &["<pinger> 0 times out", loss, "<pinger> 0 crashes", "<pinger> 0 restarts"]);
     let sends = Scene::at(0).sends(1, r#""<b>""#);
-    let loses = Scene::default().fault(Fault::Drop).loses(sends.sent[0].clone());
-    assert_eq!(scenes, [sends.clone(), loses, Scene::at(0).fault(Fault::Crash), sends.fault(Fault::Restart)]);
+    let dropped = Scene::default().fault(Fault::Drop).loses(sends.sent[0].clone());
+    assert_eq!(scenes, [sends.clone(), dropped, Scene::at(0).fault(Fault::Crash), sends.fault(Fault::Restart)]);
     assert_eq!(
         lines,
         [
@@ -209,4 +209,12 @@ fn predicates_name_the_fields_of_actor_models_and_plain_models() {
     let sent = r#"actor1 == [] && network.exists(m, m.dst == 1 && m.msg.tag == "Data" && m.msg.number == 1)"#;
     holds(&mut Space::of(Arc::new(Actors::new(relay()))), sent);
     holds(&mut Space::of(Arc::new(Plain(relay()))), r#"actor_states[1] == [] && state.contains("Data")"#);
+}
+
+#[test]
+fn only_an_actor_model_that_is_registered_as_plain_gets_the_advice() {
+    let registry = Registry::new().plain("plain", "", relay).actors("actors", "", relay).plain("other", "", || ());
+    let advice = |name| registry.find(name).unwrap().case(None, &[], None).unwrap().subject.advice();
+    assert!(advice("plain").unwrap().contains("`Registry::actors`"));
+    assert_eq!((advice("actors"), advice("other")), (None, None));
 }
