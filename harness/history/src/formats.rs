@@ -106,6 +106,13 @@ impl Record {
         fields.find(|(names, _)| names.iter().any(|known| known.eq_ignore_ascii_case(name))).map(|(_, field)| field)
     }
 
+    fn refuse_misplaced_value(&self) -> Result<(), String> {
+        if self.value.is_nil() && !self.misplaced_value.is_nil() && !is_nemesis(&self.process) {
+            return Err("`input` and `output` are not read; put the argument or the result into `value`".to_owned());
+        }
+        Ok(())
+    }
+
     fn is(&self, kind: &str) -> bool {
         self.kind.as_text().is_some_and(|text| text.eq_ignore_ascii_case(kind))
     }
@@ -158,6 +165,7 @@ impl<'a> Events<'a> {
         let mut cursor = Cursor::new(&text);
         let end = match (csv::Header::find(&text), cursor.peek()) {
             (Some(header), _) => events.read_csv(header, &text),
+            (None, Some(b'[')) if is_log_with_bracket(&text) => events.read_log(&text),
             (None, None | Some(b'[' | b'(' | b'{' | b'#')) => events.read_maps(&mut cursor),
             (None, Some(_)) => events.read_log(&text),
         };
@@ -227,21 +235,19 @@ impl<'a> Events<'a> {
         Ok(Record::of(entries.iter().filter_map(|(name, value)| Some((name.as_text()?, value.clone())))))
     }
 
-    /// Reads lines of the form `PREFIX - PROCESS :TYPE :F VALUE`. The prefix is optional.
+    /// Reads lines of the form `PREFIX PROCESS :TYPE :F VALUE`. The prefix is optional.
     fn read_log(&mut self, text: &str) -> Result<(), End> {
         let mut skipped = Vec::new();
         let mut lines = text.lines().zip(1..).filter(|(line, _)| !line.trim().is_empty()).peekable();
         while let Some((line, number)) = lines.next() {
             self.line = number;
             self.limits.advance(1).map_err(End::Stopped)?;
-            let is_event = |rest: &&str| {
-                let kind = rest.split_whitespace().nth(1).unwrap_or_default();
-                [":invoke", ":ok", ":fail", ":info"].iter().any(|name| name.eq_ignore_ascii_case(kind))
-            };
-            let after_prefix = || line.split_once(" - ").map(|(_, rest)| rest).filter(is_event);
-            match Some(line).filter(is_event).or_else(after_prefix).map(Self::logged) {
+            match logged_event(line).map(Self::logged) {
                 Some(Err(problem)) if lines.peek().is_none() => return Err(End::at(line, problem)),
                 Some(record) => self.push(record?)?,
+                None if lines.peek().is_none() && !text.ends_with('\n') && !self.open.is_empty() => {
+                    return Err(End::CutOff);
+                }
                 None => skipped.push(number),
             }
         }
@@ -264,6 +270,7 @@ impl<'a> Events<'a> {
     }
 
     fn push(&mut self, record: Record) -> Result<(), String> {
+        record.refuse_misplaced_value()?;
         let (is_invocation, outcome) = (record.is("invoke"), record.outcome());
         let Record { process, kind, function, value, key, time, .. } = record;
         let (function, at) = (function.as_text().unwrap_or_default(), Place::new(Some(self.line), time.as_int()));
@@ -297,9 +304,34 @@ impl<'a> Events<'a> {
     }
 }
 
+/// Returns the end of a line of a log, from the word before the first type of an event.
+fn logged_event(line: &str) -> Option<&str> {
+    let (mut previous, mut start) = (None::<(usize, &str)>, 0);
+    for piece in line.split_inclusive(char::is_whitespace) {
+        let word = piece.trim_end();
+        if [":invoke", ":ok", ":fail", ":info"].iter().any(|name| name.eq_ignore_ascii_case(word)) {
+            // Jepsen's analysis quotes operations as maps.
+            return previous.filter(|(_, process)| !process.ends_with(":type")).map(|(at, _)| &line[at..]);
+        }
+        if !word.is_empty() {
+            previous = Some((start, word));
+        }
+        start += piece.len();
+    }
+    None
+}
+
+/// Returns whether a text is a log whose first prefix is like `[main]` or `[12:00:01]`, and no list of maps.
+fn is_log_with_bracket(text: &str) -> bool {
+    let inside = text.trim_start().strip_prefix('[').unwrap_or_default();
+    inside.trim_start().starts_with(char::is_alphanumeric) && text.lines().any(|line| logged_event(line).is_some())
+}
+
 fn is_nemesis(process: &Value) -> bool {
     process.as_text().is_some_and(|name| name.eq_ignore_ascii_case("nemesis"))
 }
 
+/// The least number above all `i64`.
+const TWO_TO_THE_63: f64 = 9_223_372_036_854_775_808.0;
 const CUT_OFF: &str = "the history is cut off";
 const UNKNOWN_FORMAT: &str = "this is not EDN, JSON, a log of Jepsen, or CSV with the columns `call` and `return`";

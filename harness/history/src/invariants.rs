@@ -211,6 +211,10 @@ impl Checker<'_> {
     }
 
     fn bank(&mut self, reads: &Indexed<'_>) -> Result<(), HistoryError> {
+        let note = "A single read has no total to be compared with. Give the expected total to check it.";
+        if reads.len() == 1 && self.options.total.is_none() && !self.result.notes.iter().any(|known| known == note) {
+            self.result.notes.push(note.to_owned());
+        }
         let mut first = None;
         for &(index, read) in reads {
             let accounts = read.output().entries();

@@ -12,7 +12,7 @@ mod unique_writes;
 
 pub use custom::{Specification, check_with};
 
-use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
+use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Validity, Value};
 use decide::Key;
 use foldhash::fast::FixedState;
 use spec::{Action, Spec};
@@ -65,13 +65,16 @@ impl Model {
 pub struct Options {
     /// The value of a register before its first write. The default is `nil`.
     pub initial: Value,
-    /// Whether a read of `nil` may have seen any value, as in Knossos.
+    /// Whether a read of `nil` may have seen any value, as in Knossos. As there, a history in which every operation
+    /// failed is then valid, and not undecided.
     pub nil_reads_anything: bool,
     /// Whether a failed `cas` shows that the value differed, as in Porcupine's tests. Otherwise it did not happen.
     pub failed_cas_compares: bool,
 }
 
 /// Checks each key, in parallel, and reports an anomaly for each that is not linearizable.
+///
+/// The result is undecided if there are operations but none succeeded, or if all values of a register are `nil`.
 ///
 /// # Errors
 /// If the model does not understand an operation.
@@ -83,12 +86,31 @@ pub fn check(
 ) -> Result<CheckResult, HistoryError> {
     let spec = Spec::of(model, options);
     let action = |operation: &Operation| Action::of(operation, model, options);
-    each_key(history, limits, action, |steps| match (accesses(history, &spec, steps), model) {
+    let result = each_key(history, limits, action, |steps| match (accesses(history, &spec, steps), model) {
         (Some(accesses), _) => Ok(unique_writes::conflict(&accesses).map(|it| explain::conflict(history, steps, &it))),
         (None, Model::Kv) => strings::check(history, steps, limits),
         (None, Model::Queue) => Key::new(history, steps, limits).check(&spec),
         (None, _) => Key::new(history, steps, limits).check_finite(&spec, &spec),
-    })
+    })?;
+    Ok(requiring_evidence(result, history, model, options))
+}
+
+/// Makes a valid result undecided if the history could not have shown a violation.
+fn requiring_evidence(result: CheckResult, history: &RecordedHistory, model: Model, options: &Options) -> CheckResult {
+    let operations = history.operations();
+    if operations.is_empty() || result.validity() != Validity::Valid {
+        return result;
+    }
+    if options.nil_reads_anything && operations.iter().all(|it| it.outcome() == Outcome::Fail) {
+        let note = "Every operation failed, so nothing was checked. By Knossos's rules, that is valid.";
+        return CheckResult { notes: vec![note.to_owned()], ..result };
+    }
+    let mut result = result.requiring_success(history);
+    let is_register = matches!(model, Model::Register | Model::CasRegister);
+    if is_register && operations.iter().all(|it| it.input().is_nil() && it.output().is_nil()) {
+        result.undecided.get_or_insert_with(|| "Every `value` is nil or missing, so nothing was checked.".to_owned());
+    }
+    result
 }
 
 /// Turns the operations into actions, and checks those of each key.

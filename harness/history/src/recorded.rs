@@ -140,7 +140,8 @@ impl RecordedHistory {
         groups
     }
 
-    /// Reads each value as `[key value]`, which Jepsen's `independent` workloads record.
+    /// Reads each value as `[key value]`, which Jepsen's `independent` workloads record. An operation that has a key
+    /// already gets the pair of both.
     ///
     /// # Errors
     /// If the value of an invocation or of an `ok` completion is no pair, or their keys differ.
@@ -155,6 +156,7 @@ impl RecordedHistory {
                 _ => Value::NIL,
             };
             let operation = &mut self.operations[index];
+            let key = if operation.key.is_nil() { key } else { Value::list([operation.key.clone(), key]) };
             (operation.key, operation.input, operation.output) = (key, input, output);
         }
         Ok(self)

@@ -1,6 +1,6 @@
 //! What a checker returns: a verdict with its explanation, or an error in the input.
 
-use crate::RecordedHistory;
+use crate::{Outcome, RecordedHistory};
 use std::fmt;
 
 /// The result of checking a history. The terminal, JSON and the page all show this.
@@ -82,6 +82,16 @@ impl CheckResult {
     /// Returns the result of an incomplete check.
     pub fn undecided(reason: impl Into<String>) -> Self {
         Self { undecided: Some(reason.into()), ..Self::default() }
+    }
+
+    /// Makes a valid result undecided if the history has operations, but none that succeeded.
+    pub(crate) fn requiring_success(mut self, history: &RecordedHistory) -> Self {
+        let operations = history.operations();
+        let is_vacuous = !operations.is_empty() && operations.iter().all(|it| it.outcome() != Outcome::Ok);
+        if is_vacuous && self.validity() == Validity::Valid {
+            self.undecided = Some("No operation succeeded, so nothing was checked.".to_owned());
+        }
+        self
     }
 
     /// Returns the verdict.

@@ -84,7 +84,7 @@ pub fn check(
     let verdict = input::transactions(history, workload, has_lines)?.check(level, &|| limits.advance(1).is_err());
     let names = if has_lines { "T7 is the transaction invoked in line 7." } else { "T7 is the seventh transaction." };
     match verdict.map_err(|error| HistoryError::operation(history, error.transaction, error.message))? {
-        Verdict::Valid => Ok(CheckResult::valid()),
+        Verdict::Valid => Ok(CheckResult::valid().requiring_success(history)),
         Verdict::Violated(anomalies) => Ok(CheckResult { notes: vec![names.to_owned()], ..CheckResult::of(anomalies) }),
         Verdict::Undecided => {
             let reason = limits.advance(0).err().unwrap_or_else(|| "The history has too many steps.".to_owned());

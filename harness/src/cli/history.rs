@@ -139,8 +139,11 @@ fn check(args: &History, file: &Path, name: &str, limits: &Limits) -> Result<(Re
     }
     let (history, incomplete) = RecordedHistory::parse_prefix(&text, limits).map_err(refuse)?;
     drop(text);
+    if let Err(reason) = limits.advance(0) {
+        return Ok((history, CheckResult::undecided(reason)));
+    }
     let history = if args.independent { history.split_keys().map_err(refuse)? } else { history };
-    let mut result = if incomplete.is_some() && !args.model.can_check_prefix() {
+    let mut result = if incomplete.is_some() && !args.model.can_check_prefix(&args.rules) {
         CheckResult::default()
     } else {
         args.model.check(&history, &args.rules, limits).map_err(refuse)?
@@ -161,6 +164,9 @@ fn read(file: &Path, name: &str, limits: &Limits) -> Result<Result<String, Strin
             return Ok(Err(reason));
         }
         text.extend([line, "\n"]);
+    }
+    if lines.lacks_line_ending() {
+        text.pop();
     }
     Ok(Ok(text))
 }

@@ -20,7 +20,7 @@ impl Header {
         lines.find_map(|(text, line)| {
             b",;\t|".iter().filter(|separator| text.as_bytes().contains(separator)).find_map(|&separator| {
                 let mut reader = ReaderBuilder::new().delimiter(separator).build();
-                let names = cells(&mut reader, text).ok()?;
+                let names = cells(&mut reader, text).ok()?.iter().map(|name| name.trim().to_owned()).collect();
                 let header = Self { line, names, reader };
                 let present = header.present();
                 (!present.call.is_nil() && !present.returned.is_nil()).then_some(header)
@@ -58,7 +58,7 @@ impl Header {
     }
 }
 
-/// Returns the cells of a line, without white space around them.
+/// Returns the cells of a line, without white space around them. White space within quotes is kept.
 fn cells(reader: &mut Reader, line: &str) -> Result<Vec<String>, String> {
     let mut cells = Vec::new();
     let line = [line.as_bytes(), b"\n"].concat();
@@ -67,7 +67,10 @@ fn cells(reader: &mut Reader, line: &str) -> Result<Vec<String>, String> {
         let (ReadFieldResult::Field { record_end }, read, written) = reader.read_field(rest, &mut cell) else {
             return Err("a quoted cell does not end on its line".to_owned());
         };
-        cells.push(String::from_utf8_lossy(&cell[..written]).trim().to_owned());
+        let (raw, text) = (&rest[..read.saturating_sub(1)], String::from_utf8_lossy(&cell[..written]));
+        let after_quote = raw.len() - raw.trim_ascii_end().len();
+        let quoted = text.get(..text.len().saturating_sub(after_quote)).filter(|_| raw.starts_with(b"\""));
+        cells.push(quoted.unwrap_or(text.trim()).to_owned());
         rest = &rest[read..];
         if record_end {
             break;

@@ -1,8 +1,8 @@
 //! Deserializes JSON directly into events and [`Value`]s.
 
-use super::{CUT_OFF, Record};
+use super::{CUT_OFF, Record, TWO_TO_THE_63};
 use crate::Value;
-use serde_core::de::{Deserialize, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde_core::de::{Deserialize, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use std::fmt;
 
 /// Returns whether the text starts with `{"name":`.
@@ -88,7 +88,11 @@ impl<'de> Visitor<'de> for ValueVisitor {
         Ok(i64::try_from(value).map_or_else(|_| Value::number(&value.to_string()), Value::from))
     }
 
-    fn visit_f64<E>(self, value: f64) -> Result<Value, E> {
+    /// An integer beyond 64 bits arrives here rounded, so different ones could become equal.
+    fn visit_f64<E: Error>(self, value: f64) -> Result<Value, E> {
+        if value.abs() >= TWO_TO_THE_63 {
+            return Err(E::custom("a number this large would be rounded; write it as a string"));
+        }
         Ok(Value::number(&format!("{value:?}")))
     }
 

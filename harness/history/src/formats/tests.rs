@@ -99,6 +99,51 @@ fn only_a_last_line_of_events_may_be_cut_off() {
     assert!(read(&TIMED_JSON[..TIMED_JSON.len() - 1]).is_err());
 }
 
+#[test]
+fn values_that_would_be_lost_or_rounded_are_refused() {
+    for (text, cause) in [
+        (JSON.replace("value", "input"), "`input` and `output`"),
+        (JSON.replace("Value", "output"), "`input` and `output`"),
+        (JSON.replace("[1,", "[18446744073709551617,"), "as a string"),
+        (JSON.replace("[1,", "[-9223372036854775809,"), "as a string"),
+        (CSV.replace("30", "9223372036854775808"), "below 2^63"),
+    ] {
+        assert!(RecordedHistory::parse(&text).unwrap_err().to_string().contains(cause), "{text}");
+    }
+}
+
+#[test]
+fn only_unquoted_cells_are_trimmed() {
+    for (cell, expected) in [(" a ", "a"), ("\" a \"", " a "), ("\"a \"  ", "a ")] {
+        for text in [CSV.replace("007", cell), format!("process,f,call,return,value\n0,write,1,2,{cell}")] {
+            assert_eq!(RecordedHistory::parse(&text).unwrap().operations()[0].input().as_text(), Some(expected));
+        }
+    }
+}
+
+#[test]
+fn a_log_that_ends_within_a_completion_is_cut_off() {
+    let is_cut_off = |end: &str| {
+        let log = format!("0 :invoke :read nil\n{end}");
+        RecordedHistory::parse_prefix(&log, &Limits::default()).unwrap().1.is_some()
+    };
+    assert_eq!(["0 :o", "Done\n", "0 :ok :read 1\nDone"].map(is_cut_off), [true, false, false]);
+}
+
+#[test]
+fn a_log_may_have_any_prefix() {
+    for prefix in ["INFO jepsen.util: ", "[main] a - b - ", "[12:00:01]\u{a0}é\t"] {
+        let log = format!("{prefix}0  :invoke :write :ok\n{prefix}{{:type :ok :f :read}}\n{prefix}0 :ok :write :ok");
+        assert_eq!(summary(&log), ["write ok ok 0 Some(1)"], "{prefix}");
+    }
+}
+
+#[test]
+fn independent_keys_are_combined_with_recorded_ones() {
+    let history = RecordedHistory::parse("{:process 0 :type :invoke :f :write :key 1 :value [2 3]}").unwrap();
+    assert_eq!(*history.split_keys().unwrap().operations()[0].key(), Value::list([1, 2]));
+}
+
 fn values() -> impl Strategy<Value = serde_json::Value> {
     use serde_json::Value as Json;
     let leaf = prop_oneof![Just(Json::Null), any::<i64>().prop_map(Json::from), ".{0,4}".prop_map(Json::from)];

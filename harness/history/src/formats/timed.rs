@@ -1,6 +1,6 @@
 //! Orders operations that were recorded with the times of their calls and returns.
 
-use super::{Record, is_nemesis};
+use super::{Record, TWO_TO_THE_63, is_nemesis};
 use crate::{HistoryBuilder, Outcome, Place, Value};
 
 /// An operation with its times.
@@ -21,9 +21,7 @@ impl Timed {
         if record.process.is_nil() {
             return Err("the operation has no `process`".to_owned());
         }
-        if record.value.is_nil() && !record.misplaced_value.is_nil() {
-            return Err("`input` and `output` are not read; put the argument or the result into `value`".to_owned());
-        }
+        record.refuse_misplaced_value()?;
         let call = Time::of(&record.call, "call")?;
         let returned = (!record.returned.is_nil()).then(|| Time::of(&record.returned, "return")).transpose()?;
         let outcome = match (record.kind.is_nil(), returned) {
@@ -71,6 +69,9 @@ impl Time {
         let written = value.as_text().map_or_else(|| value.to_string(), ToOwned::to_owned);
         match (written.parse::<i64>(), written.parse::<f64>()) {
             (Ok(int), _) => Ok(Self(int, 0)),
+            (_, Ok(time)) if time.abs() >= TWO_TO_THE_63 => {
+                Err(format!("`{name}` must have a magnitude below 2^63; use a larger unit or a later origin"))
+            }
             (_, Ok(time)) if time.is_finite() => Ok(Self(time.floor() as i64, (time - time.floor()).to_bits())),
             _ => Err(format!("`{name}` must be a number such as 1200 or 1.2, not {}", value.brief())),
         }

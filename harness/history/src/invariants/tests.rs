@@ -34,3 +34,9 @@ fn a_history_without_reads_is_undecided() {
         assert_eq!(run(Invariant::Set, text).validity(), Validity::Undecided);
     }
 }
+
+#[test]
+fn a_single_read_of_a_bank_gets_a_note() {
+    let read = "0 :invoke :read nil\n0 :ok :read {0 5}\n";
+    assert_eq!([1, 2].map(|count| run(Invariant::Bank, &read.repeat(count)).notes.len()), [1, 0]);
+}

@@ -1,7 +1,7 @@
 //! Users' own models, which may be non-deterministic.
 
 use super::decide::Key;
-use super::each_key;
+use super::{Step, each_key};
 use crate::{CheckResult, HistoryError, Limits, Operation, RecordedHistory, Sequential};
 use std::hash::Hash;
 
@@ -89,7 +89,8 @@ pub fn check_with<S: Specification>(
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
     let action = |operation: &Operation| specification.action(operation);
-    each_key(history, limits, action, |steps| Key::new(history, steps, limits).check(&Subsets(specification)))
+    let check_key = |steps: &[Step<S::Action>]| Key::new(history, steps, limits).check(&Subsets(specification));
+    Ok(each_key(history, limits, action, check_key)?.requiring_success(history))
 }
 
 /// The subset construction: a deterministic model whose state is the sorted set of the possible states.

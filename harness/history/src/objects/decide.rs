@@ -50,10 +50,10 @@ impl<'a, A: Clone> Key<'a, A> {
     pub(super) fn check(&self, spec: &impl Sequential<Operation = A, Response = ()>) -> Verdict {
         let mut search = searching(spec, &self.searched);
         let stuck = loop {
-            match search(SLICE) {
+            match search(SHORT_SLICE) {
                 Some(Ok(())) => return Ok(None),
                 Some(Err(stuck)) => break stuck,
-                None => self.limits.advance(SLICE)?,
+                None => self.limits.advance(SHORT_SLICE)?,
             }
         };
         let may_continue = || self.limits.advance(1).is_ok();
@@ -239,6 +239,8 @@ impl<'a, A: Clone> Key<'a, A> {
 
 /// Number of configurations that the search visits between two looks at the limits.
 const SLICE: u64 = 4096;
+/// The same for models whose states can be large: each configuration of a queue has a copy of it.
+const SHORT_SLICE: u64 = 32;
 /// Number of steps that sweeps get for each configuration of the search.
 const STEPS_PER_CONFIGURATION: u64 = 128;
 /// Largest number of states whose pending writes get a relaxation of their own.

@@ -31,7 +31,11 @@ impl Action {
         let has_failed = operation.outcome() == Outcome::Fail;
         let read =
             |seen: &Value| (is_ok && !(seen.is_nil() && options.nil_reads_anything)).then(|| Self::Read(seen.clone()));
-        let text = |value: &Value| value.as_text().map(|_| value.clone()).ok_or("its value must be a string");
+        // A cell of CSV is an integer only if it has exactly these digits, so this restores its text.
+        let text = |value: &Value| match value.as_int() {
+            Some(int) => Ok(int.to_string().as_str().into()),
+            None => value.as_text().map(|_| value.clone()).ok_or("its value must be a string or an integer"),
+        };
         let process = i64::from(operation.process() as u32);
         let action = match (model, operation.function()) {
             (Model::Register | Model::CasRegister, "read") => read(output),

@@ -54,6 +54,8 @@ fn text(action: &Action) -> &[u8] {
 struct Writers<'a> {
     history: &'a RecordedHistory,
     steps: &'a [Step<'a, Action>],
+    /// The pieces whose text is not empty, in ascending order.
+    visible: Vec<usize>,
     /// The piece with each text that is not empty, or `None` if there are several.
     by_text: HashMap<&'a [u8], Option<usize>, FixedState>,
     /// The lengths of these texts, in ascending order.
@@ -65,18 +67,19 @@ struct Writers<'a> {
 impl<'a> Writers<'a> {
     fn of(history: &'a RecordedHistory, steps: &'a [Step<'a, Action>]) -> Self {
         let mut by_text = HashMap::with_capacity_and_hasher(steps.len(), FixedState::default());
-        let mut clears = false;
+        let (mut clears, mut visible) = (false, Vec::new());
         for (piece, &(_, action)) in steps.iter().enumerate().filter(|(_, step)| !matches!(step.1, Action::Read(_))) {
             if text(action).is_empty() {
                 clears |= matches!(action, Action::Write(_));
             } else {
+                visible.push(piece);
                 by_text.entry(text(action)).and_modify(|known| *known = None).or_insert(Some(piece));
             }
         }
         let mut lengths: Vec<_> = by_text.keys().map(|text| text.len()).collect();
         lengths.sort_unstable();
         lengths.dedup();
-        Self { history, steps, by_text, lengths, clears }
+        Self { history, steps, visible, by_text, lengths, clears }
     }
 
     /// Sets `pieces` to those with which a string must begin, and returns whether they make all of it.
@@ -119,15 +122,13 @@ impl<'a> Writers<'a> {
         let is_initial = !self.clears && !pieces.first().is_some_and(|&piece| self.is_put(piece));
         let first = indices().filter_map(|index| Some((returned(history, index)?, index))).min();
         let (since, first) = if is_initial { (0, None) } else { first.map(|(at, index)| (at, Some(index)))? };
-        let start = self.steps.partition_point(|step| invoked(step.0) < since);
+        let start = self.visible.partition_point(|&piece| invoked(self.steps[piece].0) < since);
         let mut sorted = pieces.to_vec();
         sorted.sort_unstable();
-        let between = self.steps.iter().zip(0..).skip(start).take_while(|(step, _)| step.0 < get);
-        let mut missing = between.filter(|&(&(index, action), piece)| {
-            let is_visible = !matches!(action, Action::Read(_)) && !text(action).is_empty();
-            is_visible && precedes(index, get) && sorted.binary_search(&piece).is_err()
-        });
-        missing.next().map(|(step, _)| explain::missing(history, get, step.0, first))
+        let later = self.visible[start..].iter().map(|&piece| (self.steps[piece].0, piece));
+        let mut between = later.take_while(|&(index, _)| index < get);
+        let missing = between.find(|&(index, piece)| precedes(index, get) && sorted.binary_search(&piece).is_err());
+        missing.map(|(index, _)| explain::missing(history, get, index, first))
     }
 }
 

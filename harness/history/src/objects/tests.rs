@@ -48,3 +48,36 @@ fn a_lock_that_is_acquired_twice_is_shown_by_its_last_operations() {
     calls.extend([("acquire", Value::NIL), ("acquire", Value::NIL)]);
     assert_eq!(run(Model::Mutex, &calls, &Limits::default()).unwrap().anomalies[0].operations, [99, 100, 101]);
 }
+
+#[test]
+fn a_history_without_evidence_is_undecided() {
+    let knossos = Options { nil_reads_anything: true, ..Options::default() };
+    for (value, outcome, options, expected) in [
+        ("1", "info", &Options::default(), Validity::Undecided),
+        ("1", "fail", &Options::default(), Validity::Undecided),
+        ("nil", "ok", &Options::default(), Validity::Undecided),
+        ("1", "info", &knossos, Validity::Undecided),
+        ("1", "fail", &knossos, Validity::Valid),
+    ] {
+        let log = format!("0 :invoke :write {value}\n0 :{outcome} :write {value}");
+        let result =
+            check(&RecordedHistory::parse(&log).unwrap(), Model::Register, options, &Limits::default()).unwrap();
+        assert_eq!(result.validity(), expected, "{log}");
+        assert!(format!("{result:?}").contains("nothing was checked"), "{log}");
+    }
+}
+
+#[test]
+fn integers_are_strings_in_a_key_value_store() {
+    for (seen, expected) in [(34, Validity::Valid), (7, Validity::Violated)] {
+        let calls = [("put", 3.into()), ("append", "4".into()), ("get", Value::from(seen))];
+        assert_eq!(run(Model::Kv, &calls, &Limits::default()).unwrap().validity(), expected);
+    }
+}
+
+#[test]
+fn the_search_of_a_short_queue_polls_the_limits() {
+    let (calls, limits) = (vec![("enqueue", Value::from(1)); 200], Limits::default());
+    assert_eq!(run(Model::Queue, &calls, &limits), Ok(CheckResult::valid()));
+    assert!(limits.steps() > 300, "{}", limits.steps());
+}

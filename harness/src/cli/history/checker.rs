@@ -72,8 +72,12 @@ impl Checker {
     }
 
     /// Returns whether a violation in the start of a history is one of the whole. A set is judged by its last read.
-    pub(super) fn can_check_prefix(self) -> bool {
-        !matches!(self, Self::Invariant(Invariant::Set | Invariant::SetFull))
+    /// Without the order of real time, a transaction may read from one that is invoked after the cut.
+    pub(super) fn can_check_prefix(self, rules: &Rules) -> bool {
+        match self {
+            Self::Transactions(_) => rules.consistency.unwrap_or_default() == Consistency::StrictSerializable,
+            _ => !matches!(self, Self::Invariant(Invariant::Set | Invariant::SetFull)),
+        }
     }
 
     /// Refuses an option that this model would ignore.

@@ -31,6 +31,7 @@ fn verdicts_and_options_decide_the_exit_code() {
         "0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read []\n0 :invoke :read nil\n0 :ok :read [1]";
     let failed_cas = format!("{WRITE}0 :invoke :cas [1 2]\n0 :fail :cas [1 2]");
     let two_keys = "0 :invoke :write [x 1]\n0 :ok :write [x 1]\n0 :invoke :read [y nil]\n0 :ok :read [y nil]";
+    let cut_off_write = "0 :invoke :txn [[:r 1 nil]]\n0 :ok :txn [[:r 1 [2]]]\n1 :invoke :txn [[:append 1";
     for (arguments, text, expected) in [
         ("Register", WRITE, exit::OK),
         ("register", STALE, exit::SAFETY),
@@ -51,6 +52,9 @@ fn verdicts_and_options_decide_the_exit_code() {
         ("register", "\n", exit::INCOMPLETE),
         ("register", &format!("{WRITE}0 :invoke :write [1"), exit::INCOMPLETE),
         ("register", &format!("{STALE}0 :invoke :write [1"), exit::SAFETY),
+        ("register", &format!("{WRITE}0 :invoke :read nil\n0 :o"), exit::INCOMPLETE),
+        ("list-append", cut_off_write, exit::SAFETY),
+        ("list-append --consistency serializable", cut_off_write, exit::INCOMPLETE),
         ("register --timeout 1ns", WRITE, exit::INCOMPLETE),
         ("register --memory 1MiB", WRITE, exit::INCOMPLETE),
         ("mutex", WRITE, exit::USAGE),

@@ -205,8 +205,8 @@ fn verdicts_and_explanations_agree_with_brute_force() {
         for (case, history) in cases(model) {
             let result = check(&history, model, &case.options, &Limits::default()).unwrap();
             let is_valid = case.brute_force(&history, |_| true);
-            let expected = if is_valid { Validity::Valid } else { Validity::Violated };
-            assert_eq!(result.validity(), expected, "{:?} {history:?} {result:?}", case.options);
+            assert_eq!(result.anomalies.is_empty(), is_valid, "{:?} {history:?} {result:?}", case.options);
+            assert!(result.undecided.as_ref().is_none_or(|reason| reason.ends_with("nothing was checked.")));
             verdicts[usize::from(is_valid)] += 1;
             // A count of acquisitions is about operations that are not shown.
             for anomaly in result.anomalies.iter().filter(|it| !format!("{it:?}").contains("the count of")) {
@@ -243,7 +243,7 @@ fn a_non_deterministic_model_agrees_with_brute_force() {
         let case = Case { options: Options::default(), ..case };
         let is_valid = case.brute_force(&history, |index| history.operations()[index].function() == "read");
         let result = check_with(&history, &Forgetful, &Limits::default()).unwrap();
-        assert_eq!(result.validity() == Validity::Valid, is_valid, "{history:?}");
+        assert_eq!(result.validity() != Validity::Violated, is_valid, "{history:?}");
         verdicts[usize::from(is_valid)] += 1;
     }
     assert!(verdicts.iter().all(|&count| count > 50), "{verdicts:?}");
