@@ -4,7 +4,6 @@ use super::parts::Parts;
 use super::state::PackedState;
 use super::{CheckableActor, CheckableHistory};
 use stateright::actor::{ActorModelState, Network};
-use std::collections::hash_map::Entry;
 use std::sync::Arc;
 
 /// The state that one thread has unpacked last. The next one is nearly always a close relative, so only the
@@ -14,8 +13,8 @@ pub(super) struct View<A: CheckableActor, H> {
     whole: ActorModelState<A, H>,
     histories: Spare<H>,
     actor_states: Spare<Arc<A::State>>,
-    /// For each message, the copies that are to be added to the network. All are zero between two calls.
-    surplus: Vec<isize>,
+    /// The number of copies of each message in an unordered network.
+    copies: Vec<u32>,
 }
 
 /// Parts that were in the view before, by their numbers. Moving one back is far cheaper than cloning a history, and
@@ -25,7 +24,9 @@ struct Spare<T>(Vec<Option<(u32, T)>>);
 impl<A: CheckableActor, H: CheckableHistory> View<A, H> {
     /// Returns a view that starts with this state in both forms.
     pub(super) fn new((packed, whole): (PackedState, ActorModelState<A, H>)) -> Self {
-        Self { packed, whole, histories: Spare::new(1 << 10), actor_states: Spare::new(1 << 12), surplus: Vec::new() }
+        let mut copies = Vec::new();
+        for_each_change(&mut copies, &[], packed.messages(), |_, _| {});
+        Self { packed, whole, histories: Spare::new(1 << 10), actor_states: Spare::new(1 << 12), copies }
     }
 
     /// Returns a state in Stateright's form.
@@ -60,8 +61,8 @@ impl<A: CheckableActor, H: CheckableHistory> View<A, H> {
         let (old, new) = (self.packed.messages(), state.messages());
         match &mut self.whole.network {
             Network::UnorderedDuplicating(set, last) => {
-                for_each_change(&mut self.surplus, old, new, |message, surplus| {
-                    if surplus > 0 {
+                for_each_change(&mut self.copies, old, new, |message, copies| {
+                    if copies > 0 {
                         set.insert(envelope(message))
                     } else {
                         set.remove(&envelope(message))
@@ -72,14 +73,13 @@ impl<A: CheckableActor, H: CheckableHistory> View<A, H> {
                 }
             }
             Network::UnorderedNonDuplicating(counts) => {
-                for_each_change(&mut self.surplus, old, new, |message, surplus| {
-                    match counts.entry(envelope(message)) {
-                        Entry::Vacant(entry) => drop(entry.insert(surplus.unsigned_abs())),
-                        Entry::Occupied(mut entry) => match entry.get().wrapping_add_signed(surplus) {
-                            0 => drop(entry.remove()),
-                            count => drop(entry.insert(count)),
-                        },
-                    }
+                for_each_change(&mut self.copies, old, new, |message, copies| {
+                    let envelope = envelope(message);
+                    if copies > 0 {
+                        counts.insert(envelope, copies as usize)
+                    } else {
+                        counts.remove(&envelope)
+                    };
                 });
             }
             Network::Ordered(channels) => {
@@ -119,20 +119,30 @@ impl<T: Clone> Spare<T> {
     }
 }
 
-/// Calls `change` for each message of which `new` has more or fewer copies than `old`, with the difference.
-fn for_each_change(surplus: &mut Vec<isize>, old: &[u32], new: &[u32], mut change: impl FnMut(u32, isize)) {
-    for (messages, sign) in [(old, -1), (new, 1)] {
-        for &message in messages {
-            if surplus.len() <= message as usize {
-                surplus.resize(message as usize + 1, 0);
-            }
-            surplus[message as usize] += sign;
+/// Turns the numbers of copies from those of one list of messages into those of another, one message at a time, and
+/// calls `change` with each new number. It changes few messages if both lists have the same order.
+fn for_each_change(copies: &mut Vec<u32>, mut old: &[u32], new: &[u32], mut change: impl FnMut(u32, u32)) {
+    let mut add = |copies: &mut [u32], message: u32, more: i32| {
+        let count = &mut copies[message as usize];
+        *count = count.wrapping_add_signed(more);
+        change(message, *count);
+    };
+    for &message in new {
+        if copies.len() <= message as usize {
+            copies.resize(message as usize + 1, 0);
         }
+        // If the message is still ahead in the old list, all that come before it there are gone.
+        let ahead = if copies[message as usize] > 0 { old.iter().position(|&other| other == message) } else { None };
+        let Some(place) = ahead else {
+            add(copies, message, 1);
+            continue;
+        };
+        for &gone in &old[..place] {
+            add(copies, gone, -1);
+        }
+        old = &old[place + 1..];
     }
-    for &message in old.iter().chain(new) {
-        match std::mem::take(&mut surplus[message as usize]) {
-            0 => {}
-            copies => change(message, copies),
-        }
+    for &gone in old {
+        add(copies, gone, -1);
     }
 }
