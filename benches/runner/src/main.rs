@@ -16,7 +16,7 @@ use compare::Comparison;
 use launch::{Failure, Launcher};
 use options::Options;
 use proofmark_measurement::Skipped;
-use run::{Line, Recording, Run};
+use run::{Line, Recording, Run, Unwritten};
 use std::fs;
 use std::path::Path;
 use std::process::ExitCode;
@@ -26,7 +26,7 @@ use suites::Suite;
 fn main() -> ExitCode {
     ExitCode::from(bench(&Options::parse()).unwrap_or_else(|error| {
         eprintln!("error: {error:#}");
-        USAGE
+        if error.is::<Unwritten>() { FAILED } else { USAGE }
     }))
 }
 
@@ -42,7 +42,7 @@ fn bench(options: &Options) -> Result<u8> {
     // A wrong file must not be noticed only after an hour of measuring.
     let baseline = options.baseline.as_deref().map(Run::read).transpose()?;
     let directory = options.output.clone().unwrap_or_else(|| launch::workspace().join("target").join("runs"));
-    fs::create_dir_all(&directory).with_context(|| format!("cannot create {}", directory.display()))?;
+    fs::create_dir_all(&directory).with_context(|| Unwritten(directory.clone()))?;
     let (run, code) = match &options.from {
         Some(path) => (replay(path, options)?, OK),
         None => measure(&chosen, options, &directory)?,
@@ -57,8 +57,7 @@ fn bench(options: &Options) -> Result<u8> {
     let baseline = baseline.or_else(|| compare::latest_comparable(&run, &directory));
     let comparison = baseline.as_ref().map(|baseline| Comparison::new(&run, baseline));
     let page = directory.join(run.path.with_extension("html").file_name().unwrap_or_default());
-    fs::write(&page, page::render(&run, comparison.as_ref())?)
-        .with_context(|| format!("cannot write {}", page.display()))?;
+    fs::write(&page, page::render(&run, comparison.as_ref())?).with_context(|| Unwritten(page.clone()))?;
     eprint!("{}", text::summary(&run, comparison.as_ref()));
     eprintln!("Run:  {}\nPage: {}", run.path.display(), page.display());
     match comparison {

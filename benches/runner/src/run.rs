@@ -37,6 +37,16 @@ pub enum Line {
     Skipped(Skipped),
 }
 
+/// The context of an error in writing this output. Such an error is no mistake in the options.
+#[derive(Debug)]
+pub struct Unwritten(pub PathBuf);
+
+impl std::fmt::Display for Unwritten {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "cannot write {}", self.0.display())
+    }
+}
+
 impl Line {
     pub fn parse(text: &str) -> Result<Self> {
         let line: Json = serde_json::from_str(text).context("not JSON")?;
@@ -106,7 +116,7 @@ impl Recording {
         if self.run.measurements.is_empty() {
             return Ok(());
         }
-        self.save().with_context(|| format!("cannot write {}", self.run.path.display()))
+        self.save().with_context(|| Unwritten(self.run.path.clone()))
     }
 
     fn save(&mut self) -> std::io::Result<()> {
