@@ -1,4 +1,4 @@
-//! What the benchmarks of histories share.
+//! Measures processor time for the benchmarks of histories.
 
 use rustix::time::{ClockId, clock_gettime};
 use std::time::Duration;

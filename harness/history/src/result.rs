@@ -1,4 +1,4 @@
-//! What a checker returns: a verdict with its explanation, or an error in the input.
+//! The result of a checker: a verdict with its explanation, or an error in the input.
 
 use crate::{Outcome, RecordedHistory};
 use std::fmt;

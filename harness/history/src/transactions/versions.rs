@@ -154,7 +154,7 @@ struct Inference<'a> {
     listed_by: Vec<Id>,
 }
 
-/// What a transaction has done to a key so far.
+/// The earlier accesses of a transaction to one key.
 #[derive(Clone, Copy)]
 struct View {
     transaction: Id,
