@@ -1,13 +1,14 @@
 //! The limits, progress and results of a search.
 
 use super::ancestry::Origins;
-use super::any_model::{AnyModel, AnyState};
+use super::any_model::AnyModel;
 use super::claims::{Claims, Findings};
 use super::compare::sample::Sample;
 use super::compare::{Collision, Compared, Key};
 use super::crash::{Crash, Panicked, Question};
 use super::expander::{Round, Stop};
 use super::graph::Graph;
+use super::initial::Roots;
 use super::options::{Cut, Options};
 use super::order::{Order, Unsteady};
 use super::outcome::{Counterexample, Finding};
@@ -18,7 +19,6 @@ use super::retry::{Levels, Observed};
 use super::trace_log::TraceLog;
 use crate::memory;
 use proofmark_vocabulary::Describe;
-use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 /// Options and results of a search.
@@ -38,8 +38,7 @@ pub(super) struct Found<'a> {
     /// Memory of the process when it was last measured.
     pub(super) resident: u64,
     pub(super) log: TraceLog,
-    /// All initial states, once a parent had to be computed again.
-    initial: OnceLock<Vec<AnyState>>,
+    roots: Roots,
     /// The graph of steps, if a claim needs it.
     pub(super) graph: Option<Graph>,
     pub(super) findings: Findings,
@@ -102,7 +101,7 @@ impl<'a> Found<'a> {
             tally: Tally::new(any.action_kinds().len()),
             resident: memory::resident(),
             log: TraceLog::default(),
-            initial: OnceLock::new(),
+            roots: Roots::new(any.clone(), order),
             graph: claims.needs_graph().then(Graph::new),
             findings: Findings::new(claims.len()),
             distinct: 0,
@@ -214,7 +213,7 @@ impl<'a> Found<'a> {
     /// Returns the inputs of the next round.
     pub(super) fn round(&self) -> Round<'_> {
         let round = Round::new((self.order, self.key, self.sample.rate()), self.options, &self.findings, self.stop());
-        Round { origins: Some(Origins { model: self.any, log: &self.log, initial: &self.initial }), ..round }
+        Round { origins: Some(Origins { roots: &self.roots, log: &self.log }), ..round }
     }
 
     pub(super) fn stop(&self) -> Stop<'a> {

@@ -6,11 +6,12 @@ use crate::compare::sample::Selected;
 use crate::crash::Crash;
 use crate::fingerprint::Print;
 use crate::found::{Failed, Found};
-use crate::order::Order;
+use crate::order::{Order, Unsteady};
 use crate::panics::isolate;
 use crate::stepper::print_and_offer;
 use proofmark_vocabulary::Model;
 use std::collections::HashSet;
+use std::sync::OnceLock;
 
 /// An initial state within the boundary.
 pub(super) struct Initial {
@@ -18,6 +19,27 @@ pub(super) struct Initial {
     pub(super) index: usize,
     pub(super) state: AnyState,
     pub(super) print: Print,
+}
+
+/// All initial states, from which paths are followed again. They are listed when the first one is needed.
+pub(super) struct Roots {
+    pub(super) model: AnyModel,
+    pub(super) order: Order,
+    states: OnceLock<Vec<AnyState>>,
+}
+
+impl Roots {
+    pub(super) fn new(model: AnyModel, order: Order) -> Self {
+        Self { model, order, states: OnceLock::new() }
+    }
+
+    pub(super) fn all(&self) -> &[AnyState] {
+        self.states.get_or_init(|| self.order.initial(&self.model))
+    }
+
+    pub(super) fn get(&self, index: usize) -> Result<&AnyState, Unsteady> {
+        self.all().get(index).ok_or_else(|| Unsteady::new("an initial state is missing"))
+    }
 }
 
 /// Returns the distinct initial states within the boundary, up to the limit on states. Counts them as generated, and

@@ -69,6 +69,16 @@ impl Order {
     }
 }
 
+/// Takes the action with this index again, which was enabled when the search took it.
+pub(super) fn repeat_step<M: Model<Action: Clone>>(
+    model: &M,
+    state: &M::State,
+    (actions, index): (&[M::Action], usize),
+) -> Result<M::State, Unsteady> {
+    let action = actions.get(index).ok_or_else(|| Unsteady::new("an action is missing"))?;
+    model.next_state(state, action.clone()).ok_or_else(|| Unsteady::new("an action is no longer enabled"))
+}
+
 #[cold]
 fn sort<D: Describe>(model: &D, state: &D::State, actions: &mut Vec<D::Action>) {
     let reached = |index: usize| Some(hash(&model.next_state(state, actions[index].clone())?));

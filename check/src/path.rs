@@ -3,7 +3,7 @@
 use super::any_model::{AnyAction, AnyModel, AnyState};
 use super::fingerprint::fingerprint;
 use super::liveness::Behaviour;
-use super::order::{Order, Unsteady};
+use super::order::{Order, Unsteady, repeat_step};
 use super::outcome::{Counterexample, Step};
 use super::trace_log::TraceLog;
 use crate::behaviour::{self, Replay};
@@ -38,10 +38,8 @@ impl Path {
         let state = self.last();
         let mut actions = Vec::new();
         order.list(model, state, &mut actions);
-        let action = actions.into_iter().nth(index).ok_or_else(|| Unsteady::new("an action is missing"))?;
-        let next = model.next_state(state, action.clone());
-        let next = next.ok_or_else(|| Unsteady::new("an action is no longer enabled"))?;
-        self.0.push((Some(action), next));
+        let next = repeat_step(model, state, (&actions, index))?;
+        self.push(actions.swap_remove(index), next);
         Ok(())
     }
 

@@ -105,7 +105,7 @@ impl<D: Describe> Stepper<'_, D> {
     fn restore(&self, piece: &mut Piece, round: &Round<'_>) -> Result<(), Unsteady> {
         let Some(origins) = round.origins.filter(|_| !piece.dropped.is_empty()) else { return Ok(()) };
         let (places, numbers): (Vec<_>, Vec<_>) = piece.dropped.iter().copied().unzip();
-        for (state, place) in origins.states((self.model, round.order), &numbers)?.into_iter().zip(places) {
+        for (state, place) in origins.states(self.model, &numbers)?.into_iter().zip(places) {
             piece.parents.typed_mut().insert(place as usize, state);
         }
         Ok(())

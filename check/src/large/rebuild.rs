@@ -2,22 +2,23 @@
 
 use super::messages::Witnessed;
 use super::paths::{Family, PathPiece};
-use crate::any_model::{AnyModel, AnyState};
+use crate::any_model::AnyModel;
 use crate::claims::{Claims, Findings};
 use crate::compare::Key;
 use crate::compare::sample::{Sample, Selected};
 use crate::crash::{Panicked, Question};
 use crate::expander::{Expander, Round, Stop};
 use crate::frontier::{Child, Piece, States};
+use crate::initial::Roots;
 use crate::options::Options;
-use crate::order::{Order, Unsteady};
+use crate::order::{Order, Unsteady, repeat_step};
 use crate::panics::isolate;
 use crate::report::Report;
 use crate::stepper::{AnyStepper, Stepper, print_and_offer};
 use crate::trace_log::take;
 use proofmark_vocabulary::{Describe, Model};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// Makes a number of rebuilders.
 pub(super) type MakeRebuilders<'a> = dyn Fn(Order, usize) -> Vec<Rebuilder> + 'a;
@@ -47,10 +48,8 @@ pub(super) type Kept = BTreeMap<u64, Box<dyn States>>;
 
 /// The part that all rebuilders of a search share.
 struct Common {
-    model: AnyModel,
-    order: Order,
+    roots: Roots,
     claims: usize,
-    initial: OnceLock<Vec<AnyState>>,
 }
 
 /// A [`Trail`] with its type erased. This is the part that is compiled for each model.
@@ -105,7 +104,7 @@ impl Rebuilder {
         count: usize,
         trail: &dyn Fn() -> Box<dyn AnyTrail>,
     ) -> Vec<Self> {
-        let common = Arc::new(Common { model, order, claims, initial: OnceLock::new() });
+        let common = Arc::new(Common { roots: Roots::new(model, order), claims });
         let make = |_| {
             let trail = trail();
             let expander = Expander::new(trail.stepper().empty_states(), common.report(), RECENT);
@@ -117,7 +116,8 @@ impl Rebuilder {
     /// Judges the states of a piece, and generates their successors if the task says so.
     pub(super) fn expand(&mut self, paths: &PathPiece, task: &Task<'_>) -> Report {
         let sample = || task.sample.lock().unwrap_or_else(PoisonError::into_inner);
-        let round = Round::new((self.common.order, task.key, sample().rate()), task.options, task.findings, task.stop);
+        let round =
+            Round::new((self.common.roots.order, task.key, sample().rate()), task.options, task.findings, task.stop);
         let (piece, unsteady, panic) = match isolate(|| self.trail.piece(&self.common, paths, task.kept)) {
             Ok(Ok(piece)) => (Some(piece), None, None),
             Ok(Err(unsteady)) => (None, Some(unsteady), None),
@@ -143,10 +143,11 @@ impl Rebuilder {
     /// Adds the initial states to the sample. The coordinator reports their collisions and panics.
     pub(super) fn sample_initial(&self, task: &Task<'_>) {
         let mut sample = task.sample.lock().unwrap_or_else(PoisonError::into_inner);
-        let round = Round::new((self.common.order, task.key, sample.rate()), task.options, task.findings, task.stop);
-        let (model, mut selected) = (&self.common.model, Selected::new(round.rate));
+        let round =
+            Round::new((self.common.roots.order, task.key, sample.rate()), task.options, task.findings, task.stop);
+        let (model, mut selected) = (&self.common.roots.model, Selected::new(round.rate));
         let _ = isolate(|| {
-            for state in self.common.all_initial().iter().filter(|state| model.within_boundary(state)) {
+            for state in self.common.roots.all().iter().filter(|state| model.within_boundary(state)) {
                 print_and_offer(model, &round, state, Some(&mut selected));
             }
             sample.merge(selected)
@@ -170,7 +171,7 @@ impl<D: Describe> AnyTrail for Trail<D> {
             if self.family.path.is_empty() {
                 for child in &self.family.children {
                     children.push(Child::initial(child.print, parents.len()));
-                    parents.push_copy(common.initial(child.action as usize)?);
+                    parents.push_copy(common.roots.get(child.action as usize)?);
                 }
                 continue;
             }
@@ -203,13 +204,11 @@ impl<D: Describe> Trail<D> {
             let mut rest = &path[last.map_or(0, |(length, _)| *length)..];
             let index = take(&mut rest) as usize;
             let next = match last {
-                None => common.initial(index)?.get::<D::State>().clone(),
+                None => common.roots.get(index)?.get::<D::State>().clone(),
                 Some((_, state)) => {
                     self.actions.clear();
-                    common.order.list(self.model.as_ref(), state, &mut self.actions);
-                    let action = self.actions.get(index).ok_or_else(|| Unsteady::new("an action is missing"))?;
-                    let next = self.model.next_state(state, action.clone());
-                    next.ok_or_else(|| Unsteady::new("an action is no longer enabled"))?
+                    common.roots.order.list(self.model.as_ref(), state, &mut self.actions);
+                    repeat_step(self.model.as_ref(), state, (&self.actions, index))?
                 }
             };
             self.states.push((path.len() - rest.len(), next));
@@ -218,16 +217,8 @@ impl<D: Describe> Trail<D> {
 }
 
 impl Common {
-    fn all_initial(&self) -> &[AnyState] {
-        self.initial.get_or_init(|| self.order.initial(&self.model))
-    }
-
-    fn initial(&self, index: usize) -> Result<&AnyState, Unsteady> {
-        self.all_initial().get(index).ok_or_else(|| Unsteady::new("an initial state is missing"))
-    }
-
     fn report(&self) -> Report {
-        Report::new(self.claims, self.model.action_kinds().len())
+        Report::new(self.claims, self.roots.model.action_kinds().len())
     }
 }
 

@@ -14,6 +14,7 @@
 
 #![forbid(unsafe_code)]
 
+mod action_name;
 pub mod alignment;
 pub mod cluster;
 mod counts;

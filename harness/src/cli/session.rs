@@ -578,4 +578,4 @@ fn writable(directory: &Path) -> Result<(), String> {
 }
 
 /// The commands that write reports.
-const WITH_REPORTS: &str = "`verify`, `check`, `conform` and `mutants`";
+const WITH_REPORTS: &str = "`verify`, `check`, `conform`, `mutants`, `trace` and `history`";

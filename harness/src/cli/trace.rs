@@ -6,6 +6,7 @@ use super::interrupt::ending_at_once;
 use super::output::{FAINT, note, plain_lines};
 use super::session::Session;
 use super::{CommandResult, Failure, panics};
+use proofmark_check::text::plural;
 use proofmark_conform::alignment::AlignedRun;
 use proofmark_conform::external_trace::{Input, Skipped, Source, TraceResult, shrink};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
@@ -92,9 +93,9 @@ fn write_shorter(
     };
     let Some((text, is_shortest)) = shorter? else { return Ok(NOT_DIVERGED.to_owned()) };
     write_atomically(file, text.as_bytes()).map_err(|error| Failure::Usage(format!("--shrink: {error}")))?;
-    let events = text.lines().count() - 1;
+    let events = plural(text.lines().count() - 1, "event", "events");
     let cut = if is_shortest { "" } else { ", at the time limit; it may become shorter still" };
-    Ok(format!("shortened to {events} events{cut}: {}", file.display()))
+    Ok(format!("shortened to {events}{cut}: {}", file.display()))
 }
 
 fn page_of(found: &Conformance, inputs: &[Input<'_>], beside: Option<AlignedRun>) -> Result<String, Failure> {

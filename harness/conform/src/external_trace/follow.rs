@@ -4,8 +4,9 @@
 //! other actions are hidden: they may happen at any time. So a trace can leave out as much as it likes, and is a
 //! behaviour of the model if some behaviour has the recorded events in their order.
 
-use super::search::{Attempt, Hidden, Observation, Step, Steps, Valued, kind_of, variables};
+use super::search::{Attempt, Hidden, Observation, Step, Steps, Valued, variables};
 use super::{Causality, Event, FileError, GeneralFormat, Input, Ordered, Source, Stream, TraceResult, tla};
+use crate::action_name::kind_of;
 use crate::trace::Difference;
 use proofmark_check::AnyModel;
 use proofmark_input::names::InputError;

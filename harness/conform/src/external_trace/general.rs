@@ -6,6 +6,7 @@
 use super::event::{Event, Header, VERSION};
 use super::follow::variable;
 use super::line::{Format, Line, json_object, parse_line, wrong_field};
+use crate::action_name::variant_of;
 use proofmark_input::excerpt::Wrong;
 use proofmark_input::names::is_misspelling;
 use proofmark_vocabulary::Value;
@@ -188,7 +189,7 @@ impl GeneralFormat {
 
     /// Returns whether the model may have this action.
     fn is_action(&self, action: &str) -> bool {
-        let kind = action.split(['(', '{', ' ']).next().unwrap_or(action);
+        let kind = variant_of(action);
         self.actions.is_empty() || self.actions.iter().any(|known| known.eq_ignore_ascii_case(kind))
     }
 

@@ -12,7 +12,7 @@ mod tests;
 mod window;
 
 pub use observation::value;
-pub(super) use observation::{Hidden, Observation, Valued, kind_of};
+pub(super) use observation::{Hidden, Observation, Valued};
 pub(super) use window::Search;
 
 use super::shown::beside;

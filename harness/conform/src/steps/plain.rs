@@ -1,6 +1,7 @@
 //! Lets code be checked against a plain Stateright model.
 
 use super::bound;
+use crate::action_name::variant_of;
 use proofmark_check::state_text::structured;
 use proofmark_core::{Never, NodeId};
 use proofmark_vocabulary::{
@@ -62,7 +63,7 @@ impl<M: PlainModel> Describe for Described<M> {
 
     fn action_kind(&self, action: &M::Action) -> usize {
         let text = format!("{action:?}");
-        let variant = text.split(['(', '{', ' ']).next().unwrap_or_default();
+        let variant = variant_of(&text);
         M::ACTIONS.iter().position(|kind| *kind == variant).unwrap_or_else(|| {
             panic!("the action {text} is of no listed kind: add \"{variant}\" to `ACTIONS` of {}", type_name::<M>())
         })

@@ -127,9 +127,3 @@ impl Hidden {
 fn begins_with_name(text: &str, name: &str) -> bool {
     text.strip_prefix(name).is_some_and(|rest| !rest.starts_with(|next: char| next.is_alphanumeric() || next == '_'))
 }
-
-/// Returns the name of an action without its arguments, if it has the form `Complete(0, 2)`.
-pub(in crate::external_trace) fn kind_of(action: &str) -> &str {
-    let end = action.find(|next: char| !next.is_alphanumeric() && next != '_').unwrap_or(action.len());
-    if action[end..].starts_with(['(', '{']) || action[end..].starts_with(" {") { &action[..end] } else { action }
-}
