@@ -1,10 +1,9 @@
-//! Takes Stateright's own example of two-phase commit out of its published sources, so that its state is
-//! measured unchanged and none of its code is copied into this repository; and the versions of the lock
-//! table's peers out of the lock file, so that no output names another than was measured.
+//! Extracts Stateright's example of two-phase commit. Reads the versions of the lock table's peers from the lock file,
+//! so that the output names the versions that were measured.
+
+mod stateright_example;
 
 use cargo_metadata::{Metadata, MetadataCommand, Package, PackageId};
-use std::path::PathBuf;
-use std::{env, fs};
 
 fn main() {
     println!("cargo::rerun-if-changed=Cargo.lock");
@@ -12,13 +11,7 @@ fn main() {
     for peer in ["dashmap", "lockable", "parking_lot", "tokio"] {
         println!("cargo::rustc-env=VERSION_{peer}={}", dependency(&metadata, peer).version);
     }
-    let example = dependency(&metadata, "stateright").manifest_path.with_file_name("examples").join("2pc.rs");
-    let text = fs::read_to_string(&example).unwrap_or_else(|error| panic!("cannot read {example}: {error}"));
-    let (model, _) = text.split_once("fn main()").expect("the example has a main function");
-    // An included file may not begin with inner comments.
-    let model = model.replace("//!", "//");
-    let to = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it")).join("example_2pc.rs");
-    fs::write(&to, model).unwrap_or_else(|error| panic!("cannot write {}: {error}", to.display()));
+    stateright_example::extract(dependency(&metadata, "stateright"), "2pc.rs");
 }
 
 /// The package that this one names as a dependency; others may use another version of it.

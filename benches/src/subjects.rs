@@ -151,7 +151,7 @@ fn theirs<M: Model<State: Hash>>(checker: &impl Checker<M>) -> Explored {
 /// Stateright's example, taken from its sources by the build script.
 #[allow(dead_code, unused_imports, clippy::pedantic, reason = "it is not ours to change")]
 mod example {
-    include!(concat!(env!("OUT_DIR"), "/example_2pc.rs"));
+    include!(concat!(env!("OUT_DIR"), "/2pc.rs"));
 
     pub(super) fn explore(by: super::Checked, participants: usize, threads: usize) -> super::Explored {
         let model = TwoPhaseSys { rms: 0..participants };
