@@ -195,7 +195,7 @@ impl<C: Core> Effects<C> {
     #[inline]
     fn sync(&mut self, log: &mut impl Log<C::Record>) -> io::Result<()> {
         if !self.writes.is_empty() {
-            log.append(&self.writes).and_then(|()| log.sync()).inspect_err(|_| *self = Self::none())?;
+            log.append_owned(&mut self.writes).and_then(|()| log.sync()).inspect_err(|_| *self = Self::none())?;
             self.writes.clear();
         }
         Ok(())

@@ -10,6 +10,15 @@ pub trait Log<R> {
     /// If the medium fails or is full.
     fn append(&mut self, records: &[R]) -> io::Result<()>;
 
+    /// Adds records like [`Self::append`], and may take them out of the vector. [`Effects`](crate::Effects) calls this,
+    /// so a log that keeps records in memory can implement it to move them instead of cloning them.
+    ///
+    /// # Errors
+    /// As for [`Self::append`].
+    fn append_owned(&mut self, records: &mut Vec<R>) -> io::Result<()> {
+        self.append(records)
+    }
+
     /// Makes everything that was appended durable.
     ///
     /// # Errors

@@ -2,7 +2,9 @@
 
 use proofmark_core::{Core, Effects, Input, Log, NodeId, Output, Time};
 use proofmark_impl::raft::{Bytes, Config, ENTRY_BYTES, Limits, Membership, Message, Raft, Reply, Request, Timer};
+use proofmark_impl::replicated::{self, Proposal, StateMachine};
 use proptest::prelude::*;
+use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::io;
 use std::time::Duration;
@@ -223,6 +225,37 @@ fn single_commands_are_replicated_without_allocations() {
     commit(1_030);
     assert_eq!(allocation_counter::measure(|| commit(1_000)).count_total, 0);
     assert_eq!(cluster.servers[0].commit(), 2_031);
+}
+
+/// A state machine that ignores its commands.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+struct Ignore;
+
+impl StateMachine for Ignore {
+    type Command = Vec<u8>;
+    type Output = ();
+
+    fn apply(&mut self, _: &Vec<u8>) {}
+}
+
+#[test]
+fn a_server_copies_a_command_only_for_its_log_in_memory() {
+    type Node = replicated::Server<Raft<Proposal<Vec<u8>>>, Ignore>;
+    const SIZE: u64 = 100_000;
+    let id = NodeId(0);
+    let log = Config::new(id, Membership::new([id], []));
+    let (mut node, _) = Node::recover(&replicated::Config { id, log, snapshot_every: u64::MAX }, &[]);
+    let mut inputs = vec![Input::Fired(Timer::Election)];
+    while let Some(input) = inputs.pop() {
+        for output in node.step(Time::default(), input).release(&mut NoDisk).unwrap() {
+            if let Output::Send { message, .. } = output {
+                inputs.push(Input::Receive { from: id, message });
+            }
+        }
+    }
+    let request = Input::Request(replicated::Operation { id: 1, command: vec![7; SIZE as usize] });
+    let allocated = allocation_counter::measure(|| assert_eq!(node.step(Time::default(), request).writes(), 1));
+    assert_eq!(allocated.bytes_total / SIZE, 1);
 }
 
 #[test]

@@ -49,7 +49,11 @@ struct Records<'a, O: Core, F>(&'a mut Effects<O>, F);
 
 impl<R: Clone, O: Core, F: Fn(R) -> O::Record> Log<R> for Records<'_, O, F> {
     fn append(&mut self, records: &[R]) -> io::Result<()> {
-        records.iter().cloned().for_each(|record| self.0.push_record(self.1(record)));
+        self.append_owned(&mut records.to_vec())
+    }
+
+    fn append_owned(&mut self, records: &mut Vec<R>) -> io::Result<()> {
+        records.drain(..).for_each(|record| self.0.push_record(self.1(record)));
         Ok(())
     }
 
