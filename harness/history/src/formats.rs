@@ -3,14 +3,20 @@
 mod csv;
 mod edn;
 mod json;
+mod scratch;
+mod source;
 #[cfg(test)]
 mod tests;
+mod time;
 mod timed;
 
 use crate::{HistoryBuilder, HistoryError, Limits, Outcome, Place, RecordedHistory, Value};
 use edn::Cursor;
 use foldhash::fast::FixedState;
+use scratch::Scratch;
+use source::Source;
 use std::collections::HashMap;
+use std::io::Read;
 use timed::Timed;
 
 impl RecordedHistory {
@@ -20,30 +26,34 @@ impl RecordedHistory {
     /// # Errors
     /// If the text is malformed or cut off, or a completion has no invocation.
     pub fn parse(text: &str) -> Result<Self, HistoryError> {
-        match Events::read(text, &Limits::default()) {
-            (events, Ok(())) => Ok(events.finish()),
-            (events, Err(End::Malformed(problem) | End::Stopped(problem))) => Err(events.error(&problem)),
-            (events, Err(End::CutOff)) => Err(events.error(CUT_OFF)),
+        match Events::read(&mut text.as_bytes(), &Limits::default()) {
+            (events, Ok(()) | Err(End::Empty)) => Ok(events.finish()),
+            (events, Err(end)) => Err(events.error(end)),
         }
     }
 
-    /// Reads a history like [`parse`](Self::parse), but stops at a limit or at a last line that is cut off. It then
-    /// returns the events so far, and a sentence that says why. They can show a violation, but not validity.
+    /// Reads a history like [`parse`](Self::parse) from a stream of UTF-8, of which it holds little more than an event.
+    ///
+    /// If the stream is empty, its last line is cut off or a limit is reached, this returns the events so far and a
+    /// sentence that says why. They can show a violation, but not validity. The limits are checked after each read, also
+    /// one that fails with [`Interrupted`](std::io::ErrorKind::Interrupted).
     ///
     /// # Errors
-    /// As `parse`. A cut-off list of operations with times is still refused: it may lack a write that was read.
-    pub fn parse_prefix(text: &str, limits: &Limits) -> Result<(Self, Option<String>), HistoryError> {
-        let (events, end) = Events::read(text, limits);
+    /// As `parse`, or if the reader fails. A cut-off list of operations with times is still refused: it may lack a write
+    /// that was read.
+    pub fn read(mut reader: impl Read, limits: &Limits) -> Result<(Self, Option<String>), HistoryError> {
+        let (events, end) = Events::read(&mut reader, limits);
         let reason = match end {
             Ok(()) => return Ok((events.finish(), None)),
-            Err(End::Malformed(problem)) => return Err(events.error(&problem)),
-            Err(End::CutOff) if !events.timed.is_empty() => return Err(events.error(CUT_OFF)),
-            Err(End::CutOff) => {
-                "The history is cut off at its end, so only the events before that were checked.".into()
-            }
+            Err(End::Stopped(reason)) if events.timed.is_some() => return Ok((Self::default(), Some(reason))),
             Err(End::Stopped(reason)) => reason,
+            Err(End::Empty) => "The file is empty.".to_owned(),
+            Err(End::CutOff) if events.timed.is_none() => {
+                "The history is cut off at its end, so only the events before that were checked.".to_owned()
+            }
+            Err(end) => return Err(events.error(end)),
         };
-        Ok((events.builder.finish(), Some(reason)))
+        Ok((events.finish(), Some(reason)))
     }
 }
 
@@ -52,16 +62,9 @@ impl std::str::FromStr for Value {
     type Err = HistoryError;
 
     fn from_str(text: &str) -> Result<Self, HistoryError> {
-        let mut cursor = Cursor::new(text);
-        let value = cursor.value(0).ok().filter(|_| cursor.peek().is_none());
+        let value = edn::value(text, &mut Scratch::new());
         value.ok_or_else(|| HistoryError::new("expected one value in EDN, such as 0, \"text\" or [1 2]"))
     }
-}
-
-/// Returns the text without a byte-order mark, and with LF for CR LF and CR.
-fn normalised(text: &str) -> std::borrow::Cow<'_, str> {
-    let text = text.trim_start_matches('\u{feff}');
-    if text.contains('\r') { text.replace("\r\n", "\n").replace('\r', "\n").into() } else { text.into() }
 }
 
 /// The fields of an event, or of an operation with times. Those that are absent are `nil`.
@@ -80,30 +83,22 @@ struct Record {
 }
 
 impl Record {
-    fn of<'a>(fields: impl Iterator<Item = (&'a str, Value)>) -> Self {
-        let mut record = Self::default();
-        for (name, value) in fields.filter(|(_, value)| !value.is_nil()) {
-            if let Some(field) = record.field(name) {
-                *field = value;
-            }
-        }
-        record
-    }
-
+    /// Returns the field with a name in any letter case, unless it is set already.
     fn field(&mut self, name: &str) -> Option<&mut Value> {
-        let fields: [(&[&str], _); 9] = [
-            (&["process"], &mut self.process),
-            (&["type"], &mut self.kind),
-            (&["f"], &mut self.function),
-            (&["value"], &mut self.value),
-            (&["key"], &mut self.key),
-            (&["time"], &mut self.time),
-            (&["call"], &mut self.call),
-            (&["return"], &mut self.returned),
-            (&["input", "output"], &mut self.misplaced_value),
-        ];
-        let mut fields = fields.into_iter();
-        fields.find(|(names, _)| names.iter().any(|known| known.eq_ignore_ascii_case(name))).map(|(_, field)| field)
+        let field = match name {
+            "process" => &mut self.process,
+            "type" => &mut self.kind,
+            "f" => &mut self.function,
+            "value" => &mut self.value,
+            "key" => &mut self.key,
+            "time" => &mut self.time,
+            "call" => &mut self.call,
+            "return" => &mut self.returned,
+            "input" | "output" => &mut self.misplaced_value,
+            _ if name.bytes().any(|byte| byte.is_ascii_uppercase()) => return self.field(&name.to_ascii_lowercase()),
+            _ => return None,
+        };
+        Some(field).filter(|field| field.is_nil())
     }
 
     fn refuse_misplaced_value(&self) -> Result<(), String> {
@@ -124,7 +119,12 @@ impl Record {
 
 /// The reason why a text was not read to its end.
 enum End {
+    /// The current event has this problem.
     Malformed(String),
+    /// The stream cannot be read. This is the whole message.
+    Unreadable(String),
+    /// The text has only white space.
+    Empty,
     /// The last line ends within an event or a list.
     CutOff,
     /// A limit was reached.
@@ -132,10 +132,9 @@ enum End {
 }
 
 impl End {
-    /// Returns the end for a problem in the event with which `rest` starts.
-    fn at(rest: &str, problem: String) -> Self {
-        // An event that starts earlier may just lack a bracket, and hide all events after it.
-        if problem == CUT_OFF && !rest.trim_end().contains('\n') { Self::CutOff } else { Self::Malformed(problem) }
+    /// Returns the end for a problem in an event.
+    fn of(problem: String, is_in_last_line: bool) -> Self {
+        if problem == CUT_OFF && is_in_last_line { Self::CutOff } else { Self::Malformed(problem) }
     }
 }
 
@@ -145,124 +144,159 @@ impl From<String> for End {
     }
 }
 
+enum Format {
+    Csv(Box<csv::Header>),
+    /// EDN or JSON.
+    Maps,
+    Log,
+}
+
+impl Format {
+    /// Recognises the format by the first [`BEGINNING`] bytes of a text.
+    fn of(text: &str) -> Self {
+        match (csv::Header::find(text), Cursor::new(text, &mut Scratch::new()).peek()) {
+            (Some(header), _) => Self::Csv(Box::new(header)),
+            (None, Some(b'[')) if is_log_with_bracket(text) => Self::Log,
+            (None, None | Some(b'[' | b'(' | b'{' | b'#')) => Self::Maps,
+            (None, Some(_)) => Self::Log,
+        }
+    }
+}
+
 /// Pairs invocations with completions.
 struct Events<'a> {
     builder: HistoryBuilder,
     /// The operation of each process that awaits its completion.
     open: HashMap<Value, usize, FixedState>,
-    /// The operations with times, which are ordered at the end.
-    timed: Vec<Timed>,
+    /// The times of calls and returns, if the history has operations with them instead of events.
+    timed: Option<Timed>,
     /// The line on which the current event starts.
     line: usize,
     limits: &'a Limits,
 }
 
 impl<'a> Events<'a> {
-    fn read(text: &str, limits: &'a Limits) -> (Self, Result<(), End>) {
-        let text = normalised(text);
-        let mut events =
-            Self { builder: HistoryBuilder::new(), open: HashMap::default(), timed: Vec::new(), line: 1, limits };
-        let mut cursor = Cursor::new(&text);
-        let end = match (csv::Header::find(&text), cursor.peek()) {
-            (Some(header), _) => events.read_csv(header, &text),
-            (None, Some(b'[')) if is_log_with_bracket(&text) => events.read_log(&text),
-            (None, None | Some(b'[' | b'(' | b'{' | b'#')) => events.read_maps(&mut cursor),
-            (None, Some(_)) => events.read_log(&text),
-        };
+    fn new(limits: &'a Limits) -> Self {
+        Self { builder: HistoryBuilder::new(), open: HashMap::default(), timed: None, line: 1, limits }
+    }
+
+    fn read(reader: &mut dyn Read, limits: &'a Limits) -> (Self, Result<(), End>) {
+        let (mut events, mut source) = (Self::new(limits), Source::new(reader, limits));
+        let format = source.beginning(BEGINNING).and_then(|text| {
+            if text.len() < BEGINNING && text.trim().is_empty() { Err(End::Empty) } else { Ok(Format::of(text)) }
+        });
+        let end = format.and_then(|format| events.read_as(format, &mut source));
         (events, end)
     }
 
-    fn finish(mut self) -> RecordedHistory {
-        timed::append(&self.timed, &mut self.builder);
-        self.builder.finish()
+    fn read_as(&mut self, format: Format, source: &mut Source<'_>) -> Result<(), End> {
+        match format {
+            Format::Csv(header) => self.read_csv(*header, source),
+            Format::Maps => self.read_maps(source),
+            Format::Log => self.read_log(source),
+        }
     }
 
-    fn error(&self, problem: &str) -> HistoryError {
-        HistoryError::new(format!("line {}: {problem}", self.line))
+    fn finish(self) -> RecordedHistory {
+        match self.timed {
+            Some(timed) => timed.finish(self.builder),
+            None => self.builder.finish(),
+        }
     }
 
-    fn read_csv(&mut self, mut header: csv::Header, text: &str) -> Result<(), End> {
+    fn error(&self, end: End) -> HistoryError {
+        HistoryError::new(match end {
+            End::Malformed(problem) => format!("line {}: {problem}", self.line),
+            End::Empty | End::CutOff => format!("line {}: {CUT_OFF}", self.line),
+            End::Unreadable(message) | End::Stopped(message) => message,
+        })
+    }
+
+    fn read_csv(&mut self, mut header: csv::Header, source: &mut Source<'_>) -> Result<(), End> {
         self.line = header.line;
         let ignored = header.ignored()?;
         if !ignored.is_empty() {
             self.builder.note(format!("These columns were ignored: {}.", ignored.join(", ")));
         }
-        for (line, number) in text.lines().zip(1..).skip(header.line) {
+        let (timed, mut line) = (self.timed.insert(Timed::default()), String::new());
+        while let Some(number) = source.next_line(&mut line)? {
             self.line = number;
             self.limits.advance(1).map_err(End::Stopped)?;
-            if let Some(record) = header.record(line)? {
-                self.timed.push(Timed::new(record, number)?);
+            if number > header.line
+                && let Some(record) = header.record(line.trim_end_matches('\n'), &mut source.scratch)?
+            {
+                timed.push(record, number, &mut self.builder)?;
             }
         }
         Ok(())
     }
 
-    fn read_maps(&mut self, cursor: &mut Cursor<'_>) -> Result<(), End> {
-        cursor.discard(0)?;
-        let close = if cursor.eat(b'[') { Some(b']') } else { cursor.eat(b'(').then_some(b')') };
-        while self.next(cursor)? != close {
+    fn read_maps(&mut self, source: &mut Source<'_>) -> Result<(), End> {
+        let close = match self.next(source)? {
+            Some(open @ (b'[' | b'(')) => {
+                source.parse(|cursor| Ok(cursor.eat(open)))?;
+                Some(if open == b'[' { b']' } else { b')' })
+            }
+            _ => None,
+        };
+        let mut is_first = true;
+        while self.next(source)? != close {
             self.limits.advance(1).map_err(End::Stopped)?;
-            let rest = cursor.rest();
-            let record = Self::record(cursor).map_err(|problem| End::at(rest, problem))?;
-            let is_first = self.builder.operations().is_empty();
-            if !self.timed.is_empty() || (is_first && !record.call.is_nil() && !record.is("invoke")) {
-                self.timed.push(Timed::new(record, self.line)?);
-            } else {
-                self.push(record)?;
+            let record = source.parse(|cursor| cursor.record())?;
+            if std::mem::take(&mut is_first) && !record.call.is_nil() && !record.is("invoke") {
+                self.timed = Some(Timed::default());
+            }
+            match &mut self.timed {
+                Some(timed) => timed.push(record, self.line, &mut self.builder)?,
+                None => self.push(record)?,
             }
         }
-        if close.is_some_and(|close| cursor.eat(close)) && self.next(cursor)?.is_some() {
-            return Err("text follows the list of events".to_owned().into());
+        if let Some(close) = close {
+            source.parse(|cursor| Ok(cursor.eat(close)))?;
+            if self.next(source)?.is_some() {
+                return Err("text follows the list of events".to_owned().into());
+            }
         }
         Ok(())
     }
 
     /// Moves to the next event, and returns its first byte.
-    fn next(&mut self, cursor: &mut Cursor<'_>) -> Result<Option<u8>, String> {
-        let discarded = cursor.discard(0);
-        self.line = cursor.line();
-        discarded.map(|()| cursor.peek())
-    }
-
-    fn record(cursor: &mut Cursor<'_>) -> Result<Record, String> {
-        if json::is_object(cursor.rest()) {
-            let (record, length) = json::first(cursor.rest())?;
-            cursor.skip(length);
-            return Ok(record);
+    fn next(&mut self, source: &mut Source<'_>) -> Result<Option<u8>, End> {
+        loop {
+            let (byte, is_discarded) = source.parse(|cursor| Ok((cursor.peek(), cursor.rest().starts_with("#_"))))?;
+            self.line = source.line();
+            if !is_discarded {
+                return Ok(byte);
+            }
+            source.parse(|cursor| cursor.discard(0))?;
         }
-        let event = cursor.value(0)?;
-        let entries = event.entries().ok_or_else(|| format!("expected a map, found `{}`", event.brief()))?;
-        Ok(Record::of(entries.iter().filter_map(|(name, value)| Some((name.as_text()?, value.clone())))))
     }
 
     /// Reads lines of the form `PREFIX PROCESS :TYPE :F VALUE`. The prefix is optional.
-    fn read_log(&mut self, text: &str) -> Result<(), End> {
-        let mut skipped = Vec::new();
-        let mut lines = text.lines().zip(1..).filter(|(line, _)| !line.trim().is_empty()).peekable();
-        while let Some((line, number)) = lines.next() {
+    fn read_log(&mut self, source: &mut Source<'_>) -> Result<(), End> {
+        let (mut line, mut skipped, mut first_skipped) = (String::new(), 0_u64, None);
+        while let Some(number) = next_text(source, &mut line)? {
             self.line = number;
             self.limits.advance(1).map_err(End::Stopped)?;
-            match logged_event(line).map(Self::logged) {
-                Some(Err(problem)) if lines.peek().is_none() => return Err(End::at(line, problem)),
-                Some(record) => self.push(record?)?,
-                None if lines.peek().is_none() && !text.ends_with('\n') && !self.open.is_empty() => {
-                    return Err(End::CutOff);
-                }
-                None => skipped.push(number),
+            match logged_event(&line).map(|event| Self::logged(event, &mut source.scratch)) {
+                Some(Ok(record)) => self.push(record)?,
+                Some(Err(problem)) => return Err(End::of(problem, next_text(source, &mut line)?.is_none())),
+                None if !line.ends_with('\n') && !self.open.is_empty() => return Err(End::CutOff),
+                None => (skipped, first_skipped) = (skipped + 1, first_skipped.or(Some(number))),
             }
         }
-        if let Some(&first) = skipped.first() {
+        if let Some(first) = first_skipped {
             if self.builder.operations().is_empty() {
                 self.line = first;
                 return Err(UNKNOWN_FORMAT.to_owned().into());
             }
-            self.builder.note(format!("Skipped lines without an event: {}, from line {first} on.", skipped.len()));
+            self.builder.note(format!("Skipped lines without an event: {skipped}, from line {first} on."));
         }
         Ok(())
     }
 
-    fn logged(event: &str) -> Result<Record, String> {
-        let mut cursor = Cursor::new(event);
+    fn logged(event: &str, scratch: &mut Scratch) -> Result<Record, String> {
+        let mut cursor = Cursor::new(event, scratch);
         let [process, kind, function] = [cursor.value(0)?, cursor.value(0)?, cursor.value(0)?];
         // The nemesis logs free text.
         let value = if is_nemesis(&process) { cursor.rest().trim().into() } else { cursor.value(0)? };
@@ -304,6 +338,16 @@ impl<'a> Events<'a> {
     }
 }
 
+/// Copies the next line that is not blank, and returns its number.
+fn next_text(source: &mut Source<'_>, line: &mut String) -> Result<Option<usize>, End> {
+    loop {
+        let number = source.next_line(line)?;
+        if number.is_none() || !line.trim().is_empty() {
+            return Ok(number);
+        }
+    }
+}
+
 /// Returns the end of a line of a log, from the word before the first type of an event.
 fn logged_event(line: &str) -> Option<&str> {
     let (mut previous, mut start) = (None::<(usize, &str)>, 0);
@@ -324,14 +368,15 @@ fn logged_event(line: &str) -> Option<&str> {
 /// Returns whether a text is a log whose first prefix is like `[main]` or `[12:00:01]`, and no list of maps.
 fn is_log_with_bracket(text: &str) -> bool {
     let inside = text.trim_start().strip_prefix('[').unwrap_or_default();
-    inside.trim_start().starts_with(char::is_alphanumeric) && text.lines().any(|line| logged_event(line).is_some())
+    let may_have_events = || text.len() >= BEGINNING || text.lines().any(|line| logged_event(line).is_some());
+    inside.trim_start().starts_with(char::is_alphanumeric) && may_have_events()
 }
 
 fn is_nemesis(process: &Value) -> bool {
     process.as_text().is_some_and(|name| name.eq_ignore_ascii_case("nemesis"))
 }
 
-/// The least number above all `i64`.
-const TWO_TO_THE_63: f64 = 9_223_372_036_854_775_808.0;
+/// Number of bytes that show the format. They suffice for the longest title and header of CSV.
+const BEGINNING: usize = 128 << 10;
 const CUT_OFF: &str = "the history is cut off";
 const UNKNOWN_FORMAT: &str = "this is not EDN, JSON, a log of Jepsen, or CSV with the columns `call` and `return`";

@@ -1,5 +1,6 @@
 //! Checks invariants of Jepsen's workloads, which need no search.
 
+mod long_fork;
 #[cfg(test)]
 mod tests;
 
@@ -21,6 +22,9 @@ pub enum Invariant {
     Bank,
     /// No two `generate`s return the same value.
     UniqueIds,
+    /// Each key is written once, and each `read` returns a fixed group of keys. Of two reads of a group, one has seen
+    /// all writes that the other has.
+    LongFork,
 }
 
 /// Options of the invariants.
@@ -37,7 +41,7 @@ pub struct Options {
 
 impl Invariant {
     /// All invariants.
-    pub const ALL: [Self; 5] = [Self::Set, Self::SetFull, Self::Counter, Self::Bank, Self::UniqueIds];
+    pub const ALL: [Self; 6] = [Self::Set, Self::SetFull, Self::Counter, Self::Bank, Self::UniqueIds, Self::LongFork];
 
     /// Returns Jepsen's name, such as `set-full`.
     pub fn name(self) -> &'static str {
@@ -47,6 +51,7 @@ impl Invariant {
             Self::Counter => "counter",
             Self::Bank => "bank",
             Self::UniqueIds => "unique-ids",
+            Self::LongFork => "long-fork",
         }
     }
 
@@ -56,6 +61,7 @@ impl Invariant {
             Self::Set | Self::SetFull | Self::Counter => ["read", "add"],
             Self::Bank => ["read", "transfer"],
             Self::UniqueIds => ["generate"; 2],
+            Self::LongFork => ["read", "write"],
         }
     }
 }
@@ -106,6 +112,7 @@ pub fn check(
             Invariant::Counter => checker.counter(&reads, &updates)?,
             Invariant::Bank => checker.bank(&reads)?,
             Invariant::UniqueIds => checker.unique_ids(&reads),
+            Invariant::LongFork => checker.long_fork(&reads, &updates)?,
         }
     }
     Ok(checker.result)

@@ -2,6 +2,7 @@
 //!
 //! The script is in `harness/explore/page/src/history`, and `data.ts` there has the types of the data.
 
+use crate::recorded::Clock;
 use crate::{Anomaly, CheckResult, Fault, Operation, Place, RecordedHistory, Value};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -12,7 +13,8 @@ use std::collections::BTreeSet;
 /// says so.
 pub fn html(title: &str, history: &RecordedHistory, result: &CheckResult) -> String {
     let operations = history.operations();
-    let moment = |position: usize, place: Place| (position, place.line(), place.time());
+    let moment =
+        |position: usize, place: Place| (position, place.line(), place.time().map(|at| time(at, history.clock())));
     let clients = window(operations.len(), &result.anomalies, WINDOW).into_iter().map(|id| {
         let operation = &operations[id];
         let process = history.processes()[operation.process()].brief();
@@ -47,6 +49,22 @@ pub fn html(title: &str, history: &RecordedHistory, result: &CheckResult) -> Str
     let data = format!("[{head},[{}]]", entries.join(","));
     // Only `<` can begin markup inside a script element.
     TEMPLATE.replacen("@DATA@", &data.replace('<', "\\u003c"), 1)
+}
+
+/// Returns a time as a number of nanoseconds, or as text if it is a date or has another unit.
+fn time(ticks: i64, clock: Clock) -> serde_json::Value {
+    match clock {
+        Clock::Elapsed => ticks.into(),
+        Clock::Date { is_utc } => {
+            let date = chrono::DateTime::from_timestamp_nanos(ticks).naive_utc();
+            format!("{date}{}", if is_utc { " UTC" } else { "" }).into()
+        }
+        Clock::Number { places: 0 } => ticks.to_string().into(),
+        Clock::Number { places } => {
+            let (sign, magnitude, one) = (if ticks < 0 { "-" } else { "" }, ticks.unsigned_abs(), 10_u64.pow(places));
+            format!("{sign}{}.{:02$}", magnitude / one, magnitude % one, places as usize).into()
+        }
+    }
 }
 
 fn violation(Anomaly { name, sentences, operations, cycle }: &Anomaly) -> serde_json::Value {
@@ -130,6 +148,20 @@ mod tests {
         let history = builder.finish();
         let found: Vec<_> = bands(history.faults()).iter().map(|(start, end)| (start.position, end.position)).collect();
         assert_eq!(found, [(0, 2), (4, 6), (5, 7), (8, 8)]);
+    }
+
+    #[test]
+    fn the_times_of_rows_are_shown() {
+        for (call, returned, expected) in [
+            ("1700000000000000001", "1700000000000000002", ["1700000000000000001", "1700000000000000002"]),
+            ("-0.25", "1700000000.000000001", ["-0.250000000", "1700000000.000000001"]),
+            ("2026-01-31 12:00:00.5", "2026-01-31 12:00:01", ["2026-01-31 12:00:00.500", "2026-01-31 12:00:01"]),
+            ("2026-01-31T00:30:00+01", "2026-01-31T00:00:00Z", ["2026-01-30 23:30:00 UTC", "2026-01-31 00:00:00 UTC"]),
+        ] {
+            let history = RecordedHistory::parse(&format!("process,f,value,call,return\n0,read,1,{call},{returned}"));
+            let page = html("", &history.unwrap(), &CheckResult::valid());
+            assert!(page.contains(&format!("[0,2,{:?}],[1,2,{:?}]", expected[0], expected[1])), "{call}");
+        }
     }
 
     #[test]

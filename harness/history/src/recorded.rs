@@ -17,6 +17,19 @@ pub struct RecordedHistory {
     processes: Vec<Value>,
     notes: Vec<String>,
     positions: u32,
+    clock: Clock,
+}
+
+/// The meaning of the times of a history's events.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) enum Clock {
+    /// Nanoseconds since any instant, as Jepsen records them.
+    #[default]
+    Elapsed,
+    /// Nanoseconds since 1970, in UTC or in an unknown time zone.
+    Date { is_utc: bool },
+    /// Numbers in an unknown unit, without the point before their last `places` digits.
+    Number { places: u32 },
 }
 
 /// An invocation with its completion. Results refer to it by its index in [`RecordedHistory::operations`].
@@ -161,6 +174,40 @@ impl RecordedHistory {
         }
         Ok(self)
     }
+
+    pub(crate) fn clock(&self) -> Clock {
+        self.clock
+    }
+
+    /// Moves all events in place. `moved` takes the position of an event, and returns its new position and its time.
+    pub(crate) fn reordered(mut self, clock: Clock, moved: &dyn Fn(u32) -> (u32, Option<i64>)) -> Self {
+        let relocate = |position: u32, place: &mut Place| {
+            let (position, time) = moved(position);
+            *place = Place::new(place.line(), time);
+            position
+        };
+        for Operation { invoked, completed, places: [invocation, completion], .. } in &mut self.operations {
+            *invoked = relocate(*invoked, invocation);
+            if *completed != NEVER {
+                *completed = relocate(*completed, completion);
+            }
+        }
+        for fault in &mut self.faults {
+            fault.position = relocate(fault.position as u32, &mut fault.place) as usize;
+        }
+        self.operations.sort_unstable_by_key(|operation| operation.invoked);
+        self.faults.sort_unstable_by_key(|fault| fault.position);
+
+        let names = std::mem::take(&mut self.processes);
+        let mut numbers = vec![None; names.len()];
+        for Operation { process, .. } in &mut self.operations {
+            *process = *numbers[*process as usize].get_or_insert_with(|| {
+                self.processes.push(names[*process as usize].clone());
+                self.processes.len() as u32 - 1
+            });
+        }
+        Self { clock, ..self }
+    }
 }
 
 impl Operation {
@@ -261,6 +308,8 @@ impl Place {
     }
 
     /// Returns the time in nanoseconds since any fixed instant. Times need not ascend with positions.
+    ///
+    /// If `call` and `return` were numbers, their unit is unknown, and this is their multiple by a fixed power of ten.
     pub fn time(self) -> Option<i64> {
         Some(self.time).filter(|&time| time != i64::MIN)
     }

@@ -4,6 +4,7 @@
 
 #![forbid(unsafe_code)]
 
+mod chunks;
 mod decode;
 pub mod excerpt;
 pub mod names;
@@ -11,5 +12,6 @@ mod read;
 mod stream;
 pub mod units;
 
+pub use chunks::Chunks;
 pub use read::{DEEPEST, Kind, LARGEST, clean, decode, read, too_large};
 pub use stream::{Input, Lines};

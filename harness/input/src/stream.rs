@@ -41,7 +41,6 @@ pub struct Lines<'a> {
     start: usize,
     /// Number of lines that were returned.
     number: usize,
-    lacks_line_ending: bool,
 }
 
 impl<'a> Input<'a> {
@@ -86,7 +85,7 @@ impl<'a> Input<'a> {
     pub fn lines(&self) -> Result<Lines<'_>, FileError> {
         let decoder = self.decoder().map_err(|why| cannot_read(&self.name, &why))?;
         let (name, text) = (&self.name, String::new());
-        Ok(Lines { name, decoder, has_more: true, text, start: 0, number: 0, lacks_line_ending: false })
+        Ok(Lines { name, decoder, has_more: true, text, start: 0, number: 0 })
     }
 
     /// Returns the whole text.
@@ -131,17 +130,11 @@ impl Lines<'_> {
                 return Ok(None);
             } else {
                 self.text.push('\n');
-                self.lacks_line_ending = true;
             }
         };
         let start = std::mem::replace(&mut self.start, end + 1);
         self.number += 1;
         Ok(Some((self.number, &self.text[start..end])))
-    }
-
-    /// Returns whether the last line of the input has been returned, and had no line ending.
-    pub fn lacks_line_ending(&self) -> bool {
-        self.lacks_line_ending
     }
 }
 

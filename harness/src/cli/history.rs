@@ -1,6 +1,7 @@
 //! `history`: checks recorded histories for linearizability, transaction isolation or an invariant.
 
 mod checker;
+mod reader;
 #[cfg(test)]
 mod tests;
 
@@ -11,10 +12,10 @@ use super::{CommandResult, Failure, args, exit, interrupt};
 use checker::{Checker, Rules};
 use proofmark_check::{Progress, Watch, memory};
 use proofmark_conform::history::{Anomaly, CheckResult, HistoryError, Limits, RecordedHistory, Validity, page};
-use proofmark_input::Input;
 use proofmark_input::units::parse_positive_duration;
 use proofmark_report::histories::{CheckedHistory, HistoryReport};
 use proofmark_report::{format, write_atomically};
+use reader::Reader;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
@@ -129,16 +130,9 @@ fn within_limits<T>(args: &History, watcher: &Watcher, work: impl FnOnce(&Limits
 /// Reads and checks one file.
 fn check(args: &History, file: &Path, name: &str, limits: &Limits) -> Result<(RecordedHistory, CheckResult), Failure> {
     let refuse = |error: HistoryError| Failure::Usage(plain(&format!("{name}: {error}")));
-    // A pipe may block for ever.
-    let text = match interrupt::ending_at_once(|| read(file, name, limits))? {
-        Ok(text) => text,
-        Err(reason) => return Ok((RecordedHistory::default(), CheckResult::undecided(reason))),
-    };
-    if text.trim().is_empty() {
-        return Ok((RecordedHistory::default(), CheckResult::undecided("The file is empty.")));
-    }
-    let (history, incomplete) = RecordedHistory::parse_prefix(&text, limits).map_err(refuse)?;
-    drop(text);
+    let mut reader = Reader::start(file, name);
+    let read = RecordedHistory::read(&mut reader, limits);
+    let (history, incomplete) = read.map_err(|error| reader.error.map_or_else(|| refuse(error), Failure::from))?;
     if let Err(reason) = limits.advance(0) {
         return Ok((history, CheckResult::undecided(reason)));
     }
@@ -153,22 +147,6 @@ fn check(args: &History, file: &Path, name: &str, limits: &Limits) -> Result<(Re
         result.notes.push("The history has no operations, so nothing was checked.".to_owned());
     }
     Ok((history, result))
-}
-
-/// Returns the text of a file of any size, or the reason why a limit stopped reading it.
-fn read(file: &Path, name: &str, limits: &Limits) -> Result<Result<String, String>, Failure> {
-    let input = if is_stdin(file) { Input::pipe(name, std::io::stdin()) } else { Input::open(file) }?;
-    let (mut lines, mut text) = (input.lines()?, String::new());
-    while let Some((_, line)) = lines.next_line()? {
-        if let Err(reason) = limits.advance(1) {
-            return Ok(Err(reason));
-        }
-        text.extend([line, "\n"]);
-    }
-    if lines.lacks_line_ending() {
-        text.pop();
-    }
-    Ok(Ok(text))
 }
 
 fn is_stdin(file: &Path) -> bool {

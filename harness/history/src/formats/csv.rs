@@ -1,6 +1,7 @@
 //! Reads CSV with a header, and one operation on each line.
 
-use super::{Record, json};
+use super::scratch::Scratch;
+use super::{Record, edn, json};
 use crate::Value;
 use csv_core::{ReadFieldResult, Reader, ReaderBuilder};
 
@@ -30,7 +31,18 @@ impl Header {
 
     /// Returns a record whose fields are `true` if they have a column.
     fn present(&self) -> Record {
-        Record::of(self.names.iter().map(|name| (name.as_str(), true.into())))
+        self.fields(std::iter::repeat(true.into()))
+    }
+
+    /// Returns the record with a value for each column.
+    fn fields(&self, values: impl Iterator<Item = Value>) -> Record {
+        let mut record = Record::default();
+        for (name, value) in self.names.iter().zip(values) {
+            if let Some(field) = record.field(name) {
+                *field = value;
+            }
+        }
+        record
     }
 
     /// Returns the names of the columns that are not read.
@@ -46,7 +58,7 @@ impl Header {
     }
 
     /// Returns the record of a line, or `None` if all its cells are empty.
-    pub(super) fn record(&mut self, line: &str) -> Result<Option<Record>, String> {
+    pub(super) fn record(&mut self, line: &str, scratch: &mut Scratch) -> Result<Option<Record>, String> {
         let cells = cells(&mut self.reader, line)?;
         if cells.iter().all(String::is_empty) {
             return Ok(None);
@@ -54,7 +66,7 @@ impl Header {
         if cells.len() != self.names.len() {
             return Err(format!("the row has {} cells, but the header has {}", cells.len(), self.names.len()));
         }
-        Ok(Some(Record::of(self.names.iter().zip(&cells).map(|(name, cell)| (name.as_str(), value(cell))))))
+        Ok(Some(self.fields(cells.iter().map(|cell| value(cell, scratch)))))
     }
 }
 
@@ -80,15 +92,15 @@ fn cells(reader: &mut Reader, line: &str) -> Result<Vec<String>, String> {
 }
 
 /// Returns the value of a cell. Anything that is not clearly something else is text, such as `007`.
-fn value(cell: &str) -> Value {
+fn value(cell: &str, scratch: &mut Scratch) -> Value {
     let parsed = match cell.as_bytes() {
         b"" | b"nil" | b"null" => Some(Value::NIL),
         b"true" | b"false" | [b'[' | b'{' | b'"', ..] | [b'#', b'{', ..] => {
-            json::value(cell).or_else(|| cell.parse().ok())
+            json::value(cell, scratch).or_else(|| edn::value(cell, scratch))
         }
         _ => cell.parse::<i64>().ok().filter(|int| int.to_string() == cell).map(Value::from),
     };
-    parsed.unwrap_or_else(|| cell.into())
+    parsed.unwrap_or_else(|| scratch.text(cell))
 }
 
 /// Number of lines with text that may precede the header.

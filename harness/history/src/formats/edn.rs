@@ -1,42 +1,40 @@
-//! Parses EDN one value at a time, and counts lines. Tags are dropped.
+//! Parses EDN one value at a time. Tags are dropped.
 //!
 //! No crate fits. `edn-rs` is deprecated. `clojure-reader` and `edn-format` return a tree of their own for a whole
 //! form, and a history is often one vector: that tree would have a node for each of its millions of integers, beside
 //! our compact copy, and nothing could be checked of a file that is cut off. They also do not read the JSON objects
 //! that may stand in the same list.
 
-use super::CUT_OFF;
+use super::scratch::{Collection, Scratch};
+use super::{CUT_OFF, Record, json};
 use crate::Value;
+
+/// Returns the value of a text that is EDN.
+pub(super) fn value(text: &str, scratch: &mut Scratch) -> Option<Value> {
+    let mut cursor = Cursor::new(text, scratch);
+    cursor.value(0).ok().filter(|_| cursor.peek().is_none())
+}
 
 /// A position in a text.
 pub(super) struct Cursor<'a> {
     rest: &'a str,
-    /// The text from the position at which `line` was last updated.
-    uncounted: &'a str,
-    line: usize,
-    /// The items of all collections that are open.
-    items: Vec<Value>,
+    scratch: &'a mut Scratch,
 }
 
 impl<'a> Cursor<'a> {
-    pub(super) fn new(text: &'a str) -> Self {
-        Self { rest: text, uncounted: text, line: 1, items: Vec::new() }
+    pub(super) fn new(text: &'a str, scratch: &'a mut Scratch) -> Self {
+        scratch.reset();
+        Self { rest: text, scratch }
     }
 
     pub(super) fn rest(&self) -> &'a str {
         self.rest
     }
 
-    pub(super) fn skip(&mut self, bytes: usize) -> &'a str {
+    fn skip(&mut self, bytes: usize) -> &'a str {
         let skipped;
         (skipped, self.rest) = self.rest.split_at(bytes);
         skipped
-    }
-
-    pub(super) fn line(&mut self) -> usize {
-        self.line += self.uncounted[..self.uncounted.len() - self.rest.len()].matches('\n').count();
-        self.uncounted = self.rest;
-        self.line
     }
 
     /// Skips white space and comments, and returns the next byte.
@@ -63,6 +61,37 @@ impl<'a> Cursor<'a> {
         Ok(())
     }
 
+    /// Reads a map of EDN or an object of JSON, and keeps the fields of an event.
+    pub(super) fn record(&mut self) -> Result<Record, String> {
+        if json::is_object(self.rest) {
+            let (record, length) = json::first(self.rest, self.scratch)?;
+            self.skip(length);
+            return Ok(record);
+        }
+        while self.peek() == Some(b'#') && !self.rest.starts_with("#{") {
+            self.word();
+            self.discard(0)?;
+        }
+        if !self.eat(b'{') {
+            return Err(format!("expected a map, found `{}`", self.value(0)?.brief()));
+        }
+        let mut record = Record::default();
+        while !self.closes(b'}', 0)? {
+            let field = match self.peek() {
+                Some(b':') => record.field(&self.word()[1..]),
+                _ => self.value(1)?.as_text().and_then(|name| record.field(name)),
+            };
+            if self.closes(b'}', 0)? {
+                return Err(ODD_MAP.to_owned());
+            }
+            let value = self.value(1)?;
+            if let Some(field) = field {
+                *field = value;
+            }
+        }
+        Ok(record)
+    }
+
     pub(super) fn value(&mut self, depth: usize) -> Result<Value, String> {
         if depth > DEEPEST {
             return Err(format!("a value is nested deeper than the limit of {DEEPEST} levels"));
@@ -70,21 +99,17 @@ impl<'a> Cursor<'a> {
         self.discard(depth)?;
         match self.peek().ok_or(CUT_OFF)? {
             open @ (b'[' | b'(') => {
-                let start = self.collection(if open == b'[' { b']' } else { b')' }, depth)?;
-                Ok(Value::take_list(&mut self.items, start))
+                let (list, _) = self.collection(if open == b'[' { b']' } else { b')' }, depth)?;
+                Ok(self.scratch.list(list))
             }
-            b'{' => {
-                let start = self.collection(b'}', depth)?;
-                let mut items = self.items.drain(start..);
-                if items.len() % 2 == 1 {
-                    return Err("a map has a key without a value".to_owned());
-                }
-                Ok(Value::map(std::iter::from_fn(|| items.next().zip(items.next()))))
-            }
+            b'{' => match self.collection(b'}', depth)? {
+                (map, items) if items % 2 == 0 => Ok(self.scratch.map(map)),
+                _ => Err(ODD_MAP.to_owned()),
+            },
             b'#' if self.rest.starts_with("#{") => {
                 self.skip(1);
-                let start = self.collection(b'}', depth)?;
-                Ok(Value::set(self.items.drain(start..)))
+                let (set, _) = self.collection(b'}', depth)?;
+                Ok(self.scratch.set(set))
             }
             b'#' => match self.word() {
                 word if word.starts_with("##") => Ok(Value::number(word)),
@@ -92,21 +117,36 @@ impl<'a> Cursor<'a> {
             },
             b'"' => self.string(),
             close @ (b']' | b')' | b'}') => Err(format!("unexpected `{}`", char::from(close))),
-            _ => Ok(atom(self.word())),
+            _ => Ok(self.atom()),
         }
     }
 
-    /// Pushes the items of the collection that opens here, and returns the index of the first.
-    fn collection(&mut self, close: u8, depth: usize) -> Result<usize, String> {
+    /// Reads the items of the collection that opens here, and counts them.
+    fn collection(&mut self, close: u8, depth: usize) -> Result<(Collection, usize), String> {
         self.skip(1);
-        let start = self.items.len();
-        loop {
-            self.discard(depth)?;
-            if self.eat(close) {
-                return Ok(start);
-            }
+        let (collection, mut items) = (self.scratch.open(), 0);
+        while !self.closes(close, depth)? {
             let item = self.value(depth + 1)?;
-            self.items.push(item);
+            self.scratch.push(collection, item);
+            items += 1;
+        }
+        Ok((collection, items))
+    }
+
+    /// Moves to the next item of a collection, or past its end. Returns whether it has ended.
+    fn closes(&mut self, close: u8, depth: usize) -> Result<bool, String> {
+        self.discard(depth)?;
+        Ok(self.eat(close))
+    }
+
+    fn atom(&mut self) -> Value {
+        let word = self.word();
+        match word.as_bytes() {
+            [b'0'..=b'9', ..] | [b'-' | b'+', b'0'..=b'9', ..] => Value::number(word.trim_end_matches('N')),
+            b"nil" => Value::NIL,
+            b"true" => true.into(),
+            b"false" => false.into(),
+            _ => self.scratch.text(word.strip_prefix(':').unwrap_or(word)),
         }
     }
 
@@ -131,7 +171,8 @@ impl<'a> Cursor<'a> {
                     'b' => '\u{8}',
                     'f' => '\u{c}',
                     'u' => {
-                        let code = u32::from_str_radix(&characters.by_ref().take(4).collect::<String>(), 16);
+                        let digits: Option<String> = (0..4).map(|_| characters.next()).collect();
+                        let code = u32::from_str_radix(&digits.ok_or(CUT_OFF)?, 16);
                         code.ok().and_then(char::from_u32).ok_or("`\\u` is not followed by the code of a character")?
                     }
                     other => other,
@@ -140,19 +181,11 @@ impl<'a> Cursor<'a> {
             });
         }
         self.rest = characters.as_str();
-        Ok(text.as_str().into())
+        Ok(self.scratch.text(&text))
     }
 }
 
-fn atom(word: &str) -> Value {
-    match word.as_bytes() {
-        [b'0'..=b'9', ..] | [b'-' | b'+', b'0'..=b'9', ..] => Value::number(word.trim_end_matches('N')),
-        b"nil" => Value::NIL,
-        b"true" => true.into(),
-        b"false" => false.into(),
-        _ => word.strip_prefix(':').unwrap_or(word).into(),
-    }
-}
+const ODD_MAP: &str = "a map has a key without a value";
 
 /// Largest nesting depth. It protects the stack.
 const DEEPEST: usize = 127;

@@ -1,8 +1,9 @@
 //! Deserializes JSON directly into events and [`Value`]s.
 
-use super::{CUT_OFF, Record, TWO_TO_THE_63};
+use super::scratch::Scratch;
+use super::{CUT_OFF, Record};
 use crate::Value;
-use serde_core::de::{Deserialize, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde_core::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use std::fmt;
 
 /// Returns whether the text starts with `{"name":`.
@@ -12,60 +13,79 @@ pub(super) fn is_object(text: &str) -> bool {
 }
 
 /// Returns the object at the start of the text, and its length in bytes.
-pub(super) fn first(text: &str) -> Result<(Record, usize), String> {
-    let mut records = serde_json::Deserializer::from_str(text).into_iter();
-    match records.next() {
-        Some(Ok(record)) => Ok((record, records.byte_offset())),
-        Some(Err(error)) if !error.is_eof() => Err(format!("invalid JSON: {error} of this event")),
-        _ => Err(CUT_OFF.to_owned()),
-    }
+pub(super) fn first(text: &str, scratch: &mut Scratch) -> Result<(Record, usize), String> {
+    let mut deserializer = serde_json::Deserializer::from_str(text);
+    let record = deserializer.deserialize_map(RecordVisitor(scratch));
+    let length = deserializer.into_iter::<IgnoredAny>().byte_offset();
+    record.map(|record| (record, length)).map_err(|error| {
+        // An ignored number that is cut off, such as `1.`, is reported as invalid.
+        let is_cut_off = error.is_eof() || (length == text.len() && !text.ends_with('}'));
+        if is_cut_off { CUT_OFF.to_owned() } else { format!("invalid JSON: {error} of this event") }
+    })
 }
 
 /// Returns the value of a text that is JSON.
-pub(super) fn value(text: &str) -> Option<Value> {
-    serde_json::from_str(text).ok().map(|Json(value)| value)
+pub(super) fn value(text: &str, scratch: &mut Scratch) -> Option<Value> {
+    scratch.reset();
+    let mut deserializer = serde_json::Deserializer::from_str(text);
+    ValueVisitor(scratch).deserialize(&mut deserializer).ok().filter(|_| deserializer.end().is_ok())
 }
 
-impl<'de> Deserialize<'de> for Record {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(Self::default())
-    }
-}
+struct RecordVisitor<'a>(&'a mut Scratch);
 
-impl<'de> Visitor<'de> for Record {
-    type Value = Self;
+impl<'de> Visitor<'de> for RecordVisitor<'_> {
+    type Value = Record;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an object")
     }
 
-    fn visit_map<A: MapAccess<'de>>(mut self, mut map: A) -> Result<Self, A::Error> {
-        while let Some(Json(name)) = map.next_key()? {
-            match name.as_text().and_then(|name| self.field(name)) {
-                Some(field) => {
-                    let Json(value) = map.next_value()?;
-                    if !value.is_nil() {
-                        *field = value;
-                    }
-                }
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Record, A::Error> {
+        let mut record = Record::default();
+        while let Some(field) = map.next_key_seed(FieldVisitor(&mut record))? {
+            match field {
+                Some(field) => *field = map.next_value_seed(ValueVisitor(self.0))?,
                 None => IgnoredAny = map.next_value()?,
             }
         }
-        Ok(self)
+        Ok(record)
     }
 }
 
-struct Json(Value);
+/// Finds the field that a key names.
+struct FieldVisitor<'a>(&'a mut Record);
 
-impl<'de> Deserialize<'de> for Json {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(ValueVisitor).map(Self)
+impl<'de, 'a> DeserializeSeed<'de> for FieldVisitor<'a> {
+    type Value = Option<&'a mut Value>;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Self::Value, D::Error> {
+        deserializer.deserialize_str(self)
     }
 }
 
-struct ValueVisitor;
+impl<'a> Visitor<'_> for FieldVisitor<'a> {
+    type Value = Option<&'a mut Value>;
 
-impl<'de> Visitor<'de> for ValueVisitor {
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a name")
+    }
+
+    fn visit_str<E>(self, name: &str) -> Result<Self::Value, E> {
+        Ok(self.0.field(name))
+    }
+}
+
+struct ValueVisitor<'a>(&'a mut Scratch);
+
+impl<'de> DeserializeSeed<'de> for ValueVisitor<'_> {
+    type Value = Value;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
+        deserializer.deserialize_any(self)
+    }
+}
+
+impl<'de> Visitor<'de> for ValueVisitor<'_> {
     type Value = Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -97,35 +117,27 @@ impl<'de> Visitor<'de> for ValueVisitor {
     }
 
     fn visit_str<E>(self, text: &str) -> Result<Value, E> {
-        Ok(text.into())
+        Ok(self.0.text(text))
     }
 
-    /// Most elements of a history are in lists of integers, which are collected without a `Value` for each.
     fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Value, A::Error> {
-        let mut ints = Vec::new();
-        while let Some(Json(item)) = seq.next_element()? {
-            if let Some(int) = item.as_int() {
-                if ints.is_empty() {
-                    ints.reserve(64);
-                }
-                ints.push(int);
-                continue;
-            }
-            let mut items: Vec<Value> = ints.into_iter().map(Value::from).collect();
-            items.push(item);
-            while let Some(Json(item)) = seq.next_element()? {
-                items.push(item);
-            }
-            return Ok(Value::take_list(&mut items, 0));
+        let list = self.0.open();
+        while let Some(item) = seq.next_element_seed(ValueVisitor(self.0))? {
+            self.0.push(list, item);
         }
-        Ok(Value::ints(&ints))
+        Ok(self.0.list(list))
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Value, A::Error> {
-        let mut entries = Vec::new();
-        while let Some((Json(key), Json(value))) = map.next_entry()? {
-            entries.push((key, value));
+    fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Value, A::Error> {
+        let map = self.0.open();
+        while let Some(key) = entries.next_key_seed(ValueVisitor(self.0))? {
+            self.0.push(map, key);
+            let value = entries.next_value_seed(ValueVisitor(self.0))?;
+            self.0.push(map, value);
         }
-        Ok(Value::map(entries))
+        Ok(self.0.map(map))
     }
 }
+
+/// The least number above all `i64`.
+const TWO_TO_THE_63: f64 = 9_223_372_036_854_775_808.0;

@@ -1,8 +1,10 @@
+use super::{Events, Format, Scratch, Source};
 use crate::{Limits, Operation, RecordedHistory, Value};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use proptest::test_runner::RngSeed;
+use std::io::{self, Read};
 
 const EDN: &str = "[#jepsen.history.Op{:process 0, :type :invoke, :f :cas, :value [1 \"é\"]} ; a comment
 {:process :nemesis, :type :info, :f :start, :value #{:n1}}
@@ -63,7 +65,10 @@ fn operations_with_times_are_ordered_and_overlap_at_equal_times() {
     for text in [CSV, &CSV.replace(',', "\t"), spreadsheet, TIMED_JSON] {
         assert_eq!(summary(text), expected, "{text}");
     }
-    assert_eq!(RecordedHistory::parse(spreadsheet).unwrap().label(0), "line 7");
+    let history = RecordedHistory::parse(spreadsheet).unwrap();
+    assert_eq!(history.label(0), "line 7");
+    assert_eq!(history.processes(), ["a", "b"].map(Value::from));
+    assert_eq!(history.operations().iter().map(Operation::process).collect::<Vec<_>>(), [0, 1, 0]);
     let nanoseconds = "process,f,value,call,return\n0,b,,1700000000000000002,\n1,a,,0,1700000000000000001";
     assert_eq!(summary(nanoseconds), ["a nil ok 0 Some(1)", "b info 2 None"]);
 }
@@ -88,7 +93,7 @@ fn wrong_rows_are_refused_with_their_line() {
 
 #[test]
 fn only_a_last_line_of_events_may_be_cut_off() {
-    let read = |text: &str| RecordedHistory::parse_prefix(text, &Limits::default());
+    let read = |text: &str| RecordedHistory::read(text.as_bytes(), &Limits::default());
     for text in [EDN, JSON] {
         for (end, _) in text.char_indices().filter(|&(end, _)| end > text.rfind('{').unwrap()) {
             let (history, reason) = read(&text[..end]).unwrap();
@@ -125,7 +130,7 @@ fn only_unquoted_cells_are_trimmed() {
 fn a_log_that_ends_within_a_completion_is_cut_off() {
     let is_cut_off = |end: &str| {
         let log = format!("0 :invoke :read nil\n{end}");
-        RecordedHistory::parse_prefix(&log, &Limits::default()).unwrap().1.is_some()
+        RecordedHistory::read(log.as_bytes(), &Limits::default()).unwrap().1.is_some()
     };
     assert_eq!(["0 :o", "Done\n", "0 :ok :read 1\nDone"].map(is_cut_off), [true, false, false]);
 }
@@ -142,6 +147,109 @@ fn a_log_may_have_any_prefix() {
 fn independent_keys_are_combined_with_recorded_ones() {
     let history = RecordedHistory::parse("{:process 0 :type :invoke :f :write :key 1 :value [2 3]}").unwrap();
     assert_eq!(*history.split_keys().unwrap().operations()[0].key(), Value::list([1, 2]));
+}
+
+/// A reader that returns at most this number of bytes at a time.
+struct Pieces<'a>(&'a [u8], usize);
+
+impl Read for Pieces<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        (&mut self.0).take(self.1 as u64).read(buffer)
+    }
+}
+
+/// Returns all that is known of a history, or the error. Nothing is read ahead to recognise the format.
+fn read_in_pieces(text: &str, size: usize) -> Result<String, String> {
+    let (limits, mut reader) = (Limits::default(), Pieces(text.as_bytes(), size));
+    let mut events = Events::new(&limits);
+    match events.read_as(Format::of(text), &mut Source::new(&mut reader, &limits)) {
+        Ok(()) => Ok(format!("{:?}", events.finish())),
+        Err(end) => Err(events.error(end).to_string()),
+    }
+}
+
+#[test]
+fn a_stream_may_be_split_anywhere() {
+    let escapes = r##"[#_ 12 #a #b {"type" :invoke :value ["\u00e9" \( #{1} [1 #_[2] 3] 12345 ##Inf]} #_{:a 1}]"##;
+    let numbers = r#"[{"type":"invoke","value":[-1.5e-3,true,null,{"a":[1,[2],3]},"\ud83d\ude00"],"x":1.5e3}]"#;
+    for text in [EDN, JSON, LOG, CSV, TIMED_JSON, escapes, numbers] {
+        let whole = format!("{:?}", RecordedHistory::parse(text).unwrap());
+        for size in 1..=text.len() {
+            assert_eq!(read_in_pieces(text, size).as_ref(), Ok(&whole), "{size}: {text}");
+        }
+    }
+}
+
+#[test]
+fn a_list_on_one_line_is_read_until_a_limit_is_reached() {
+    /// Repeats its text for ever, and stops the reading after some time.
+    struct Endless<'a>(&'a Limits);
+    impl Read for Endless<'_> {
+        fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+            if self.0.steps() >= 10_000 {
+                self.0.stop("Enough.");
+                return Err(io::ErrorKind::Interrupted.into());
+            }
+            b"{:type :invoke :f :read} {:type :ok}".as_slice().read(buffer)
+        }
+    }
+    let limits = Limits::default();
+    let (history, reason) = RecordedHistory::read(b"[".chain(Endless(&limits)), &limits).unwrap();
+    assert!(history.operations().len() >= 5_000 && reason.as_deref() == Some("Enough."));
+}
+
+#[test]
+fn a_stream_must_be_utf_8() {
+    for bytes in [b"[\n\xff]".as_slice(), b"[\n\xc3"] {
+        let error = RecordedHistory::read(bytes, &Limits::default()).unwrap_err();
+        assert_eq!(error.to_string(), "line 2: the text is not UTF-8");
+    }
+}
+
+fn with_times(call: &str, returned: &str) -> Result<RecordedHistory, String> {
+    let text = format!("process;f;value;call;return\n0;read;1;{call};{returned}");
+    RecordedHistory::parse(&text).map_err(|error| error.to_string())
+}
+
+#[test]
+fn dates_may_have_the_forms_of_common_programs() {
+    for date in [
+        "2026-01-31T13:02:03.25Z",
+        "2026-01-31t14:02:03.250+01:00",
+        "2026-01-31 08:02:03.25-05",
+        "2026-01-31 18:32:03.250000+05:30",
+        "2026-01-31 13:02:03.25 UTC",
+        "2026-01-31 14:02:03.25 +0100 CET",
+        "2026-01-31 13:02:03,250",
+        "2026/01/31 13:02:03.25",
+        "31.01.2026 13:02:03,25",
+        "31/01/2026 13:02:03.25",
+        "1/31/2026 1:02:03.25 PM",
+        "1/31/2026, 1:02:03.25\u{202f}pm",
+    ] {
+        let time = with_times(date, date).map(|history| history.operations()[0].completion().time());
+        assert_eq!(time, Ok(Some(1_769_864_523_250_000_000)), "{date}");
+    }
+    assert_eq!(with_times("1/2/2026 9:00:00", "1/2/2026 10:00:00").unwrap().notes().len(), 1);
+    assert!(with_times("2016-12-31T23:59:60.5Z", "2017-01-01T00:00:00.1Z").is_ok());
+}
+
+#[test]
+fn times_that_cannot_be_compared_are_refused() {
+    for (call, returned, cause) in [
+        ("5", "2026-01-31 12:00:00", "are numbers"),
+        ("2026-01-31 12:00:00", "2026-01-31 12:00:01Z", "without a time zone"),
+        ("2026-01-31 12:00:00 CET", "", "a time zone must be"),
+        ("2026-01-31 12:00:00 GMT+1", "", "a time zone must be"),
+        ("31/01/2026 23:59:59", "01/02/2026 00:00:00", "ambiguous"),
+        ("2026-01-31 12:00", "", "must be a number"),
+        ("2026-02-30 12:00:00", "", "must be a number"),
+        ("1/2/26 12:00:00", "", "must be a number"),
+        ("1700000000.000000002", "1700000000.000000001", "returns before"),
+        ("-1e-3", "-0.002", "returns before"),
+    ] {
+        assert!(with_times(call, returned).unwrap_err().contains(cause), "{call}");
+    }
 }
 
 fn values() -> impl Strategy<Value = serde_json::Value> {
@@ -161,13 +269,16 @@ proptest! {
     fn damaged_text_gives_a_history_or_an_error_with_a_line(
         text in select(vec![EDN, JSON, LOG, CSV, TIMED_JSON]),
         edits in vec((any::<Index>(), 0..4usize, "[\\[\\](){}\"\\\\#_:;,.u\n\r\t é\u{feff}0-9-]{0,3}"), 1..4),
+        piece in 1..40usize,
     ) {
         let mut characters: Vec<char> = text.chars().collect();
         for (at, removed, inserted) in edits {
             let at = at.index(characters.len());
             characters.splice(at..characters.len().min(at + removed), inserted.chars());
         }
-        match RecordedHistory::parse_prefix(&String::from_iter(characters), &Limits::default()) {
+        let text = String::from_iter(characters);
+        prop_assert_eq!(read_in_pieces(&text, piece), read_in_pieces(&text, usize::MAX));
+        match RecordedHistory::read(text.as_bytes(), &Limits::default()) {
             Ok((history, _)) => {
                 let is_ordered = |it: &Operation| it.completed().is_none_or(|completed| it.invoked() < completed);
                 prop_assert!(history.operations().iter().all(is_ordered));
@@ -179,7 +290,7 @@ proptest! {
     #[test]
     fn json_and_edn_agree(value in values()) {
         let json = value.to_string();
-        prop_assert_eq!(super::json::value(&json), edn_of(&value).parse().ok(), "{}", json);
+        prop_assert_eq!(super::json::value(&json, &mut Scratch::new()), edn_of(&value).parse().ok(), "{}", json);
     }
 }
 

@@ -40,3 +40,27 @@ fn a_single_read_of_a_bank_gets_a_note() {
     let read = "0 :invoke :read nil\n0 :ok :read {0 5}\n";
     assert_eq!([1, 2].map(|count| run(Invariant::Bank, &read.repeat(count)).notes.len()), [1, 0]);
 }
+
+#[test]
+fn reads_of_a_group_must_agree_on_the_order_of_its_writes() {
+    let read = |steps: &str| format!("0 :invoke :read nil\n0 :ok :read [{steps}]\n");
+    let checked = |rest: &str| {
+        let history = RecordedHistory::parse(&(read("[r x 1] [r y nil] [r z nil]") + rest)).unwrap();
+        check(&history, Invariant::LongFork, &Options::default(), &Limits::default())
+    };
+    let chain = ["[r z 1] [r y nil] [r x 1]", "[r x nil] [r y nil] [r z nil]", "[r a 1] [r b nil]"];
+    assert_eq!(checked(&chain.map(read).concat()), Ok(CheckResult::valid()));
+    assert_eq!(
+        checked(&read("[r x nil] [r y 1] [r z 1]")).unwrap().anomalies[0].sentences[0].text,
+        "The read at line 2 sees the write of key x but not of key y, and line 4 the reverse."
+    );
+    for (rest, cause) in [
+        (read("[r x 1] [r y 1]"), "the same keys"),
+        (read("[r a 1] [r x 1] [r y 1]"), "the same keys"),
+        (read("[r x 1] [r x 1] [r y 1]"), "a read is"),
+        (read("[r x 2] [r y 1] [r z 1]"), "another value"),
+        ("0 :invoke :write [[w x 1]]\n0 :info :write nil\n".repeat(2), "written before"),
+    ] {
+        assert!(checked(&rest).unwrap_err().to_string().contains(cause), "{rest}");
+    }
+}

@@ -127,8 +127,6 @@ fn public_histories_get_their_expected_verdicts() {
         for row in fs::read_to_string(root.join(tool).join("expected.tsv")).unwrap().lines().skip(1) {
             let [file, model, ref level @ .., valid] = row.split('\t').collect::<Vec<_>>()[..] else { panic!("{row}") };
             let options = match (tool, model, level) {
-                // There is no model for this workload.
-                (_, "long-fork", _) => continue,
                 ("porcupine", "cas-register", _) => "--failed-cas-compares".to_owned(),
                 (_, "cas-register" | "multi-register", _) => "--initial 0 --nil-reads-anything".to_owned(),
                 (_, _, [level]) if !level.is_empty() => format!("--consistency {level}"),

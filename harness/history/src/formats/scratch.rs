@@ -1,0 +1,92 @@
+//! Builds values with one allocation for each collection, and none for a text that was seen recently.
+
+use crate::Value;
+
+/// The memory that a parser reuses for all values.
+pub(super) struct Scratch {
+    /// The items of all collections that are open.
+    items: Vec<Value>,
+    /// The items of the innermost collection, while all of them are integers. Most of a large history is such lists.
+    ints: Vec<i64>,
+    /// Short texts, each at the index of its hash.
+    texts: Vec<Value>,
+}
+
+/// A collection that is open: the index of its first item.
+#[derive(Clone, Copy)]
+pub(super) struct Collection(usize);
+
+impl Scratch {
+    pub(super) fn new() -> Self {
+        Self { items: Vec::new(), ints: Vec::new(), texts: vec![Value::NIL; TEXTS] }
+    }
+
+    /// Forgets the collections that an error left open.
+    pub(super) fn reset(&mut self) {
+        self.items.clear();
+        self.ints.clear();
+    }
+
+    pub(super) fn text(&mut self, text: &str) -> Value {
+        if text.len() > LONGEST_TEXT {
+            return text.into();
+        }
+        let hash = text.bytes().fold(0, |hash: usize, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
+        let known = &mut self.texts[hash % TEXTS];
+        if known.as_text() != Some(text) {
+            *known = text.into();
+        }
+        known.clone()
+    }
+
+    pub(super) fn open(&mut self) -> Collection {
+        self.spill();
+        Collection(self.items.len())
+    }
+
+    /// Appends an item to the innermost collection.
+    #[inline]
+    pub(super) fn push(&mut self, Collection(start): Collection, item: Value) {
+        match item.as_int() {
+            Some(int) if self.items.len() == start => self.ints.push(int),
+            _ => {
+                self.spill();
+                self.items.push(item);
+            }
+        }
+    }
+
+    /// Closes the innermost collection as a list.
+    pub(super) fn list(&mut self, Collection(start): Collection) -> Value {
+        if self.items.len() > start {
+            return Value::take_list(&mut self.items, start);
+        }
+        let list = Value::ints(&self.ints);
+        self.ints.clear();
+        list
+    }
+
+    /// Closes the innermost collection as a set.
+    pub(super) fn set(&mut self, Collection(start): Collection) -> Value {
+        self.spill();
+        Value::set(self.items.drain(start..))
+    }
+
+    /// Closes the innermost collection as a map, in which keys and values alternate. A last key is dropped.
+    pub(super) fn map(&mut self, Collection(start): Collection) -> Value {
+        self.spill();
+        let mut items = self.items.drain(start..);
+        Value::map(std::iter::from_fn(|| items.next().zip(items.next())))
+    }
+
+    #[inline]
+    fn spill(&mut self) {
+        if !self.ints.is_empty() {
+            self.items.extend(self.ints.drain(..).map(Value::from));
+        }
+    }
+}
+
+/// Number of texts that are remembered, and their largest length.
+const TEXTS: usize = 1024;
+const LONGEST_TEXT: usize = 40;

@@ -1,0 +1,80 @@
+//! Finds two reads that see two writes in opposite orders.
+//!
+//! Each key changes once, from `nil` to its value. So the reads of a group of keys fit one order of its writes exactly
+//! if the sets of keys that they find written form a chain.
+
+use super::{Checker, Indexed};
+use crate::{HistoryError, Value};
+use foldhash::fast::FixedState;
+use std::collections::{HashMap, HashSet};
+
+/// The index of a read, and the keys that it found written.
+type Snapshot = (usize, Vec<Value>);
+
+impl Checker<'_> {
+    pub(super) fn long_fork(&mut self, reads: &Indexed<'_>, writes: &Indexed<'_>) -> Result<(), HistoryError> {
+        let mut written: HashSet<Value, FixedState> = HashSet::default();
+        for &(index, write) in writes {
+            let steps = steps(write.input(), "w").ok_or_else(|| self.refuse(index, "a write is [[w KEY VALUE]]"))?;
+            if !steps.into_iter().all(|(key, _)| written.insert(key)) {
+                return Err(self.refuse(index, "its key was written before; write each key once"));
+            }
+        }
+        for mut snapshots in self.snapshots(reads)? {
+            snapshots.sort_by_key(|(_, keys)| keys.len());
+            for [(one, fewer), (other, more)] in snapshots.array_windows() {
+                let only = |keys: &[Value], others: &[Value]| {
+                    keys.iter().find(|key| others.binary_search(key).is_err()).map(Value::brief)
+                };
+                if let Some((x, y)) = only(fewer, more).and_then(|x| Some((x, only(more, fewer)?))) {
+                    self.report("long-fork", [*one, *other], |[a, b]| {
+                        format!("The read at {a} sees the write of key {x} but not of key {y}, and {b} the reverse.")
+                    });
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the snapshots of each group of keys.
+    fn snapshots(&self, reads: &Indexed<'_>) -> Result<Vec<Vec<Snapshot>>, HistoryError> {
+        // The group of each key and its value, as far as that was read; and the size of each group.
+        let mut known: HashMap<Value, (usize, Value), FixedState> = HashMap::default();
+        let (mut groups, mut sizes) = (Vec::new(), Vec::new());
+        for &(index, read) in reads {
+            let refuse = |problem| self.refuse(index, problem);
+            let steps = steps(read.output(), "r").ok_or_else(|| refuse("a read is a list of [r KEY VALUE]"))?;
+            let group = known.get(&steps[0].0).map_or(groups.len(), |&(group, _)| group);
+            let is_new = group == groups.len();
+            if is_new {
+                groups.push(Vec::new());
+                sizes.push(steps.len());
+            }
+            for (key, value) in &steps {
+                let is_member = known.get(key).map_or(is_new, |&(other, _)| other == group && !is_new);
+                if !is_member || steps.len() != sizes[group] {
+                    return Err(refuse("two reads must have the same keys, or none in common"));
+                }
+                match known.entry(key.clone()).or_insert((group, Value::NIL)) {
+                    (_, seen) if seen.is_nil() => *seen = value.clone(),
+                    (_, seen) if value.is_nil() || value == seen => {}
+                    _ => return Err(refuse("a key had another value before; write each key once")),
+                }
+            }
+            let written = steps.into_iter().filter(|(_, value)| !value.is_nil()).map(|(key, _)| key);
+            groups[group].push((index, written.collect()));
+        }
+        Ok(groups)
+    }
+}
+
+/// Returns the keys and values of one or more steps with this function and distinct keys, sorted by key.
+fn steps(value: &Value, function: &str) -> Option<Vec<(Value, Value)>> {
+    let step = |step: &Value| {
+        let [name, key, value] = step.as_tuple()?;
+        name.as_text()?.eq_ignore_ascii_case(function).then_some((key, value))
+    };
+    let steps: Vec<_> = value.as_mixed_list()?.iter().map(step).collect::<Option<_>>()?;
+    let length = steps.len();
+    Value::map(steps).entries().filter(|entries| entries.len() == length).map(<[_]>::to_vec)
+}

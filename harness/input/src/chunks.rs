@@ -1,0 +1,48 @@
+//! Reads an input of any size once, whatever the length of its lines.
+
+use crate::decode::Decoder;
+use crate::excerpt::FileError;
+use crate::read::{cannot_read, open};
+use std::io::Read;
+use std::path::Path;
+
+/// The text of a file or a pipe, in pieces. Compression, encodings and line endings are those of
+/// [`read`](crate::read()).
+pub struct Chunks {
+    name: String,
+    /// `None` after the last chunk or an error.
+    decoder: Option<Decoder<'static>>,
+}
+
+impl Chunks {
+    /// Opens a file, a named pipe or a device.
+    ///
+    /// # Errors
+    /// If it cannot be read, or is in an unsupported encoding.
+    pub fn open(path: &Path) -> Result<Self, FileError> {
+        let name = path.display().to_string();
+        Self::new(&name, open(path).map_err(|why| cannot_read(&name, &why))?.0)
+    }
+
+    /// Starts to read a stream. `name` is for messages.
+    ///
+    /// # Errors
+    /// If it cannot be read, or is in an unsupported encoding.
+    pub fn new(name: &str, reader: impl Read + 'static) -> Result<Self, FileError> {
+        let decoder = Decoder::new(reader).map_err(|why| cannot_read(name, &why))?;
+        Ok(Self { name: name.to_owned(), decoder: Some(decoder) })
+    }
+}
+
+impl Iterator for Chunks {
+    type Item = Result<String, FileError>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let mut text = String::new();
+        let has_more = self.decoder.as_mut()?.fill(&mut text);
+        if has_more != Ok(true) {
+            self.decoder = None;
+        }
+        Some(has_more.map(|_| text).map_err(|why| cannot_read(&self.name, &why)))
+    }
+}
