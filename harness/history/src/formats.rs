@@ -3,6 +3,7 @@
 mod csv;
 mod edn;
 mod json;
+mod log;
 mod scratch;
 mod source;
 #[cfg(test)]
@@ -27,7 +28,7 @@ impl RecordedHistory {
     /// If the text is malformed or cut off, or a completion has no invocation.
     pub fn parse(text: &str) -> Result<Self, HistoryError> {
         match Events::read(&mut text.as_bytes(), &Limits::default()) {
-            (events, Ok(()) | Err(End::Empty)) => Ok(events.finish()),
+            (events, Ok(()) | Err(End::Empty(_))) => Ok(events.finish()),
             (events, Err(end)) => Err(events.error(end)),
         }
     }
@@ -46,8 +47,7 @@ impl RecordedHistory {
         let reason = match end {
             Ok(()) => return Ok((events.finish(), None)),
             Err(End::Stopped(reason)) if events.timed.is_some() => return Ok((Self::default(), Some(reason))),
-            Err(End::Stopped(reason)) => reason,
-            Err(End::Empty) => "The file is empty.".to_owned(),
+            Err(End::Stopped(reason) | End::Empty(reason)) => reason,
             Err(End::CutOff) if events.timed.is_none() => {
                 "The history is cut off at its end, so only the events before that were checked.".to_owned()
             }
@@ -109,7 +109,7 @@ impl Record {
     }
 
     fn is(&self, kind: &str) -> bool {
-        self.kind.as_text().is_some_and(|text| text.eq_ignore_ascii_case(kind))
+        name(&self.kind).eq_ignore_ascii_case(kind)
     }
 
     fn outcome(&self) -> Option<Outcome> {
@@ -123,8 +123,8 @@ enum End {
     Malformed(String),
     /// The stream cannot be read. This is the whole message.
     Unreadable(String),
-    /// The text has only white space.
-    Empty,
+    /// The text has only white space or a header, as this sentence says.
+    Empty(String),
     /// The last line ends within an event or a list.
     CutOff,
     /// A limit was reached.
@@ -134,7 +134,11 @@ enum End {
 impl End {
     /// Returns the end for a problem in an event.
     fn of(problem: String, is_in_last_line: bool) -> Self {
-        if problem == CUT_OFF && is_in_last_line { Self::CutOff } else { Self::Malformed(problem) }
+        match problem.as_str() {
+            CUT_OFF if is_in_last_line => Self::CutOff,
+            CUT_OFF => Self::Malformed("the event lacks its end, such as a closing bracket".to_owned()),
+            _ => Self::Malformed(problem),
+        }
     }
 }
 
@@ -156,7 +160,7 @@ impl Format {
     fn of(text: &str) -> Self {
         match (csv::Header::find(text), Cursor::new(text, &mut Scratch::new()).peek()) {
             (Some(header), _) => Self::Csv(Box::new(header)),
-            (None, Some(b'[')) if is_log_with_bracket(text) => Self::Log,
+            (None, Some(b'[')) if log::has_prefix_in_brackets(text) => Self::Log,
             (None, None | Some(b'[' | b'(' | b'{' | b'#')) => Self::Maps,
             (None, Some(_)) => Self::Log,
         }
@@ -183,7 +187,8 @@ impl<'a> Events<'a> {
     fn read(reader: &mut dyn Read, limits: &'a Limits) -> (Self, Result<(), End>) {
         let (mut events, mut source) = (Self::new(limits), Source::new(reader, limits));
         let format = source.beginning(BEGINNING).and_then(|text| {
-            if text.len() < BEGINNING && text.trim().is_empty() { Err(End::Empty) } else { Ok(Format::of(text)) }
+            let is_empty = text.len() < BEGINNING && text.trim().is_empty();
+            if is_empty { Err(End::Empty("The file is empty.".to_owned())) } else { Ok(Format::of(text)) }
         });
         let end = format.and_then(|format| events.read_as(format, &mut source));
         (events, end)
@@ -207,8 +212,8 @@ impl<'a> Events<'a> {
     fn error(&self, end: End) -> HistoryError {
         HistoryError::new(match end {
             End::Malformed(problem) => format!("line {}: {problem}", self.line),
-            End::Empty | End::CutOff => format!("line {}: {CUT_OFF}", self.line),
-            End::Unreadable(message) | End::Stopped(message) => message,
+            End::CutOff => format!("line {}: {CUT_OFF}", self.line),
+            End::Unreadable(message) | End::Empty(message) | End::Stopped(message) => message,
         })
     }
 
@@ -227,6 +232,9 @@ impl<'a> Events<'a> {
             {
                 timed.push(record, number, &mut self.builder)?;
             }
+        }
+        if self.builder.operations().is_empty() {
+            return Err(End::Empty("The file has a header, but no operations.".to_owned()));
         }
         Ok(())
     }
@@ -272,54 +280,29 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// Reads lines of the form `PREFIX PROCESS :TYPE :F VALUE`. The prefix is optional.
-    fn read_log(&mut self, source: &mut Source<'_>) -> Result<(), End> {
-        let (mut line, mut skipped, mut first_skipped) = (String::new(), 0_u64, None);
-        while let Some(number) = next_text(source, &mut line)? {
-            self.line = number;
-            self.limits.advance(1).map_err(End::Stopped)?;
-            match logged_event(&line).map(|event| Self::logged(event, &mut source.scratch)) {
-                Some(Ok(record)) => self.push(record)?,
-                Some(Err(problem)) => return Err(End::of(problem, next_text(source, &mut line)?.is_none())),
-                None if !line.ends_with('\n') && !self.open.is_empty() => return Err(End::CutOff),
-                None => (skipped, first_skipped) = (skipped + 1, first_skipped.or(Some(number))),
-            }
-        }
-        if let Some(first) = first_skipped {
-            if self.builder.operations().is_empty() {
-                self.line = first;
-                return Err(UNKNOWN_FORMAT.to_owned().into());
-            }
-            self.builder.note(format!("Skipped lines without an event: {skipped}, from line {first} on."));
-        }
-        Ok(())
-    }
-
-    fn logged(event: &str, scratch: &mut Scratch) -> Result<Record, String> {
-        let mut cursor = Cursor::new(event, scratch);
-        let [process, kind, function] = [cursor.value(0)?, cursor.value(0)?, cursor.value(0)?];
-        // The nemesis logs free text.
-        let value = if is_nemesis(&process) { cursor.rest().trim().into() } else { cursor.value(0)? };
-        Ok(Record { process, kind, function, value, ..Record::default() })
-    }
-
     fn push(&mut self, record: Record) -> Result<(), String> {
         record.refuse_misplaced_value()?;
         let (is_invocation, outcome) = (record.is("invoke"), record.outcome());
         let Record { process, kind, function, value, key, time, .. } = record;
-        let (function, at) = (function.as_text().unwrap_or_default(), Place::new(Some(self.line), time.as_int()));
+        let (function, at) = (name(&function), Place::new(Some(self.line), time.as_int()));
         if is_nemesis(&process) {
             self.builder.fault(function, value, at);
             return Ok(());
         }
         if is_invocation {
             if self.open.contains_key(&process) {
+                if process.is_nil() {
+                    return Err("operations that overlap need the field `process`".to_owned());
+                }
                 return Err(format!("process {process} invokes an operation before its previous one has completed"));
             }
             let operation = self.builder.invoke(process.clone(), function, value, at);
             self.builder.set_key(operation, key);
             self.open.insert(process, operation);
             return Ok(());
+        }
+        if kind.is_nil() {
+            return Err("an event needs the field `type`, and an operation with times the field `call`".to_owned());
         }
         let outcome =
             outcome.ok_or_else(|| format!("`type` must be invoke, ok, fail or info, not {}", kind.brief()))?;
@@ -338,45 +321,15 @@ impl<'a> Events<'a> {
     }
 }
 
-/// Copies the next line that is not blank, and returns its number.
-fn next_text(source: &mut Source<'_>, line: &mut String) -> Result<Option<usize>, End> {
-    loop {
-        let number = source.next_line(line)?;
-        if number.is_none() || !line.trim().is_empty() {
-            return Ok(number);
-        }
-    }
-}
-
-/// Returns the end of a line of a log, from the word before the first type of an event.
-fn logged_event(line: &str) -> Option<&str> {
-    let (mut previous, mut start) = (None::<(usize, &str)>, 0);
-    for piece in line.split_inclusive(char::is_whitespace) {
-        let word = piece.trim_end();
-        if [":invoke", ":ok", ":fail", ":info"].iter().any(|name| name.eq_ignore_ascii_case(word)) {
-            // Jepsen's analysis quotes operations as maps.
-            return previous.filter(|(_, process)| !process.ends_with(":type")).map(|(at, _)| &line[at..]);
-        }
-        if !word.is_empty() {
-            previous = Some((start, word));
-        }
-        start += piece.len();
-    }
-    None
-}
-
-/// Returns whether a text is a log whose first prefix is like `[main]` or `[12:00:01]`, and no list of maps.
-fn is_log_with_bracket(text: &str) -> bool {
-    let inside = text.trim_start().strip_prefix('[').unwrap_or_default();
-    let may_have_events = || text.len() >= BEGINNING || text.lines().any(|line| logged_event(line).is_some());
-    inside.trim_start().starts_with(char::is_alphanumeric) && may_have_events()
-}
-
 fn is_nemesis(process: &Value) -> bool {
-    process.as_text().is_some_and(|name| name.eq_ignore_ascii_case("nemesis"))
+    name(process).eq_ignore_ascii_case("nemesis")
+}
+
+/// Returns the text of a value, if it has one, without the colon that a keyword may have kept in JSON or CSV.
+fn name(value: &Value) -> &str {
+    value.as_text().map_or("", |text| text.strip_prefix(':').unwrap_or(text))
 }
 
 /// Number of bytes that show the format. They suffice for the longest title and header of CSV.
 const BEGINNING: usize = 128 << 10;
 const CUT_OFF: &str = "the history is cut off";
-const UNKNOWN_FORMAT: &str = "this is not EDN, JSON, a log of Jepsen, or CSV with the columns `call` and `return`";

@@ -6,7 +6,7 @@ mod tests;
 
 use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
 use foldhash::fast::FixedState;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 /// A workload with its invariant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,7 +66,8 @@ impl Invariant {
     }
 }
 
-/// Checks each key of a history, and reports the first anomaly of each kind. Limits apply between keys.
+/// Checks each key of a history, and reports the first anomaly of each kind and counts the others. Limits apply
+/// between keys.
 ///
 /// # Errors
 /// If an operation does not belong to the workload.
@@ -77,7 +78,7 @@ pub fn check(
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
     let [read, update] = invariant.functions();
-    let mut checker = Checker { history, options, result: CheckResult::valid() };
+    let mut checker = Checker { history, options, result: CheckResult::valid(), extents: Vec::new() };
     if history.operations().is_empty() {
         return Ok(CheckResult::undecided("The history has no operations."));
     }
@@ -93,7 +94,10 @@ pub fn check(
                 (name, Outcome::Ok) if name == read => reads.push((index, operation)),
                 (name, Outcome::Ok | Outcome::Info) if name == update => updates.push((index, operation)),
                 (name, _) if name == read || name == update => {}
-                _ => return Err(checker.refuse(index, &format!("`{}` has no such function", invariant.name()))),
+                _ => {
+                    let known = if read == update { format!("`{read}`") } else { format!("`{read}` and `{update}`") };
+                    return Err(checker.refuse(index, &format!("`{}` has only {known}", invariant.name())));
+                }
             }
         }
         match invariant {
@@ -115,7 +119,7 @@ pub fn check(
             Invariant::LongFork => checker.long_fork(&reads, &updates)?,
         }
     }
-    Ok(checker.result)
+    Ok(checker.finish())
 }
 
 /// Operations with their indices, in the order of their invocations.
@@ -125,6 +129,15 @@ struct Checker<'a> {
     history: &'a RecordedHistory,
     options: &'a Options,
     result: CheckResult,
+    /// For each anomaly, all that has one of its kind.
+    extents: Vec<BTreeSet<Affected>>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Affected {
+    /// The key of a set, and an element.
+    Element(Value, Value),
+    Operation(usize),
 }
 
 /// An element of a set.
@@ -132,6 +145,7 @@ struct Element {
     value: Value,
     /// The position of its first `add`.
     invoked: usize,
+    adds: usize,
     /// The position of the first completion that shows it to be in the set, and the operation.
     known: Option<(usize, usize)>,
     /// Number of reads up to the last that has it.
@@ -144,12 +158,14 @@ impl Checker<'_> {
     fn set(&mut self, reads: &Indexed<'_>, adds: &Indexed<'_>) -> Result<(), HistoryError> {
         let mut numbers: HashMap<&Value, usize, FixedState> = HashMap::default();
         let mut elements = Vec::new();
+        let affected = |element: &Value| Affected::Element(reads[0].1.key().clone(), element.clone());
         for &(index, add) in adds {
             let number = *numbers.entry(add.input()).or_insert(elements.len());
             if number == elements.len() {
                 let value = add.input().clone();
-                elements.push(Element { value, invoked: add.invoked(), known: None, seen: 0, missed: None });
+                elements.push(Element { value, invoked: add.invoked(), adds: 0, known: None, seen: 0, missed: None });
             }
+            elements[number].adds += 1;
             elements[number].known = elements[number].known.into_iter().chain(end(add).map(|at| (at, index))).min();
         }
         for (before, &(index, read)) in reads.iter().enumerate() {
@@ -157,11 +173,16 @@ impl Checker<'_> {
             for item in items {
                 let element = numbers.get(&item).map(|&number| &mut elements[number]);
                 let Some(element) = element.filter(|element| Some(element.invoked) < end(read)) else {
-                    self.report("unexpected-element", [index], |[read]| {
+                    self.report_on(affected(&item), "unexpected-element", [index], |[read]| {
                         format!("The read at {read} has {}, which no add can have put there.", item.brief())
                     });
                     continue;
                 };
+                if element.seen > before && element.adds == 1 {
+                    self.report_on(affected(&item), "duplicate-element", [index], |[read]| {
+                        format!("The read at {read} has {} more than once, but it was added once.", item.brief())
+                    });
+                }
                 if element.seen < before {
                     element.missed = Some(before - 1);
                 }
@@ -178,8 +199,11 @@ impl Checker<'_> {
             if read.invoked() < known {
                 unread += usize::from(is_absent);
             } else if is_absent || self.options.linearizable {
-                self.report(if is_absent { "lost-element" } else { "stale-read" }, [witness, index], |[at, read]| {
-                    format!("The set has {} at {at}, but the later read at {read} lacks it.", element.value.brief())
+                let name = if is_absent { "lost-element" } else { "stale-read" };
+                let is_add = self.history.operations()[witness].function() == "add";
+                self.report_on(affected(&element.value), name, [witness, index], |[at, read]| {
+                    let (value, verb) = (element.value.brief(), if is_add { "added" } else { "read" });
+                    format!("The element {value} was {verb} at {at}, but the later read at {read} lacks it.")
                 });
             } else {
                 stale += 1;
@@ -218,9 +242,13 @@ impl Checker<'_> {
     }
 
     fn bank(&mut self, reads: &Indexed<'_>) -> Result<(), HistoryError> {
-        let note = "A single read has no total to be compared with. Give the expected total to check it.";
-        if reads.len() == 1 && self.options.total.is_none() && !self.result.notes.iter().any(|known| known == note) {
-            self.result.notes.push(note.to_owned());
+        if reads.len() == 1 && self.options.total.is_none() {
+            self.note("A single read has no total to be compared with. Give the expected total to check it.");
+        }
+        let accounts_of = |at: usize| reads[at].1.output().entries().unwrap_or_default().iter().map(|(name, _)| name);
+        if let Some(other) = (1..reads.len()).find(|&at| !accounts_of(at).eq(accounts_of(0))) {
+            let [one, other] = [0, other].map(|at| self.history.label(reads[at].0));
+            self.note(&format!("The reads at {one} and {other} have different accounts. A missing one counts as 0."));
         }
         let mut first = None;
         for &(index, read) in reads {
@@ -228,7 +256,10 @@ impl Checker<'_> {
             let accounts = accounts.ok_or_else(|| self.refuse(index, "a read returns a map of balances"))?;
             let mut total = 0;
             for (account, balance) in accounts {
-                let amount = balance.as_int();
+                let amount = whole_number(balance);
+                if amount.is_none() && !balance.is_nil() {
+                    return Err(self.refuse(index, "a balance must be a whole number"));
+                }
                 total += i128::from(amount.unwrap_or(0));
                 if amount.is_none_or(|amount| amount < 0 && !self.options.negative_balances) {
                     self.report(
@@ -264,17 +295,66 @@ impl Checker<'_> {
         }
     }
 
-    /// Reports an anomaly unless one of its kind is known. `sentence` takes the labels of the operations.
+    /// Reports an anomaly that affects the last of its operations.
     fn report<const N: usize>(&mut self, name: &str, operations: [usize; N], sentence: impl Fn([String; N]) -> String) {
-        if self.result.anomalies.iter().all(|known| known.name != name) {
+        self.report_on(Affected::Operation(operations[N - 1]), name, operations, sentence);
+    }
+
+    /// Reports an anomaly, or counts it if one of its kind is known. `sentence` takes the labels of the operations.
+    fn report_on<const N: usize>(
+        &mut self,
+        affected: Affected,
+        name: &str,
+        operations: [usize; N],
+        sentence: impl Fn([String; N]) -> String,
+    ) {
+        if let Some(known) = self.result.anomalies.iter().position(|known| known.name == name) {
+            self.extents[known].insert(affected);
+        } else {
             let text = sentence(operations.map(|index| self.history.label(index)));
             self.result.anomalies.push(Anomaly::new(name).sentence(text, &operations));
+            self.extents.push(BTreeSet::from([affected]));
         }
+    }
+
+    fn note(&mut self, note: &str) {
+        if !self.result.notes.iter().any(|known| known == note) {
+            self.result.notes.push(note.to_owned());
+        }
+    }
+
+    /// Adds its extent to each anomaly that occurs more than once.
+    fn finish(self) -> CheckResult {
+        let describe = |affected: &Affected| match affected {
+            Affected::Element(key, element) if key.is_nil() => element.brief(),
+            Affected::Element(key, element) => format!("{} of key {}", element.brief(), key.brief()),
+            Affected::Operation(index) => self.history.label(*index),
+        };
+        let anomalies = self.result.anomalies.into_iter().zip(&self.extents).map(|(anomaly, extent)| {
+            let noun = if matches!(extent.first(), Some(Affected::Element(..))) { "elements" } else { "operations" };
+            let shown = extent.iter().take(SHOWN).map(describe).collect::<Vec<_>>().join(", ");
+            match extent.len() {
+                1 => anomaly,
+                count @ ..=SHOWN => anomaly.sentence(format!("This affects {count} {noun}: {shown}."), &[]),
+                count => anomaly.sentence(format!("This affects {count} {noun}, starting with {shown}."), &[]),
+            }
+        });
+        CheckResult { anomalies: anomalies.collect(), ..self.result }
     }
 
     fn refuse(&self, index: usize, problem: &str) -> HistoryError {
         HistoryError::operation(self.history, index, problem)
     }
+}
+
+/// Returns an integer, which may be written as a decimal, such as `5.00` or EDN's `5M`.
+fn whole_number(value: &Value) -> Option<i64> {
+    value.as_int().or_else(|| {
+        let written = value.to_string();
+        let number = written.trim_end_matches('M');
+        let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+        whole.parse().ok().filter(|_| fraction.bytes().all(|digit| digit == b'0'))
+    })
 }
 
 /// Returns the position by which an operation has certainly taken effect.
@@ -291,3 +371,6 @@ fn sums_before(amounts: &[(usize, i64)]) -> impl Fn(usize) -> (i128, i128) {
     }
     move |position| sums[amounts.partition_point(|&(at, _)| at < position)]
 }
+
+/// Number of affected elements or operations that a sentence lists.
+const SHOWN: usize = 10;

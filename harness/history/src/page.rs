@@ -22,7 +22,7 @@ pub fn html(title: &str, history: &RecordedHistory, result: &CheckResult) -> Str
         let end = operation.completed().map(|position| moment(position, operation.completion()));
         json!([
             id,
-            history.label(id),
+            result.numbering.map_or_else(|| history.label(id), |names| format!("T{}", names.number(history, id))),
             process,
             operation.outcome().name(),
             text(operation),
@@ -36,8 +36,6 @@ pub fn html(title: &str, history: &RecordedHistory, result: &CheckResult) -> Str
         let [from, to] = [start, end].map(|event| moment(event.position, event.place));
         json!([id, "fault", "nemesis", "fault", format!("{}{value}", start.function), [], from, to])
     });
-    // Each entry becomes text at once, which takes a fraction of the memory.
-    let entries: Vec<_> = clients.chain(faults).map(|entry| entry.to_string()).collect();
     let sentences = result.undecided.iter().chain(&result.notes).chain(history.notes());
     let head = json!({
         "title": title,
@@ -46,9 +44,14 @@ pub fn html(title: &str, history: &RecordedHistory, result: &CheckResult) -> Str
         "total": operations.len(),
         "violations": result.anomalies.iter().map(violation).collect::<Vec<_>>(),
     });
-    let data = format!("[{head},[{}]]", entries.join(","));
     // Only `<` can begin markup inside a script element.
-    TEMPLATE.replacen("@DATA@", &data.replace('<', "\\u003c"), 1)
+    let escaped = |data: serde_json::Value| data.to_string().replace('<', "\\u003c");
+    let (before, after) = TEMPLATE.split_once("@DATA@").unwrap_or((TEMPLATE, ""));
+    let mut page = format!("{before}[{},[", escaped(head));
+    for (index, entry) in clients.chain(faults).enumerate() {
+        page.extend([if index == 0 { "" } else { "," }, &escaped(entry)]);
+    }
+    page + "]]" + after
 }
 
 /// Returns a time as a number of nanoseconds, or as text if it is a date or has another unit.
@@ -162,6 +165,17 @@ mod tests {
             let page = html("", &history.unwrap(), &CheckResult::valid());
             assert!(page.contains(&format!("[0,2,{:?}],[1,2,{:?}]", expected[0], expected[1])), "{call}");
         }
+    }
+
+    #[test]
+    fn transactions_have_the_names_that_the_sentences_use() {
+        use crate::transactions::{Consistency, Workload, check};
+        let history = RecordedHistory::parse("\n0 :invoke :txn [[:r 1 nil]]\n0 :ok :txn [[:r 1 [5]]]").unwrap();
+        let result = check(&history, Workload::ListAppend, Consistency::default(), &crate::Limits::default());
+        let page = html("", &history, &result.unwrap());
+        assert!(
+            page.contains("T2 read key 1") && page.contains(r#"[[0,"T2","#) && page.contains("T2 completes at line 3")
+        );
     }
 
     #[test]

@@ -175,6 +175,10 @@ impl RecordedHistory {
         Ok(self)
     }
 
+    pub(crate) fn note(&mut self, sentence: String) {
+        self.notes.push(sentence);
+    }
+
     pub(crate) fn clock(&self) -> Clock {
         self.clock
     }
@@ -271,13 +275,16 @@ impl Operation {
     }
 }
 
-/// Writes the function, the key and the value, such as `write 3` or `get k: 4`.
+/// Writes the function, the key and the value, such as `write 3` or `get k: 4`. The value is the result of
+/// a read, and the argument of an update.
 impl fmt::Display for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut words = vec![self.function.to_string()];
         words.extend((!self.key.is_nil()).then(|| format!("{}:", self.key.brief())));
-        let value = if self.value().is_nil() { &self.input } else { self.value() };
-        words.extend((!value.is_nil() || self.outcome == Outcome::Ok).then(|| value.brief()));
+        let is_result = self.outcome == Outcome::Ok && matches!(self.function(), "read" | "get" | "dequeue");
+        let is_update = matches!(self.function(), "write" | "cas" | "put" | "append" | "enqueue" | "add");
+        let value = if !is_result && (is_update || self.value().is_nil()) { &self.input } else { self.value() };
+        words.extend((is_result || is_update || !value.is_nil()).then(|| value.brief()));
         f.write_str(words.join(" ").trim_start())
     }
 }
@@ -372,7 +379,7 @@ impl HistoryBuilder {
 
     /// Adds a sentence about an irregularity of the recording.
     pub fn note(&mut self, sentence: impl Into<String>) {
-        self.history.notes.push(sentence.into());
+        self.history.note(sentence.into());
     }
 
     /// Returns the operations so far.

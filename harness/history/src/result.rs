@@ -1,5 +1,6 @@
 //! The result of a checker: a verdict with its explanation, or an error in the input.
 
+use crate::transactions::Numbering;
 use crate::{Outcome, RecordedHistory};
 use std::fmt;
 
@@ -13,6 +14,8 @@ pub struct CheckResult {
     pub undecided: Option<String>,
     /// Sentences that qualify the verdict, such as what the method cannot prove.
     pub notes: Vec<String>,
+    /// The numbers by which the sentences name transactions, if they do not use [`RecordedHistory::label`].
+    pub(crate) numbering: Option<Numbering>,
 }
 
 /// The verdict on a history.

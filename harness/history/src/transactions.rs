@@ -36,13 +36,15 @@ mod table;
 mod tests;
 mod versions;
 
+pub(crate) use input::Numbering;
+
 use crate::{CheckResult, HistoryError, Limits, RecordedHistory};
 use anomaly::{Anomaly, Cycle};
 use dependencies::Dependencies;
 use explain::Explainer;
 use graph::Shape;
 use search::Outcome;
-use table::{Names, Table};
+use table::Table;
 use versions::Versions;
 
 /// The objects that the transactions use. Each write to a key must have a value of its own.
@@ -73,19 +75,22 @@ pub enum Consistency {
 /// Checks a history in which the value of each operation is a list of steps, such as `[[:r 1 [7]] [:append 1 8]]`.
 ///
 /// # Errors
-/// If an operation is no transaction of the workload, or two writes that did not fail have the same key and value.
+/// If an operation is no transaction of the workload or commits other writes than it invoked, or two writes that did
+/// not fail have the same key and value.
 pub fn check(
     history: &RecordedHistory,
     workload: Workload,
     level: Consistency,
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
-    let has_lines = input::has_lines(history);
-    let verdict = input::transactions(history, workload, has_lines)?.check(level, &|| limits.advance(1).is_err());
-    let names = if has_lines { "T7 is the transaction invoked in line 7." } else { "T7 is the seventh transaction." };
+    let numbering = Numbering::of(history);
+    let verdict = input::transactions(history, workload, numbering)?.check(level, &|| limits.advance(1).is_err());
     match verdict.map_err(|error| HistoryError::operation(history, error.transaction, error.message))? {
         Verdict::Valid => Ok(CheckResult::valid().requiring_success(history)),
-        Verdict::Violated(anomalies) => Ok(CheckResult { notes: vec![names.to_owned()], ..CheckResult::of(anomalies) }),
+        Verdict::Violated(anomalies) => {
+            let notes = vec![numbering.explain(history, anomalies[0].operations[0])];
+            Ok(CheckResult { notes, numbering: Some(numbering), ..CheckResult::of(anomalies) })
+        }
         Verdict::Undecided => {
             let reason = limits.advance(0).err().unwrap_or_else(|| "The history has too many steps.".to_owned());
             Ok(CheckResult::undecided(reason))
@@ -152,13 +157,12 @@ struct RepeatedWrite {
 
 fn decide(
     table: &Table,
-    names: &dyn Names,
     workload: Workload,
     level: Consistency,
     must_stop: &dyn Fn() -> bool,
 ) -> Result<Verdict, RepeatedWrite> {
-    let versions = Versions::infer(table, workload, level).map_err(|pair| explain::ambiguity(table, names, &pair))?;
-    let explainer = Explainer { table, names, versions: &versions, workload };
+    let versions = Versions::infer(table, workload, level).map_err(|pair| explain::ambiguity(table, &pair))?;
+    let explainer = Explainer { table, versions: &versions, workload };
     let mut findings: Vec<_> = versions.flaws.iter().map(|(&anomaly, &flaw)| explainer.flaw(anomaly, flaw)).collect();
     let conclude =
         |findings: Vec<_>| if findings.is_empty() { Verdict::Undecided } else { Verdict::Violated(findings) };

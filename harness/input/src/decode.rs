@@ -43,6 +43,9 @@ impl<'a> Decoder<'a> {
             [0xff, 0xfe, 0, 0] | [0, 0, 0xfe, 0xff] => return Err(format!("it is UTF-32 text; {SAVE}")),
             [0x28, 0xb5, 0x2f, 0xfd] => return Err("it is compressed with zstd; decompress it first".to_owned()),
             [0xfd, b'7', b'z', b'X'] => return Err("it is compressed with xz; decompress it first".to_owned()),
+            [b'B', b'Z', b'h', b'1'..=b'9'] => {
+                return Err("it is compressed with bzip2; decompress it first".to_owned());
+            }
             [0xff, 0xfe, ..] => (Encoding::Utf16(u16::from_le_bytes), 2),
             [0xfe, 0xff, ..] => (Encoding::Utf16(u16::from_be_bytes), 2),
             [0xef, 0xbb, 0xbf, ..] => (Encoding::Utf8, 3),
@@ -88,6 +91,9 @@ impl<'a> Decoder<'a> {
         if let Some(at) = memchr::memchr(0, bytes) {
             self.append(&String::from_utf8_lossy(&bytes[..at]), text);
             let line = self.line;
+            if line > 1 && bytes[at..].starts_with(&[0; 8]) {
+                return Err(format!("line {line} has a run of NUL characters, as a crash can leave; remove them"));
+            }
             return Err(format!(
                 "line {line} has a NUL character: it is binary, or UTF-16 without a byte-order mark; {SAVE}"
             ));

@@ -36,6 +36,8 @@ pub struct CheckedHistory {
     pub page: Option<String>,
     /// The last line of the first anomaly.
     line: Option<usize>,
+    /// Whether the file could not be checked. Its validity is then undecided.
+    is_refused: bool,
 }
 
 impl CheckedHistory {
@@ -60,7 +62,17 @@ impl CheckedHistory {
             line: involved
                 .filter_map(|operation| operation.completion().line().or(operation.invocation().line()))
                 .max(),
+            is_refused: false,
         }
+    }
+
+    /// Returns the entry of a file that could not be read, or that the model does not understand.
+    pub fn refused(file: &str, model: &str, error: &str) -> Self {
+        Self { is_refused: true, ..Self::new(file, model, &RecordedHistory::default(), &CheckResult::undecided(error)) }
+    }
+
+    fn verdict(&self) -> &'static str {
+        if self.is_refused { "refused" } else { self.validity.name() }
     }
 
     /// Returns the file and the model.
@@ -102,11 +114,11 @@ impl HistoryReport {
         self.to_string()
     }
 
-    /// Returns `JUnit` XML with a case for each history. An undecided history fails.
+    /// Returns `JUnit` XML with a case for each history. One that is undecided or was refused fails.
     pub fn junit(&self) -> String {
         let mut suite = TestSuite::new("histories");
         for history in &self.histories {
-            let (kind, description) = (history.validity.name(), history.explanation.join("\n"));
+            let (kind, description) = (history.verdict(), history.explanation.join("\n"));
             let failure = Failure { kind, message: format!("{kind}: {}", history.title()), description };
             let mut case = junit::case(&history.model, &history.file, history.has_failed().then_some(failure));
             case.set_time(junit::seconds(history.seconds));
@@ -120,7 +132,7 @@ impl HistoryReport {
         let findings = self.histories.iter().filter(|history| history.has_failed()).map(|history| Finding {
             severity: if history.validity == Validity::Violated { Severity::Safety } else { Severity::Incomplete },
             place: Some((&history.file, history.line)),
-            title: format!("{}: {}", history.validity.name(), history.title()),
+            title: format!("{}: {}", history.verdict(), history.title()),
             message: history.explanation.join("\n"),
         });
         github::commands(findings.chain(Finding::of_run(&self.run)).collect())
@@ -138,7 +150,7 @@ impl HistoryReport {
             let rows = self.histories.iter().map(|history| {
                 let cells = [&history.file, &history.model, &history.explanation.join(" ")];
                 let [file, model, explanation] = cells.map(|cell| github::text::markdown(cell));
-                let (symbol, verdict) = (github::symbol(history.tone()), history.validity.name());
+                let (symbol, verdict) = (github::symbol(history.tone()), history.verdict());
                 format!("| {file} | {model} | {symbol} {verdict} | {explanation} |\n")
             });
             let head = "| History | Model | Verdict | Explanation |\n| --- | --- | --- | --- |\n";
@@ -147,14 +159,14 @@ impl HistoryReport {
         })
     }
 
-    fn count(&self, validity: Validity) -> usize {
-        self.histories.iter().filter(|history| history.validity == validity).count()
+    fn count(&self, verdict: &str) -> usize {
+        self.histories.iter().filter(|history| history.verdict() == verdict).count()
     }
 
     fn tone(&self) -> &'static str {
-        if self.count(Validity::Violated) > 0 {
+        if self.count("violated") > 0 {
             "bad"
-        } else if self.count(Validity::Undecided) > 0 || self.run.undone.is_some() {
+        } else if self.histories.iter().any(CheckedHistory::has_failed) || self.run.undone.is_some() {
             "open"
         } else {
             "good"
@@ -162,8 +174,9 @@ impl HistoryReport {
     }
 
     fn headline(&self) -> String {
-        let counts = [Validity::Valid, Validity::Violated, Validity::Undecided]
-            .map(|validity| format!("{} {}", self.count(validity), validity.name()));
+        let verdicts =
+            ["valid", "violated", "undecided"].into_iter().chain((self.count("refused") > 0).then_some("refused"));
+        let counts: Vec<_> = verdicts.map(|verdict| format!("{} {verdict}", self.count(verdict))).collect();
         format!("Histories: {}", counts.join(", "))
     }
 

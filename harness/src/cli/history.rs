@@ -11,7 +11,10 @@ use super::watch::Watcher;
 use super::{CommandResult, Failure, args, exit, interrupt};
 use checker::{Checker, Rules};
 use proofmark_check::{Progress, Watch, memory};
-use proofmark_conform::history::{Anomaly, CheckResult, HistoryError, Limits, RecordedHistory, Validity, page};
+use proofmark_conform::history::{
+    Anomaly, CheckResult, HistoryError, Limits, Operation, RecordedHistory, Validity, page,
+};
+use proofmark_input::Chunks;
 use proofmark_input::units::parse_positive_duration;
 use proofmark_report::histories::{CheckedHistory, HistoryReport};
 use proofmark_report::{format, write_atomically};
@@ -20,6 +23,7 @@ use serde_json::json;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
@@ -52,6 +56,13 @@ pub(super) struct History {
     rules: Rules,
 }
 
+impl History {
+    /// Returns the options that can change a verdict, except the consistency level.
+    fn options(&self) -> Vec<String> {
+        self.independent.then(|| "--independent".to_owned()).into_iter().chain(self.rules.options()).collect()
+    }
+}
+
 pub(super) fn run(session: &mut Session<'_>, args: &History) -> CommandResult {
     refuse_misuse(session, args)?;
     let (mut code, mut checked) = (exit::OK, Vec::new());
@@ -63,12 +74,26 @@ pub(super) fn run(session: &mut Session<'_>, args: &History) -> CommandResult {
         }
         let name = if is_stdin(file) { "stdin".to_owned() } else { file.display().to_string() };
         let started = Instant::now();
-        let tried = within_limits(args, &session.watcher(plain(&name)), |limits| check(args, file, &name, limits));
-        let Some((history, result)) = session.attempt(tried) else { continue };
-        let mut summary = CheckedHistory::new(&name, &args.model.title(&args.rules), &history, &result);
+        let (model, watcher) = (args.model.title(&args.rules), session.watcher(label(&name)));
+        let tried = within_limits(args, watcher, |limits, has_read| check(args, file, &name, limits, has_read));
+        let (history, result) = match tried {
+            Ok(checked) => checked,
+            Err(error) => {
+                if session.json() {
+                    session.json_line(
+                        &json!({"file": name, "model": args.model.name(), "verdict": null, "error": error}),
+                    )?;
+                }
+                checked.push(CheckedHistory::refused(&name, &model, &error));
+                session.fail(&Failure::Usage(error));
+                continue;
+            }
+        };
+        let mut summary = CheckedHistory::new(&name, &model, &history, &result);
         summary.seconds = started.elapsed().as_secs_f64();
         let page_name = page_name(&name, &mut page_names);
-        let page = write_page(session, args, &page_name, &summary, || page::html(&summary.title(), &history, &result));
+        let title = [vec![summary.title()], args.options()].concat().join(" ");
+        let page = write_page(session, args, &page_name, &summary, || page::html(&title, &history, &result));
         summary.page = Some(page_name);
         if session.json() {
             session.json_line(&json_of(args, &summary, &history, &result, page.as_deref()))?;
@@ -93,16 +118,43 @@ fn refuse_misuse(session: &Session<'_>, args: &History) -> Result<(), Failure> {
         "`-` is named twice, but standard input can be read only once"
     } else {
         session.refuse_unwritable()?;
-        return session.refuse_overwriting(&[("--page", &args.page)], &args.files, "the history");
+        session.refuse_overwriting(&[("--page", &args.page)], &args.files, "the history")?;
+        refuse_replacing("--page", args.page.as_deref())?;
+        return refuse_replacing("--junit", session.global.junit.as_deref());
     };
     Err(Failure::Usage(problem.to_owned()))
 }
 
-/// Runs `work` while another thread shows its progress, and stops it at Ctrl-C or at the memory limit.
-fn within_limits<T>(args: &History, watcher: &Watcher, work: impl FnOnce(&Limits) -> T) -> T {
+/// Refuses to replace anything but an earlier report. In `--junit runs/*.edn`, the option takes the first history.
+fn refuse_replacing(option: &str, output: Option<&Path>) -> Result<(), Failure> {
+    let Some(output) = output else { return Ok(()) };
+    let has_other_content = || {
+        let first = Chunks::open(output).and_then(|mut chunks| chunks.next().transpose());
+        !first.is_ok_and(|text| text.unwrap_or_default().trim_start().chars().next().is_none_or(|first| first == '<'))
+    };
+    let problem = if output.is_dir() {
+        "this is a directory; name a file"
+    } else if output.is_file() && !output.starts_with("/dev") && has_other_content() {
+        "this file exists and is neither HTML nor XML; name another, or remove it"
+    } else {
+        return Ok(());
+    };
+    Err(Failure::Usage(format!("{option} {}: {problem}", output.display())))
+}
+
+/// Returns the end of a file's name, which leaves room in the progress line for the figures.
+fn label(name: &str) -> String {
+    let omitted = name.char_indices().nth_back(LONGEST_LABEL).map(|(at, omitted)| at + omitted.len_utf8());
+    plain(&omitted.map_or_else(|| name.to_owned(), |start| format!("…{}", &name[start..])))
+}
+
+/// Runs `work` while another thread shows its progress, and stops it at Ctrl-C or at the memory limit. The work sets
+/// its second argument when it has read the file.
+fn within_limits<T>(args: &History, watcher: Watcher, work: impl FnOnce(&Limits, &AtomicBool) -> T) -> T {
     let limits = args.timeout.into_iter().fold(Limits::default(), Limits::with_timeout);
     let limits = &args.threads.into_iter().fold(limits, Limits::with_threads);
     let (most_memory, started) = (args.memory.or_else(memory::safe_share), Instant::now());
+    let has_read = &AtomicBool::new(false);
     let poll = move || {
         let (memory, steps, elapsed) = (memory::resident(), limits.steps(), started.elapsed());
         if interrupt::by_user() {
@@ -111,7 +163,7 @@ fn within_limits<T>(args: &History, watcher: &Watcher, work: impl FnOnce(&Limits
         if let Some(most) = most_memory.filter(|&most| memory > most) {
             limits.stop(&format!("The memory limit of {} was reached.", format::bytes(most)));
         }
-        let (phase, queue) = ("steps", None);
+        let (phase, queue) = (if has_read.load(Ordering::Relaxed) { "steps" } else { "events" }, None);
         watcher.progress(&Progress { phase, generated: steps, distinct: steps, queue, depth: 0, memory, elapsed });
     };
     poll();
@@ -123,18 +175,32 @@ fn within_limits<T>(args: &History, watcher: &Watcher, work: impl FnOnce(&Limits
                 poll();
             }
         });
-        work(limits)
+        work(limits, has_read)
     })
 }
 
-/// Reads and checks one file.
-fn check(args: &History, file: &Path, name: &str, limits: &Limits) -> Result<(RecordedHistory, CheckResult), Failure> {
-    let refuse = |error: HistoryError| Failure::Usage(plain(&format!("{name}: {error}")));
+/// Reads and checks one file. The error is the reason why it was refused.
+fn check(
+    args: &History,
+    file: &Path,
+    name: &str,
+    limits: &Limits,
+    has_read: &AtomicBool,
+) -> Result<(RecordedHistory, CheckResult), String> {
+    let refuse = |error: HistoryError| plain(&format!("{name}: {error}"));
+    if file.extension().is_some_and(|extension| extension == "jepsen" || extension == "fressian") {
+        return Err(refuse(HistoryError::new("Jepsen's binary files are not read; name history.edn beside it")));
+    }
     let mut reader = Reader::start(file, name);
     let read = RecordedHistory::read(&mut reader, limits);
-    let (history, incomplete) = read.map_err(|error| reader.error.map_or_else(|| refuse(error), Failure::from))?;
+    let (history, incomplete) =
+        read.map_err(|error| reader.error.map_or_else(|| refuse(error), |error| error.to_string()))?;
+    has_read.store(true, Ordering::Relaxed);
     if let Err(reason) = limits.advance(0) {
-        return Ok((history, CheckResult::undecided(reason)));
+        return Ok((history, CheckResult::undecided(format!("{reason} The file was still being read."))));
+    }
+    if !args.independent && has_keys_in_values(&history) {
+        return Err(refuse(HistoryError::new("its values have the form [key value]; add --independent")));
     }
     let history = if args.independent { history.split_keys().map_err(refuse)? } else { history };
     let mut result = if incomplete.is_some() && !args.model.can_check_prefix(&args.rules) {
@@ -147,6 +213,18 @@ fn check(args: &History, file: &Path, name: &str, limits: &Limits) -> Result<(Re
         result.notes.push("The history has no operations, so nothing was checked.".to_owned());
     }
     Ok((history, result))
+}
+
+/// Returns whether all values are pairs with a key, and there are reads, each invoked with a key as in `[1 nil]`.
+fn has_keys_in_values(history: &RecordedHistory) -> bool {
+    let operations = history.operations();
+    let has_key = |operation: &Operation| {
+        let (Some([key, input]), Some([same, _])) = (operation.input().as_tuple(), operation.value().as_tuple()) else {
+            return false;
+        };
+        !key.is_nil() && key == same && (input.is_nil() || operation.function() != "read")
+    };
+    operations.iter().all(has_key) && operations.iter().any(|operation| operation.function() == "read")
 }
 
 fn is_stdin(file: &Path) -> bool {
@@ -239,6 +317,7 @@ fn json_of(
         "file": summary.file,
         "model": args.model.name(),
         "consistency": args.model.consistency(&args.rules),
+        "options": args.options(),
         "verdict": summary.validity.name(),
         "operations": summary.operations,
         "anomalies": result.anomalies.iter().map(anomaly).collect::<Vec<_>>(),
@@ -259,4 +338,6 @@ fn code_of(validity: Validity) -> u8 {
 
 /// Directory for the pages of violations, unless an option names another place.
 const PAGES: &str = ".proofmark/histories";
+/// Number of characters of a file's name in the progress line.
+const LONGEST_LABEL: usize = 16;
 const POLL_INTERVAL: Duration = Duration::from_millis(50);

@@ -252,7 +252,7 @@ impl<'a> Session<'a> {
         match tried {
             Ok(done) => Some(done),
             Err(failure) => {
-                self.failed = exit::worse(self.failed, report_failure(&failure));
+                self.fail(&failure);
                 self.leave_undone(match failure {
                     Failure::Usage(message) | Failure::Lost(message) => message,
                     Failure::Internal(message) => format!("an internal error {message}"),
@@ -260,6 +260,11 @@ impl<'a> Session<'a> {
                 None
             }
         }
+    }
+
+    /// Prints a failure, and keeps its exit code.
+    pub(super) fn fail(&mut self, failure: &Failure) {
+        self.failed = exit::worse(self.failed, report_failure(failure));
     }
 
     /// Returns the worse of `code` and the exit codes of failed parts.

@@ -103,14 +103,18 @@ impl Watcher {
             };
             format!(", queue {} and {trend}", count(queue))
         });
-        let what =
-            if matches!(progress.phase, "runs" | "cases" | "walks" | "steps") { progress.phase } else { "states" };
+        let what = if matches!(progress.phase, "runs" | "cases" | "walks" | "steps" | "events") {
+            progress.phase
+        } else {
+            "states"
+        };
         let doing = match progress.phase {
             "states" => format!("{rate} states/s{queue}, depth {}", count(progress.depth)),
             // How many there are to be is known.
             "runs" => format!("{rate} runs/s, {} to go", count(progress.queue.unwrap_or_default())),
             "walks" => format!("{rate} walks/s, {} steps", count(progress.generated)),
             "steps" => format!("{rate} steps/s"),
+            "events" => format!("reading {rate} events/s"),
             "cases" => format!("{} to go", count(progress.queue.unwrap_or_default())),
             other => format!("checking {other}"),
         };

@@ -1,6 +1,7 @@
 //! Measures the processor time of checking transactions, beside the crate `adya`, and compares the verdicts.
 //!
-//! Both checkers read the same JSON lines. The arguments are the numbers of transactions; the default is 100,000.
+//! Both checkers read the same JSON lines. The arguments are the numbers of transactions. The default is 100,000 for all
+//! cases, and also a million for `list-append` on the serializable database.
 
 use adya::r#gen::{GenOpts, Kind};
 use adya::sim::{Isolation, SimOpts};
@@ -12,17 +13,18 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 fn main() -> ExitCode {
-    let Ok(mut sizes) = std::env::args().skip(1).map(|size| size.parse()).collect::<Result<Vec<usize>, _>>() else {
+    let Ok(sizes) = std::env::args().skip(1).map(|size| size.parse()).collect::<Result<Vec<usize>, _>>() else {
         eprintln!("usage: transactions [NUMBER OF TRANSACTIONS]...");
         return ExitCode::from(2);
     };
-    if sizes.is_empty() {
-        sizes.push(100_000);
-    }
-    for size in sizes {
+    for &size in if sizes.is_empty() { &[100_000] } else { sizes.as_slice() } {
         for (kind, isolation, levels) in CASES {
             measure(kind, isolation, levels, size);
         }
+    }
+    if sizes.is_empty() {
+        let (kind, isolation, levels) = CASES[0];
+        measure(kind, isolation, levels, 1_000_000);
     }
     ExitCode::SUCCESS
 }

@@ -52,6 +52,17 @@ test("a violation leads to its operations, by mouse and by keyboard", async ({ p
   await expect(selection(page)).toContainText("write 1");
 });
 
+test("dates and backticks are shown as they are, and failed operations can be hidden", async ({ page }) => {
+  const dated: Entry = [6, "line 13", "0", "ok", "read", [], [12, 13, "2026-01-31 12:00:00.125 UTC"], null];
+  const sentences = [{ text: 'It has "`a`" after `write "b`"`.', operations: [6] }];
+  await show(page, violated([...staleRead, dated], { operations: [5, 6], sentences }));
+  await expect(page.getByText("It has")).toContainText('It has "`a`" after write "b`".');
+  await page.getByRole("button", { name: "line 13" }).click();
+  await expect(selection(page)).toContainText("Start: line 13, at 2026-01-31 12:00:00.125 UTC.");
+  await page.getByLabel("Failed operations").uncheck();
+  await expect(page.getByRole("status")).toHaveText("1 of 6 operations");
+});
+
 test("a cycle has the reason for each edge", async ({ page }) => {
   const entries = [entry(0, 0, "ok", "[:r 1 nil] [:w 2 1]", 0, 2), entry(1, 1, "ok", "[:r 2 nil] [:w 1 1]", 1, 3)];
   const cycle = [0, 1].map((from) => ({ from, to: 1 - from, kind: "rw", reason: `It misses key ${from + 1}.` }));

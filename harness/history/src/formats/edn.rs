@@ -8,6 +8,7 @@
 use super::scratch::{Collection, Scratch};
 use super::{CUT_OFF, Record, json};
 use crate::Value;
+use std::str::Chars;
 
 /// Returns the value of a text that is EDN.
 pub(super) fn value(text: &str, scratch: &mut Scratch) -> Option<Value> {
@@ -113,6 +114,7 @@ impl<'a> Cursor<'a> {
             }
             b'#' => match self.word() {
                 word if word.starts_with("##") => Ok(Value::number(word)),
+                word if word.starts_with("#'") => Ok(word.into()),
                 _ => self.value(depth + 1),
             },
             b'"' => self.string(),
@@ -170,11 +172,7 @@ impl<'a> Cursor<'a> {
                     'r' => '\r',
                     'b' => '\u{8}',
                     'f' => '\u{c}',
-                    'u' => {
-                        let digits: Option<String> = (0..4).map(|_| characters.next()).collect();
-                        let code = u32::from_str_radix(&digits.ok_or(CUT_OFF)?, 16);
-                        code.ok().and_then(char::from_u32).ok_or("`\\u` is not followed by the code of a character")?
-                    }
+                    'u' => escaped(&mut characters)?,
                     other => other,
                 },
                 other => other,
@@ -183,6 +181,19 @@ impl<'a> Cursor<'a> {
         self.rest = characters.as_str();
         Ok(self.scratch.text(&text))
     }
+}
+
+/// Reads the digits after `\u`, and those of the next escape if the character takes two units of UTF-16.
+fn escaped(characters: &mut Chars<'_>) -> Result<char, &'static str> {
+    const INVALID: &str = "`\\u` is not followed by the code of a character";
+    let mut unit = |prefix: &str| {
+        let escape: String =
+            (0..prefix.len() + 4).map(|_| characters.next().ok_or(CUT_OFF)).collect::<Result<_, _>>()?;
+        escape.strip_prefix(prefix).and_then(|digits| u16::from_str_radix(digits, 16).ok()).ok_or(INVALID)
+    };
+    let first = unit("")?;
+    let second = (0xd800..0xdc00).contains(&first).then(|| unit("\\u")).transpose()?;
+    char::decode_utf16([first].into_iter().chain(second)).next().and_then(Result::ok).ok_or(INVALID)
 }
 
 const ODD_MAP: &str = "a map has a key without a value";

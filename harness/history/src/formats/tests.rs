@@ -12,7 +12,7 @@ const EDN: &str = "[#jepsen.history.Op{:process 0, :type :invoke, :f :cas, :valu
 
 const JSON: &str = r#"{"process":0,"type":"invoke","f":"cas","value":[1,"é"]}
 {"process":"nemesis","type":"info","f":"start"}
-{"Process":0,"Type":"OK","F":"cas","Value":[1,"é"]}"#;
+{"Process":0,"Type":"OK","F":":cas","Value":[1,"é"]}"#;
 
 const LOG: &str = "INFO x - 0\t:invoke\t:cas\t[1 \"é\"]\r\n:nemesis :info :start cut {\r0 :ok :cas [1 \"é\"]\n\n";
 
@@ -70,7 +70,7 @@ fn operations_with_times_are_ordered_and_overlap_at_equal_times() {
     assert_eq!(history.processes(), ["a", "b"].map(Value::from));
     assert_eq!(history.operations().iter().map(Operation::process).collect::<Vec<_>>(), [0, 1, 0]);
     let nanoseconds = "process,f,value,call,return\n0,b,,1700000000000000002,\n1,a,,0,1700000000000000001";
-    assert_eq!(summary(nanoseconds), ["a nil ok 0 Some(1)", "b info 2 None"]);
+    assert_eq!(summary(nanoseconds), ["a ok 0 Some(1)", "b info 2 None"]);
 }
 
 #[test]
@@ -133,6 +133,9 @@ fn a_log_that_ends_within_a_completion_is_cut_off() {
         RecordedHistory::read(log.as_bytes(), &Limits::default()).unwrap().1.is_some()
     };
     assert_eq!(["0 :o", "Done\n", "0 :ok :read 1\nDone"].map(is_cut_off), [true, false, false]);
+    let notes =
+        |end: &str| RecordedHistory::parse(&format!("0 :invoke :read nil\n0 :ok :read {end}")).unwrap().notes().len();
+    assert_eq!(["10", "10\n", "[10]"].map(notes), [1, 0, 0]);
 }
 
 #[test]
@@ -141,6 +144,33 @@ fn a_log_may_have_any_prefix() {
         let log = format!("{prefix}0  :invoke :write :ok\n{prefix}{{:type :ok :f :read}}\n{prefix}0 :ok :write :ok");
         assert_eq!(summary(&log), ["write ok ok 0 Some(1)"], "{prefix}");
     }
+}
+
+#[test]
+fn no_word_of_a_logged_value_is_dropped() {
+    let log = "INFO - result :ok 3\n0\t:invoke\t:read\tnil\n0\t:ok\t:read\tfoo bar\tslow reply\n";
+    assert_eq!(summary(log), ["read \"foo bar\" ok 0 Some(1)"]);
+    let error = RecordedHistory::parse(&log.replace('\t', " ")).unwrap_err().to_string();
+    assert!(error.starts_with("line 3: text follows the value"), "{error}");
+}
+
+#[test]
+fn an_operation_shows_the_value_that_is_checked() {
+    for (function, input, output, shown) in
+        [("read", "1", "nil", "read nil"), ("cas", "[1 2]", "true", "cas [1 2]"), ("acquire", "nil", "nil", "acquire")]
+    {
+        let log = format!("0 :invoke :{function} {input}\n0 :ok :{function} {output}");
+        assert_eq!(RecordedHistory::parse(&log).unwrap().operations()[0].to_string(), shown);
+    }
+}
+
+#[test]
+fn times_that_order_too_little_get_a_note() {
+    let notes =
+        |rows: &str| RecordedHistory::parse(&format!("process,value,call,return\n{rows}")).unwrap().notes().concat();
+    assert!(notes("0,1,1,2\n0,1,2,9\n0,1,3,4\n0,1,5,6").contains("process: 3, from line 3 on"));
+    assert!(notes("0,1,1,\n1,1,1,").contains("the field `return`"));
+    assert_eq!(notes("0,1,1,2\n1,1,2,\n0,1,3,4\n1,1,3,4"), "");
 }
 
 #[test]
@@ -170,7 +200,7 @@ fn read_in_pieces(text: &str, size: usize) -> Result<String, String> {
 
 #[test]
 fn a_stream_may_be_split_anywhere() {
-    let escapes = r##"[#_ 12 #a #b {"type" :invoke :value ["\u00e9" \( #{1} [1 #_[2] 3] 12345 ##Inf]} #_{:a 1}]"##;
+    let escapes = r##"[#_ 12 #a #b {"type" :invoke :value ["\u00e9\ud83d\ude00" #'a/b \( #{1} [1 #_[2] 3] 12345 ##Inf]} #_{:a 1}]"##;
     let numbers = r#"[{"type":"invoke","value":[-1.5e-3,true,null,{"a":[1,[2],3]},"\ud83d\ude00"],"x":1.5e3}]"#;
     for text in [EDN, JSON, LOG, CSV, TIMED_JSON, escapes, numbers] {
         let whole = format!("{:?}", RecordedHistory::parse(text).unwrap());

@@ -1,7 +1,7 @@
 //! Orders operations that were recorded with the times of their calls and returns.
 
 use super::time::{Time, Times};
-use super::{Record, is_nemesis};
+use super::{Record, is_nemesis, name};
 use crate::{HistoryBuilder, Outcome, Place, RecordedHistory};
 
 /// The times of the events that a builder has received in the order of the rows.
@@ -37,7 +37,7 @@ impl Timed {
         }
 
         let Record { process, function, value, key, .. } = record;
-        let (function, at) = (function.as_text().unwrap_or_default(), Place::new(Some(line), None));
+        let (function, at) = (name(&function), Place::new(Some(line), None));
         self.events.push((call, false, self.events.len() as u32));
         if is_nemesis(&process) {
             builder.fault(function, value, at);
@@ -53,19 +53,41 @@ impl Timed {
     }
 
     /// Puts the events into the order of their times. At equal times calls come first, so the operations overlap.
-    pub(super) fn finish(mut self, mut builder: HistoryBuilder) -> RecordedHistory {
-        if let Some(note) = self.times.note() {
-            builder.note(note);
-        }
+    pub(super) fn finish(mut self, builder: HistoryBuilder) -> RecordedHistory {
         self.events.sort_unstable();
         let mut positions = vec![0; self.events.len()];
         for (&(_, _, old), new) in self.events.iter().zip(0..) {
             positions[old as usize] = new;
         }
         let clock = self.times.clock();
-        builder.finish().reordered(clock, &|old| {
+        let mut history = builder.finish().reordered(clock, &|old| {
             let new = positions[old as usize];
             (new, self.events[new as usize].0.ticks(clock))
-        })
+        });
+        for note in self.times.note().map(str::to_owned).into_iter().chain(doubt(&history)) {
+            history.note(note);
+        }
+        history
     }
+}
+
+/// Returns a sentence if the times order less than their author is likely to expect.
+fn doubt(history: &RecordedHistory) -> Option<String> {
+    let operations = history.operations();
+    if !operations.is_empty() && operations.iter().all(|operation| operation.completed().is_none()) {
+        return Some("No operation has the field `return`.".to_owned());
+    }
+    let mut busy_until = vec![0; history.processes().len()];
+    let mut overlapping = (0..operations.len()).filter(|&index| {
+        let (operation, end) = (&operations[index], &mut busy_until[operations[index].process()]);
+        let overlaps = operation.invoked() < *end;
+        *end = operation.completed().filter(|_| operation.outcome() != Outcome::Info).unwrap_or(0).max(*end);
+        overlaps
+    });
+    let first = history.label(overlapping.next()?);
+    Some(format!(
+        "Operations that overlap or touch an earlier one of their process: {}, from {first} on. They count as \
+         concurrent, which can hide a violation; record finer times.",
+        1 + overlapping.count()
+    ))
 }

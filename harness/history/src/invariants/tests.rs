@@ -12,6 +12,7 @@ fn unanswered_and_failed_updates_differ() {
         (Invariant::Set, "info", 1, "[]", ""),
         (Invariant::SetFull, "info", 1, "[1]", ""),
         (Invariant::SetFull, "fail", 1, "[1]", "unexpected-element"),
+        (Invariant::SetFull, "ok", 1, "[1 1]", "duplicate-element"),
         (Invariant::Counter, "info", -2, "-2", ""),
         (Invariant::Counter, "ok", -2, "0", "counter-out-of-range"),
         (Invariant::Counter, "fail", 2, "2", "counter-out-of-range"),
@@ -26,6 +27,30 @@ fn unanswered_and_failed_updates_differ() {
 fn a_duplicate_id_names_both_lines() {
     let result = run(Invariant::UniqueIds, &"0 :invoke :generate nil\n0 :ok :generate 7\n".repeat(2));
     assert_eq!(result.anomalies[0].sentences[0].text, "The ID 7 is returned at line 2 and at line 4.");
+}
+
+#[test]
+fn further_anomalies_of_a_kind_are_counted() {
+    let adds = (0..13).map(|element| format!("0 :invoke :add {element}\n0 :ok :add {element}\n"));
+    let result = run(Invariant::Set, &(adds.collect::<Vec<_>>().concat() + "0 :invoke :read nil\n0 :ok :read [1]"));
+    assert_eq!(
+        result.anomalies[0].sentences.iter().map(|sentence| &sentence.text).collect::<Vec<_>>(),
+        [
+            "The element 0 was added at line 2, but the later read at line 28 lacks it.",
+            "This affects 12 elements, starting with 0, 2, 3, 4, 5, 6, 7, 8, 9, 10."
+        ]
+    );
+    let result = run(Invariant::Counter, &"0 :invoke :read nil\n0 :ok :read 1\n".repeat(2));
+    assert_eq!(result.anomalies[0].sentences[1].text, "This affects 2 operations: line 2, line 4.");
+}
+
+#[test]
+fn balances_may_be_whole_decimals_and_other_accounts_get_a_note() {
+    let reads = |second: &str| ["{0 5M, 1 5.00}", second].map(|it| format!("0 :invoke :read nil\n0 :ok :read {it}\n"));
+    assert_eq!(run(Invariant::Bank, &reads("{0 4, 1 6}").concat()), CheckResult::valid());
+    assert!(run(Invariant::Bank, &reads("{0 4, 7 6}").concat()).notes[0].contains("different accounts"));
+    let history = RecordedHistory::parse(&reads("{0 4.5, 1 5.5}").concat()).unwrap();
+    assert!(check(&history, Invariant::Bank, &Options::default(), &Limits::default()).is_err());
 }
 
 #[test]

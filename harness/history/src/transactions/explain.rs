@@ -3,14 +3,13 @@
 use super::anomaly::{Anomaly, Cycle};
 use super::graph::{Edge, Kind};
 use super::search::{Basis, Refutation, Step};
-use super::table::{Names, Table};
+use super::table::Table;
 use super::versions::{Ambiguity, Flaw, Observation, Version, Versions};
 use super::{Id, NONE, RepeatedWrite, Workload};
-use std::collections::BTreeSet;
+use crate::Value;
 
 pub(super) struct Explainer<'a> {
     pub(super) table: &'a Table,
-    pub(super) names: &'a dyn Names,
     pub(super) versions: &'a Versions,
     pub(super) workload: Workload,
 }
@@ -20,10 +19,10 @@ impl Explainer<'_> {
         let writer = |version| self.versions.get(version).writer;
         let (read, other, rest) = match flaw {
             Flaw::Unwritten { read, value } => {
-                (read, NONE, format!("no transaction wrote {} to that key", self.names.value(value)))
+                (read, NONE, format!("no transaction wrote {} to that key", self.table.value(value)))
             }
             Flaw::Duplicate { read, value } => {
-                (read, NONE, format!("{} was appended only once", self.names.value(value)))
+                (read, NONE, format!("{} was appended only once", self.table.value(value)))
             }
             Flaw::Aborted { read, version } => {
                 let (name, value) = (self.name(writer(version)), self.value(version));
@@ -49,7 +48,7 @@ impl Explainer<'_> {
             }
             Flaw::LostUpdate { read, updates } => return self.lost_update(read, updates),
         };
-        let key = self.names.key(self.table.steps[read.step as usize].key);
+        let key = self.table.key(self.table.steps[read.step as usize].key);
         let summary = format!("{} read key {key} as {}, but {rest}.", self.name(read.reader), self.seen(read));
         let transactions = [read.reader, other].into_iter().filter(|&id| id != NONE).collect();
         finding(anomaly, summary, transactions, Vec::new())
@@ -58,7 +57,7 @@ impl Explainer<'_> {
     fn divergence(&self, read: Observation, longest: Observation) -> String {
         let pairs = self.table.values_read(read.step).iter().zip(self.table.values_read(longest.step));
         let position = pairs.take_while(|(one, other)| one == other).count();
-        let [one, other] = [read, longest].map(|read| self.names.value(self.table.values_read(read.step)[position]));
+        let [one, other] = [read, longest].map(|read| self.table.value(self.table.values_read(read.step)[position]));
         let (name, list) = (self.name(longest.reader), self.seen(longest));
         format!("{name} read it as {list}: element {} is {one} in one and {other} in the other", position + 1)
     }
@@ -73,7 +72,8 @@ impl Explainer<'_> {
 
     pub(super) fn cycle(&self, anomaly: Anomaly, edges: &[Edge]) -> crate::Anomaly {
         let cycle = edges.iter().map(|edge| (*edge, format!("{}.", self.reason(edge)))).collect();
-        finding(anomaly, self.summary(edges), edges.iter().map(|edge| edge.from).collect(), cycle)
+        let witnesses: Vec<_> = edges.iter().filter_map(|edge| Some(self.witness(edge)? as usize)).collect();
+        finding(anomaly, self.summary(edges), edges.iter().map(|edge| edge.from).collect(), cycle).involving(&witnesses)
     }
 
     fn summary(&self, cycle: &[Edge]) -> String {
@@ -90,7 +90,7 @@ impl Explainer<'_> {
             let summary = format!(
                 "Every order of the writes closes a forbidden cycle among these {count} transactions: {names}{more}."
             );
-            return finding(Anomaly::NoVersionOrder, summary, transactions, Vec::new());
+            return finding(Anomaly::NoVersionOrder, summary, Vec::from_iter(transactions), Vec::new());
         };
         cycles.sort_by_key(|steps| steps.iter().filter(|step| step.edge.kind == Kind::ReadWrite).count());
         let [other, mut steps] = cycles;
@@ -101,7 +101,7 @@ impl Explainer<'_> {
             anomaly => anomaly,
         };
         let cycle = steps.iter().map(|step| (step.edge, self.inferred_reason(step))).collect();
-        finding(anomaly, self.summary(&edges(&steps)), transactions, cycle)
+        finding(anomaly, self.summary(&edges(&steps)), Vec::from_iter(transactions), cycle)
     }
 
     fn inferred_reason(&self, Step { edge, basis }: &Step) -> String {
@@ -137,14 +137,23 @@ impl Explainer<'_> {
                 format!("wrote {value} later")
             };
         }
-        let witness = self.versions.longest[earlier.key as usize].reader;
-        if is_next {
-            format!("appended {value} next, as the read of {} shows", self.name(witness))
-        } else if edge.kind == Kind::WriteWrite && earlier.has_previous {
-            format!("appended {value} later, as the read of {} lacks it", self.name(witness))
-        } else {
-            format!("appended {value} later")
+        match self.witness(edge).map(|witness| self.name(witness)) {
+            Some(witness) if is_next => format!("appended {value} next, as the read of {witness} shows"),
+            Some(witness) => format!("appended {value} later, as the read of {witness} lacks it"),
+            None => format!("appended {value} later"),
         }
+    }
+
+    /// Returns the transaction whose read of a list shows the order of an edge's versions.
+    fn witness(&self, edge: &Edge) -> Option<Id> {
+        if self.workload == Workload::RwRegister
+            || !matches!(edge.kind, Kind::WriteWrite | Kind::ReadWrite | Kind::ToWriter)
+        {
+            return None;
+        }
+        let earlier = self.versions.get(edge.earlier);
+        let is_shown = earlier.next == edge.later || (edge.kind == Kind::WriteWrite && earlier.has_previous);
+        is_shown.then_some(self.versions.longest[earlier.key as usize].reader)
     }
 
     fn path(&self, edges: &[Edge]) -> String {
@@ -154,12 +163,12 @@ impl Explainer<'_> {
 
     fn write(&self, version: Id) -> String {
         let verb = if self.workload == Workload::ListAppend { "appended" } else { "wrote" };
-        format!("{verb} {} to key {}", self.value(version), self.names.key(self.versions.get(version).key))
+        format!("{verb} {} to key {}", self.value(version), self.table.key(self.versions.get(version).key))
     }
 
     fn read(&self, version: Id) -> String {
         let Version { key, writer, .. } = *self.versions.get(version);
-        let key = self.names.key(key);
+        let key = self.table.key(key);
         match (self.workload, writer) {
             (Workload::ListAppend, NONE) => format!("read key {key} as empty"),
             (Workload::ListAppend, _) => format!("read key {key} up to {}", self.value(version)),
@@ -172,7 +181,8 @@ impl Explainer<'_> {
     fn seen(&self, read: Observation) -> String {
         let values = self.table.values_read(read.step);
         let omitted = values.len().saturating_sub(MOST_NAMES);
-        let shown = values[omitted..].iter().map(|&value| self.names.value(value)).collect::<Vec<_>>().join(" ");
+        let shown =
+            values[omitted..].iter().map(|&value| self.table.value(value).to_string()).collect::<Vec<_>>().join(" ");
         match self.workload {
             Workload::ListAppend if omitted > 0 => format!("[... {shown}]"),
             Workload::ListAppend => format!("[{shown}]"),
@@ -181,8 +191,8 @@ impl Explainer<'_> {
         }
     }
 
-    fn value(&self, version: Id) -> String {
-        self.names.value(self.versions.get(version).value)
+    fn value(&self, version: Id) -> Value {
+        self.table.value(self.versions.get(version).value)
     }
 
     fn name(&self, transaction: Id) -> String {
@@ -190,8 +200,9 @@ impl Explainer<'_> {
     }
 }
 
-fn finding(kind: Anomaly, summary: String, transactions: BTreeSet<Id>, cycle: Vec<(Edge, String)>) -> crate::Anomaly {
-    let operations: Vec<usize> = transactions.into_iter().map(|id| id as usize).collect();
+fn finding(kind: Anomaly, summary: String, transactions: Vec<Id>, cycle: Vec<(Edge, String)>) -> crate::Anomaly {
+    let mut operations: Vec<usize> = transactions.into_iter().map(|id| id as usize).collect();
+    operations.dedup();
     let anomaly = crate::Anomaly::new(kind.name()).sentence(summary, &operations);
     cycle.into_iter().fold(anomaly, |anomaly, (edge, reason)| {
         anomaly.edge(edge.from as usize, edge.to as usize, edge.kind.abbreviation(), reason)
@@ -199,8 +210,8 @@ fn finding(kind: Anomaly, summary: String, transactions: BTreeSet<Id>, cycle: Ve
 }
 
 /// Says why a history with a repeated write cannot be checked.
-pub(super) fn ambiguity(table: &Table, names: &dyn Names, Ambiguity([first, second]): &Ambiguity) -> RepeatedWrite {
-    let (value, key, number) = (names.value(second.value), names.key(second.key), table.number(first.writer));
+pub(super) fn ambiguity(table: &Table, Ambiguity([first, second]): &Ambiguity) -> RepeatedWrite {
+    let (value, key, number) = (table.value(second.value), table.key(second.key), table.number(first.writer));
     let message = format!("{value} was already written to key {key} by T{number}; give each write its own value");
     RepeatedWrite { transaction: second.writer as usize, message }
 }

@@ -3,21 +3,50 @@
 use super::Workload;
 use super::table::{Status, Steps, Transactions};
 use crate::{HistoryError, Operation, Outcome, RecordedHistory, Value};
+use std::collections::BTreeSet;
 
-/// Whether each operation is invoked in a line of its own, which can then name it.
-pub(super) fn has_lines(history: &RecordedHistory) -> bool {
-    let lines = history.operations().iter().map(|operation| operation.invocation().line());
-    let mut lines: Vec<_> = lines.collect();
-    lines.sort_unstable();
-    lines.first() != Some(&None) && lines.is_sorted_by(|one, other| one < other)
+/// The source of the numbers in the names of transactions, such as `T7`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Numbering {
+    /// The line of the invocation, if each has its own.
+    Lines,
+    /// The order of the invocations.
+    Order,
+}
+
+impl Numbering {
+    pub(super) fn of(history: &RecordedHistory) -> Self {
+        let mut lines: Vec<_> = history.operations().iter().map(|operation| operation.invocation().line()).collect();
+        lines.sort_unstable();
+        if lines.first() != Some(&None) && lines.is_sorted_by(|one, other| one < other) {
+            Self::Lines
+        } else {
+            Self::Order
+        }
+    }
+
+    pub(crate) fn number(self, history: &RecordedHistory, index: usize) -> usize {
+        history.operations()[index].invocation().line().filter(|_| self == Self::Lines).unwrap_or(index + 1)
+    }
+
+    /// Returns a sentence that says how transactions are named, with one of them as the example.
+    pub(super) fn explain(self, history: &RecordedHistory, index: usize) -> String {
+        let (number, rule) =
+            (self.number(history, index), "Transactions are named after the lines of their invocations.");
+        match (self, history.operations()[index].completion().line()) {
+            (Self::Order, _) => "Transactions are numbered in the order of their invocations, from T1.".to_owned(),
+            (Self::Lines, Some(line)) if line != number => format!("{rule} T{number} completes at line {line}."),
+            (Self::Lines, _) => rule.to_owned(),
+        }
+    }
 }
 
 /// Returns a transaction for each operation, with the same index.
 pub(super) fn transactions(
     history: &RecordedHistory,
     workload: Workload,
-    has_lines: bool,
-) -> Result<Transactions<Value, Value>, HistoryError> {
+    numbering: Numbering,
+) -> Result<Transactions, HistoryError> {
     let mut transactions = Transactions::new(workload);
     for (index, operation) in history.operations().iter().enumerate() {
         let status = match operation.outcome() {
@@ -25,7 +54,7 @@ pub(super) fn transactions(
             Outcome::Fail => Status::Failed,
             Outcome::Info => Status::Unknown,
         };
-        let number = operation.invocation().line().filter(|_| has_lines).unwrap_or(index + 1);
+        let number = numbering.number(history, index);
         let times = operation.invoked() as u64..=operation.completed().unwrap_or(usize::MAX) as u64;
         add_steps(operation, workload, &mut transactions.add(number, status, times)).ok_or_else(|| {
             let problem = match workload {
@@ -36,32 +65,59 @@ pub(super) fn transactions(
             };
             HistoryError::operation(history, index, problem)
         })?;
+        if !has_invoked_writes(operation) {
+            let problem = format!("it was invoked with other writes: {}", operation.input().brief());
+            return Err(HistoryError::operation(history, index, problem));
+        }
     }
     Ok(transactions)
 }
 
-fn add_steps(operation: &Operation, workload: Workload, steps: &mut Steps<Value, Value>) -> Option<()> {
-    for step in list(operation.value())? {
-        let [function, mut key, value] = step.as_tuple()?;
-        if !operation.key().is_nil() {
-            key = Value::list([operation.key().clone(), key]);
-        }
-        let function = function.as_text()?;
+fn add_steps(operation: &Operation, workload: Workload, steps: &mut Steps) -> Option<()> {
+    for step in steps_of(operation.value())? {
+        let (function, key, value) = parts(step)?;
+        let pair = (!operation.key().is_nil()).then(|| Value::list([operation.key().clone(), key.clone()]));
+        let key = pair.as_ref().unwrap_or(key);
         let is = |name: &str| function.eq_ignore_ascii_case(name);
-        let reads = is("r") || is("read");
-        match workload {
-            _ if reads && (value.is_nil() || operation.outcome() != Outcome::Ok) => steps.read(key, []),
-            Workload::ListAppend if reads => steps.read(key, list(&value)?),
-            Workload::RwRegister if reads => steps.read(key, [value]),
-            Workload::ListAppend if is("append") => steps.write(key, value),
-            Workload::RwRegister if (is("w") || is("write")) && !value.is_nil() => steps.write(key, value),
+        match (workload, is_read(function), value.as_ints()) {
+            (_, true, _) if value.is_nil() || operation.outcome() != Outcome::Ok => steps.read(key, []),
+            (Workload::ListAppend, true, Some(ints)) => steps.read(key, ints.iter().copied().map(Value::from)),
+            (Workload::ListAppend, true, None) => steps.read(key, value.as_mixed_list()?.iter().cloned()),
+            (Workload::RwRegister, true, _) => steps.read(key, [value.clone()]),
+            (Workload::ListAppend, ..) if is("append") => steps.write(key, value),
+            (Workload::RwRegister, ..) if (is("w") || is("write")) && !value.is_nil() => steps.write(key, value),
             _ => return None,
-        };
+        }
     }
     Some(())
 }
 
-/// Returns the elements of a list. A set has no order, so it is none.
-fn list(value: &Value) -> Option<impl Iterator<Item = Value>> {
-    value.items().filter(|_| value.as_ints().is_some() || value.as_mixed_list().is_some())
+/// Returns whether a commit has the writes of its invocation, as far as that lists any with their keys and values.
+fn has_invoked_writes(operation: &Operation) -> bool {
+    fn writes(value: &Value) -> impl Iterator<Item = (&Value, &Value)> {
+        let steps = steps_of(value).unwrap_or_default().iter().filter_map(parts);
+        steps.filter(|(function, _, _)| !is_read(function)).map(|(_, key, value)| (key, value))
+    }
+    let invoked = || writes(operation.input()).filter(|(key, value)| !key.is_nil() && !value.is_nil());
+    let committed = || writes(operation.value());
+    // A client may reorder the steps, or decide on further writes as it reads.
+    invoked().eq(committed()) || {
+        let committed: BTreeSet<_> = committed().collect();
+        invoked().all(|write| committed.contains(&write))
+    }
+}
+
+/// Returns the elements of a list that is empty or may have steps.
+fn steps_of(value: &Value) -> Option<&[Value]> {
+    value.as_mixed_list().or(value.as_ints().filter(|ints| ints.is_empty()).map(|_| [].as_slice()))
+}
+
+/// Returns the function, the key and the value of a step.
+fn parts(step: &Value) -> Option<(&str, &Value, &Value)> {
+    let [function, key, value] = step.as_mixed_list()? else { return None };
+    Some((function.as_text()?, key, value))
+}
+
+fn is_read(function: &str) -> bool {
+    function.eq_ignore_ascii_case("r") || function.eq_ignore_ascii_case("read")
 }

@@ -1,18 +1,15 @@
-//! Stores transactions in flat arrays, with a dense ID for each key and value.
+//! Stores transactions in flat arrays, with an ID for each key and value. Those of keys are dense.
 
 use super::{Consistency, Id, RepeatedWrite, Verdict, Workload};
+use crate::Value;
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
-use std::fmt::Display;
-use std::hash::Hash;
 use std::ops::RangeInclusive;
 
-/// A history of transactions with keys `K` and values `V`.
-pub(super) struct Transactions<K, V> {
+/// A history of transactions.
+pub(super) struct Transactions {
     workload: Workload,
     table: Table,
-    keys: Interner<K>,
-    values: Interner<V>,
 }
 
 /// The outcome of a transaction, as its client saw it.
@@ -27,71 +24,53 @@ pub(super) enum Status {
 }
 
 /// Adds the steps of a transaction, in their order.
-pub(super) struct Steps<'a, K, V>(&'a mut Transactions<K, V>);
+pub(super) struct Steps<'a>(&'a mut Table);
 
-impl<K: Clone + Eq + Hash + Display, V: Clone + Eq + Hash + Display> Transactions<K, V> {
+impl Transactions {
     /// Returns an empty history.
     pub(super) fn new(workload: Workload) -> Self {
-        Self { workload, table: Table::default(), keys: Interner::new(), values: Interner::new() }
+        Self { workload, table: Table::default() }
     }
 
     /// Adds a transaction with the times of its invocation and completion. Explanations call it `T` and its number.
-    pub(super) fn add(&mut self, number: usize, status: Status, times: RangeInclusive<u64>) -> Steps<'_, K, V> {
+    pub(super) fn add(&mut self, number: usize, status: Status, times: RangeInclusive<u64>) -> Steps<'_> {
         let (invoked, completed) = times.into_inner();
         let (completed, first_step) = (completed.max(invoked), self.table.steps.len() as Id);
         self.table.transactions.push(Transaction { number, status, invoked, completed, first_step });
-        Steps(self)
+        Steps(&mut self.table)
     }
 
     /// Checks the history. `must_stop` is called between phases and for each step of a search; it can enforce limits.
-    /// A history with 2^28 transactions and steps, or 2^32 values in its reads, is too large to be decided.
+    /// A history with 2^28 transactions and steps, or 2^31 values in its reads, is too large to be decided.
     pub(super) fn check(&self, level: Consistency, must_stop: &dyn Fn() -> bool) -> Result<Verdict, RepeatedWrite> {
         let Table { transactions, steps, values, .. } = &self.table;
-        if transactions.len() + steps.len() >= 1 << 28 || values.len() + steps.len() >= Id::MAX as usize {
+        if transactions.len() + steps.len() >= 1 << 28 || values.len() + steps.len() >= INTERNED as usize {
             return Ok(Verdict::Undecided);
         }
-        super::decide(&self.table, self, self.workload, level, must_stop)
+        super::decide(&self.table, self.workload, level, must_stop)
     }
 }
 
-impl<K: Clone + Eq + Hash, V: Clone + Eq + Hash> Steps<'_, K, V> {
+impl Steps<'_> {
     /// Adds a read. It returned the elements of a list, or the value of a register, if that has one.
-    pub(super) fn read(&mut self, key: K, values: impl IntoIterator<Item = V>) -> &mut Self {
-        let Transactions { workload, table, values: ids, .. } = &mut *self.0;
-        let start = table.values.len();
-        table.values.extend(values.into_iter().map(|value| ids.intern(value)));
-        let end = table.values.len();
-        assert!(*workload == Workload::ListAppend || end - start <= 1, "a register has at most one value");
-        self.push(key, Access::Read { start: start as Id, end: end as Id })
+    pub(super) fn read(&mut self, key: &Value, seen: impl IntoIterator<Item = Value>) {
+        let Table { values, value_ids, .. } = &mut *self.0;
+        let start = values.len() as Id;
+        values.extend(seen.into_iter().map(|value| value_ids.of_value(&value)));
+        let end = values.len() as Id;
+        self.push(key, Access::Read { start, end });
     }
 
     /// Adds an append to a list, or a write to a register.
-    pub(super) fn write(&mut self, key: K, value: V) -> &mut Self {
-        let value = self.0.values.intern(value);
-        self.push(key, Access::Write(value))
+    pub(super) fn write(&mut self, key: &Value, value: &Value) {
+        let value = self.0.value_ids.of_value(value);
+        self.push(key, Access::Write(value));
     }
 
-    fn push(&mut self, key: K, access: Access) -> &mut Self {
-        let Transactions { table, keys, .. } = &mut *self.0;
-        table.steps.push(Step { key: keys.intern(key), access });
-        table.keys = keys.items.len() as Id;
-        self
-    }
-}
-
-/// Displays keys and values.
-pub(super) trait Names {
-    fn key(&self, key: Id) -> String;
-    fn value(&self, value: Id) -> String;
-}
-
-impl<K: Display, V: Display> Names for Transactions<K, V> {
-    fn key(&self, key: Id) -> String {
-        self.keys.items[key as usize].to_string()
-    }
-
-    fn value(&self, value: Id) -> String {
-        self.values.items[value as usize].to_string()
+    fn push(&mut self, key: &Value, access: Access) {
+        let Table { steps, key_ids, keys, .. } = &mut *self.0;
+        steps.push(Step { key: key_ids.intern(key), access });
+        *keys = key_ids.items.len() as Id;
     }
 }
 
@@ -103,6 +82,8 @@ pub(super) struct Table {
     values: Vec<Id>,
     /// Number of keys.
     pub(super) keys: Id,
+    key_ids: Interner,
+    value_ids: Interner,
 }
 
 pub(super) struct Transaction {
@@ -129,6 +110,15 @@ pub(super) enum Access {
 }
 
 impl Table {
+    pub(super) fn key(&self, key: Id) -> &Value {
+        &self.key_ids.items[key as usize]
+    }
+
+    pub(super) fn value(&self, value: Id) -> Value {
+        let interned = value.checked_sub(INTERNED).map(|index| self.value_ids.items[index as usize].clone());
+        interned.unwrap_or(i64::from(value).into())
+    }
+
     pub(super) fn number(&self, transaction: Id) -> usize {
         self.transactions[transaction as usize].number
     }
@@ -157,23 +147,30 @@ impl Table {
     }
 }
 
-struct Interner<T> {
-    ids: HashMap<T, Id, FixedState>,
-    items: Vec<T>,
+#[derive(Default)]
+struct Interner {
+    ids: HashMap<Value, Id, FixedState>,
+    items: Vec<Value>,
 }
 
-impl<T: Clone + Eq + Hash> Interner<T> {
-    fn new() -> Self {
-        Self { ids: HashMap::default(), items: Vec::new() }
-    }
-
-    fn intern(&mut self, item: T) -> Id {
-        if let Some(&id) = self.ids.get(&item) {
+impl Interner {
+    fn intern(&mut self, item: &Value) -> Id {
+        if let Some(&id) = self.ids.get(item) {
             return id;
         }
         let id = self.items.len() as Id;
         self.items.push(item.clone());
-        self.ids.insert(item, id);
+        self.ids.insert(item.clone(), id);
         id
     }
+
+    /// Returns the ID of a value. Most are small integers, which are their own IDs and need no lookup.
+    #[inline]
+    fn of_value(&mut self, value: &Value) -> Id {
+        let small = value.as_int().and_then(|int| Id::try_from(int).ok()).filter(|&id| id < INTERNED);
+        small.unwrap_or_else(|| INTERNED | self.intern(value))
+    }
 }
+
+/// The first ID of a value that is no small integer.
+const INTERNED: Id = 1 << 31;

@@ -7,13 +7,13 @@ use super::Consistency::{ReadCommitted, Serializable, SnapshotIsolation, StrictS
 use super::Workload::{ListAppend, RwRegister};
 use super::table::{Status, Transactions};
 use super::*;
-use crate::Anomaly as Finding;
+use crate::{Anomaly as Finding, Value};
 use database::{Bug, Setup, Step, Transaction};
 use std::collections::BTreeSet;
 
 /// Parses transactions such as `rx=1,2 wy=3`, separated by `|` if they overlap and by `;` if they do not. A transaction
 /// may start with `fail` or `info`.
-fn parse(text: &str, workload: Workload) -> Transactions<String, usize> {
+fn parse(text: &str, workload: Workload) -> Transactions {
     let mut history = Transactions::new(workload);
     let transactions = text.split(';').zip(0..).flat_map(|(group, time)| group.split('|').map(move |one| (one, time)));
     for ((transaction, time), line) in transactions.zip(1..) {
@@ -24,11 +24,11 @@ fn parse(text: &str, workload: Workload) -> Transactions<String, usize> {
         };
         let mut steps = history.add(line, status, time..=time);
         for (access, values) in transaction.split_whitespace().filter_map(|step| step.split_once('=')) {
-            let mut values = values.split_terminator(',').map(|value| value.parse().unwrap());
+            let mut values = values.split_terminator(',').map(|value| value.parse::<Value>().unwrap());
             match access.split_at(1) {
-                ("r", key) => steps.read(key.to_owned(), values),
-                (_, key) => steps.write(key.to_owned(), values.next().unwrap()),
-            };
+                ("r", key) => steps.read(&key.into(), values),
+                (_, key) => steps.write(&key.into(), &values.next().unwrap()),
+            }
         }
     }
     history
@@ -47,15 +47,17 @@ fn check_text(text: &str, workload: Workload, level: Consistency) -> Vec<Finding
 }
 
 fn check_run(transactions: &[Transaction], workload: Workload, level: Consistency) -> Vec<Finding> {
+    // Values of both kinds of ID.
+    let value = |&number: &usize| Value::from(i64::try_from(number).unwrap() * [1, -1, 1 << 31][number % 3]);
     let mut history = Transactions::new(workload);
     for (transaction, line) in transactions.iter().zip(1..) {
         let times = transaction.invoked as u64..=transaction.completed as u64;
         let mut steps = history.add(line, transaction.outcome, times);
         for step in &transaction.steps {
             match step {
-                Step::Read(key, values) => steps.read(*key, values.iter().copied()),
-                Step::Write(key, value) => steps.write(*key, *value),
-            };
+                Step::Read(key, values) => steps.read(&value(key), values.iter().map(value)),
+                Step::Write(key, written) => steps.write(&value(key), &value(written)),
+            }
         }
     }
     findings(history.check(level, &|| false))
@@ -143,6 +145,15 @@ fn a_repeated_write_or_an_unknown_step_is_refused_with_its_line() {
         let history = RecordedHistory::parse(&(line(0, "[:w 1 2]") + &line(1, step))).unwrap();
         let error = check(&history, RwRegister, Serializable, &Limits::default()).unwrap_err().to_string();
         assert!(error.contains("line 2") && error.contains(problem), "{error}");
+    }
+}
+
+#[test]
+fn a_commit_must_have_the_writes_of_its_invocation() {
+    for (committed, is_refused) in [("", true), ("[:w 1 3]", true), ("[:w 2 2] [:w 1 2]", false)] {
+        let history = RecordedHistory::parse(&format!("0 :invoke :txn [[:w 1 2]]\n0 :ok :txn [{committed}]")).unwrap();
+        let checked = check(&history, RwRegister, Serializable, &Limits::default());
+        assert_eq!(checked.is_err_and(|error| error.to_string().contains("other writes")), is_refused, "{committed}");
     }
 }
 

@@ -103,7 +103,7 @@ impl Versions {
             workload,
             has_snapshots: level >= Consistency::SnapshotIsolation,
             versions,
-            by_value: HashMap::default(),
+            by_value: Vec::new(),
             of_step: vec![NONE; table.steps.len()],
             orders: vec![Vec::new(); table.keys as usize],
             listed_by: Vec::new(),
@@ -145,7 +145,8 @@ struct Inference<'a> {
     /// Whether a transaction must read from one snapshot, and may only overwrite what that contains.
     has_snapshots: bool,
     versions: Versions,
-    by_value: HashMap<(Id, Id), Id, FixedState>,
+    /// For each key, the version of each value. A key is mostly used for a short time, so its own map stays in the cache.
+    by_value: Vec<HashMap<Id, Id, FixedState>>,
     /// The version that each step writes.
     of_step: Vec<Id>,
     /// For each key of a list, the versions of its longest read, up to the first flaw.
@@ -177,7 +178,12 @@ impl Inference<'_> {
         let (table, all) = (self.table, &mut self.versions.all);
         let has_failed = |version: &Version| table.status(version.writer) == Status::Failed;
         let mut latest: Vec<Id> = (0..table.keys).collect();
-        self.by_value.reserve(table.steps.iter().filter(|step| matches!(step.access, Access::Write(_))).count());
+        let mut writes = vec![0; table.keys as usize];
+        for step in &table.steps {
+            writes[step.key as usize] += usize::from(matches!(step.access, Access::Write(_)));
+        }
+        all.reserve_exact(writes.iter().sum());
+        self.by_value.extend(writes.iter().map(|&size| HashMap::with_capacity_and_hasher(size, FixedState::default())));
         for writer in 0..table.transactions.len() as Id {
             for (index, step) in table.steps_of(writer) {
                 let Access::Write(value) = step.access else { continue };
@@ -189,7 +195,7 @@ impl Inference<'_> {
                 all.push(version);
                 self.of_step[index as usize] = id;
                 // A client may write the values of a failed transaction again.
-                let known = self.by_value.entry((step.key, value)).or_insert(id);
+                let known = self.by_value[step.key as usize].entry(value).or_insert(id);
                 if has_failed(&all[*known as usize]) {
                     *known = id;
                 } else if *known != id && !has_failed(&version) {
@@ -234,7 +240,7 @@ impl Inference<'_> {
 
     fn resolve_value(&mut self, read: Observation, value: Id) -> Option<Id> {
         let key = self.table.steps[read.step as usize].key;
-        let Some(&version) = self.by_value.get(&(key, value)) else {
+        let Some(&version) = self.by_value[key as usize].get(&value) else {
             self.versions.report(Flaw::Unwritten { read, value });
             return None;
         };

@@ -43,6 +43,21 @@ pub(super) struct Rules {
     linearizable: bool,
 }
 
+impl Rules {
+    /// Returns the options that were given, except the consistency level, as they are typed.
+    pub(super) fn options(&self) -> impl Iterator<Item = String> {
+        let flags = [
+            ("--nil-reads-anything", self.nil_reads_anything),
+            ("--failed-cas-compares", self.failed_cas_compares),
+            ("--negative-balances", self.negative_balances),
+            ("--linearizable", self.linearizable),
+        ];
+        let initial = self.initial.iter().map(|value| format!("--initial {value}"));
+        let values = initial.chain(self.total.map(|total| format!("--total {total}")));
+        values.chain(flags.into_iter().filter(|(_, is_given)| *is_given).map(|(flag, _)| flag.to_owned()))
+    }
+}
+
 impl Checker {
     fn all() -> Vec<Self> {
         let objects = Model::ALL.iter().copied().map(Self::Object);

@@ -37,7 +37,7 @@ fn verdicts_and_options_decide_the_exit_code() {
         ("register", STALE, exit::SAFETY),
         ("register --nil-reads-anything", STALE, exit::OK),
         ("register --initial -3", "0 :invoke :read nil\n0 :ok :read -3", exit::OK),
-        ("register", two_keys, exit::SAFETY),
+        ("register", two_keys, exit::USAGE),
         ("register --independent --threads 2", two_keys, exit::OK),
         ("cas-register", &failed_cas, exit::OK),
         ("cas-register --failed-cas-compares", &failed_cas, exit::SAFETY),
@@ -50,6 +50,7 @@ fn verdicts_and_options_decide_the_exit_code() {
         ("set-full --linearizable", stale_set, exit::SAFETY),
         ("set-full", stale_set.trim_end_matches(']'), exit::INCOMPLETE),
         ("register", "\n", exit::INCOMPLETE),
+        ("register", "process,f,value,call,return\n", exit::INCOMPLETE),
         ("register", &format!("{WRITE}0 :invoke :write [1"), exit::INCOMPLETE),
         ("register", &format!("{STALE}0 :invoke :write [1"), exit::SAFETY),
         ("register", &format!("{WRITE}0 :invoke :read nil\n0 :o"), exit::INCOMPLETE),
@@ -71,16 +72,38 @@ fn verdicts_and_options_decide_the_exit_code() {
 #[test]
 fn reports_have_each_history_and_each_file_that_was_refused() {
     let utf16: Vec<u8> = format!("\u{feff}{STALE}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let (code, directory) = run_on("register", &[WRITE.as_bytes(), b"{:type :what}", &utf16]);
+    let (code, directory) = run_on("register --initial 7", &[WRITE.as_bytes(), b"{:type :what}", &utf16]);
     assert_eq!(code, exit::USAGE);
     let read = |name: &str| fs::read_to_string(directory.path().join(name)).unwrap();
     let (index, junit) = (read("index.html"), read("junit.xml"));
     assert!(junit.contains(r#"tests="3""#) && junit.contains(r#"failures="2""#), "{junit}");
     assert!(index.contains("line 4") && index.contains("`type` must be") && !index.contains("<h>"), "{index}");
+    assert!(index.contains("1 refused") && junit.contains(r#"type="refused""#), "{junit}");
+    assert!(read("-h-.html").contains("as register --initial 7"));
     for (page, verdict) in [("-h-.html", "valid"), ("-h-.2.html", "violated")] {
         assert!(index.contains(&format!(r#"href="{page}""#)), "{index}");
         assert!(read(page).contains(&format!(r#""verdict":"{verdict}""#)), "{page}");
     }
+}
+
+#[test]
+fn an_output_replaces_only_an_earlier_report() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("file");
+    for (content, is_replaced) in [(WRITE.as_bytes(), false), (b"\x1f\x8b", false), (b"", true), (b"<?xml", true)] {
+        fs::write(&file, content).unwrap();
+        assert_eq!(refuse_replacing("--junit", Some(&file)).is_ok(), is_replaced, "{content:?}");
+    }
+    assert!(refuse_replacing("--page", Some(directory.path())).is_err());
+}
+
+#[cfg(unix)]
+#[test]
+fn the_time_limit_applies_to_a_pipe_that_blocks() {
+    use std::os::fd::AsRawFd;
+    let (pipe, _writer) = std::io::pipe().unwrap();
+    let file = format!("/dev/fd/{}", pipe.as_raw_fd());
+    assert_eq!(run_on(&format!("register --timeout 100ms {file}"), &[]).0, exit::INCOMPLETE);
 }
 
 fn parsed(arguments: &str) -> History {
@@ -91,10 +114,8 @@ fn parsed(arguments: &str) -> History {
 }
 
 fn checked(args: &History, file: &Path) -> (RecordedHistory, CheckResult) {
-    match check(args, file, &file.display().to_string(), &Limits::default().with_timeout(Duration::from_mins(1))) {
-        Ok(checked) => checked,
-        Err(Failure::Usage(error) | Failure::Internal(error) | Failure::Lost(error)) => panic!("{error}"),
-    }
+    let limits = Limits::default().with_timeout(Duration::from_mins(1));
+    check(args, file, &file.display().to_string(), &limits, &AtomicBool::default()).unwrap()
 }
 
 #[test]

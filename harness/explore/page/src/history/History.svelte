@@ -22,6 +22,7 @@
   let timeline: Timeline;
   let index = $state(0);
   let showsAll = $state(false);
+  let showsFailed = $state(true);
   let search = $state("");
   let key = $state("");
   let selected: number[] = $state.raw([]);
@@ -33,6 +34,7 @@
     const [text, wanted] = [search.trim().toLowerCase(), key.trim()];
     const matches = (operation: Operation) =>
       (!only || only.has(operation.id)) &&
+      (showsFailed || operation.outcome !== "fail") &&
       (!wanted || operation.keys.includes(wanted)) &&
       (!text || `${operation.name}: ${operation.text}`.toLowerCase().includes(text));
     return history.operations.filter((operation) => operation.outcome === "fault" || matches(operation));
@@ -43,7 +45,7 @@
 
   async function select(ids: number[]): Promise<void> {
     selected = ids;
-    if (ids.some((id) => !layout.bars.has(id))) [search, key] = ["", ""];
+    if (ids.some((id) => !layout.bars.has(id))) [search, key, showsFailed] = ["", "", true];
     if (ids.some((id) => !layout.bars.has(id))) showsAll = true;
     await tick();
     timeline.reveal(ids);
@@ -83,6 +85,9 @@
   <div class="row wrap">
     <h2>Timeline</h2>
     {#if marked.length}<label><input type="checkbox" bind:checked={showsAll} /> All operations</label>{/if}
+    {#if history.operations.some(({ outcome }) => outcome === "fail")}
+      <label><input type="checkbox" bind:checked={showsFailed} /> Failed operations</label>
+    {/if}
     <input class="field" type="search" aria-label="Search" placeholder="Search" bind:value={search} />
     {#if history.operations.some(({ keys }) => keys.length)}
       <input class="field" type="search" aria-label="Key" placeholder="Key" bind:value={key} />

@@ -1,6 +1,9 @@
-<!-- A sentence of a checker, in which backticks enclose an operation or a value. -->
+<!-- A sentence of a checker, in which backticks enclose an operation or a value. In a quoted string they are text. -->
 <script lang="ts">
   const { text }: { text: string } = $props();
+
+  const STRING = /"(?:[^"\\…]|\\.)*["…]/.source;
+  const PART = new RegExp(`\`((?:${STRING}|[^\`"])+)\`|${STRING}|[^\`"]+|.`, "gs");
 </script>
 
-{#each text.split(/`([^`]+)`/) as part, index}{#if index % 2}<code>{part}</code>{:else}{part}{/if}{/each}
+{#each text.matchAll(PART) as [part, code]}{#if code}<code>{code}</code>{:else}{part}{/if}{/each}

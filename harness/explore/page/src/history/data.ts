@@ -2,8 +2,11 @@
 
 export type Outcome = "ok" | "fail" | "info" | "fault";
 
-/** The position of an event in the order of real time, its line, and its time in nanoseconds. */
-export type Moment = [position: number, line: number | null, time: number | null];
+/**
+ * The position of an event in the order of real time, its line, and its time. That is a number of nanoseconds, or the
+ * text of a date or of a number in an unknown unit.
+ */
+export type Moment = [position: number, line: number | null, time: number | string | null];
 
 export type Entry = [
   id: number,
@@ -90,7 +93,15 @@ function* firsts(operations: Operation[]): Generator<Operation> {
 }
 
 export function describe([position, line, time]: Moment): string {
-  return (line === null ? `event ${position}` : `line ${line}`) + (time === null ? "" : `, at ${time / 1e9} s`);
+  const place = line === null ? `event ${position}` : `line ${line}`;
+  return time === null ? place : `${place}, at ${typeof time === "string" ? time : `${time / 1e9} s`}`;
+}
+
+/** Returns a label for the axis. Of a date it has the time of day, and of a long number the last digits. */
+export function tick([position, line, time]: Moment): string {
+  if (time === null) return line === null ? `${position}` : `line ${line}`;
+  if (typeof time === "number") return `${(time / 1e9).toFixed(3)} s`;
+  return /\d\d:\d\d:\d\d(\.\d{3})?/.exec(time)?.[0] ?? (time.length > 11 ? `…${time.slice(-10)}` : time);
 }
 
 const MAX_CLIENTS = 1000;

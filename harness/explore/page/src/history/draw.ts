@@ -1,5 +1,6 @@
 /** Draws the visible part of a timeline. */
 
+import { tick } from "./data";
 import { partitionPoint, type Bar, type Layout } from "./layout";
 
 export const ROW = 40;
@@ -52,19 +53,21 @@ export class Painter {
   private row(bars: Bar[], y: number, marked: Set<number>, selected: Set<number>): void {
     const { view, colours } = this;
     const first = partitionPoint(bars, ({ to }) => to < view.from);
-    const prominent: [Bar, number][] = [];
+    const prominent: Bar[] = [];
     const drawn: Record<string, number> = {};
     for (let index = Math.max(0, first - 1), bar; (bar = bars[index]) && bar.from <= view.to; index++) {
       const { id, outcome } = bar.operation;
       const room = this.x(bars[index + 1]?.from ?? Infinity);
-      if (marked.has(id) || selected.has(id)) prominent.push([bar, room]);
+      if (marked.has(id) || selected.has(id)) prominent.push(bar);
       // Bars of one outcome that end in the same pixel are drawn once.
       else if (this.x(bar.to) >= (drawn[outcome] ?? -1) + 1) {
         drawn[outcome] = this.x(bar.to);
         this.bar(bar, y, room, outcome === "ok" || outcome === "fail" ? colours.soft : colours.open, false);
       }
     }
-    for (const [bar, room] of prominent) {
+    // Their labels may cover those of other operations.
+    for (const [index, bar] of prominent.entries()) {
+      const room = this.x(prominent[index + 1]?.from ?? Infinity);
       const isSelected = selected.has(bar.operation.id);
       this.bar(bar, y, room, isSelected ? colours.accent : colours.bad, true);
       if (isSelected) this.pen.strokeRect(this.x(bar.from) - 3, y + 18, this.x(bar.to) - this.x(bar.from) + 8, 18);
@@ -90,6 +93,8 @@ export class Painter {
     const start = Math.max(left, GUTTER + 2);
     const sign = outcome === "fail" ? "✕ " : outcome === "info" ? "? " : "";
     const label = sign + (isProminent ? `${operation.name}: ` : "") + operation.text;
+    const covered = isProminent ? Math.min(pen.measureText(label).width + 8, room - start) : 0;
+    if (covered > 0) this.fill(this.colours.card, start - 2, y + 2, covered, 16);
     this.text(label, isProminent ? colour : this.colours.ink, start, y + 15, room - start - 6);
   }
 
@@ -101,10 +106,8 @@ export class Painter {
     const step = 2 ** Math.max(0, Math.ceil(Math.log2(((view.to - view.from) * 90) / (view.width - GUTTER))));
     for (let at = Math.max(0, Math.ceil(view.from / step) * step), moment; at <= view.to; at += step) {
       if (!(moment = moments[at])) break;
-      const [position, line, time] = moment;
-      const label = time !== null ? `${(time / 1e9).toFixed(3)} s` : line !== null ? `line ${line}` : `${position}`;
       this.fill(colours.soft, this.x(at), 4, 1, AXIS - 4);
-      this.text(label, colours.soft, this.x(at) + 4, 14, 84);
+      this.text(tick(moment), colours.soft, this.x(at) + 4, 14, 84);
     }
   }
 

@@ -60,7 +60,7 @@ export function layOut(operations: Operation[]): Layout {
 
 function labelOf(bars: Bar[]): string {
   const names = [...new Set(bars.map(({ operation }) => operation.process))];
-  return names.length > 2 ? `${names[0]} … ${names.at(-1)}` : names.join(", ");
+  return names.length > 2 ? `${names[0]}, …` : names.join(", ");
 }
 
 /** Bounds the time to find a free row if very many operations of one client overlap. */

@@ -1,0 +1,99 @@
+//! Reads Jepsen's text logs, whose events have the form `PREFIX PROCESS :TYPE :F VALUE`. The prefix is optional.
+
+use super::edn::Cursor;
+use super::scratch::Scratch;
+use super::source::Source;
+use super::{BEGINNING, End, Events, Record, is_nemesis};
+use crate::Value;
+
+impl Events<'_> {
+    pub(super) fn read_log(&mut self, source: &mut Source<'_>) -> Result<(), End> {
+        let (mut line, mut skipped, mut first_skipped) = (String::new(), 0_u64, None);
+        while let Some(number) = next_text(source, &mut line)? {
+            self.line = number;
+            self.limits.advance(1).map_err(End::Stopped)?;
+            match event(&line).map(|event| record(event, &mut source.scratch)) {
+                Some(Ok(record)) => {
+                    if record.is("ok") && line.ends_with(char::is_alphanumeric) {
+                        self.builder.note(format!("Line {number} has no line ending, so its value may be cut off."));
+                    }
+                    self.push(record)?;
+                }
+                Some(Err(problem)) => return Err(End::of(problem, next_text(source, &mut line)?.is_none())),
+                None if !line.ends_with('\n') && !self.open.is_empty() => return Err(End::CutOff),
+                None => {
+                    skipped += 1;
+                    first_skipped.get_or_insert_with(|| (number, Value::from(line.trim()).brief()));
+                }
+            }
+        }
+        if let Some((first, text)) = first_skipped {
+            if self.builder.operations().is_empty() {
+                self.line = first;
+                return Err(format!("{UNKNOWN_FORMAT}; it starts with {text}").into());
+            }
+            self.builder.note(format!("Skipped lines without an event: {skipped}, from line {first} on."));
+        }
+        Ok(())
+    }
+}
+
+/// Returns whether a text starts with a prefix like `[main]` or `[12:00:01]`, and not with a list of maps.
+pub(super) fn has_prefix_in_brackets(text: &str) -> bool {
+    let inside = text.trim_start().strip_prefix('[').unwrap_or_default();
+    let may_have_events = || text.len() >= BEGINNING || text.lines().any(|line| event(line).is_some());
+    inside.trim_start().starts_with(char::is_alphanumeric) && may_have_events()
+}
+
+/// Copies the next line that is not blank, and returns its number.
+fn next_text(source: &mut Source<'_>, line: &mut String) -> Result<Option<usize>, End> {
+    loop {
+        let number = source.next_line(line)?;
+        if number.is_none() || !line.trim().is_empty() {
+            return Ok(number);
+        }
+    }
+}
+
+/// Returns the end of a line, from the word before the first type of an event.
+fn event(line: &str) -> Option<&str> {
+    let (mut previous, mut start) = (None::<(usize, &str)>, 0);
+    for piece in line.split_inclusive(char::is_whitespace) {
+        let word = piece.trim_end();
+        if [":invoke", ":ok", ":fail", ":info"].iter().any(|name| name.eq_ignore_ascii_case(word)) {
+            let (at, process) = previous?;
+            // Jepsen's analysis quotes operations as maps, and other messages may have words such as `result :ok 3`.
+            let has_function = line[start + word.len()..].trim_start().starts_with(':');
+            let is_event = !process.ends_with(":type") && (has_function || process.parse::<i64>().is_ok());
+            return is_event.then_some(&line[at..]);
+        }
+        if !word.is_empty() {
+            previous = Some((start, word));
+        }
+        start += piece.len();
+    }
+    None
+}
+
+fn record(event: &str, scratch: &mut Scratch) -> Result<Record, String> {
+    let mut cursor = Cursor::new(event, scratch);
+    let [process, kind, function] = [cursor.value(0)?, cursor.value(0)?, cursor.value(0)?];
+    let (mut record, rest) = (Record { process, kind, function, ..Record::default() }, cursor.rest());
+    if is_nemesis(&record.process) {
+        // The nemesis logs free text.
+        record.value = rest.trim().into();
+        return Ok(record);
+    }
+    record.value = cursor.value(0)?;
+    // Jepsen separates the value and an error by tabs, and its old versions print strings without quotes.
+    let more = cursor.rest().split('\t').next().unwrap_or_default();
+    if !more.trim().is_empty() && (record.is("invoke") || record.is("ok")) {
+        if !rest.starts_with('\t') {
+            return Err("text follows the value; put a string with spaces into quotes".to_owned());
+        }
+        record.value = rest[..rest.len() - cursor.rest().len() + more.len()].trim().into();
+    }
+    Ok(record)
+}
+
+const UNKNOWN_FORMAT: &str = "this is not EDN, JSON, a log of Jepsen, or CSV with the columns `call` and `return`";
