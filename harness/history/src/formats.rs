@@ -36,12 +36,12 @@ impl RecordedHistory {
     /// Reads a history like [`parse`](Self::parse) from a stream of UTF-8, of which it holds little more than an event.
     ///
     /// If the stream is empty, its last line is cut off or a limit is reached, this returns the events so far and a
-    /// sentence that says why. They can show a violation, but not validity. The limits are checked after each read, also
-    /// one that fails with [`Interrupted`](std::io::ErrorKind::Interrupted).
+    /// sentence that says why. They can show a violation, but not validity. The limits are checked after each read,
+    /// also one that fails with [`Interrupted`](std::io::ErrorKind::Interrupted).
     ///
     /// # Errors
-    /// As `parse`, or if the reader fails. A cut-off list of operations with times is still refused: it may lack a write
-    /// that was read.
+    /// As `parse`, or if the reader fails. A cut-off list of operations with times is still refused: it may lack a
+    /// write that was read.
     pub fn read(mut reader: impl Read, limits: &Limits) -> Result<(Self, Option<String>), HistoryError> {
         let (events, end) = Events::read(&mut reader, limits);
         let reason = match end {

@@ -1,7 +1,7 @@
 //! Measures the processor time of checking transactions, beside the crate `adya`, and compares the verdicts.
 //!
-//! Both checkers read the same JSON lines. The arguments are the numbers of transactions. The default is 100,000 for all
-//! cases, and also a million for `list-append` on the serializable database.
+//! Both checkers read the same JSON lines. The arguments are the numbers of transactions. The default is 100,000 for
+//! all cases, and also a million for `list-append` on the serializable database.
 
 use adya::r#gen::{GenOpts, Kind};
 use adya::sim::{Isolation, SimOpts};

@@ -145,7 +145,7 @@ struct Inference<'a> {
     /// Whether a transaction must read from one snapshot, and may only overwrite what that contains.
     has_snapshots: bool,
     versions: Versions,
-    /// For each key, the version of each value. A key is mostly used for a short time, so its own map stays in the cache.
+    /// For each key, the version of each value. Most keys are used for a short time, so their maps stay in the cache.
     by_value: Vec<HashMap<Id, Id, FixedState>>,
     /// The version that each step writes.
     of_step: Vec<Id>,
