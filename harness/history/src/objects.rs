@@ -3,22 +3,26 @@
 mod custom;
 mod decide;
 mod explain;
+mod hints;
+mod multi_register;
 mod spec;
 mod strings;
 mod sweep;
 #[cfg(test)]
 mod tests;
+mod unique;
+mod unique_queue;
 mod unique_writes;
+mod usage;
 
 pub use custom::{Specification, check_with};
 
 use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Validity, Value};
 use decide::Key;
-use foldhash::fast::FixedState;
-use spec::{Action, Spec};
-use std::collections::HashMap;
+use hints::Hints;
+use spec::{Rules, Spec};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use unique_writes::Access;
+use unique::Finding;
 
 /// The sequential specification of each key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,13 +32,13 @@ pub enum Model {
     Register,
     /// `read`, `write` and `cas [old new]`.
     CasRegister,
-    /// `txn` with a list of `[read key value]` and `[write key value]`.
+    /// `txn`, `read` or `write` with a list of `[read key value]` and `[write key value]`.
     MultiRegister,
     /// `get`, `put` and `append` of strings.
     Kv,
     /// `acquire` and `release`, by any process.
     Mutex,
-    /// `acquire`, which returns a greater token each time, and `release` by the process that holds the lock.
+    /// `acquire`, which returns a greater token each time, and `release` by the holder. It is not reentrant.
     FencedLock,
     /// `enqueue` and `dequeue`, first in, first out. An empty queue returns `nil`.
     Queue,
@@ -84,14 +88,31 @@ pub fn check(
     options: &Options,
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
-    let spec = Spec::of(model, options);
-    let action = |operation: &Operation| Action::of(operation, model, options);
-    let result = each_key(history, limits, action, |steps| match (accesses(history, &spec, steps), model) {
-        (Some(accesses), _) => Ok(unique_writes::conflict(&accesses).map(|it| explain::conflict(history, steps, &it))),
-        (None, Model::Kv) => strings::check(history, steps, limits),
-        (None, Model::Queue) => Key::new(history, steps, limits).check(&spec),
-        (None, _) => Key::new(history, steps, limits).check_finite(&spec, &spec),
-    })?;
+    let (spec, rules) = (Spec::of(model, options), Rules::of(history, model, options));
+    validate(history, &|operation| rules.action(operation).map(drop))?;
+    // An action takes more memory than all else that the check of unique values needs, so it is made when it is used.
+    let action = |index: usize| rules.action(&history.operations()[index]).ok().flatten();
+    let has_registers = matches!(model, Model::Register | Model::CasRegister | Model::MultiRegister);
+    let mut result = each_key(history, limits, &|indices| {
+        let finding = unique::check(history, model, &spec.initial, indices, &action);
+        if matches!(finding, Some(Finding::Valid)) {
+            return Ok(None);
+        }
+        with_steps(indices, action, |steps| {
+            let anomaly = match (finding, model) {
+                (Some(finding), _) => finding.anomaly(history, steps),
+                (None, Model::Kv) => strings::check(history, steps, limits)?,
+                (None, Model::Queue) => Key::new(history, steps, limits).check(&spec)?,
+                (None, Model::MultiRegister) => multi_register::check(history, &spec, &options.initial, steps, limits)?,
+                (None, _) => Key::new(history, steps, limits).check_finite(&spec, &spec)?,
+            };
+            let hints = Hints { history, indices, steps, initial: &options.initial };
+            Ok(anomaly.map(|anomaly| if has_registers { hints.add_to(anomaly) } else { anomaly }))
+        })
+    });
+    if !result.anomalies.is_empty() {
+        result.notes.extend(hints::keys_in_values(history, model));
+    }
     Ok(requiring_evidence(result, history, model, options))
 }
 
@@ -113,28 +134,37 @@ fn requiring_evidence(result: CheckResult, history: &RecordedHistory, model: Mod
     result
 }
 
-/// Turns the operations into actions, and checks those of each key.
-fn each_key<A: Sync>(
+/// Returns the error for the first operation that the model does not understand.
+fn validate(history: &RecordedHistory, test: &dyn Fn(&Operation) -> Result<(), String>) -> Result<(), HistoryError> {
+    let mut operations = history.operations().iter().enumerate();
+    operations.try_for_each(|(index, it)| test(it).map_err(|problem| HistoryError::operation(history, index, problem)))
+}
+
+/// Calls a function with those of the operations that have an action.
+fn with_steps<A, T>(indices: &[usize], action: impl Fn(usize) -> Option<A>, then: impl FnOnce(&[Step<A>]) -> T) -> T {
+    let actions: Vec<_> = indices.iter().map(|&index| action(index)).collect();
+    let mut steps = Vec::with_capacity(indices.len());
+    steps.extend(indices.iter().zip(&actions).filter_map(|(&index, action)| Some((index, action.as_ref()?))));
+    then(&steps)
+}
+
+/// Calls `check_key` with the indices of the operations of each key.
+fn each_key(
     history: &RecordedHistory,
     limits: &Limits,
-    action: impl Fn(&Operation) -> Result<Option<A>, String>,
-    check_key: impl Fn(&[Step<A>]) -> Verdict + Sync,
-) -> Result<CheckResult, HistoryError> {
-    let mut actions = Vec::with_capacity(history.operations().len());
-    for (index, operation) in history.operations().iter().enumerate() {
-        actions.push(action(operation).map_err(|problem| HistoryError::operation(history, index, problem))?);
-    }
+    check_key: &(dyn Fn(&[usize]) -> Verdict + Sync),
+) -> CheckResult {
     let (keys, next) = (history.by_key(), AtomicUsize::new(0));
     let work = || {
         let mut results = Vec::new();
         while let Some((_, indices)) = keys.get(next.fetch_add(1, Ordering::Relaxed)) {
-            let steps: Vec<_> = indices.iter().filter_map(|&index| Some((index, actions[index].as_ref()?))).collect();
-            results.push((indices[0], limits.advance(steps.len() as u64).and_then(|()| check_key(&steps))));
+            results.push((indices[0], limits.advance(indices.len() as u64).and_then(|()| check_key(indices))));
         }
         results
     };
-    let threads = if keys.len() > 1 && actions.len() >= PARALLEL { limits.threads().min(keys.len()) } else { 1 };
-    let mut results = std::thread::scope(|scope| {
+    let threads =
+        if keys.len() > 1 && history.operations().len() >= PARALLEL { limits.threads().min(keys.len()) } else { 1 };
+    let results = std::thread::scope(|scope| {
         let others: Vec<_> = (1..threads).map(|_| scope.spawn(work)).collect();
         let mut results = work();
         for other in others {
@@ -142,15 +172,26 @@ fn each_key<A: Sync>(
         }
         results
     });
-    results.sort_by_key(|(first, _)| *first);
-    let mut total = CheckResult::valid();
-    for (_, result) in results {
-        match result {
+    combined(history, results)
+}
+
+/// Combines the verdicts of all keys, each of which is given with its first operation.
+fn combined(history: &RecordedHistory, mut verdicts: Vec<(usize, Verdict)>) -> CheckResult {
+    verdicts.sort_unstable_by_key(|(first, _)| *first);
+    let (keys, mut total, mut undecided) = (verdicts.len(), CheckResult::valid(), Vec::new());
+    for (first, verdict) in verdicts {
+        match verdict {
             Ok(anomaly) => total.anomalies.extend(anomaly),
-            Err(reason) => total.undecided = Some(reason),
+            Err(reason) => {
+                total.undecided = Some(reason);
+                undecided.push(history.operations()[first].key());
+            }
         }
     }
-    Ok(total)
+    if let Some(first) = undecided.first().filter(|_| keys > 1) {
+        total.notes.push(format!("Undecided keys: {} of {keys}. The first is {}.", undecided.len(), first.brief()));
+    }
+    total
 }
 
 /// An operation's index in the history, and its meaning.
@@ -159,30 +200,15 @@ type Step<'a, A> = (usize, &'a A);
 /// The anomaly of one key, if it has one. The error is the reason why that is undecided.
 type Verdict = Result<Option<Anomaly>, String>;
 
-/// Returns the steps as accesses if they are only reads, and writes of distinct values.
-fn accesses(history: &RecordedHistory, spec: &Spec, steps: &[Step<Action>]) -> Option<Vec<Access>> {
-    // The number of each value, and whether it has a source.
-    let mut values: HashMap<&Value, (u32, bool), FixedState> = HashMap::default();
-    values.insert(&spec.initial, (0, true));
-    let mut accesses = Vec::with_capacity(steps.len());
-    for &(index, action) in steps {
-        let (Action::Read(value) | Action::Write(value)) = action else { return None };
-        let (writes, fresh) = (matches!(action, Action::Write(_)), values.len() as u32);
-        let (value, has_source) = values.entry(value).or_insert((fresh, false));
-        if writes && std::mem::replace(has_source, true) {
-            return None;
-        }
-        let call = history.operations()[index].invoked() as u32 + 1;
-        let returned = returned(history, index).map_or(unique_writes::NEVER, |position| position as u32 + 1);
-        accesses.push(Access { call, returned, value: *value, writes });
-    }
-    Some(accesses)
-}
-
 /// Returns the position by which an operation took effect, or `None` if it is pending.
 fn returned(history: &RecordedHistory, index: usize) -> Option<usize> {
     let operation = &history.operations()[index];
     operation.completed().filter(|_| operation.outcome() != Outcome::Info)
+}
+
+/// Returns whether an operation took effect before another was invoked. Both are indices in the history.
+fn precedes(history: &RecordedHistory, first: usize, second: usize) -> bool {
+    returned(history, first).is_some_and(|position| position < history.operations()[second].invoked())
 }
 
 /// Number of operations from which it pays to start threads.

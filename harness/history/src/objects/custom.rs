@@ -1,7 +1,7 @@
 //! Users' own models, which may be non-deterministic.
 
 use super::decide::Key;
-use super::{Step, each_key};
+use super::{Step, each_key, validate, with_steps};
 use crate::{CheckResult, HistoryError, Limits, Operation, RecordedHistory, Sequential};
 use std::hash::Hash;
 
@@ -69,6 +69,7 @@ pub trait Specification: Sync {
     ///
     /// An action takes effect between the operation's invocation and its completion. If the outcome is
     /// [`Info`](crate::Outcome::Info), it takes effect at any later time or never, and must allow every result.
+    /// This method is called more than once for an operation, and must return the same each time.
     ///
     /// # Errors
     /// If the model does not understand the operation. The text says what it expects.
@@ -88,9 +89,10 @@ pub fn check_with<S: Specification>(
     specification: &S,
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
-    let action = |operation: &Operation| specification.action(operation);
-    let check_key = |steps: &[Step<S::Action>]| Key::new(history, steps, limits).check(&Subsets(specification));
-    Ok(each_key(history, limits, action, check_key)?.requiring_success(history))
+    validate(history, &|operation| specification.action(operation).map(drop))?;
+    let action = |index: usize| specification.action(&history.operations()[index]).ok().flatten();
+    let decide = |steps: &[Step<S::Action>]| Key::new(history, steps, limits).check(&Subsets(specification));
+    Ok(each_key(history, limits, &|indices| with_steps(indices, action, decide)).requiring_success(history))
 }
 
 /// The subset construction: a deterministic model whose state is the sorted set of the possible states.

@@ -1,9 +1,10 @@
 //! Decides one key by searching, and reduces a violation to a few operations.
 
-use super::sweep::{Role, Swept, sweep};
+use super::sweep::{Sweeper, Swept};
+use super::usage::{Classes, Pending, Precision};
 use super::{Step, Verdict, explain, returned};
 use crate::linearizability::{minimise_while, searching};
-use crate::{Anomaly, Event, History, Limits, RecordedHistory, Sequential, Stuck};
+use crate::{Anomaly, Event, History, Limits, OperationId, RecordedHistory, Sequential, Stuck, Value};
 use foldhash::fast::FixedState;
 use proofmark_shrink::{Attempt, Schedule, shrink};
 use std::collections::HashMap;
@@ -20,21 +21,44 @@ pub(super) struct Key<'a, A> {
 
 /// A model with finitely many states, however often operations are repeated.
 pub(super) trait Finite: Sequential<Response = (), Operation: Clone + Eq + Hash> {
-    /// Returns the state that an operation writes, if that is always the same.
+    /// Returns the state that an operation writes, if that is always the same. Unless the operation
+    /// [needs](Self::needed) a state, it is allowed in every one.
     fn written(operation: &Self::Operation) -> Option<&Self::State>;
 
     /// Returns the state that an operation needs, if there is only one.
     fn needed(operation: &Self::Operation) -> Option<&Self::State>;
-}
 
-/// The role of each step.
-type Relaxation = Vec<Role>;
+    /// Returns whether an operation is an `acquire` that returned a fencing token.
+    fn has_token(_operation: &Self::Operation) -> bool {
+        false
+    }
+
+    /// Returns the value of a state, if the model is a single register.
+    fn value(&self, _state: &Self::State) -> Option<Value> {
+        None
+    }
+}
 
 impl<'a, A: Clone> Key<'a, A> {
     pub(super) fn new(history: &'a RecordedHistory, steps: &[Step<A>], limits: &'a Limits) -> Self {
+        Self::with_deadlines(history, steps, &|_| None, limits)
+    }
+
+    /// Treats an unanswered operation as completed if `deadline` returns a position for its index in the history. Its
+    /// response follows the event at that position.
+    pub(super) fn with_deadlines(
+        history: &'a RecordedHistory,
+        steps: &[Step<A>],
+        deadline: &dyn Fn(usize) -> Option<usize>,
+        limits: &'a Limits,
+    ) -> Self {
         let indices: Vec<_> = steps.iter().map(|step| step.0).collect();
-        let mut events: Vec<_> = indices.iter().map(|&index| history.operations()[index].invoked()).zip(0..).collect();
-        events.extend(indices.iter().zip(0..).filter_map(|(&index, step)| Some((returned(history, index)?, step))));
+        let mut events = Vec::with_capacity(2 * steps.len());
+        for (step, &index) in indices.iter().enumerate() {
+            events.push((2 * history.operations()[index].invoked(), step));
+            let end = returned(history, index).map(|position| 2 * position).or_else(|| Some(2 * deadline(index)? + 1));
+            events.extend(end.map(|end| (end, step)));
+        }
         events.sort_unstable();
         let (mut searched, mut ids) = (History::new(), Vec::with_capacity(steps.len()));
         for (_, step) in events {
@@ -75,36 +99,40 @@ impl<'a, A: Clone> Key<'a, A> {
         A: Eq + Hash,
     {
         let mut search = searching(pruned, &self.searched);
-        let (mut configurations, mut relaxations) = (2 * self.indices.len() as u64 + 64, None);
+        let (mut configurations, mut sweeps) = (2 * self.indices.len() as u64 + 64, None);
         loop {
             let mut stuck = None;
-            for _ in 0..configurations.div_ceil(SLICE) {
-                match search(configurations.min(SLICE)) {
+            let turn = if sweeps.is_none() { configurations.min(FIRST_TURN) } else { configurations };
+            for _ in 0..turn.div_ceil(SLICE) {
+                match search(turn.min(SLICE)) {
                     Some(Ok(())) => return Ok(None),
                     Some(Err(found)) => {
                         stuck = Some(found);
                         break;
                     }
-                    None => self.limits.advance(configurations.min(SLICE))?,
+                    None => self.limits.advance(turn.min(SLICE))?,
                 }
             }
-            if let Some(anomaly) = stuck.as_ref().and_then(|stuck| self.surplus(stuck.overdue.index())) {
+            if let Some(anomaly) = stuck.as_ref().and_then(|stuck| self.lock::<S>(stuck.overdue)) {
                 return Ok(Some(anomaly));
             }
             let events = self.searched.events();
-            let relaxations = relaxations.get_or_insert_with(|| self.relaxations::<S>(&events));
-            let budget =
-                (configurations * STEPS_PER_CONFIGURATION).max(stuck.as_ref().map_or(0, |_| EXPLAINING_BUDGET));
-            let (mut at, count) = (0, relaxations.len() as u64);
-            while let Some(roles) = relaxations.get(at) {
-                let share = &mut if at == 0 { budget } else { budget / count };
-                match sweep(spec, &self.searched, &events, |step| roles[step], share, self.limits) {
-                    Swept::Refuted(end) => return Ok(Some(self.explain(spec, &events[..=end], roles))),
-                    // The last one is exact.
-                    Swept::Possible if at + 1 == relaxations.len() => return Ok(None),
-                    Swept::Possible => _ = relaxations.remove(at),
+            let (sweeper, precisions) = sweeps.get_or_insert_with(|| self.sweeper(spec, &events));
+            let budget = (configurations * STEPS_PER_CONFIGURATION)
+                .max(stuck.as_ref().map_or(0, |_| explaining_budget(&events)));
+            let (mut at, mut share) = (0, budget);
+            while let Some(precision) = precisions.get_mut(at) {
+                match sweeper.sweep(&events, precision, &|_| true, &mut |_, _| (), &mut share) {
+                    Swept::Refuted(end) => return Ok(Some(self.explain(sweeper, &events[..=end], precision))),
+                    Swept::Possible if precision.counted.len() == sweeper.classes.is_last.len() => return Ok(None),
+                    Swept::Possible => _ = precisions.remove(at),
+                    Swept::TooNarrow => {
+                        precision.width *= 2;
+                        continue;
+                    }
                     Swept::Unknown => at += 1,
                 }
+                share = budget / precisions.len().div_ceil(4) as u64;
             }
             if let Some(stuck) = stuck {
                 return Ok(Some(self.unreduced(&stuck)));
@@ -113,86 +141,94 @@ impl<'a, A: Clone> Key<'a, A> {
         }
     }
 
-    /// Returns relaxations that count no pending operations, those that write one state, and all. The last is exact.
-    fn relaxations<S: Finite<Operation = A>>(&self, events: &[Event]) -> Vec<Relaxation>
+    /// Returns a sweeper with the precisions to try: they count no pending operations, all, and those that write one
+    /// state.
+    pub(super) fn sweeper<'b, S: Finite<Operation = A>>(
+        &'b self,
+        spec: &'b S,
+        events: &[Event],
+    ) -> (Sweeper<'b, S>, Vec<Precision>)
     where
         A: Eq + Hash,
     {
-        let pending: Vec<_> = self.operations(events).filter(|&(_, _, is_answered)| !is_answered).collect();
-        let counting = |is_counted: &dyn Fn(&A) -> bool| {
-            let mut roles = vec![Role::Required; self.indices.len()];
-            let mut classes: HashMap<&A, usize, FixedState> = HashMap::default();
-            for &(step, action, _) in &pending {
-                let fresh = classes.len();
-                let class = is_counted(action).then(|| *classes.entry(action).or_insert(fresh));
-                roles[step] = class.map_or(Role::Relaxed, Role::Counted);
-            }
-            roles
-        };
-        let mut states = Vec::new();
-        for state in pending.iter().filter_map(|&(_, action, _)| S::written(action)) {
-            if states.len() < COUNTED_STATES && !states.contains(&state) {
-                states.push(state);
-            }
+        let mut kinds: HashMap<&A, usize, FixedState> = HashMap::default();
+        let mut states: HashMap<&S::State, usize, FixedState> = HashMap::default();
+        let mut pending = Vec::new();
+        for (step, action, _) in self.operations(events).filter(|&(_, _, is_answered)| !is_answered) {
+            let kind = *kinds.entry(action).or_insert(step);
+            let written = S::written(action).map(|state| *states.entry(state).or_insert(step));
+            pending.push(Pending { step, kind, written, is_unconditional: S::needed(action).is_none() });
         }
-        let mut relaxations = vec![counting(&|_| false)];
-        relaxations.extend(states.into_iter().map(|state| counting(&|action| S::written(action) == Some(state))));
-        relaxations.push(counting(&|_| true));
-        relaxations.dedup();
-        relaxations
+        let classes = Classes::new(self.indices.len(), pending);
+        let precisions = classes.precisions();
+        (Sweeper { spec, history: &self.searched, classes, limits: self.limits }, precisions)
     }
 
-    /// Explains why the last of `events` is impossible. It finds few operations that have no order even if all others
-    /// are relaxed: first the latest few that completed, and then a minimal subset of those.
-    fn explain<S: Finite<Operation = A>>(&self, spec: &S, events: &[Event], roles: &[Role]) -> Anomaly {
+    /// Explains why the last of `events` is impossible, as a sweep with this precision found.
+    fn explain<S: Finite<Operation = A>>(
+        &self,
+        sweeper: &Sweeper<S>,
+        events: &[Event],
+        precision: &Precision,
+    ) -> Anomaly {
         let answered = |event: &Event| if let Event::Answered(id) = event { Some(id.index()) } else { None };
         let mut earlier: Vec<_> = events.iter().rev().filter_map(answered).collect();
         let culprit = earlier.remove(0);
-        if let Some(anomaly) = self.surplus(culprit) {
+        if let Some(&Event::Answered(id)) = events.last()
+            && let Some(anomaly) = self.lock::<S>(id)
+        {
             return anomaly;
         }
         let last: Vec<_> = earlier.iter().copied().take(3).collect();
-        let mut relaxed = roles.to_vec();
-        for &step in &earlier {
-            relaxed[step] = Role::Relaxed;
-        }
         // Operations that are still in progress rarely matter, and are costly to keep.
-        let steps = self.operations(events).map(|(step, ..)| step);
-        let open: Vec<_> = steps.filter(|&step| step != culprit && relaxed[step] == Role::Required).collect();
-        for &step in &open {
-            relaxed[step] = Role::Relaxed;
-        }
-        earlier.splice(last.len()..last.len(), open);
-        let mut budget = EXPLAINING_BUDGET;
-        let mut test = |kept: Vec<usize>| {
-            let mut roles = relaxed.clone();
-            for &step in &kept {
-                roles[step] = Role::Required;
-            }
-            match sweep(spec, &self.searched, events, |step| roles[step], &mut budget, self.limits) {
-                Swept::Refuted(_) => Attempt::Fails(kept),
-                Swept::Possible => Attempt::Passes,
+        let mut is_open = vec![false; self.indices.len()];
+        self.operations(events).for_each(|(step, _, is_answered)| is_open[step] = is_answered);
+        events.iter().filter_map(answered).for_each(|step| is_open[step] = false);
+        earlier.splice(last.len()..last.len(), (0..is_open.len()).filter(|&step| is_open[step]));
+        let mut budget = explaining_budget(events);
+        let kept = fewest(earlier, &mut |kept| {
+            let mut is_required = vec![false; self.indices.len()];
+            kept.iter().chain([&culprit]).for_each(|&step| is_required[step] = true);
+            match sweeper.sweep(events, precision, &|step| is_required[step], &mut |_, _| (), &mut budget) {
+                Swept::Refuted(end) if end + 1 == events.len() => Attempt::Fails(kept),
                 Swept::Unknown => Attempt::Stop,
+                _ => Attempt::Passes,
+            }
+        });
+        let needed = self.operations(events).find(|&(step, ..)| step == culprit).and_then(|found| S::needed(found.1));
+        let anomaly = if kept.len() >= SHOWN {
+            self.listing(last.into_iter(), culprit, explain::unreduced)
+        } else {
+            // The last operation that wrote what the culprit saw is no part of the proof, but helps the reader.
+            let sources = self.operations(events).filter(|it| needed.is_some() && S::written(it.1) == needed);
+            let is_counted = !precision.counted.is_empty();
+            let explain = if is_counted { explain::exhausted } else { explain::reduced };
+            self.listing(kept.into_iter().chain(sources.last().map(|source| source.0)), culprit, explain)
+        };
+        match needed.and_then(|needed| Self::alternatives(sweeper, events, precision, needed)) {
+            Some(values) => explain::alternatives(self.history, anomaly, self.indices[culprit], &values),
+            None => anomaly,
+        }
+    }
+
+    /// Returns the values that a register can have held during the operation that ends `events`, if they are few and
+    /// differ from the one that it needs.
+    fn alternatives<S: Finite<Operation = A>>(
+        sweeper: &Sweeper<S>,
+        events: &[Event],
+        precision: &Precision,
+        needed: &S::State,
+    ) -> Option<Vec<Value>> {
+        let (needed, &Event::Answered(id)) = (sweeper.spec.value(needed)?, events.last()?) else { return None };
+        let (start, mut values) = (events.iter().rposition(|&event| event == Event::Invoked(id))?, Vec::new());
+        let mut observe = |position, state: &S::State| {
+            if position >= start && values.len() <= SHOWN_ALTERNATIVES {
+                values.extend(sweeper.spec.value(state).filter(|value| !values.contains(value)));
             }
         };
-        let mut kept = earlier.clone();
-        for length in [0, 1, 3, 8, 16, 32, 64].into_iter().filter(|&length| length < earlier.len()) {
-            if let Attempt::Fails(latest) = test(earlier[..length].to_vec()) {
-                kept = latest;
-                break;
-            }
-        }
-        if kept.len() <= MINIMISED_OPERATIONS {
-            shrink(&mut kept, Schedule::Backward, test);
-        }
-        if kept.len() >= SHOWN {
-            return self.listing(last.into_iter(), culprit, explain::unreduced);
-        }
-        // The last operation that wrote what the culprit saw is no part of the proof, but helps the reader.
-        let needed = self.operations(events).find(|&(step, ..)| step == culprit).and_then(|found| S::needed(found.1));
-        let sources =
-            self.operations(events).filter(|&(_, action, _)| needed.is_some() && S::written(action) == needed);
-        self.listing(kept.into_iter().chain(sources.last().map(|source| source.0)), culprit, explain::reduced)
+        let swept = sweeper.sweep(events, precision, &|_| true, &mut observe, &mut explaining_budget(events));
+        values.sort_unstable();
+        (swept != Swept::Unknown && values.len() <= SHOWN_ALTERNATIVES && !values.contains(&needed)).then_some(values)
     }
 
     /// Returns the step and the action of each invocation, and whether it is ever answered.
@@ -203,8 +239,13 @@ impl<'a, A: Clone> Key<'a, A> {
         })
     }
 
-    fn surplus(&self, overdue: usize) -> Option<Anomaly> {
-        explain::surplus(self.history, &self.indices, self.indices[overdue])
+    /// Explains a violation of a lock without a search, if that is possible.
+    fn lock<S: Finite<Operation = A>>(&self, overdue: OperationId) -> Option<Anomaly> {
+        let (history, indices, index) = (self.history, &self.indices, self.indices[overdue.index()]);
+        let token = self.searched.operation(overdue).filter(|action| S::has_token(action));
+        token
+            .and_then(|_| explain::old_token(history, indices, index))
+            .or_else(|| explain::surplus(history, indices, index))
     }
 
     /// Shows the end of the longest order, and the operation that cannot follow it.
@@ -223,33 +264,44 @@ impl<'a, A: Clone> Key<'a, A> {
         explain(self.history, &shown, self.indices[culprit])
     }
 
-    /// Returns the result of the sweep with each relaxation.
     #[cfg(test)]
-    pub(super) fn sweeps<S: Finite<Operation = A>>(&self, spec: &S) -> Vec<Swept>
-    where
-        A: Eq + Hash,
-    {
-        let events = self.searched.events();
-        let swept = |roles: Relaxation| {
-            sweep(spec, &self.searched, &events, |step| roles[step], &mut { u64::MAX }, self.limits)
-        };
-        self.relaxations::<S>(&events).into_iter().map(swept).collect()
+    pub(super) fn searched(&self) -> &History<A, ()> {
+        &self.searched
     }
+}
+
+/// Returns the number of steps of sweeps that may be spent on making a violation smaller. Each attempt passes over all
+/// events.
+fn explaining_budget(events: &[Event]) -> u64 {
+    4_000_000 + 256 * events.len() as u64
+}
+
+/// Returns few of the steps for which `test` fails: the fewest from the front, and then a minimal subset of those.
+fn fewest(mut steps: Vec<usize>, test: &mut dyn FnMut(Vec<usize>) -> Attempt<Vec<usize>>) -> Vec<usize> {
+    let mut lengths = [0, 1, 3, 8, 16, 32, 64].into_iter().filter(|&length| length < steps.len());
+    if let Some(length) = lengths.find(|&length| matches!(test(steps[..length].to_vec()), Attempt::Fails(_))) {
+        steps.truncate(length);
+    }
+    if steps.len() <= MINIMISED_OPERATIONS {
+        shrink(&mut steps, Schedule::Backward, test);
+    }
+    steps
 }
 
 /// Number of configurations that the search visits between two looks at the limits.
 const SLICE: u64 = 4096;
 /// The same for models whose states can be large: each configuration of a queue has a copy of it.
 const SHORT_SLICE: u64 = 32;
+/// Largest number of configurations before the first sweep. The cost of a configuration grows with the length of its
+/// order, and that of a sweep's step does not.
+const FIRST_TURN: u64 = 1 << 15;
 /// Number of steps that sweeps get for each configuration of the search.
 const STEPS_PER_CONFIGURATION: u64 = 128;
-/// Largest number of states whose pending writes get a relaxation of their own.
-const COUNTED_STATES: usize = 8;
-/// Number of steps of sweeps that may be spent on making a violation smaller.
-const EXPLAINING_BUDGET: u64 = 4_000_000;
-/// Number of configurations of the search that may be spent on it.
+/// Number of configurations of the search that may be spent on making a violation smaller.
 const MINIMISING_BUDGET: u64 = 20_000;
 /// Largest number of operations from which single ones are removed.
 const MINIMISED_OPERATIONS: usize = 2_000;
 /// Largest number of operations in an explanation.
 const SHOWN: usize = 24;
+/// Largest number of values that an explanation names as possible.
+const SHOWN_ALTERNATIVES: usize = 8;

@@ -1,18 +1,94 @@
 //! Explains violations in sentences.
 
-use super::Step;
-use super::unique_writes::Conflict;
-use crate::{Anomaly, Outcome, RecordedHistory};
+use super::spec::{Action, token};
+use super::{Step, unique_queue, unique_writes};
+use crate::{Anomaly, Outcome, RecordedHistory, Value};
 
-/// Explains why a register with unique writes is not linearizable.
-pub(super) fn conflict<A>(history: &RecordedHistory, steps: &[Step<A>], conflict: &Conflict) -> Anomaly {
-    let (shown, conclusion) = match conflict {
-        Conflict::Unwritten { read } => (vec![*read], "No write that may have taken effect has this value."),
-        Conflict::Early { read, write } => (vec![*read, *write], "The read completed before the write was invoked."),
-        Conflict::Cycle(shown) => (shown.clone(), "Each of the two values must have come before the other."),
+/// Explains why a register with unique values is not linearizable.
+pub(super) fn register(
+    history: &RecordedHistory,
+    steps: &[Step<Action>],
+    conflict: unique_writes::Conflict,
+    shown: &[u32],
+) -> Anomaly {
+    use unique_writes::Conflict;
+    let label = |step: u32| history.label(steps[step as usize].0);
+    let has_cas = shown.iter().any(|&step| matches!(steps[step as usize].1, Action::Cas(..)));
+    let conclusion = match conflict {
+        Conflict::Unwritten if has_cas => "No write that may have taken effect has the old value of the `cas`.",
+        Conflict::Unwritten => "No write that may have taken effect has this value.",
+        Conflict::Circular => "No write leads to this value, only a circle of `cas` that need each other's values.",
+        Conflict::Fork => "Two `cas` replaced the same value, which the register had only once.",
+        Conflict::Early if has_cas => "A value was seen before the operation that writes it was invoked.",
+        Conflict::Early => "The read completed before the write was invoked.",
+        Conflict::Reversed { earlier, later } => &format!(
+            "The register had each value only once, so the chain of `cas` puts {} before {}, but it was invoked too \
+             late.",
+            label(earlier),
+            label(later)
+        ),
+        Conflict::Stale { stale, newer, root } => {
+            let source = root.map_or("the initial value".to_owned(), |root| format!("the value of {}", label(root)));
+            let verb = if has_cas { "depends on" } else { "is" };
+            let is_write = matches!(steps[newer as usize].1, Action::Write(_));
+            let event = if is_write { "had overwritten it" } else { "had seen a later write" };
+            let (stale, newer) = (label(stale), label(newer));
+            &format!(
+                "The result at {stale} is stale: it {verb} {source}, but {newer} {event} before {stale} was invoked."
+            )
+        }
     };
-    let shown: Vec<_> = shown.into_iter().map(|step| steps[step].0).collect();
-    listed(history, &shown).sentence(conclusion, &shown)
+    let shown: Vec<_> = shown.iter().map(|&step| steps[step as usize].0).collect();
+    let listed = listed(history, &shown);
+    let shown = listed.operations.clone();
+    listed.sentence(conclusion, &shown)
+}
+
+/// Explains why the result of a dequeue from a queue with unique values is impossible.
+pub(super) fn queue(
+    history: &RecordedHistory,
+    steps: &[Step<Action>],
+    dequeue: u32,
+    conflict: &unique_queue::Conflict,
+) -> Anomaly {
+    use unique_queue::Conflict;
+    let index = |step: u32| steps[step as usize].0;
+    let at = history.label(index(dequeue));
+    let (mut shown, stays, conclusion) = match conflict {
+        Conflict::Unwritten => (vec![], &[][..], "No enqueue that may have taken effect has this value.".to_owned()),
+        Conflict::Early { enqueue } => {
+            (vec![*enqueue], &[][..], "The dequeue completed before the enqueue was invoked.".to_owned())
+        }
+        Conflict::Twice { enqueue, other } => {
+            (vec![*enqueue, *other], &[][..], "The value was enqueued once, but dequeued twice.".to_owned())
+        }
+        Conflict::Overtook { enqueue, stays } => {
+            (vec![*enqueue], &stays[..], format!("The result at {at} overtook an earlier value that was in the queue."))
+        }
+        Conflict::NotEmpty { stays } => {
+            (vec![], &stays[..], format!("The queue had a value at each instant of {at}, which found it empty."))
+        }
+    };
+    let last = &stays[stays.len().saturating_sub(SHOWN_VALUES)..];
+    shown.extend(last.iter().flat_map(|stay| [Some(stay.enqueue), stay.dequeue]).flatten().chain([dequeue]));
+    let mut anomaly = listed(history, &shown.into_iter().map(index).collect::<Vec<_>>());
+    if last.len() < stays.len() {
+        let text = format!("The violation involves {} more values, which are not shown.", stays.len() - last.len());
+        anomaly = anomaly.sentence(text, &[]);
+    }
+    let leftovers: Vec<_> = stays.iter().filter(|stay| stay.is_leftover).collect();
+    if let Some((leftover, earlier)) = leftovers.split_last() {
+        let (enqueue, count) = (index(leftover.enqueue), earlier.len());
+        let text = match (history.label(enqueue), count) {
+            (label, 0) => format!("No dequeue returned the value of {label}, and no unanswered one came in time."),
+            (label, _) => format!(
+                "No dequeue returned the value of {label}, nor {count} of the earlier values. An unanswered dequeue \
+                 can remove only one of them, and too few came in time."
+            ),
+        };
+        anomaly = anomaly.sentence(text, &[enqueue]);
+    }
+    anomaly.sentence(conclusion, &[index(dequeue)])
 }
 
 /// Explains a violation that `shown` have, whichever other operations took effect.
@@ -20,6 +96,26 @@ pub(super) fn reduced(history: &RecordedHistory, shown: &[usize], culprit: usize
     let label = history.label(culprit);
     let text = format!("No order explains the result at {label}, whichever of the other operations took effect.");
     listed(history, shown).sentence(text, &[culprit])
+}
+
+/// Like [`reduced`], for a violation that repeating unanswered operations would hide.
+pub(super) fn exhausted(history: &RecordedHistory, shown: &[usize], culprit: usize) -> Anomaly {
+    let text = "Too few unanswered operations are left for it, since each takes effect at most once.";
+    reduced(history, shown, culprit).sentence(text, &[culprit])
+}
+
+/// Adds the values that a register can have held during an operation.
+pub(super) fn alternatives(history: &RecordedHistory, anomaly: Anomaly, culprit: usize, values: &[Value]) -> Anomaly {
+    let values: Vec<_> = values.iter().map(Value::brief).collect();
+    let text = format!("During {}, the register can only have held {}.", history.label(culprit), values.join(" or "));
+    anomaly.sentence(text, &[culprit])
+}
+
+/// Adds that an unanswered write took effect, since `reader` saw a value that only it has.
+pub(super) fn witnessed(history: &RecordedHistory, anomaly: Anomaly, write: usize, reader: usize) -> Anomaly {
+    let ([at, seen], operation) = ([write, reader].map(|index| history.label(index)), &history.operations()[write]);
+    let text = format!("At {at}, `{operation}` was unanswered, but had taken effect when {seen} read its value.");
+    anomaly.sentence(text, &[write, reader])
 }
 
 /// Points to a violation that could not be reduced to a few operations.
@@ -41,12 +137,53 @@ pub(super) fn reversed(history: &RecordedHistory, get: usize, first: usize, seco
 
 /// Explains that a get lacks the text of `missing`, although it has that of an `earlier` operation or no put at all.
 pub(super) fn missing(history: &RecordedHistory, get: usize, missing: usize, earlier: Option<usize>) -> Anomaly {
-    let reason = earlier.map_or("it begins with the text of no put".to_owned(), |earlier| {
-        format!("it has the earlier text of {}", history.label(earlier))
+    let reason = earlier.map_or("the result does not begin with the text of a put".to_owned(), |earlier| {
+        format!("the result still has the earlier text of {}", history.label(earlier))
     });
     let [at, lost] = [get, missing].map(|index| history.label(index));
-    let text = format!("The result at {at} lacks the text of {lost}. No later put explains that, since {reason}.");
+    let text = format!("The result at {at} lacks the text of {lost}. No put has overwritten that text: {reason}.");
     listed(history, &[get, missing, earlier.unwrap_or(get)]).sentence(text, &[get])
+}
+
+/// Explains that a get ends where `witness`, another get, shows the text of `append`, which had taken effect before.
+pub(super) fn shortened(history: &RecordedHistory, get: usize, witness: usize, append: usize) -> Anomaly {
+    let [at, shown, lost] = [get, witness, append].map(|index| history.label(index));
+    let text =
+        format!("The result at {at} is stale: {shown} shows that {lost} had extended it before {at} was invoked.");
+    listed(history, &[get, witness, append]).sentence(text, &[get])
+}
+
+/// Explains that two gets show an append after different strings.
+pub(super) fn moved(history: &RecordedHistory, gets: [usize; 2], append: usize) -> Anomaly {
+    let [first, second, once] = [gets[0], gets[1], append].map(|index| history.label(index));
+    let place = if gets[0] == gets[1] {
+        format!("The result at {first} shows the text of {once} twice")
+    } else {
+        format!("The results at {first} and {second} show the text of {once} after different strings")
+    };
+    listed(history, &[gets[0], gets[1], append]).sentence(format!("{place}, but it was appended only once."), &gets)
+}
+
+/// Explains that two appends extend the same string. Each is given with a get that shows it.
+pub(super) fn forked(history: &RecordedHistory, [(first, seen), (second, also)]: [(usize, usize); 2]) -> Anomaly {
+    let [a, b, c, d] = [seen, also, first, second].map(|index| history.label(index));
+    let text = format!("The results at {a} and {b} show that {c} and {d} both extended the same string.");
+    listed(history, &[first, seen, second, also]).sentence(text, &[seen, also])
+}
+
+/// Explains that the token of `overdue` does not exceed an earlier one, if that is so.
+pub(super) fn old_token(history: &RecordedHistory, indices: &[usize], overdue: usize) -> Option<Anomaly> {
+    let operations = history.operations();
+    let token = |index: usize| token(&operations[index]).filter(|_| operations[index].function() == "acquire");
+    let old = token(overdue)?;
+    let (greatest, other) = (indices.iter().filter(|&&index| index != overdue))
+        .filter_map(|&index| Some((token(index)?, super::returned(history, index)?, index)))
+        .filter(|&(other, returned, _)| other == old || other > old && returned < operations[overdue].invoked())
+        .map(|(other, _, index)| (other, index))
+        .max()?;
+    let [at, earlier] = [overdue, other].map(|index| history.label(index));
+    let text = format!("The token {old} at {at} is not greater than the token {greatest} at {earlier}.");
+    Some(listed(history, &[other, overdue]).sentence(text, &[overdue]))
 }
 
 /// Explains a violation of a lock by counting up to the completion of `overdue`, if that is possible. Acquisitions and
@@ -66,7 +203,7 @@ pub(super) fn surplus(history: &RecordedHistory, indices: &[usize], overdue: usi
     same.sort_unstable();
     let others: Vec<_> = all(opposite).filter(|&index| operations[index].invoked() < end).collect();
     (same.len() > others.len() + allowed).then(|| {
-        let shown: Vec<_> = same.iter().rev().take(2).map(|last| last.1).chain(others.last().copied()).collect();
+        let shown: Vec<_> = same.iter().rev().take(3).map(|last| last.1).chain(others.last().copied()).collect();
         let (label, succeeded, possible) = (history.label(overdue), same.len(), others.len());
         let text = format!(
             "Up to {label}, the count of successful `{function}` is {succeeded}, and that of `{opposite}` is at most \
@@ -91,7 +228,11 @@ fn listed(history: &RecordedHistory, shown: &[usize]) -> Anomaly {
         let earlier = shown.iter().filter_map(|&other| Some((super::returned(history, other)?, other)));
         let after = earlier.filter(|&(position, _)| position < operation.invoked()).max();
         let after = after.map(|(_, other)| format!(" It was invoked after {} completed.", history.label(other)));
-        let text = format!("At {}, `{operation}` {outcome}.{}", history.label(index), after.unwrap_or_default());
+        let (label, process) = (history.label(index), history.processes()[operation.process()].brief());
+        let text = format!("At {label}, `{operation}` of process {process} {outcome}.{}", after.unwrap_or_default());
         anomaly.sentence(text, &[index])
     })
 }
+
+/// Largest number of values that an explanation shows in a queue.
+const SHOWN_VALUES: usize = 8;

@@ -2,8 +2,8 @@
 
 use super::decide::Finite;
 use super::{Model, Options};
-use crate::{Operation, Outcome, Sequential, Value};
-use std::collections::BTreeMap;
+use crate::{Operation, Outcome, RecordedHistory, Sequential, Value};
+use std::borrow::Cow;
 
 /// An operation together with its result.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -16,76 +16,179 @@ pub(super) enum Action {
     Append(Value),
     /// Reads and writes, each with its key.
     Transaction(Vec<(Value, Action)>),
-    /// A process takes a fenced lock, and gets a token unless it is pending.
-    Acquire(i64, Option<i64>),
-    Release(i64),
+    /// A client takes a fenced lock, and gets a token unless it is pending. The client is `nil` if it is unknown.
+    Acquire(Value, Option<i64>),
+    Release(Value),
     Enqueue(Value),
     Dequeue(Value),
 }
 
+/// The key of a register, if it is one of a multi-register, and a value.
+pub(super) type Cell<'a> = (Option<&'a Value>, &'a Value);
+
 impl Action {
+    /// Returns the values that it reads from registers.
+    pub(super) fn reads(&self) -> Vec<Cell<'_>> {
+        self.cells(Spec::needed)
+    }
+
+    /// Returns the values that it writes to registers.
+    pub(super) fn writes(&self) -> Vec<Cell<'_>> {
+        self.cells(Spec::written)
+    }
+
+    fn cells(&self, value: fn(&Self) -> Option<&Value>) -> Vec<Cell<'_>> {
+        match self {
+            Self::Transaction(parts) => parts.iter().filter_map(|(key, it)| Some((Some(key), value(it)?))).collect(),
+            _ => value(self).map(|value| (None, value)).into_iter().collect(),
+        }
+    }
+}
+
+/// Gives the operations of a history their meaning.
+pub(super) struct Rules<'a> {
+    model: Model,
+    options: &'a Options,
+    /// For a fenced lock, the client of each process, or `nil` if it is unknown.
+    clients: Vec<Value>,
+}
+
+impl<'a> Rules<'a> {
+    pub(super) fn of(history: &RecordedHistory, model: Model, options: &'a Options) -> Self {
+        let clients = if model == Model::FencedLock { clients(history) } else { Vec::new() };
+        Self { model, options, clients }
+    }
+
     /// Returns the meaning of an operation, or `None` if it has no effect and shows nothing. The error says what the
     /// model expects.
-    pub(super) fn of(operation: &Operation, model: Model, options: &Options) -> Result<Option<Self>, String> {
+    pub(super) fn action(&self, operation: &Operation) -> Result<Option<Action>, String> {
+        let Self { model, options, .. } = *self;
         let (input, output, is_ok) = (operation.input(), operation.output(), operation.outcome() == Outcome::Ok);
         let has_failed = operation.outcome() == Outcome::Fail;
-        let read =
-            |seen: &Value| (is_ok && !(seen.is_nil() && options.nil_reads_anything)).then(|| Self::Read(seen.clone()));
-        // A cell of CSV is an integer only if it has exactly these digits, so this restores its text.
-        let text = |value: &Value| match value.as_int() {
-            Some(int) => Ok(int.to_string().as_str().into()),
-            None => value.as_text().map(|_| value.clone()).ok_or("its value must be a string or an integer"),
+        let read = |seen: &Value| {
+            (is_ok && !(seen.is_nil() && options.nil_reads_anything)).then(|| Action::Read(seen.clone()))
         };
-        let process = i64::from(operation.process() as u32);
+        let client = || named_client(operation).unwrap_or(&self.clients[operation.process()]).clone();
         let action = match (model, operation.function()) {
             (Model::Register | Model::CasRegister, "read") => read(output),
-            (Model::Register | Model::CasRegister, "write") => Some(Self::Write(input.clone())),
+            (Model::Register | Model::CasRegister, "write") => Some(Action::Write(argument(operation)?.clone())),
             (Model::CasRegister, "cas") => {
-                let [old, new] = input.as_tuple().ok_or("its value must be [old new]")?;
+                let [old, new] = argument(operation)?.as_tuple().ok_or("its value must be [old new]")?;
                 if has_failed {
-                    return Ok(options.failed_cas_compares.then_some(Self::Differs(old)));
+                    return Ok(options.failed_cas_compares.then_some(Action::Differs(old)));
                 }
-                Some(Self::Cas(old, new))
+                Some(Action::Cas(old, new))
             }
-            (Model::MultiRegister, "txn") => {
-                let expected = "its value must be a list of [read key value] and [write key value]";
-                let mut parts = Vec::new();
-                for part in operation.value().items().ok_or(expected)? {
-                    let [function, key, value] = part.as_tuple().ok_or(expected)?;
-                    match function.as_text() {
-                        Some("read" | "r") => parts.extend(read(&value).map(|read| (key, read))),
-                        Some("write" | "w") => parts.push((key, Self::Write(value))),
-                        _ => return Err(expected.into()),
-                    }
+            (Model::MultiRegister, "txn" | "read" | "write") => {
+                let action = transaction(operation.value(), &read)?;
+                if is_ok && input != output && transaction(input, &read).is_ok_and(|it| it.writes() != action.writes())
+                {
+                    return Err(contradiction(operation));
                 }
-                Some(Self::Transaction(parts))
+                Some(action)
             }
-            (Model::Kv, "get") if output.is_nil() => read(output).map(|_| Self::Read("".into())),
-            (Model::Kv, "get") if is_ok => Some(Self::Read(text(output)?)),
+            (Model::Kv, "get") if output.is_nil() => read(output).map(|_| Action::Read("".into())),
+            (Model::Kv, "get") if is_ok => Some(Action::Read(text(output)?)),
             (Model::Kv, "get") => None,
-            (Model::Kv, "put") => Some(Self::Write(text(input)?)),
-            (Model::Kv, "append") => Some(Self::Append(text(input)?)),
-            (Model::Mutex, "acquire") => Some(Self::Cas(false.into(), true.into())),
-            (Model::Mutex, "release") => Some(Self::Cas(true.into(), false.into())),
+            (Model::Kv, "put") => Some(Action::Write(text(input)?)),
+            (Model::Kv, "append") => Some(Action::Append(text(input)?)),
+            (Model::Mutex, "acquire") => Some(Action::Cas(false.into(), true.into())),
+            (Model::Mutex, "release") => Some(Action::Cas(true.into(), false.into())),
             (Model::FencedLock, "acquire") => {
-                let token = is_ok.then(|| output.as_int().ok_or("it must return an integer token")).transpose()?;
-                Some(Self::Acquire(process, token))
+                let expected = "it must return an integer token, or a map with an integer `fence`";
+                Some(Action::Acquire(client(), is_ok.then(|| token(operation).ok_or(expected)).transpose()?))
             }
-            (Model::FencedLock, "release") => Some(Self::Release(process)),
+            (Model::FencedLock, "release") => Some(Action::Release(client())),
             (Model::Queue, "enqueue") if input.is_nil() => return Err("nil stands for an empty queue".into()),
-            (Model::Queue, "enqueue") => Some(Self::Enqueue(input.clone())),
-            (Model::Queue, "dequeue") => Some(Self::Dequeue(output.clone())),
-            _ => return Err(format!("the model `{}` has no such function", model.name())),
+            (Model::Queue, "enqueue") => Some(Action::Enqueue(argument(operation)?.clone())),
+            (Model::Queue, "dequeue") => Some(Action::Dequeue(output.clone())),
+            _ => return Err(format!("`{}` has only the functions {}", model.name(), functions(model))),
         };
         Ok(action.filter(|_| !has_failed))
     }
 }
 
-/// The specification of one key. A fenced lock's state is `[holder token]`.
+fn functions(model: Model) -> &'static str {
+    match model {
+        Model::Register => "`read` and `write`",
+        Model::CasRegister => "`read`, `write` and `cas`",
+        Model::MultiRegister => "`txn`, `read` and `write`",
+        Model::Kv => "`get`, `put` and `append`",
+        Model::Mutex | Model::FencedLock => "`acquire` and `release`",
+        Model::Queue => "`enqueue` and `dequeue`",
+    }
+}
+
+/// Returns a value as a string. A cell of CSV is an integer or a Boolean only if it is spelled as one is printed, so
+/// this restores its text.
+fn text(value: &Value) -> Result<Value, &'static str> {
+    if value.as_int().is_some() || value.as_bool().is_some() {
+        return Ok(value.to_string().as_str().into());
+    }
+    value.as_text().map(|_| value.clone()).ok_or("its value must be a string or an integer")
+}
+
+/// Returns the argument of an operation, unless its `ok` has another one, or denies its success.
+fn argument(operation: &Operation) -> Result<&Value, String> {
+    let (input, output) = (operation.input(), operation.output());
+    let is_argument =
+        input.is_nil() || output.items().is_some() || output.as_int().is_some() && input.items().is_none();
+    if operation.outcome() == Outcome::Ok && output != input && (is_argument || output.as_bool() == Some(false)) {
+        return Err(contradiction(operation));
+    }
+    Ok(input)
+}
+
+fn contradiction(operation: &Operation) -> String {
+    format!("it was invoked with {}, but is `ok` with {}", operation.input().brief(), operation.output().brief())
+}
+
+/// Returns the transaction that a value lists. `read` returns the action for a value that was read, if there is one.
+pub(super) fn transaction(value: &Value, read: &dyn Fn(&Value) -> Option<Action>) -> Result<Action, &'static str> {
+    let expected = "its value must be a list of [read key value] and [write key value]";
+    let mut parts = Vec::new();
+    for part in value.items().ok_or(expected)? {
+        let [function, key, value] = part.as_tuple().ok_or(expected)?;
+        match function.as_text() {
+            Some("read" | "r") => parts.extend(read(&value).map(|read| (key, read))),
+            Some("write" | "w") => parts.push((key, Action::Write(value))),
+            _ => return Err(expected),
+        }
+    }
+    Ok(Action::Transaction(parts))
+}
+
+/// Returns the client of each process. Jepsen renumbers a process after `info`, but its client may still hold the lock.
+/// If no operation names a client, each process is one.
+fn clients(history: &RecordedHistory) -> Vec<Value> {
+    let mut clients = vec![Value::NIL; history.processes().len()];
+    for operation in history.operations() {
+        if let Some(client) = named_client(operation) {
+            clients[operation.process()] = client.clone();
+        }
+    }
+    if clients.iter().all(Value::is_nil) {
+        (0..).take(clients.len()).map(|process: i64| process.into()).collect()
+    } else {
+        clients
+    }
+}
+
+/// Returns the token of a successful `acquire`.
+pub(super) fn token(operation: &Operation) -> Option<i64> {
+    operation.output().get("fence").unwrap_or(operation.output()).as_int()
+}
+
+fn named_client(operation: &Operation) -> Option<&Value> {
+    operation.output().get("client").or(operation.input().get("client")).filter(|client| !client.is_nil())
+}
+
+/// The specification of one key. A fenced lock's state is `[is-held holder token]`.
 pub(super) struct Spec {
     pub(super) initial: Value,
     /// The value of a multi-register's keys before their first write.
     unwritten: Value,
+    is_register: bool,
 }
 
 impl Spec {
@@ -95,10 +198,14 @@ impl Spec {
             Model::MultiRegister => Value::map::<Value, Value>([]),
             Model::Kv => "".into(),
             Model::Mutex => false.into(),
-            Model::FencedLock => Value::list([Value::NIL, Value::NIL]),
+            Model::FencedLock => Value::list([false.into(), Value::NIL, Value::NIL]),
             Model::Queue => Value::list::<Value>([]),
         };
-        Self { initial, unwritten: options.initial.clone() }
+        Self {
+            initial,
+            unwritten: options.initial.clone(),
+            is_register: matches!(model, Model::Register | Model::CasRegister),
+        }
     }
 }
 
@@ -118,24 +225,32 @@ impl Sequential for Spec {
             Action::Write(value) => Some(value.clone()),
             Action::Cas(old, new) => (old == state).then(|| new.clone()),
             Action::Differs(old) => (is_pending || old != state).then(|| state.clone()),
-            Action::Append(_) => unreachable!("strings have a specification of their own"),
+            Action::Append(suffix) => Some([state.as_text()?, suffix.as_text()?].concat().as_str().into()),
             Action::Transaction(parts) => {
-                let mut registers: BTreeMap<_, _> = state.entries()?.iter().cloned().collect();
+                let mut registers = Cow::Borrowed(state.entries()?);
                 for (key, part) in parts {
-                    let value = self.after(registers.get(key).unwrap_or(&self.unwritten), part, response)?;
-                    registers.insert(key.clone(), value);
+                    let found = registers.binary_search_by(|entry| entry.0.cmp(key));
+                    let old = found.map_or(&self.unwritten, |at| &registers[at].1);
+                    let new = self.after(old, part, response)?;
+                    match found {
+                        _ if new == *old => {}
+                        Ok(at) if new == self.unwritten => _ = registers.to_mut().remove(at),
+                        Ok(at) => registers.to_mut()[at].1 = new,
+                        Err(at) => registers.to_mut().insert(at, (key.clone(), new)),
+                    }
                 }
-                Some(Value::map(registers.into_iter().filter(|(_, value)| *value != self.unwritten)))
+                Some(if let Cow::Owned(changed) = registers { Value::map(changed) } else { state.clone() })
             }
-            Action::Acquire(process, token) => {
-                let [holder, last] = state.as_tuple()?;
+            Action::Acquire(client, token) => {
+                let [is_held, _, last] = state.as_tuple()?;
                 let token = token.filter(|_| !is_pending);
-                let is_allowed = holder.is_nil() && (token.is_none() || token > last.as_int());
-                is_allowed.then(|| Value::list([Some(*process), token.or(last.as_int())]))
+                let is_allowed = !is_held.as_bool()? && (token.is_none() || token > last.as_int());
+                is_allowed.then(|| Value::list([true.into(), client.clone(), Value::from(token.or(last.as_int()))]))
             }
-            Action::Release(process) => {
-                let [holder, last] = state.as_tuple()?;
-                (holder.as_int() == Some(*process)).then(|| Value::list([Value::NIL, last]))
+            Action::Release(client) => {
+                let [is_held, holder, last] = state.as_tuple()?;
+                let is_allowed = is_held.as_bool()? && (holder == *client || holder.is_nil() || client.is_nil());
+                is_allowed.then(|| Value::list([false.into(), Value::NIL, last]))
             }
             Action::Enqueue(value) => Some(Value::list(state.items()?.chain([value.clone()]))),
             Action::Dequeue(seen) => {
@@ -146,12 +261,16 @@ impl Sequential for Spec {
         }
     }
 
-    fn only_reads(&self, action: &Action, _: Option<&()>) -> bool {
-        matches!(action, Action::Read(_) | Action::Differs(_))
+    fn only_reads(&self, action: &Action, response: Option<&()>) -> bool {
+        match action {
+            Action::Transaction(parts) => parts.iter().all(|(_, part)| matches!(part, Action::Read(_))),
+            Action::Dequeue(seen) => response.is_some() && seen.is_nil(),
+            _ => matches!(action, Action::Read(_) | Action::Differs(_)),
+        }
     }
 }
 
-/// Not for queues, which grow without a bound.
+/// Not for queues and strings, which grow without a bound.
 impl Finite for Spec {
     fn written(action: &Action) -> Option<&Value> {
         if let Action::Write(value) | Action::Cas(_, value) = action { Some(value) } else { None }
@@ -159,5 +278,13 @@ impl Finite for Spec {
 
     fn needed(action: &Action) -> Option<&Value> {
         if let Action::Read(value) | Action::Cas(value, _) = action { Some(value) } else { None }
+    }
+
+    fn has_token(action: &Action) -> bool {
+        matches!(action, Action::Acquire(_, Some(_)))
+    }
+
+    fn value(&self, state: &Value) -> Option<Value> {
+        self.is_register.then(|| state.clone())
     }
 }

@@ -5,44 +5,46 @@
 
 use super::decide::{Finite, Key};
 use super::spec::Action;
-use super::{Step, Verdict, explain, returned};
+use super::{Step, Verdict, explain, precedes, returned};
 use crate::{Anomaly, Limits, RecordedHistory, Sequential};
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
 
 /// Checks the gets, puts and appends of a key.
 pub(super) fn check(history: &RecordedHistory, steps: &[Step<Action>], limits: &Limits) -> Verdict {
-    let gets = || steps.iter().filter(|step| matches!(step.1, Action::Read(_)));
-    let mut observed: Vec<_> = gets().map(|step| text(step.1)).chain([&[][..]]).collect();
+    with_key(history, steps, limits, &mut |key, spec| key.check_finite(&spec, &Strings { prunes: true, ..spec }))
+}
+
+/// Returns an anomaly that the gets show, or else lets `decide` decide the operations that an order may need.
+pub(super) fn with_key(
+    history: &RecordedHistory,
+    steps: &[Step<Action>],
+    limits: &Limits,
+    decide: &mut dyn for<'a> FnMut(&Key<Edit<'a>>, Strings<'a>) -> Verdict,
+) -> Verdict {
+    let Shown { extended, is_whole } = match Writers::of(history, steps).shown(limits)? {
+        Ok(shown) => shown,
+        Err(anomaly) => return Ok(Some(anomaly)),
+    };
+    let gets = steps.iter().filter(|step| matches!(step.1, Action::Read(_)));
+    let mut observed: Vec<_> = gets.map(|step| text(step.1)).chain([&[][..]]).collect();
     observed.sort_unstable();
     observed.dedup();
-    let (spec, writers) = (Strings { observed: &observed, prunes: false }, Writers::of(history, steps));
-    // For each append that a get saw, the string that it extended.
-    let (mut extended, mut pieces) = (vec![None; steps.len()], Vec::new());
-    for (count, &(get, action)) in gets().enumerate() {
-        if count % 256 == 255 {
-            limits.advance(256)?;
-        }
-        let seen = text(action);
-        let is_whole = writers.split(seen, &mut pieces);
-        if let Some(anomaly) = writers.contradiction(get, &pieces, is_whole) {
-            return Ok(Some(anomaly));
-        }
-        let mut length = 0;
-        for &piece in &pieces {
-            extended[piece].get_or_insert(&seen[..length]);
-            length += text(steps[piece].1).len();
-        }
-    }
-    let edits: Vec<_> = (steps.iter().zip(extended))
+    let spec = Strings { observed: &observed, prunes: false };
+    let edits: Vec<_> = (steps.iter().zip(&extended))
         .map(|(&(_, action), extended)| match action {
             Action::Read(_) => Edit::Get(spec.locate(text(action))),
             Action::Write(_) => Edit::Put(spec.locate(text(action))),
-            _ => Edit::Append(text(action), extended.map(|extended| spec.locate(extended))),
+            _ => Edit::Append(text(action), extended.map(|extended| spec.locate(extended.string))),
         })
         .collect();
-    let steps: Vec<_> = steps.iter().map(|step| step.0).zip(&edits).collect();
-    Key::new(history, &steps, limits).check_finite(&spec, &Strings { prunes: true, ..spec })
+    // No order needs an unanswered operation whose text is in no result.
+    let is_needed = |&piece: &usize| {
+        let (index, action) = steps[piece];
+        !is_whole || returned(history, index).is_some() || extended[piece].is_some() || text(action).is_empty()
+    };
+    let steps: Vec<_> = (0..steps.len()).filter(is_needed).map(|piece| (steps[piece].0, &edits[piece])).collect();
+    decide(&Key::new(history, &steps, limits), spec)
 }
 
 fn text(action: &Action) -> &[u8] {
@@ -56,24 +58,45 @@ struct Writers<'a> {
     steps: &'a [Step<'a, Action>],
     /// The pieces whose text is not empty, in ascending order.
     visible: Vec<usize>,
-    /// The piece with each text that is not empty, or `None` if there are several.
-    by_text: HashMap<&'a [u8], Option<usize>, FixedState>,
+    /// The first piece with each text that is not empty, and the position at which the second is invoked.
+    by_text: HashMap<&'a [u8], (usize, Option<usize>), FixedState>,
     /// The lengths of these texts, in ascending order.
     lengths: Vec<usize>,
     /// Whether a put writes the empty string.
     clears: bool,
 }
 
+/// The pieces that the results of gets show.
+struct Shown<'a> {
+    extended: Vec<Option<Extended<'a>>>,
+    /// Whether these pieces make all of each result.
+    is_whole: bool,
+}
+
+/// The string that precedes a piece in the result of a get.
+#[derive(Clone, Copy)]
+struct Extended<'a> {
+    string: &'a [u8],
+    /// Its last piece.
+    previous: Option<usize>,
+    /// The get that completed first among those that show it, as an index in the history.
+    get: usize,
+}
+
 impl<'a> Writers<'a> {
     fn of(history: &'a RecordedHistory, steps: &'a [Step<'a, Action>]) -> Self {
         let mut by_text = HashMap::with_capacity_and_hasher(steps.len(), FixedState::default());
         let (mut clears, mut visible) = (false, Vec::new());
-        for (piece, &(_, action)) in steps.iter().enumerate().filter(|(_, step)| !matches!(step.1, Action::Read(_))) {
+        for (piece, &(index, action)) in steps.iter().enumerate().filter(|(_, step)| !matches!(step.1, Action::Read(_)))
+        {
             if text(action).is_empty() {
                 clears |= matches!(action, Action::Write(_));
             } else {
                 visible.push(piece);
-                by_text.entry(text(action)).and_modify(|known| *known = None).or_insert(Some(piece));
+                let (first, second) = by_text.entry(text(action)).or_insert((piece, None));
+                if *first != piece {
+                    second.get_or_insert(history.operations()[index].invoked());
+                }
             }
         }
         let mut lengths: Vec<_> = by_text.keys().map(|text| text.len()).collect();
@@ -82,14 +105,65 @@ impl<'a> Writers<'a> {
         Self { history, steps, visible, by_text, lengths, clears }
     }
 
-    /// Sets `pieces` to those with which a string must begin, and returns whether they make all of it.
-    fn split(&self, mut rest: &[u8], pieces: &mut Vec<usize>) -> bool {
+    /// Returns the string that each piece extended, as far as gets show it, or an anomaly that they show.
+    fn shown(&self, limits: &Limits) -> Result<Result<Shown<'a>, Anomaly>, String> {
+        let mut are_whole = true;
+        let (mut extended, mut pieces, mut ends) = (vec![None; self.steps.len()], Vec::new(), Vec::new());
+        for (count, &(get, action)) in self.steps.iter().filter(|step| matches!(step.1, Action::Read(_))).enumerate() {
+            if count % 256 == 255 {
+                limits.advance(256)?;
+            }
+            let is_whole = self.split(get, text(action), &mut pieces);
+            if let Some(anomaly) = self.contradiction(get, &pieces, is_whole) {
+                return Ok(Err(anomaly));
+            }
+            let (mut previous, mut length) = (None, 0);
+            for &piece in &pieces {
+                let known = extended[piece].get_or_insert(Extended { string: &text(action)[..length], previous, get });
+                if known.previous != previous {
+                    return Ok(Err(explain::moved(self.history, [known.get, get], self.steps[piece].0)));
+                }
+                if returned(self.history, get) < returned(self.history, known.get) {
+                    known.get = get;
+                }
+                (previous, length) = (Some(piece), length + text(self.steps[piece].1).len());
+            }
+            are_whole &= is_whole;
+            ends.extend(is_whole.then_some((get, previous)));
+        }
+        Ok(self.conflict(&extended, &ends).map_or(Ok(Shown { extended, is_whole: are_whole }), Err))
+    }
+
+    /// Returns an anomaly if two appends extend the same string, or a get returned a string that had been extended.
+    /// `ends` has the gets that consist of known pieces, each with its last one.
+    fn conflict(&self, extended: &[Option<Extended>], ends: &[(usize, Option<usize>)]) -> Option<Anomaly> {
+        // The key has the string that ends with a piece only once. It can have the empty one again if a put clears it.
+        let slot = |last: Option<usize>| last.or((!self.clears).then_some(self.steps.len()));
+        // The append that extended each such string, and the get that shows this.
+        let mut next = vec![None; self.steps.len() + 1];
+        for (piece, extended) in extended.iter().enumerate().filter(|&(piece, _)| !self.is_put(piece)) {
+            if let Some(Extended { previous, get, .. }) = *extended
+                && let Some(slot) = slot(previous)
+                && let Some(other) = next[slot].replace((self.steps[piece].0, get))
+            {
+                return Some(explain::forked(self.history, [other, (self.steps[piece].0, get)]));
+            }
+        }
+        ends.iter().find_map(|&(get, last)| {
+            let (append, witness) = next[slot(last)?]?;
+            let is_stale = precedes(self.history, append, get) || precedes(self.history, witness, get);
+            is_stale.then(|| explain::shortened(self.history, get, witness, append))
+        })
+    }
+
+    /// Sets `pieces` to those with which the result of a get must begin, and returns whether they make all of it.
+    fn split(&self, get: usize, mut rest: &[u8], pieces: &mut Vec<usize>) -> bool {
         pieces.clear();
         while !rest.is_empty() {
             let texts = self.lengths.iter().map_while(|&length| rest.get(..length));
             let mut matches = texts.filter_map(|text| self.by_text.get(text));
-            let (Some(&Some(piece)), None) = (matches.next(), matches.next()) else { return false };
-            if !pieces.is_empty() && self.is_put(piece) {
+            let (Some(&(piece, second)), None) = (matches.next(), matches.next()) else { return false };
+            if second.is_some() && second < returned(self.history, get) || !pieces.is_empty() && self.is_put(piece) {
                 return false;
             }
             pieces.push(piece);
@@ -106,11 +180,10 @@ impl<'a> Writers<'a> {
     fn contradiction(&self, get: usize, pieces: &[usize], is_whole: bool) -> Option<Anomaly> {
         let history = self.history;
         let invoked = |index: usize| history.operations()[index].invoked();
-        let precedes = |first, second| returned(history, first).is_some_and(|position| position < invoked(second));
         let indices = || pieces.iter().map(|&piece| self.steps[piece].0);
         let mut latest = None;
         for index in indices().chain([get]) {
-            if let Some(latest) = latest.filter(|&latest| precedes(index, latest)) {
+            if let Some(latest) = latest.filter(|&latest| precedes(history, index, latest)) {
                 return Some(explain::reversed(history, get, latest, index));
             }
             latest = latest.max(Some(index));
@@ -127,7 +200,8 @@ impl<'a> Writers<'a> {
         sorted.sort_unstable();
         let later = self.visible[start..].iter().map(|&piece| (self.steps[piece].0, piece));
         let mut between = later.take_while(|&(index, _)| index < get);
-        let missing = between.find(|&(index, piece)| precedes(index, get) && sorted.binary_search(&piece).is_err());
+        let missing =
+            between.find(|&(index, piece)| precedes(history, index, get) && sorted.binary_search(&piece).is_err());
         missing.map(|(index, _)| explain::missing(history, get, index, first))
     }
 }
@@ -137,7 +211,7 @@ impl<'a> Writers<'a> {
 type Prefix = Option<(u32, u32)>;
 
 #[derive(Clone, PartialEq, Eq, Hash)]
-enum Edit<'a> {
+pub(super) enum Edit<'a> {
     Get(Prefix),
     Put(Prefix),
     /// The suffix, and the string that it extended if a get shows that.
@@ -145,7 +219,7 @@ enum Edit<'a> {
 }
 
 #[derive(Clone, Copy)]
-struct Strings<'a> {
+pub(super) struct Strings<'a> {
     /// The empty string and the results of gets, sorted.
     observed: &'a [&'a [u8]],
     /// Whether an append is refused in any other state than the one that a get shows.

@@ -3,240 +3,205 @@
 //! Unlike the depth-first search, the sweep can *relax* an operation: let it take effect any number of times while it
 //! is in progress. That only adds orders, so a relaxed history without an order refutes the real one. Configurations
 //! do not record how often such an operation was used, which keeps them few. The model must have finitely many states.
+//!
+//! Operations take effect just in time: only when a response is due, and only until its operation has taken effect.
 
-use crate::{Event, History, Limits, Sequential};
+use super::usage::{Classes, Ledger, Overflow, Precision, Usage};
+use crate::{Event, History, Limits, OperationId, Sequential};
 use foldhash::fast::FixedState;
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 
-/// How often an operation takes effect between its invocation and its response.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Role {
-    /// Exactly once. The operation must have a response.
-    Required,
-    /// Any number of times.
-    Relaxed,
-    /// At most once. The operation is pending, and interchangeable with those of the same class that were invoked.
-    Counted(usize),
+/// The data that all sweeps of a key share.
+pub(super) struct Sweeper<'a, S: Sequential> {
+    pub(super) spec: &'a S,
+    pub(super) history: &'a History<S::Operation, ()>,
+    pub(super) classes: Classes,
+    pub(super) limits: &'a Limits,
 }
 
 /// The result of a sweep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Swept {
+    /// There is an order, in which operations that are relaxed or not counted may take effect repeatedly.
     Possible,
-    /// The index of the first response that no configuration explains, among the events.
+    /// The index of a response that no configuration explains, among the events.
     Refuted(usize),
+    /// The result may be due to usages that were dropped or merged.
+    TooNarrow,
     /// A limit was reached, or more than 64 required operations overlap.
     Unknown,
 }
 
-/// Sweeps over `events`, and subtracts the work from `budget`.
-pub(super) fn sweep<S: Sequential<Response = ()>>(
-    spec: &S,
-    history: &History<S::Operation, ()>,
-    events: &[Event],
-    role: impl Fn(usize) -> Role,
-    budget: &mut u64,
-    limits: &Limits,
-) -> Swept {
-    let (active, supply, slots) = (Vec::new(), Vec::new(), 0);
-    let mut sweep = Sweep { spec, active, supply, slots, frontier: Frontier::default(), budget, limits };
-    sweep.frontier.add(Configuration { state: spec.initial(), done: 0, used: Vec::new() });
-    for (position, &event) in events.iter().enumerate() {
-        match event {
-            Event::Invoked(id) => {
-                let operation = history.operation(id).expect("the events are those of the history");
-                if sweep.invoke(id.index(), operation, history.response(id), role(id.index())).is_none() {
-                    return Swept::Unknown;
-                }
+impl<S: Sequential<Response = ()>> Sweeper<'_, S> {
+    /// Sweeps over `events`, and subtracts the work from `budget`. Completed operations that are not required are
+    /// relaxed. `observe` gets the possible states at each position.
+    pub(super) fn sweep(
+        &self,
+        events: &[Event],
+        precision: &Precision,
+        is_required: &dyn Fn(usize) -> bool,
+        observe: &mut dyn FnMut(usize, &S::State),
+        budget: &mut u64,
+    ) -> Swept {
+        let ledger = Ledger::new(&self.classes, precision);
+        let groups = vec![Group { state: self.spec.initial(), done: 0, usages: vec![ledger.unused()] }];
+        let (active, index, queue) = Default::default();
+        let mut sweep = Sweep { shared: self, active, slots: 0, groups, index, queue, ledger, budget };
+        let is_inexact = |ledger: &Ledger, overflow| ledger.has_overflowed && precision.overflow == overflow;
+        for (position, &event) in events.iter().enumerate() {
+            let awaited = match event {
+                Event::Invoked(id) => sweep.invoke(position, id, is_required(id.index())).map(|()| 0),
+                Event::Answered(id) => sweep.respond(position, id),
+            };
+            let Some(awaited) = awaited else { return Swept::Unknown };
+            sweep.groups.retain_mut(|group| {
+                observe(position, &group.state);
+                group.done ^= awaited;
+                group.done & awaited == 0
+            });
+            if sweep.groups.is_empty() {
+                return if is_inexact(&sweep.ledger, Overflow::Drop) {
+                    Swept::TooNarrow
+                } else {
+                    Swept::Refuted(position)
+                };
             }
-            Event::Answered(id) => sweep.respond(id.index()),
         }
-        if sweep.frontier.entries.is_empty() {
-            return Swept::Refuted(position);
-        }
+        if is_inexact(&sweep.ledger, Overflow::Merge) { Swept::TooNarrow } else { Swept::Possible }
     }
-    Swept::Possible
 }
 
-/// Between events, the frontier has or subsumes everything that the active operations lead to.
 struct Sweep<'a, S: Sequential> {
-    spec: &'a S,
+    shared: &'a Sweeper<'a, S>,
     active: Vec<Active<'a, S::Operation>>,
-    /// Number of invoked operations of each class.
-    supply: Vec<u32>,
     /// The bits of the active operations.
     slots: u64,
-    frontier: Frontier<S::State>,
+    groups: Vec<Group<S::State>>,
+    /// The index of each group, during a response.
+    index: HashMap<(S::State, u64), usize, FixedState>,
+    /// The groups in which operations remain to be tried, during a response.
+    queue: VecDeque<usize>,
+    ledger: Ledger<'a>,
     budget: &'a mut u64,
-    limits: &'a Limits,
 }
 
-/// An operation in progress, or the first of a class.
+/// An operation in progress, or the first pending one of a class.
 struct Active<'a, O> {
-    index: usize,
+    id: OperationId,
     operation: &'a O,
     response: Option<&'a ()>,
-    role: Role,
-    /// Its bit in [`Configuration::done`], or 0 if it is not required.
+    /// The position of its invocation, or of the last one that added to the supply of its class.
+    since: usize,
+    /// Its bit in [`Group::done`], or 0 if it is not required.
     bit: u64,
+    /// The index of its class in the ledger, if that is counted.
+    counted: Option<usize>,
     only_reads: bool,
 }
 
-struct Configuration<T> {
+/// The configurations that differ only in the pending operations that they have used. There is at least one.
+struct Group<T> {
     state: T,
-    /// The required operations in progress that took effect.
+    /// The required operations in progress that took effect. A read does as soon as it can, which does no harm.
     done: u64,
-    /// Number of operations of each class that took effect. Trailing zeros are left out.
-    used: Vec<u32>,
+    usages: Vec<Usage>,
 }
 
-impl<'a, S: Sequential<Response = ()>> Sweep<'a, S> {
-    /// Adds the configurations that an operation makes possible. Returns `None` at a limit.
-    fn invoke(
-        &mut self,
-        index: usize,
-        operation: &'a S::Operation,
-        response: Option<&'a ()>,
-        role: Role,
-    ) -> Option<()> {
-        let only_reads = self.spec.only_reads(operation, response);
-        let bit = match role {
-            Role::Required => 1_u64.checked_shl(self.slots.trailing_ones())?,
-            _ if only_reads => return Some(()),
-            Role::Relaxed => 0,
-            Role::Counted(class) => {
-                self.supply.resize(self.supply.len().max(class + 1), 0);
-                self.supply[class] += 1;
-                0
-            }
-        };
+impl<S: Sequential<Response = ()>> Sweep<'_, S> {
+    /// Makes an operation active. Returns `None` if too many are.
+    fn invoke(&mut self, position: usize, id: OperationId, is_required: bool) -> Option<()> {
+        let Sweeper { spec, history, ref classes, .. } = *self.shared;
+        let operation = history.operation(id).expect("the events are those of the history");
+        let (response, class) = (history.response(id), classes.of_step[id.index()]);
+        let only_reads = spec.only_reads(operation, response);
+        let bit = if is_required && class.is_none() { 1_u64.checked_shl(self.slots.trailing_ones())? } else { 0 };
+        let counted = class.and_then(|class| self.ledger.invoke(class as usize));
         self.slots |= bit;
-        let same_class = self.active.iter().position(|other| matches!(role, Role::Counted(_)) && other.role == role);
-        let new = same_class.unwrap_or_else(|| {
-            self.active.push(Active { index, operation, response, role, bit, only_reads });
-            self.active.len() - 1
-        });
-        let mut old = self.frontier.entries.len();
-        let mut at = 0;
-        if only_reads {
-            // The configurations that allow the read count as new, since the other operations may also follow it.
-            let allows = |it: &Configuration<_>| self.spec.after(&it.state, operation, response).is_some();
-            let (changed, unchanged): (Vec<_>, Vec<_>) = self.frontier.take().partition(allows);
-            for configuration in unchanged {
-                self.frontier.add(configuration);
-            }
-            self.spend(old as u64)?;
-            old = self.frontier.entries.len();
-            at = old;
-            for configuration in changed {
-                self.add(configuration);
-            }
+        let is_equal = |other: &&mut Active<_>| class.is_some() && classes.of_step[other.id.index()] == class;
+        if let Some(first) = self.active.iter_mut().find(is_equal) {
+            first.since = if counted.is_some() { position } else { first.since };
+        } else if bit != 0 || !only_reads {
+            self.active.push(Active { id, operation, response, since: position, bit, counted, only_reads });
         }
-        while at < self.frontier.entries.len() {
-            let tried = if at < old { new..new + 1 } else { 0..self.active.len() };
-            self.spend(tried.len() as u64)?;
-            for active in tried {
-                if let Some(next) = self.successor(at, &self.active[active]) {
-                    self.add(next);
-                }
+        if bit != 0 && only_reads {
+            for group in self.groups.iter_mut().filter(|it| spec.after(&it.state, operation, response).is_some()) {
+                group.done |= bit;
+                // The other operations may also follow the read.
+                group.usages.iter_mut().for_each(|usage| usage.tried = 0);
             }
-            at += 1;
         }
         Some(())
     }
 
-    /// Keeps the configurations in which the operation took effect, if it had to.
-    fn respond(&mut self, index: usize) {
-        let Some(at) = self.active.iter().position(|active| active.index == index) else { return };
-        let bit = self.active.remove(at).bit;
-        if bit != 0 {
-            self.slots ^= bit;
-            for configuration in self.frontier.take().filter(|configuration| configuration.done & bit != 0) {
-                self.frontier.add(Configuration { done: configuration.done ^ bit, ..configuration });
+    /// Adds the configurations up to those in which the operation has taken effect. Returns its bit, or `None` at a
+    /// limit.
+    fn respond(&mut self, position: usize, id: OperationId) -> Option<u64> {
+        let Some(at) = self.active.iter().position(|active| active.id == id) else { return Some(0) };
+        let awaited = self.active[at].bit;
+        self.index.clear();
+        self.index.extend(self.groups.iter().enumerate().map(|(at, group)| ((group.state.clone(), group.done), at)));
+        self.queue.extend(0..self.groups.len());
+        while let Some(group) = self.queue.pop_front() {
+            if self.groups[group].done & awaited == 0 {
+                self.expand(group, position);
+            }
+            self.spend()?;
+        }
+        self.active.remove(at);
+        self.slots ^= awaited;
+        Some(awaited)
+    }
+
+    /// Tries the operations that are new to the configurations of a group.
+    fn expand(&mut self, from: usize, position: usize) {
+        let mut usages = Vec::new();
+        for usage in self.groups[from].usages.iter_mut().filter(|usage| usage.tried < position) {
+            usages.push(usage.clone());
+            usage.tried = position;
+        }
+        let Some(tried) = usages.iter().map(|usage| usage.tried).min() else { return };
+        self.ledger.work += self.active.len() as u64 / 8;
+        for at in 0..self.active.len() {
+            let Active { operation, response, since, bit, counted, only_reads, .. } = self.active[at];
+            let Group { state, done, .. } = &self.groups[from];
+            let is_new = |ledger: &Ledger, usage: &Usage| usage.tried <= since && ledger.allows(usage, counted);
+            if since < tried || only_reads || done & bit != 0 || !usages.iter().any(|it| is_new(&self.ledger, it)) {
+                continue;
+            }
+            self.ledger.work += 1;
+            let next = self.shared.spec.after(state, operation, response);
+            let Some(next) = next.filter(|next| bit != 0 || next != state) else { continue };
+            let (to, mut has_changed) = (self.group(next, done | bit), false);
+            for usage in &usages {
+                has_changed |=
+                    is_new(&self.ledger, usage) && self.ledger.add(&mut self.groups[to].usages, usage, counted);
+            }
+            if has_changed {
+                self.queue.push_back(to);
             }
         }
     }
 
-    fn successor(&self, at: usize, active: &Active<S::Operation>) -> Option<Configuration<S::State>> {
-        let from = self.frontier.entries[at].0.as_ref().filter(|from| from.done & active.bit == 0)?;
-        if active.only_reads {
-            return None;
-        }
-        let state = self.spec.after(&from.state, active.operation, active.response)?;
-        if active.bit == 0 && state == from.state {
-            return None;
-        }
-        let mut used = from.used.clone();
-        if let Role::Counted(class) = active.role {
-            used.resize(used.len().max(class + 1), 0);
-            used[class] += 1;
-            if used[class] > self.supply[class] {
-                return None;
-            }
-        }
-        Some(Configuration { state, done: from.done | active.bit, used })
-    }
-
-    /// Adds a configuration after taking all reads that it allows, which can do no harm.
-    fn add(&mut self, mut configuration: Configuration<S::State>) {
+    /// Returns the index of a group, after taking all reads that its state allows.
+    fn group(&mut self, state: S::State, mut done: u64) -> usize {
         for read in self.active.iter().filter(|active| active.only_reads) {
-            if self.spec.after(&configuration.state, read.operation, read.response).is_some() {
-                configuration.done |= read.bit;
+            if done & read.bit == 0 && self.shared.spec.after(&state, read.operation, read.response).is_some() {
+                done |= read.bit;
             }
         }
-        self.frontier.add(configuration);
+        *self.index.entry((state, done)).or_insert_with_key(|(state, _)| {
+            self.groups.push(Group { state: state.clone(), done, usages: Vec::new() });
+            self.groups.len() - 1
+        })
     }
 
-    fn spend(&mut self, steps: u64) -> Option<()> {
+    fn spend(&mut self) -> Option<()> {
         let before = *self.budget;
-        *self.budget = before.saturating_sub(steps + std::mem::take(&mut self.frontier.comparisons) / 4);
+        *self.budget = before.saturating_sub(1 + std::mem::take(&mut self.ledger.work));
         if before / SLICE != *self.budget / SLICE {
-            self.limits.advance(SLICE).ok()?;
+            self.shared.limits.advance(SLICE).ok()?;
         }
         (*self.budget > 0).then_some(())
-    }
-}
-
-/// A set of configurations. One subsumes another that differs only in having used more pending operations.
-struct Frontier<T> {
-    /// Each configuration, or `None` if it was subsumed, and the previous entry with the same `state` and `done`.
-    entries: Vec<(Option<Configuration<T>>, Option<usize>)>,
-    last: HashMap<(T, u64), usize, FixedState>,
-    comparisons: u64,
-}
-
-impl<T: Clone + Eq + std::hash::Hash> Frontier<T> {
-    fn add(&mut self, new: Configuration<T>) {
-        let is_within =
-            |few: &[u32], many: &[u32]| few.len() <= many.len() && few.iter().zip(many).all(|(a, b)| a <= b);
-        let index = self.entries.len();
-        let last = self.last.entry((new.state.clone(), new.done)).or_insert(index);
-        let previous = Some(*last).filter(|&last| last != index);
-        let mut next = previous;
-        while let Some(at) = next {
-            let (other, before) = &mut self.entries[at];
-            self.comparisons += 1;
-            if other.as_ref().is_some_and(|other| is_within(&other.used, &new.used)) {
-                return;
-            }
-            other.take_if(|other| is_within(&new.used, &other.used));
-            next = *before;
-        }
-        *last = index;
-        self.entries.push((Some(new), previous));
-    }
-
-    /// Removes and returns all configurations.
-    fn take(&mut self) -> impl Iterator<Item = Configuration<T>> + use<T> {
-        self.last.clear();
-        let room = Vec::with_capacity(self.entries.len());
-        std::mem::replace(&mut self.entries, room).into_iter().filter_map(|entry| entry.0)
-    }
-}
-
-impl<T> Default for Frontier<T> {
-    fn default() -> Self {
-        Self { entries: Vec::new(), last: HashMap::default(), comparisons: 0 }
     }
 }
 

@@ -1,135 +1,201 @@
-//! Decides a register whose writes have distinct values, in O(n log n).
+//! Linearizability of a register whose writes and compare-and-sets have distinct new values, in O(n log n).
 //!
-//! The condition is from Gibbons and Korach (*Testing shared memories*, 1997). A write and the reads of its value form
-//! a *cluster*, whose operations are adjacent in any linearization. One cluster must precede another if one of its
-//! operations returned before one of the other's was called. There is an order unless two must precede each other.
+//! The condition is from Gibbons and Korach (*Testing shared memories*, 1997). A write begins a *chain*: the reads of
+//! its value, the compare-and-set that replaces it, the reads of that value, and so on. The operations of a chain are
+//! adjacent in any linearization, and in this order. One chain must precede another if one of its operations returned
+//! before one of the other's was called. There is an order unless two must precede each other.
+//!
+//! An unanswered compare-and-set took effect if a completed operation depends on its value. Otherwise the next
+//! completed operation after it is a write, or follows one, so it can be left out of any order.
 
-/// A read or a write. Times are distinct and positive.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Access {
-    pub(crate) call: u32,
-    /// [`NEVER`] for an unanswered write. Unanswered reads are left out.
-    pub(crate) returned: u32,
-    /// Values are numbered densely. 0 is the initial one, which nobody writes.
-    pub(crate) value: u32,
-    pub(crate) writes: bool,
-}
+use super::unique::{Access, NEVER};
+use std::collections::VecDeque;
 
-/// The reason why there is no linearization, with indices of accesses.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Conflict {
-    /// A read returned a value that nobody wrote.
-    Unwritten { read: usize },
+/// The reason why there is no linearization.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Conflict {
+    /// A value was read that nobody wrote.
+    Unwritten,
+    /// A value was read that only a circle of compare-and-sets leads to.
+    Circular,
+    /// Two compare-and-sets replaced the same value.
+    Fork,
     /// A read returned before the write of its value was called.
-    Early { read: usize, write: usize },
-    /// Each of two values must precede the other. At most six accesses show it.
-    Cycle(Vec<usize>),
+    Early,
+    /// The access `later` returned before `earlier` was called, which precedes it in their chain.
+    Reversed { earlier: u32, later: u32 },
+    /// The access `stale` was called after `newer` returned, whose chain must follow its own. `root` is the write that
+    /// begins its own, unless that begins with the initial value.
+    Stale { stale: u32, newer: u32, root: Option<u32> },
 }
 
-/// Returns a conflict if the accesses are not linearizable. No two writes may have the same value.
-pub(crate) fn conflict(accesses: &[Access]) -> Option<Conflict> {
-    let values = accesses.iter().map(|access| access.value as usize + 1).max()?;
-    let mut clusters = vec![Cluster { write: None, first_return: (NEVER, None), last_call: (0, None) }; values];
-    clusters[0].first_return = (0, None);
-    for (index, access) in accesses.iter().enumerate() {
-        let cluster = &mut clusters[access.value as usize];
-        if access.writes {
-            assert!(access.value != 0 && cluster.write.replace(index).is_none(), "values are written once");
-        }
-        cluster.first_return = cluster.first_return.min((access.returned, Some(index)));
-        cluster.last_call = cluster.last_call.max((access.call, Some(index)));
-    }
-    for (read, access) in accesses.iter().enumerate().filter(|(_, access)| !access.writes && access.value != 0) {
-        match clusters[access.value as usize].write {
-            None => return Some(Conflict::Unwritten { read }),
-            Some(write) if access.returned < accesses[write].call => return Some(Conflict::Early { read, write }),
-            Some(_) => {}
-        }
-    }
-    cycle(clusters)
+/// A conflict, with the indices of the few accesses that show it.
+type Evidence = (Conflict, Vec<u32>);
+
+/// Returns a conflict if the accesses are not linearizable.
+pub(super) fn conflict(accesses: &[Access], values: usize) -> Option<Evidence> {
+    let mut register = Register { accesses, values: vec![Uses::default(); values] };
+    register.find_witnesses();
+    register.link().and_then(|()| register.chains()).and_then(|chains| register.order(chains)).err()
 }
 
-/// A write and its reads, with the time and the index of their extreme events.
+struct Register<'a> {
+    accesses: &'a [Access],
+    values: Vec<Uses>,
+}
+
+/// The accesses that concern a value.
+#[derive(Clone, Copy, Default)]
+struct Uses {
+    writer: Option<u32>,
+    /// A completed access that read the value, or one that unanswered compare-and-sets made from it.
+    witness: Option<u32>,
+    /// The compare-and-set that replaced it.
+    successor: Option<u32>,
+    /// The read that returned first, and the one that was called last.
+    reads: Option<[u32; 2]>,
+    is_in_chain: bool,
+}
+
+/// The first value of a chain, and the time and the access of its extreme events.
 #[derive(Clone, Copy)]
-struct Cluster {
-    write: Option<usize>,
-    first_return: (u32, Option<usize>),
-    last_call: (u32, Option<usize>),
+struct Chain {
+    root: u32,
+    first_return: (u32, Option<u32>),
+    last_call: (u32, Option<u32>),
 }
 
-/// Finds two clusters that must precede each other.
-fn cycle(mut clusters: Vec<Cluster>) -> Option<Conflict> {
-    clusters.sort_unstable_by_key(|cluster| cluster.first_return);
-    // For each prefix of the clusters, the one with the latest call.
-    let mut latest: Vec<usize> = Vec::with_capacity(clusters.len());
-    for (index, cluster) in clusters.iter().enumerate() {
-        let predecessors = clusters[..index].partition_point(|other| other.first_return.0 < cluster.last_call.0);
-        if let Some(other) = latest[..predecessors].last().map(|&other| &clusters[other])
-            && cluster.first_return.0 < other.last_call.0
-        {
-            let shown = [cluster, other].map(|one| [one.write, one.first_return.1, one.last_call.1]);
-            let mut shown: Vec<usize> = shown.into_iter().flatten().flatten().collect();
-            shown.sort_unstable();
-            shown.dedup();
-            return Some(Conflict::Cycle(shown));
+impl Register<'_> {
+    fn find_witnesses(&mut self) {
+        for (access, index) in self.accesses.iter().zip(0..) {
+            if let Some(written) = access.written {
+                self.values[written as usize].writer = Some(index);
+            }
         }
-        let later = latest.last().copied().filter(|&other| clusters[other].last_call > cluster.last_call);
-        latest.push(later.unwrap_or(index));
-    }
-    None
-}
-
-/// The return time of an unanswered write.
-pub(crate) const NEVER: u32 = u32::MAX;
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn brute_force(rest: &[Access], value: u32) -> bool {
-        let deadline = rest.iter().map(|access| access.returned).min().unwrap_or(NEVER);
-        deadline == NEVER
-            || rest.iter().enumerate().any(|(index, next)| {
-                next.call < deadline
-                    && (next.writes || next.value == value)
-                    && brute_force(&[&rest[..index], &rest[index + 1..]].concat(), next.value)
-            })
+        for (access, index) in self.accesses.iter().zip(0..).filter(|(access, _)| access.returned != NEVER) {
+            let mut needed = access.read;
+            while let Some(uses) = needed.map(|value| &mut self.values[value as usize])
+                && uses.witness.is_none()
+            {
+                uses.witness = Some(index);
+                let writer = uses.writer.map(|writer| self.accesses[writer as usize]);
+                needed = writer.filter(|writer| writer.returned == NEVER).and_then(|writer| writer.read);
+            }
+        }
     }
 
-    #[test]
-    fn agrees_with_brute_force_and_its_cycles_are_violations() {
-        let mut random = 0x2545_F491_4F6C_DD1D_u64;
-        let mut below = |bound: u32| {
-            random ^= random << 13;
-            random ^= random >> 7;
-            random ^= random << 17;
-            (random % u64::from(bound)) as u32
-        };
-        let (mut valid, mut cycles) = (0, 0);
-        for _ in 0..100_000 {
-            let (mut accesses, mut open, mut written) = (Vec::<Access>::new(), Vec::new(), 0);
-            for time in 1..=below(22) {
-                if open.is_empty() || below(2) == 0 {
-                    let writes = below(2) == 0;
-                    written += u32::from(writes);
-                    let value =
-                        if writes { written } else { (written + u32::from(below(9) == 0)).saturating_sub(below(3)) };
-                    open.push(accesses.len());
-                    accesses.push(Access { call: time, returned: NEVER, value, writes });
-                } else {
-                    accesses[open.swap_remove(below(open.len() as u32) as usize)].returned = time;
+    /// Records the reads and the successor of each value.
+    fn link(&mut self) -> Result<(), Evidence> {
+        for (access, index) in self.accesses.iter().zip(0..) {
+            let Some(value) = access.read.filter(|_| self.witness(index).is_some()) else { continue };
+            let uses = &mut self.values[value as usize];
+            if value != 0 && uses.writer.is_none() {
+                return Err(self.evidence(Conflict::Unwritten, &[Some(index)]));
+            }
+            if access.written.is_none() {
+                // Accesses are in the order of their calls.
+                let first = uses.reads.map(|[first, _]| first);
+                let earlier = first.filter(|&first| self.accesses[first as usize].returned < access.returned);
+                uses.reads = Some([earlier.unwrap_or(index), index]);
+            } else if let Some(other) = uses.successor.replace(index) {
+                return Err(self.evidence(Conflict::Fork, &[Some(other), Some(index)]));
+            }
+        }
+        Ok(())
+    }
+
+    fn chains(&mut self) -> Result<Vec<Chain>, Evidence> {
+        let writes = self.accesses.iter().filter(|access| access.read.is_none()).filter_map(|access| access.written);
+        let mut chains = Vec::with_capacity(self.values.len());
+        for root in [0].into_iter().chain(writes) {
+            chains.push(self.chain(root)?);
+        }
+        match self.values.iter().find(|uses| uses.witness.is_some() && !uses.is_in_chain) {
+            Some(uses) => Err(self.evidence(Conflict::Circular, &[uses.witness])),
+            None => Ok(chains),
+        }
+    }
+
+    /// Follows a chain, and compares its order with real time.
+    fn chain(&mut self, root: u32) -> Result<Chain, Evidence> {
+        // The initial value was written before everything else.
+        let mut chain = Chain { root, first_return: (if root == 0 { 0 } else { NEVER }, None), last_call: (0, None) };
+        let mut next = Some(root);
+        while let Some(value) = next {
+            self.values[value as usize].is_in_chain = true;
+            let Uses { writer, reads, successor, .. } = self.values[value as usize];
+            for [first, last] in [writer.map(|writer| [writer; 2]), reads].into_iter().flatten() {
+                let returned = self.access(first).returned;
+                if let (call, Some(earlier)) = chain.last_call
+                    && returned < call
+                {
+                    let is_early = Some(earlier) == writer;
+                    let conflict =
+                        if is_early { Conflict::Early } else { Conflict::Reversed { earlier, later: first } };
+                    return Err(self.evidence(conflict, &[Some(earlier), Some(first)]));
                 }
+                chain.first_return = chain.first_return.min((returned, Some(first)));
+                chain.last_call = chain.last_call.max((self.access(last).call, Some(last)));
             }
-            accesses.retain(|access| access.writes || access.returned != NEVER);
-            let found = conflict(&accesses);
-            assert_eq!(found.is_none(), brute_force(&accesses, 0), "{accesses:?}");
-            valid += u32::from(found.is_none());
-            if let Some(Conflict::Cycle(shown)) = found {
-                cycles += 1;
-                let shown: Vec<_> = shown.iter().map(|&index| accesses[index]).collect();
-                assert!(shown.len() <= 6 && !brute_force(&shown, 0), "{accesses:?}");
+            next = successor.and_then(|successor| self.access(successor).written);
+        }
+        Ok(chain)
+    }
+
+    /// Looks for two chains that must precede each other.
+    fn order(&self, mut chains: Vec<Chain>) -> Result<(), Evidence> {
+        chains.sort_unstable_by_key(|chain| chain.first_return.0);
+        // Those of the chains so far that have a later call than all before them, and one after the current return.
+        let mut open: VecDeque<&Chain> = VecDeque::new();
+        for chain in &chains {
+            while open.pop_front_if(|other| other.last_call.0 < chain.first_return.0).is_some() {}
+            // This chain must precede all of them. If the first need not precede it, no other must.
+            if let Some(other) = open.front().filter(|other| other.first_return.0 < chain.last_call.0) {
+                return Err(self.stale(other, chain));
+            }
+            if open.back().is_none_or(|other| other.last_call < chain.last_call) {
+                open.push_back(chain);
             }
         }
-        assert!(valid > 10_000 && cycles > 10_000, "{valid} {cycles}");
+        Ok(())
+    }
+
+    /// Shows that each of two chains must precede the other, with their writes where these suffice.
+    fn stale(&self, old: &Chain, new: &Chain) -> Evidence {
+        let [root, new_root] = [old, new].map(|chain| self.values[chain.root as usize].writer);
+        let precedes = |first: u32, second: u32| self.access(first).returned < self.access(second).call;
+        let stale = old.last_call.1.expect("the new chain has a return before it");
+        let newer = [new_root, new.first_return.1].into_iter().flatten().find(|&newer| precedes(newer, stale));
+        let mut shown = vec![root, new_root, Some(stale), newer];
+        // The initial value precedes all others.
+        if root.is_some() {
+            let pairs = [new_root, newer, new.last_call.1].map(|second| [[root, second], [old.first_return.1, second]]);
+            let is_ordered = |pair: &&[Option<u32>; 2]| pair[0].zip(pair[1]).is_some_and(|(a, b)| precedes(a, b));
+            shown.extend(pairs.as_flattened().iter().find(is_ordered).expect("the last pair is ordered"));
+        }
+        let newer = newer.expect("its first return precedes the stale access");
+        self.evidence(Conflict::Stale { stale, newer, root }, &shown)
+    }
+
+    /// Returns a completed access which shows that this one took effect.
+    fn witness(&self, index: u32) -> Option<u32> {
+        let access = self.access(index);
+        if access.returned == NEVER { self.values[access.written? as usize].witness } else { Some(index) }
+    }
+
+    /// Shows each access with the writer of the value that it read and, for a compare-and-set, with its witness.
+    fn evidence(&self, conflict: Conflict, accesses: &[Option<u32>]) -> Evidence {
+        let mut shown = Vec::new();
+        for &index in accesses.iter().flatten() {
+            shown.push(index);
+            if let Some(value) = self.access(index).read {
+                shown.extend([self.values[value as usize].writer, self.witness(index)].into_iter().flatten());
+            }
+        }
+        (conflict, shown)
+    }
+
+    fn access(&self, index: u32) -> &Access {
+        &self.accesses[index as usize]
     }
 }

@@ -1,7 +1,11 @@
 //! Compares verdicts and explanations with brute force, on seeded random histories.
 
+use super::super::decide::Finite;
+use super::super::spec::Action;
 use super::super::sweep::Swept;
+use super::super::usage::Precision;
 use super::*;
+use crate::{Linearizability, linearize};
 use std::collections::{BTreeMap, VecDeque};
 
 /// The objects of all models, written independently of `Spec`.
@@ -74,13 +78,19 @@ struct Case {
     options: Options,
     /// Whether no value is written twice.
     is_unique: bool,
+    /// A client gives up at one in this many of its turns.
+    patience: u8,
+    /// Five in this many operations run on a wrong state.
+    reliability: u8,
     random: fastrand::Rng,
 }
 
 impl Case {
-    fn invocation(&mut self, serial: i64) -> (&'static str, Value) {
+    fn invocation(&mut self, serial: i64, object: &Object) -> (&'static str, Value) {
         let random = &mut self.random;
-        let number = if self.is_unique { serial } else { random.i64(0..3) };
+        let number = if self.is_unique { serial + 1 } else { random.i64(0..3) };
+        let current = object.registers.get(&Value::NIL).filter(|_| random.bool()).cloned();
+        let old = current.unwrap_or(if self.is_unique { serial + random.i64(-2..3) } else { random.i64(0..3) }.into());
         let text = ["", "a", "b", "ab", "ba", "é", "c"][random.usize(..7)];
         let text = Value::from(if self.is_unique { format!("{serial},") } else { text.to_owned() }.as_str());
         let mut part =
@@ -88,7 +98,7 @@ impl Case {
         let mut choices = match self.model {
             Model::Register => vec![("read", Value::NIL), ("write", number.into())],
             Model::CasRegister => {
-                vec![("read", Value::NIL), ("write", number.into()), ("cas", Value::list([random.i64(0..3), number]))]
+                vec![("read", Value::NIL), ("write", number.into()), ("cas", Value::list([old, number.into()]))]
             }
             Model::MultiRegister => vec![("txn", Value::list([part(), part()]))],
             Model::Kv => vec![("get", Value::NIL), ("put", text.clone()), ("append", text.clone()), ("append", text)],
@@ -107,17 +117,17 @@ impl Case {
             let process = self.random.usize(..clients.len());
             clients[process] = match clients[process].take() {
                 None => {
-                    let (function, input) = self.invocation(serial);
+                    let (function, input) = self.invocation(serial, &object);
                     serial += 1;
                     Some((builder.invoke(i64::from(process as u32), function, input, Place::UNKNOWN), None))
                 }
-                Some((id, result)) if self.random.u8(..12) == 0 => {
+                Some((id, result)) if self.random.u8(..self.patience) == 0 => {
                     builder.complete(id, Outcome::Info, result.flatten(), Place::UNKNOWN);
                     None
                 }
                 Some((id, None)) => {
                     let operation = &builder.operations()[id];
-                    let (fault, earlier) = (self.random.u8(..16), self.random.usize(..past.len()));
+                    let (fault, earlier) = (self.random.u8(..self.reliability), self.random.usize(..past.len()));
                     let run =
                         |it: &mut Object| it.run(self, operation.process(), operation.function(), operation.input());
                     match fault {
@@ -131,6 +141,10 @@ impl Case {
                     Some((id, Some(result)))
                 }
                 Some((id, Some(result))) => {
+                    // Some results are invented, such as one that is written later or never.
+                    let is_invented = matches!(builder.operations()[id].function(), "read" | "dequeue")
+                        && self.random.u16(..2 * u16::from(self.reliability)) == 0;
+                    let result = if is_invented { Some((serial + self.random.i64(-3..3)).into()) } else { result };
                     let outcome = if result.is_some() { Outcome::Ok } else { Outcome::Fail };
                     builder.complete(id, outcome, result, Place::UNKNOWN);
                     None
@@ -186,16 +200,38 @@ impl Specification for Forgetful {
     }
 }
 
+/// Returns histories that are short enough for brute force.
 fn cases(model: Model) -> impl Iterator<Item = (Case, RecordedHistory)> {
-    let count = if std::env::var_os("PROOFMARK_DEEP").is_some() { 20_000 } else { 1_000 };
+    longer_cases(model, 9, 1_000)
+}
+
+fn longer_cases(model: Model, operations: u8, count: u64) -> impl Iterator<Item = (Case, RecordedHistory)> {
+    let count = if std::env::var_os("PROOFMARK_DEEP").is_some() { 20 * count } else { count };
     (0..count).map(move |seed| {
         let mut random = fastrand::Rng::with_seed(seed);
         let initial = random.bool().then_some(0).into();
         let options = Options { initial, nil_reads_anything: random.bool(), failed_cas_compares: random.bool() };
-        let mut case = Case { model, options, is_unique: random.bool(), random };
-        let history = case.history(9);
+        let (is_unique, patience) = (random.bool(), if random.bool() { 5 } else { 16 });
+        let mut case = Case { model, options, is_unique, patience, reliability: 2 * operations, random };
+        let history = case.history(operations.into());
         (case, history)
     })
+}
+
+/// Calls a function with the specification and all steps of a history that has one key.
+fn with_all_steps(case: &Case, history: &RecordedHistory, test: impl FnOnce(&Spec, &[Step<Action>])) {
+    let (rules, operations) = (Rules::of(history, case.model, &case.options), history.operations());
+    let indices: Vec<_> = (0..operations.len()).collect();
+    let action = |index: usize| rules.action(&operations[index]).unwrap();
+    with_steps(&indices, action, |steps| test(&Spec::of(case.model, &case.options), steps));
+}
+
+/// Returns the verdict of the general search alone, unless that takes long.
+fn searched(spec: &Spec, key: &Key<Action>) -> Option<bool> {
+    match linearize(spec, key.searched(), 5_000) {
+        Linearizability::Unknown => None,
+        found => Some(matches!(found, Linearizability::Linearizable(_))),
+    }
 }
 
 #[test]
@@ -208,6 +244,10 @@ fn verdicts_and_explanations_agree_with_brute_force() {
             assert_eq!(result.anomalies.is_empty(), is_valid, "{:?} {history:?} {result:?}", case.options);
             assert!(result.undecided.as_ref().is_none_or(|reason| reason.ends_with("nothing was checked.")));
             verdicts[usize::from(is_valid)] += 1;
+            with_all_steps(&case, &history, |spec, steps| {
+                let found = searched(spec, &Key::new(&history, steps, &Limits::default()));
+                assert_eq!(found, Some(is_valid), "{history:?}");
+            });
             // A count of acquisitions is about operations that are not shown.
             for anomaly in result.anomalies.iter().filter(|it| !format!("{it:?}").contains("the count of")) {
                 let is_proof = !case.brute_force(&history, |index| anomaly.operations.contains(&index));
@@ -218,22 +258,128 @@ fn verdicts_and_explanations_agree_with_brute_force() {
     }
 }
 
-/// The search decides short histories before a sweep has its turn.
 #[test]
-fn relaxations_refute_only_wrong_histories_and_the_last_is_exact() {
-    for model in [Model::CasRegister, Model::MultiRegister, Model::Mutex, Model::FencedLock] {
-        for (case, history) in cases(model) {
-            let (spec, limits) = (Spec::of(model, &case.options), Limits::default());
-            let is_valid = case.brute_force(&history, |_| true);
-            let compare = |steps: &[Step<Action>]| {
-                let sweeps = Key::new(&history, steps, &limits).sweeps(&spec);
-                assert_eq!(sweeps.last() == Some(&Swept::Possible), is_valid, "{history:?}");
-                assert!(!is_valid || sweeps.iter().all(|&swept| swept == Swept::Possible), "{history:?}");
-                Ok(None)
-            };
-            each_key(&history, &limits, |operation| Action::of(operation, model, &case.options), compare).unwrap();
+fn checks_of_unique_values_agree_with_the_search() {
+    for model in [Model::Register, Model::CasRegister, Model::Queue] {
+        let mut verdicts = [0, 0];
+        for (case, history) in longer_cases(model, 24, 1_000).filter(|(case, _)| case.is_unique) {
+            with_all_steps(&case, &history, |spec, steps| {
+                let indices: Vec<_> = steps.iter().map(|step| step.0).collect();
+                let action = |index| Some(steps[indices.binary_search(&index).ok()?].1.clone());
+                let Some(finding) = unique::check(&history, model, &spec.initial, &indices, &action) else {
+                    return assert!(model == Model::CasRegister && case.options.failed_cas_compares, "{history:?}");
+                };
+                if let Some(is_valid) = searched(spec, &Key::new(&history, steps, &Limits::default())) {
+                    let anomaly = finding.anomaly(&history, steps);
+                    assert_eq!(anomaly.is_none(), is_valid, "{history:?} {anomaly:?}");
+                    verdicts[usize::from(is_valid)] += 1;
+                }
+            });
+        }
+        assert!(verdicts.iter().all(|&count| count > 50), "{model:?}: {verdicts:?}");
+    }
+}
+
+/// The general search gets all transactions as they were recorded, and strings as they are.
+#[test]
+fn checks_of_transactions_and_strings_agree_with_the_search() {
+    for model in [Model::MultiRegister, Model::Kv] {
+        let mut verdicts = [0, 0];
+        for (case, history) in longer_cases(model, 24, 500) {
+            with_all_steps(&case, &history, |spec, steps| {
+                if let Some(is_valid) = searched(spec, &Key::new(&history, steps, &Limits::default())) {
+                    let result = check(&history, model, &case.options, &Limits::default()).unwrap();
+                    assert_eq!(result.anomalies.is_empty(), is_valid, "{history:?} {result:?}");
+                    verdicts[usize::from(is_valid)] += 1;
+                }
+            });
+        }
+        assert!(verdicts.iter().all(|&count| count > 50), "{model:?}: {verdicts:?}");
+    }
+}
+
+/// The search decides short histories before a sweep has its turn, so they are called directly.
+#[test]
+fn sweeps_of_each_precision_agree_with_the_search() {
+    let (limits, mut verdicts, mut too_narrow) = (Limits::default(), [0, 0], 0);
+    for model in [Model::CasRegister, Model::MultiRegister, Model::Kv, Model::Mutex, Model::FencedLock] {
+        for (case, history) in longer_cases(model, 20, if model == Model::CasRegister { 1_000 } else { 150 }) {
+            with_all_steps(&case, &history, |spec, steps| {
+                let key = Key::new(&history, steps, &limits);
+                let Some(is_valid) = searched(spec, &key) else { return };
+                verdicts[usize::from(is_valid)] += 1;
+                if model == Model::Kv {
+                    let verdict = strings::with_key(&history, steps, &limits, &mut |key, spec| {
+                        too_narrow += compare_sweeps(&spec, key, is_valid, &history);
+                        Ok(None)
+                    });
+                    assert!(!is_valid || verdict == Ok(None), "{history:?}");
+                } else {
+                    too_narrow += compare_sweeps(spec, &key, is_valid, &history);
+                }
+            });
         }
     }
+    assert!(verdicts.iter().all(|&count| count > 200) && too_narrow > 50, "{verdicts:?} {too_narrow}");
+}
+
+/// Asserts that no sweep contradicts the verdict, and returns how many were too narrow.
+fn compare_sweeps<S: Finite>(spec: &S, key: &Key<S::Operation>, is_valid: bool, history: &RecordedHistory) -> usize {
+    let (events, mut too_narrow) = (key.searched().events(), 0);
+    let (sweeper, precisions) = key.sweeper(spec, &events);
+    for precision in precisions {
+        let counts_all = precision.counted.len() == sweeper.classes.is_last.len();
+        for width in [1, 2, usize::MAX] {
+            let precision = Precision { width, ..precision.clone() };
+            match sweeper.sweep(&events, &precision, &|_| true, &mut |_, _| (), &mut { u64::MAX }) {
+                Swept::Possible => assert!(is_valid || !counts_all, "{precision:?} {history:?}"),
+                Swept::Refuted(_) => assert!(!is_valid, "{precision:?} {history:?}"),
+                Swept::TooNarrow if width < usize::MAX => too_narrow += 1,
+                swept => panic!("{swept:?} {precision:?} {history:?}"),
+            }
+        }
+    }
+    too_narrow
+}
+
+/// A value that the explanation does not name as possible must not repair the history up to the culprit's response.
+#[test]
+fn the_values_that_an_explanation_names_include_all_possible_ones() {
+    let mut count = 0;
+    for (case, history) in cases(Model::CasRegister).filter(|(case, _)| !case.options.nil_reads_anything) {
+        let result = check(&history, case.model, &case.options, &Limits::default()).unwrap();
+        for sentence in result.anomalies.iter().flat_map(|anomaly| &anomaly.sentences) {
+            let Some((_, named)) = sentence.text.trim_end_matches('.').split_once("can only have held ") else {
+                continue;
+            };
+            count += 1;
+            for value in (0..3).map(Value::from).chain([Value::NIL]) {
+                let is_named = named.split(" or ").any(|name| name == value.brief());
+                let repaired = ending_with_read(&history, sentence.operations[0], &value);
+                assert!(is_named || !case.brute_force(&repaired, |_| true), "{value} {history:?} {result:?}");
+            }
+        }
+    }
+    assert!(count > 10, "{count}");
+}
+
+/// Returns the events up to the completion of an operation, which becomes a read of `value`. Operations that fail later
+/// are left out.
+fn ending_with_read(history: &RecordedHistory, last: usize, value: &Value) -> RecordedHistory {
+    let (mut builder, operations) = (HistoryBuilder::new(), history.operations());
+    let (end, mut ids) = (operations[last].completed().unwrap(), BTreeMap::new());
+    for position in 0..=end {
+        for (index, it) in operations.iter().enumerate() {
+            let (function, output) = if index == last { ("read", value) } else { (it.function(), it.output()) };
+            if it.invoked() == position && (it.outcome() != Outcome::Fail || it.completed() <= Some(end)) {
+                ids.insert(index, builder.invoke(0, function, it.input().clone(), Place::UNKNOWN));
+            } else if it.completed() == Some(position) {
+                let outcome = if index == last { Outcome::Ok } else { it.outcome() };
+                builder.complete(ids[&index], outcome, output.clone(), Place::UNKNOWN);
+            }
+        }
+    }
+    builder.finish()
 }
 
 #[test]

@@ -1,0 +1,80 @@
+//! Decides the model `multi-register`, after settling as many unanswered transactions as the reads allow.
+//!
+//! An unanswered transaction only writes, since its reads have no results. No order needs it if none of its values was
+//! read. If it is the only source of a value that was read, it took effect before that read completed. So none remains
+//! unanswered if values are unique.
+
+use super::decide::Key;
+use super::spec::{Action, Cell, Spec};
+use super::{Step, Verdict, explain, precedes, returned};
+use crate::{Limits, RecordedHistory, Value};
+use foldhash::fast::FixedState;
+use std::collections::{BTreeMap, HashMap};
+
+/// Checks the transactions of a key. `initial` is the value of each register before its first write.
+pub(super) fn check(
+    history: &RecordedHistory,
+    spec: &Spec,
+    initial: &Value,
+    steps: &[Step<Action>],
+    limits: &Limits,
+) -> Verdict {
+    let read = values_read(history, initial, steps);
+    let (mut needed, mut witnesses) = (Vec::with_capacity(steps.len()), BTreeMap::new());
+    for &(index, action) in steps {
+        if returned(history, index).is_none() {
+            let values: Vec<_> = action.writes().iter().filter_map(|written| read.get(written)).collect();
+            if values.is_empty() {
+                continue;
+            }
+            let first = values.iter().filter(|value| value.sources == 1).map(|value| value.first_read).min();
+            // A read that completed even earlier is a violation, which the search finds.
+            witnesses.extend(first.filter(|&(_, reader)| !precedes(history, reader, index)).map(|it| (index, it)));
+        }
+        needed.push((index, action));
+    }
+    let deadline = |index| witnesses.get(&index).map(|&(position, _)| position);
+    let key = Key::with_deadlines(history, &needed, &deadline, limits);
+    let Some(mut anomaly) = key.check_finite(spec, spec)? else { return Ok(None) };
+
+    // The proof may rely on the deadline of a transaction that it shows, or whose value one of those has read.
+    let shown = anomaly.operations.clone();
+    let is_shown = |index: usize| shown.binary_search(&index).is_ok();
+    let seen: Vec<_> = needed.iter().filter(|step| is_shown(step.0)).flat_map(|step| step.1.reads()).collect();
+    for &(index, action) in &needed {
+        if let Some(&(_, witness)) = witnesses.get(&index)
+            && (is_shown(index) || action.writes().iter().any(|written| seen.contains(written)))
+        {
+            anomaly = explain::witnessed(history, anomaly, index, witness);
+        }
+    }
+    Ok(Some(anomaly))
+}
+
+/// A value that was read from a register.
+struct ValueRead {
+    /// The position at which its first read completed, and the index of that read.
+    first_read: (usize, usize),
+    /// Number of its writes, plus one if it is the initial value.
+    sources: usize,
+}
+
+fn values_read<'a>(
+    history: &RecordedHistory,
+    initial: &Value,
+    steps: &[Step<'a, Action>],
+) -> HashMap<Cell<'a>, ValueRead, FixedState> {
+    let mut read: HashMap<_, _, FixedState> = HashMap::default();
+    for &(index, action) in steps {
+        let Some(position) = returned(history, index) else { continue };
+        for cell in action.reads() {
+            let (first_read, sources) = ((position, index), usize::from(cell.1 == initial));
+            let value = read.entry(cell).or_insert(ValueRead { first_read, sources });
+            value.first_read = value.first_read.min(first_read);
+        }
+    }
+    for cell in steps.iter().flat_map(|step| step.1.writes()) {
+        read.entry(cell).and_modify(|value| value.sources += 1);
+    }
+    read
+}
