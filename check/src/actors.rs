@@ -19,7 +19,7 @@ use crate::{AnyModel, Comparison, Options, Outcome, Settings, Watch, check};
 use digest::Scope;
 use foldhash::quality::FixedState;
 use packed::Packed;
-use proofmark_vocabulary::{ActionFairness, Describe, Model, Scene, Temporal, Value};
+use proofmark_vocabulary::{ActionFairness, Describe, Message, Model, Scene, Temporal, Value};
 use properties::ActorProperty;
 use stateright::Representative;
 use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Network};
@@ -214,6 +214,10 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Describe 
 
     fn scene(&self, before: &Self::State, action: &Self::Action, after: &Self::State) -> Scene {
         show::scene(&self.model, before, action, after)
+    }
+
+    fn initial_messages(&self, initial: &Self::State) -> Vec<Message> {
+        show::messages(&initial.network)
     }
 
     fn claims(&self) -> Vec<Temporal<Self>> {

@@ -4,7 +4,7 @@
 use crate::Compared;
 use crate::state_text::digest;
 use proofmark_vocabulary::{
-    ActionFairness, ActionPredicate, AnyRefinement, Clause, Describe, Divergence, Fairness, Formula, Model,
+    ActionFairness, ActionPredicate, AnyRefinement, Clause, Describe, Divergence, Fairness, Formula, Message, Model,
     RunPredicate, Scene, StatePredicate, StepPredicate, Temporal, Value,
 };
 use std::any::Any;
@@ -171,6 +171,10 @@ impl Describe for AnyModel {
         self.0.scene(before, action, after)
     }
 
+    fn initial_messages(&self, initial: &AnyState) -> Vec<Message> {
+        self.0.initial_messages(initial)
+    }
+
     fn clauses(&self, claim: &str, state: &AnyState) -> Vec<Clause> {
         self.0.clauses(claim, state)
     }
@@ -227,6 +231,7 @@ trait ErasedModel: Any + Send + Sync {
     fn note(&self, before: &AnyState, action: &AnyAction) -> Option<String>;
     fn processes(&self) -> Vec<String>;
     fn scene(&self, before: &AnyState, action: &AnyAction, after: &AnyState) -> Scene;
+    fn initial_messages(&self, initial: &AnyState) -> Vec<Message>;
     fn clauses(&self, claim: &str, state: &AnyState) -> Vec<Clause>;
     fn file(&self) -> Option<&'static str>;
     fn claims(&self) -> Vec<Temporal<AnyModel>>;
@@ -303,6 +308,10 @@ impl<D: Describe> ErasedModel for D {
 
     fn scene(&self, before: &AnyState, action: &AnyAction, after: &AnyState) -> Scene {
         Describe::scene(self, before.get(), action.get(), after.get())
+    }
+
+    fn initial_messages(&self, initial: &AnyState) -> Vec<Message> {
+        Describe::initial_messages(self, initial.get())
     }
 
     fn clauses(&self, claim: &str, state: &AnyState) -> Vec<Clause> {

@@ -5,7 +5,7 @@ use crate::distinct::equal;
 use crate::distinct::index::Index;
 use crate::fingerprint::Fingerprinter;
 use crate::state_text::{digest, value_changes};
-use proofmark_vocabulary::{Change, Clause, Describe, Formula, Scene, Temporal, Value};
+use proofmark_vocabulary::{Change, Clause, Describe, Formula, Message, Scene, Temporal, Value};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 
@@ -49,6 +49,12 @@ pub trait Walk: Send {
 
     /// Returns the names of the processes. Scenes refer to them by index.
     fn processes(&self) -> Vec<String>;
+
+    /// Returns the messages that are in flight in an initial state.
+    fn initial_messages(&self, initial: StateId) -> Vec<Message> {
+        let _ = initial;
+        Vec::new()
+    }
 
     /// The kinds of action and the guards, where the model names them.
     fn names(&self) -> (Vec<&'static str>, Vec<&'static str>);
@@ -340,6 +346,10 @@ impl<D: Describe> Walk for Space<D> {
 
     fn processes(&self) -> Vec<String> {
         self.model.processes()
+    }
+
+    fn initial_messages(&self, initial: StateId) -> Vec<Message> {
+        self.model.initial_messages(&self.states[initial])
     }
 
     fn names(&self) -> (Vec<&'static str>, Vec<&'static str>) {

@@ -1,6 +1,6 @@
 //! Descriptions of a model for people and for the checker, beyond Stateright's `Model`.
 
-use crate::{ActionFairness, Clause, Scene, Strength, Temporal, Value};
+use crate::{ActionFairness, Clause, Message, Scene, Strength, Temporal, Value};
 use stateright::Model;
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -82,6 +82,12 @@ pub trait Describe: Checkable {
     fn scene(&self, before: &Self::State, action: &Self::Action, after: &Self::State) -> Scene {
         let _ = (before, action, after);
         Scene::default()
+    }
+
+    /// The messages that are in flight in an initial state, with each copy, for diagrams.
+    fn initial_messages(&self, initial: &Self::State) -> Vec<Message> {
+        let _ = initial;
+        Vec::new()
     }
 
     /// The parts of a property's predicate in `state`, by the property's name. The predicate holds if all parts do.

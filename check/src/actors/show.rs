@@ -102,6 +102,10 @@ pub(super) fn scene<A: CheckableActor, C, H: CheckableHistory>(
     scene
 }
 
+pub(super) fn messages<M: Debug + Ord + Hash>(network: &Network<M>) -> Vec<Message> {
+    in_flight(network).into_iter().map(message).collect()
+}
+
 /// Runs an action's handler again. The states do not show a message that a duplicating network already holds.
 fn commands<A: Actor, H>(actor: &A, index: usize, before: &ActorModelState<A, H>, action: &Action<A>) -> Out<A> {
     let (id, mut state, mut out) = (Id::from(index), Cow::Borrowed(&*before.actor_states[index]), Out::new());

@@ -2,7 +2,8 @@
 
 use super::loaded::LoadedModel;
 use super::view::{
-    CaseView, CounterexampleView, DisabledView, ModelsView, PathView, StateName, StateView, fingerprint_in, name_of,
+    CaseView, CounterexampleView, DisabledView, InitialMessagesView, ModelsView, PathView, StateName, StateView,
+    fingerprint_in, name_of,
 };
 use proofmark_check::walk::{Breadth, StateId, Walk};
 use proofmark_registry::labels::{self, label};
@@ -14,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 struct Recorded {
     models: ModelsView,
     case: CaseView,
+    initial_messages: InitialMessagesView,
     states: BTreeMap<StateName, StateView>,
     disabled: BTreeMap<StateName, DisabledView>,
     path: PathView,
@@ -90,7 +92,8 @@ fn record(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Recorde
         systems: Vec::new(),
         ..models
     };
-    Recorded { models, case: open.view.clone(), states, disabled, path, counterexample, back_to }
+    let initial_messages = open.initial_messages();
+    Recorded { models, case: open.view.clone(), initial_messages, states, disabled, path, counterexample, back_to }
 }
 
 /// Returns the states of a path and those within `steps` of it, up to the limit of a page.

@@ -6,8 +6,8 @@ mod search;
 #[cfg(feature = "server")]
 use super::live::LiveCheck;
 use super::view::{
-    AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, PathView, StateView, StepView, TruthView,
-    name_of,
+    AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, InitialMessagesView, PathView, StateView,
+    StepView, TruthView, name_of,
 };
 use super::{RequestError, WalkGuard, known};
 use proofmark_check as check;
@@ -64,6 +64,16 @@ impl LoadedModel {
             deadlock: steps.is_empty() && !walk.may_end(id),
             steps,
         })
+    }
+
+    /// Returns the messages that are in flight in the initial states.
+    pub fn initial_messages(&self) -> InitialMessagesView {
+        let walk = self.walk();
+        let messages = walk.initial().iter().filter_map(|&id| {
+            let messages: Vec<_> = walk.initial_messages(id).into_iter().map(Into::into).collect();
+            (!messages.is_empty()).then(|| (name_of(walk.fingerprint(id)), messages))
+        });
+        InitialMessagesView { messages: messages.collect() }
     }
 
     /// Returns the actions that are disabled in a state.

@@ -3,7 +3,7 @@
 use super::view::{Mark, PageView, Part, drawings};
 use super::{Report, WriteError, write_atomically};
 use askama::Template;
-use proofmark_vocabulary::Scene;
+use proofmark_vocabulary::{Message, Scene};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -12,6 +12,8 @@ use std::path::{Path, PathBuf};
 pub struct Diagram {
     /// Names of the processes.
     pub processes: Vec<String>,
+    /// The messages that are in flight in the initial state.
+    pub initial_messages: Vec<Message>,
     /// One scene for each step after the initial state.
     pub scenes: Vec<Scene>,
 }

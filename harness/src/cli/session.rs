@@ -480,8 +480,8 @@ impl<'a> Session<'a> {
             let has_actors = saved.steps.first().is_some_and(|step| is_of_actors(&step.state));
             desk.offer(id.clone(), saved);
             // If the replay fails, so does the page, whose warning has the reason.
-            if has_actors && let Ok(Ok(replayed)) = panics::catch(|| desk.counterexample(&id)) {
-                diagrams.insert(id.clone(), super::diagram::of(replayed));
+            if has_actors && let Ok(Ok(diagram)) = panics::catch(|| super::diagram::of(&desk, &id)) {
+                diagrams.insert(id.clone(), diagram);
             }
             let unwritten = match panics::catch(|| desk.page(&request, Some(&id))) {
                 Ok(Ok(page)) => {

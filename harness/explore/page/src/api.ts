@@ -111,6 +111,11 @@ export interface State {
   steps: Step[];
 }
 
+/** `GET /api/v1/cases/{case}/initial-messages`: the messages in flight in each initial state that has any. */
+export interface InitialMessages {
+  messages: { [id: StateId]: Message[] };
+}
+
 /** What a claim says of one state. */
 export interface Truth {
   claim: string;

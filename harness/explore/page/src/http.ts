@@ -41,6 +41,7 @@ export function httpServer(token: string | null): Server {
 
     models: () => ask("models"),
     open: (asked) => ask("cases", { body: asked }),
+    initialMessages: (model) => within(model, "initial-messages"),
     state: (model, id) => within(model, `states/${id}`),
     disabled: (model, id) => within(model, `states/${id}/disabled`),
     // By this the server is told again, so that it is not repeated itself.

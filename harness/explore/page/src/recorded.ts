@@ -1,6 +1,17 @@
 /** A static export: answers out of what was recorded in the page. */
 
-import type { Case, Counterexample, DisabledSteps, Models, Path, Run, State, StateId, Step } from "./api";
+import type {
+  Case,
+  Counterexample,
+  DisabledSteps,
+  InitialMessages,
+  Models,
+  Path,
+  Run,
+  State,
+  StateId,
+  Step,
+} from "./api";
 import { readJson } from "./json";
 import type { Server } from "./server";
 
@@ -13,6 +24,7 @@ export interface RecordedRun {
 export interface Recorded {
   models: Models;
   case: Case;
+  initial_messages: InitialMessages;
   states: { [id: StateId]: State };
   /** What cannot happen, of some of the states. */
   disabled: { [id: StateId]: DisabledSteps };
@@ -39,6 +51,7 @@ export function recordedServer(recorded: Recorded): Server {
 
     models: async () => recorded.models,
     open: async () => recorded.case,
+    initialMessages: async () => recorded.initial_messages,
     state,
     disabled: async (_model, id) => recorded.disabled[id] ?? refuse(),
     path: async (_model, asked) => {

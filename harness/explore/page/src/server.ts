@@ -15,6 +15,7 @@ import type {
   Counterexample,
   DisabledSteps,
   Found,
+  InitialMessages,
   Kept,
   Models,
   Neighbourhood,
@@ -46,6 +47,7 @@ export interface Server {
 
   models(): Promise<Models>;
   open(asked: Asked): Promise<Case>;
+  initialMessages(model: string): Promise<InitialMessages>;
   state(model: string, id: StateId): Promise<State>;
   disabled(model: string, id: StateId): Promise<DisabledSteps>;
   path(model: string, asked: AskedPath): Promise<Path>;

@@ -1,7 +1,20 @@
 /** The one store of the page: the open model, the tree of what was visited, and where in it the reader stands. */
 
 import { createContext } from "svelte";
-import type { Asked, AskedFind, Case, Counterexample, Found, Path, State, StateId, Step, Truth } from "./api";
+import type {
+  Asked,
+  AskedFind,
+  Case,
+  Counterexample,
+  Found,
+  InitialMessages,
+  Message,
+  Path,
+  State,
+  StateId,
+  Step,
+  Truth,
+} from "./api";
 import { writeJson } from "./json";
 import { decode, encode, linkedTree, type Link } from "./link";
 import { resolve } from "./resolve";
@@ -52,10 +65,14 @@ export class Session {
   /** How often something else was opened, which the browser's way back leads away from. */
   opened = $state(0);
 
+  #initialMessages = $state.raw<InitialMessages["messages"]>({});
+
   /** From the start to where the reader stands, and on along what was visited last. */
   trail: readonly Node[] = $derived(trailThrough(this.tree, this.cursor));
   at: number = $derived(this.trail.findIndex((n) => n.key === this.cursor));
   steps: readonly Step[] = $derived(asPath(this.trail).steps);
+  /** The messages in flight at the start of the trail. */
+  initialMessages: readonly Message[] | undefined = $derived(this.#initialMessages[this.trail[0]?.state ?? ""]);
   /** The index on the trail to which a lasso returns, while the trail is the lasso's. */
   loop: number | null = $derived.by(() => {
     const { counterexample, trail } = this;
@@ -310,6 +327,7 @@ export class Session {
   }
 
   async #begin(model: Case, asked: Asked, tree: Tree, cursor: number): Promise<void> {
+    this.#initialMessages = (await this.server.initialMessages(model.case)).messages;
     this.#states.clear();
     this.truths = new Map();
     this.model = model;

@@ -5,8 +5,8 @@ use crate::loaded::LoadedModel;
 use crate::state;
 use crate::view::{
     AskedCase, AskedCheck, AskedCompare, AskedExport, AskedFind, AskedPath, AskedRun, AskedWalk, CaseView, CheckView,
-    ClustersView, ComparedView, CounterexampleView, DisabledView, FoundView, KeptView, ModelsView, NeighbourhoodView,
-    PathView, PointsView, RefusalView, RunView, StateView,
+    ClustersView, ComparedView, CounterexampleView, DisabledView, FoundView, InitialMessagesView, KeptView, ModelsView,
+    NeighbourhoodView, PathView, PointsView, RefusalView, RunView, StateView,
 };
 use crate::{Budget, ExplorerState, RequestError};
 use axum::body::Bytes;
@@ -39,6 +39,7 @@ use utoipa::{IntoParams, OpenApi};
     paths(
         models,
         open,
+        initial_messages,
         state,
         disabled,
         path,
@@ -73,6 +74,7 @@ pub(super) fn api() -> Router<Arc<ServerState>> {
         .route("/openapi.json", get(async || ([(header::CONTENT_TYPE, "application/json")], document())))
         .route("/models", get(models))
         .route("/cases", post(open))
+        .route("/cases/{case}/initial-messages", get(initial_messages))
         .route("/cases/{case}/states/{state}", get(state))
         .route("/cases/{case}/states/{state}/disabled", get(disabled))
         .route("/cases/{case}/path", post(path))
@@ -109,6 +111,13 @@ async fn models(State(site): State<Arc<ServerState>>) -> Response {
     responses((status = 200, body = CaseView), (status = 400, body = RefusalView)))]
 async fn open(State(site): State<Arc<ServerState>>, JsonBody(request): JsonBody<AskedCase>) -> Response {
     respond(site, Queue::Look, move |explorer, _| Ok(explorer.open(&request)?.view.clone())).await
+}
+
+/// Lists the messages that are in flight in the initial states.
+#[utoipa::path(get, path = "/api/v1/cases/{case}/initial-messages",
+    responses((status = 200, body = InitialMessagesView), (status = 404, body = RefusalView)))]
+async fn initial_messages(State(site): State<Arc<ServerState>>, Path(case): Path<String>) -> Response {
+    respond_for_case(site, Queue::Look, case, move |_, open, _| Ok(open.initial_messages())).await
 }
 
 /// Returns a state that was visited.

@@ -2,9 +2,10 @@
 
 use super::StateName;
 use proofmark_check::walk;
-use proofmark_export::{SceneView, fault_name};
+use proofmark_export::{MessageView, SceneView, fault_name};
 use proofmark_vocabulary::{Change, Value};
 use serde::Serialize;
+use std::collections::BTreeMap;
 
 /// A state, with its properties and enabled steps.
 #[derive(Clone, Debug, Serialize)]
@@ -23,6 +24,15 @@ pub struct StateView {
     pub deadlock: bool,
     /// The enabled steps, in the model's order.
     pub steps: Vec<StepView>,
+}
+
+/// The messages that are in flight before the first step.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct InitialMessagesView {
+    /// The messages of each initial state that has any.
+    pub messages: BTreeMap<StateName, Vec<MessageView>>,
 }
 
 /// Value of a property's predicate in one state.

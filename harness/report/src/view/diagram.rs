@@ -50,7 +50,7 @@ impl PageView {
 }
 
 impl DiagramView {
-    fn new(Diagram { processes, scenes }: &Diagram, steps: &[StepView]) -> Self {
+    fn new(Diagram { processes, initial_messages, scenes }: &Diagram, steps: &[StepView]) -> Self {
         let (mut shapes, mut labels) = (Vec::new(), Vec::new());
         let (left, height) = (processes.len() * LANE + 8, y(scenes.len()) + ROW);
         for (lane, name) in processes.iter().enumerate() {
@@ -58,7 +58,7 @@ impl DiagramView {
             shapes.push(Shape { class: "lane", path, title: name.clone() });
             labels.push(Label { class: "name", x: x(lane), y: 16, text: shortened(name, LANE / LETTER) });
         }
-        shapes.extend(arrows(scenes).iter().map(|arrow| arrow.shape(processes.len())));
+        shapes.extend(arrows(initial_messages, scenes).iter().map(|arrow| arrow.shape(processes.len())));
         for (row, step) in steps.iter().enumerate() {
             let text = format!(
                 "{row}. {}{}",
@@ -81,11 +81,14 @@ impl DiagramView {
     }
 }
 
-/// Pairs each receipt and loss with the earliest unpaired sending of an equal message, or else with the latest one. A
-/// message that no step sends is in the initial state, which is row 0.
-fn arrows(scenes: &[Scene]) -> Vec<Arrow<'_>> {
+/// Pairs each receipt and loss with the earliest unpaired sending of an equal message, or else with the latest one. Row 0
+/// sends the initial messages, and those that no step sends.
+fn arrows<'a>(initial: &'a [Message], scenes: &'a [Scene]) -> Vec<Arrow<'a>> {
     // The rows in which a message was sent, and the number of them that are paired.
     let mut sendings: BTreeMap<&Message, (Vec<usize>, usize)> = BTreeMap::new();
+    for message in initial {
+        sendings.entry(message).or_default().0.push(0);
+    }
     let mut arrows = Vec::new();
     for (row, scene) in (1..).zip(scenes) {
         let received = scene.received.iter().map(|message| (message, "received"));
@@ -171,8 +174,17 @@ mod tests {
         let answer = Scene::at(1).receives(0, "ping").sends(0, "pong");
         let scenes =
             [answer.clone(), answer.clone(), answer, Scene::default().loses(pong), Scene::at(0).receives(1, "pong")];
-        let arrows: Vec<_> = arrows(&scenes).iter().map(|arrow| (arrow.class, arrow.rows)).collect();
+        let arrows: Vec<_> = arrows(&[], &scenes).iter().map(|arrow| (arrow.class, arrow.rows)).collect();
         let pings = [("received", (0, 1)), ("again", (0, 2)), ("again", (0, 3))];
         assert_eq!(arrows, [pings, [("lost", (1, 4)), ("received", (2, 5)), ("in-flight", (3, 3))]].concat());
+    }
+
+    #[test]
+    fn each_copy_of_an_initial_message_has_an_arrow() {
+        let send = Scene::at(0).sends(1, "ping");
+        let initial = [send.sent[0].clone(), send.sent[0].clone()];
+        let scenes = [send, Scene::at(1).receives(0, "ping")];
+        let arrows: Vec<_> = arrows(&initial, &scenes).iter().map(|arrow| (arrow.class, arrow.rows)).collect();
+        assert_eq!(arrows, [("received", (0, 2)), ("in-flight", (0, 0)), ("in-flight", (1, 1))]);
     }
 }

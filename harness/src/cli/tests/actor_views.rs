@@ -200,6 +200,16 @@ fn the_report_draws_lanes_and_arrows_and_escapes_their_texts() {
 }
 
 #[test]
+fn the_report_draws_an_initial_message_that_no_step_receives() {
+    let model = || pingers().property(Expectation::Always, "nothing crashes", |_, state| !state.crashed[0]);
+    let directory = tempfile::tempdir().unwrap();
+    let args = ["check", "pingers", "--quiet", "--report", directory.path().to_str().unwrap()];
+    assert_eq!(ends(Registry::new().actors("pingers", "", model), &args), exit::SAFETY);
+    let page = std::fs::read_to_string(directory.path().join("index.html")).unwrap();
+    assert_eq!(page.matches("<path class=\"in-flight\"").count(), 1);
+}
+
+#[test]
 fn predicates_name_the_fields_of_actor_models_and_plain_models() {
     let holds = |walk: &mut dyn Walk, text: &str| {
         let predicate = Predicate::compile(text).unwrap();

@@ -7,7 +7,7 @@
 <script lang="ts">
   import { labelOf } from "../labels";
   import { untrack } from "svelte";
-  import type { Step } from "../api";
+  import type { Message, Step } from "../api";
   import { labelRoom } from "./arrows";
   import Drawing from "./Drawing.svelte";
   import Footer from "./Footer.svelte";
@@ -19,6 +19,8 @@
   interface Props {
     processes: readonly string[];
     steps: readonly Step[];
+    /** The messages in flight before the first step. */
+    initial?: readonly Message[] | undefined;
     /** The selected state; step `k` leads from state `k - 1` to state `k`. */
     at: number;
     loop: number | null;
@@ -31,7 +33,19 @@
     /** Somebody points at a process, to let something happen to it. */
     onfault?: (process: number) => void;
   }
-  let { processes, steps, at, loop, hovered, marks, alarm = null, onselect, onhover, onfault }: Props = $props();
+  let {
+    processes,
+    steps,
+    initial,
+    at,
+    loop,
+    hovered,
+    marks,
+    alarm = null,
+    onselect,
+    onhover,
+    onfault,
+  }: Props = $props();
 
   const HEAD = 30;
   const id = $props.id();
@@ -47,7 +61,7 @@
     if (!unchanged) laid = steps;
     return laid;
   });
-  const plan = $derived(layout(processes, same));
+  const plan = $derived(layout(processes, same, initial));
   const tagged = $derived(new Set([...Object.keys(marks).map(Number), ...violations(plan)]));
   const plain = $derived(geometry(plan, width, loop !== null, tagged));
   /** The height that a row needs to show all its text, as it was last laid out. */

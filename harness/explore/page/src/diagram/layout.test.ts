@@ -83,6 +83,13 @@ test("a message may be lost in the step that sends it", () => {
   expect(arrows.map(brief)).toEqual(["lost 1:0 to 1:1"]);
 });
 
+test("each copy of an initial message starts in row 0, whether or not a step receives it", () => {
+  const steps = [step({ process: 0, sent: [vote] }), step({ process: 1, received: [vote] })];
+  const { arrows, inFlight } = layout(processes, steps, [vote, vote]);
+  expect(arrows.map(({ kind, fromRow }) => `${kind} ${fromRow}`)).toEqual(["in-flight 0", "in-flight 1", "received 0"]);
+  expect(inFlight).toEqual([2, 3, 2]);
+});
+
 test("what was sent before the behaviour starts comes from its start", () => {
   const receipt = step({ process: 1, received: [vote] });
   const { arrows, inFlight } = layout(processes, [receipt, receipt]);

@@ -57,13 +57,15 @@ export interface Layout {
   outages: Outage[];
 }
 
-export function layout(processes: readonly string[], steps: readonly Step[]): Layout {
+/** `initial` are the messages in flight before the first step. */
+export function layout(processes: readonly string[], steps: readonly Step[], initial: readonly Message[] = []): Layout {
   const lines = Math.max(1, processes.length);
   const rows = [
     { line: processes.length > 0 ? null : 0, fault: null, violated: false },
     ...steps.map((step) => row(step, processes.length)),
   ];
   const network = new Network(lines, new Set(steps.map(({ scene }) => scene.process)));
+  for (const message of initial) network.send(0, message);
   steps.forEach((step, index) => network.step(index + 1, step.scene));
   const { arrows, flights } = network.finish();
   return { lines, rows, arrows, flights, inFlight: countFlights(flights, rows.length), outages: outages(steps, lines) };
@@ -138,7 +140,7 @@ class Network {
     return { arrows: this.arrows, flights: this.flights };
   }
 
-  private send(row: number, message: Message): void {
+  send(row: number, message: Message): void {
     const flight = { message, since: row, until: Infinity };
     this.flights.push(flight);
     this.of(message).sent.push({ row, flight, lost: false });

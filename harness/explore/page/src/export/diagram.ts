@@ -1,7 +1,7 @@
 /** The whole space-time diagram as a picture of its own: it needs no style sheet, and is in light colours. */
 
 import { labelOf } from "../labels";
-import type { Step } from "../api";
+import type { Message, Step } from "../api";
 import { Arrows, counts, type Label } from "../diagram/arrows";
 import { cross, dotY, geometry, lineX, linePaths, loopPath, type Geometry } from "../diagram/geometry";
 import { layout, violations, type Layout } from "../diagram/layout";
@@ -13,12 +13,14 @@ export interface Diagram {
   description: string;
   processes: readonly string[];
   steps: readonly Step[];
+  /** The messages in flight before the first step. */
+  initial?: readonly Message[] | undefined;
   loop: number | null;
   marks: { [at: number]: string };
 }
 
-export function diagramSvg({ title, description, processes, steps, loop, marks }: Diagram): string {
-  const plan = layout(processes, steps);
+export function diagramSvg({ title, description, processes, steps, initial, loop, marks }: Diagram): string {
+  const plan = layout(processes, steps, initial);
   const tagged = new Set([...Object.keys(marks).map(Number), ...violations(plan)]);
   const g = geometry(plan, WIDTH, loop !== null, tagged);
   const last = plan.rows.length - 1;

@@ -38,6 +38,7 @@
           description: model.commands.explore,
           processes: model.processes,
           steps: path.steps,
+          initial: session.initialMessages,
           loop,
           marks: session.marks,
         });

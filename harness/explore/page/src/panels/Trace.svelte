@@ -92,6 +92,7 @@
         <SpaceTime
           processes={session.model.processes}
           steps={session.steps}
+          initial={session.initialMessages}
           at={session.at}
           loop={session.loop}
           hovered={ui.hovered}
