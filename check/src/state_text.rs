@@ -8,7 +8,7 @@ mod short;
 mod tree;
 
 pub(crate) use actors::value_changes;
-pub use actors::{debug_text, is_of_actors, network_changes};
+pub use actors::{debug_text, differences, is_of_actors, network_changes};
 pub(crate) use digest::digest;
 pub use named::with_names;
 pub use short::short_fields;

@@ -45,6 +45,18 @@ pub fn network_changes(before: &Value, after: &Value) -> Vec<String> {
     lines('-', removed).chain(lines('+', added)).collect()
 }
 
+/// Like [`Value::changes`], but states of an actor model differ in single fields and messages, in Rust's notation.
+pub fn differences(one: &Value, other: &Value) -> Vec<Change> {
+    let texts = debug_text(one).zip(debug_text(other)).filter(|_| is_of_actors(one) && is_of_actors(other));
+    let mut changes = texts.and_then(|(one, other)| super::changes(&one, &other)).unwrap_or_default();
+    changes.extend(network_changes(one, other).iter().map(|line| {
+        let message = |sign| line.strip_prefix(sign).map(Value::from);
+        Change { path: "network".to_owned(), before: message("- "), after: message("+ ") }
+    }));
+    // The texts are shortened, so they can be equal although the states are not.
+    if changes.is_empty() { one.changes(other) } else { changes }
+}
+
 /// Like [`Value::changes`], but the network of an actor model changes as a whole, since its messages change positions.
 pub(crate) fn value_changes(before: &Value, after: &Value) -> Vec<Change> {
     let mut changes = before.changes(after);

@@ -15,7 +15,7 @@ use proofmark_check::Step;
 use proofmark_check::behaviour::{Path, judge, judge_among};
 use proofmark_check::distinct::same;
 use proofmark_check::saved::Saved;
-use proofmark_check::state_text::alike;
+use proofmark_check::state_text::{alike, differences};
 use proofmark_vocabulary::{Change, Describe};
 use std::collections::BTreeSet;
 
@@ -102,8 +102,9 @@ fn retrace<D: Describe>(model: &D, saved: &Saved) -> Result<Vec<Vec<Branch<D>>>,
     for (at, step) in rest.iter().enumerate() {
         let merges = is_of_end && at + 1 < rest.len();
         let is_named = |words: &str| step.action.as_deref() == Some(words);
-        let compare =
-            |next: D::State| matching(model, saved, &next, step).ok_or_else(|| step.state.changes(&model.value(&next)));
+        let compare = |next: D::State| {
+            matching(model, saved, &next, step).ok_or_else(|| differences(&step.state, &model.value(&next)))
+        };
         let reached = successors(model, &levels[at], merges, is_named, compare).map_err(|dead_end| match dead_end {
             DeadEnd::Departed(departure) => changed(at + 1)(departure),
             DeadEnd::TooMany => Replay::Undecided(too_many()),
@@ -151,7 +152,7 @@ fn initial<D: Describe>(model: &D, saved: &Saved, step: &Step) -> Result<Vec<Bra
     if found.is_empty() {
         let first = states.first();
         return Err(Departure::NotInitial(
-            first.map_or_else(Vec::new, |state| step.state.changes(&model.value(state))),
+            first.map_or_else(Vec::new, |state| differences(&step.state, &model.value(state))),
         ));
     }
     Ok(found)

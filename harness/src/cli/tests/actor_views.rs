@@ -2,10 +2,11 @@
 
 use super::{Registry, ends, exit};
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
+use proofmark_check::state_text::differences;
 use proofmark_check::walk::{Space, Walk};
 use proofmark_check::{Step, steps_text::UNSTYLED};
 use proofmark_explore::predicate::Predicate;
-use proofmark_vocabulary::{Describe, Fault, Model, Plain, Scene};
+use proofmark_vocabulary::{Describe, Fault, Model, Plain, Scene, Value};
 use stateright::Expectation;
 use stateright::actor::{Actor, ActorModel, Envelope, Id, LossyNetwork, Network, Out, model_timeout};
 use stateright::semantics::register::{Register, RegisterOp, RegisterRet};
@@ -207,6 +208,20 @@ fn the_report_draws_an_initial_message_that_no_step_receives() {
     assert_eq!(ends(Registry::new().actors("pingers", "", model), &args), exit::SAFETY);
     let page = std::fs::read_to_string(directory.path().join("index.html")).unwrap();
     assert_eq!(page.matches("<path class=\"in-flight\"").count(), 1);
+}
+
+#[test]
+fn a_replay_on_a_changed_model_names_the_fields_and_messages_that_differ() {
+    let model = Actors::new(relay());
+    let before = model.init_states().remove(0);
+    let (_, after) = model.next_steps(&before).remove(0);
+    let shown = |value: Option<Value>| value.map_or_else(|| "absent".to_owned(), |value| value.to_string());
+    let lines: Vec<_> = differences(&model.value(&before), &model.value(&after))
+        .into_iter()
+        .map(|change| format!("{}: {}, {}", change.path, shown(change.before), shown(change.after)))
+        .collect();
+    let messages = ["network: (0 → 1: Data { number: 1 }), absent", "network: absent, (1 → 0: Ack)"];
+    assert_eq!(lines, [&["actor1: [], [1]"][..], &messages].concat());
 }
 
 #[test]
