@@ -131,9 +131,14 @@ fn constants(judgement: &Judgement) -> String {
     if text.is_empty() { String::new() } else { format!(": {}", text.join(", ")) }
 }
 
-fn figures(judgement: &Judgement) -> String {
+pub(super) fn figures(judgement: &Judgement) -> String {
     let Judgement { distinct, generated, depth, seconds, peak_memory_bytes, symmetry, .. } = judgement;
-    let what = if *symmetry { "orbits of states" } else { "distinct states" };
+    let what = match (*symmetry, *distinct) {
+        (true, 1) => "orbit of states",
+        (true, _) => "orbits of states",
+        (false, 1) => "distinct state",
+        (false, _) => "distinct states",
+    };
     let mut text = format!(
         "{} {what}, {} generated, depth {}, {}, {}",
         count(*distinct),

@@ -87,6 +87,13 @@ fn judged(registry: &Registry) -> Vec<Judgement> {
 }
 
 #[test]
+fn one_state_is_counted_in_the_singular() {
+    let figures = |initial| super::human::figures(&judged(&chain(vec![initial], Vec::new))[0]);
+    assert!(figures(9).starts_with("1 distinct state, "));
+    assert!(figures(8).starts_with("2 distinct states, "));
+}
+
+#[test]
 fn what_checks_nothing_is_vacuous() {
     let never: fn() -> Vec<Property<Chain>> = || vec![Property::always("never", |_, _| false)];
     let nowhere: fn() -> Vec<Property<Chain>> = || vec![Property::eventually("somewhere", |_, _| false)];
