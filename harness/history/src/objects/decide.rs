@@ -16,6 +16,8 @@ pub(super) struct Key<'a, A> {
     /// The index of each step in `history`.
     indices: Vec<usize>,
     searched: History<A, ()>,
+    /// Number of steps without a response.
+    pending: usize,
     limits: &'a Limits,
 }
 
@@ -60,6 +62,7 @@ impl<'a, A: Clone> Key<'a, A> {
             events.extend(end.map(|end| (end, step)));
         }
         events.sort_unstable();
+        let pending = 2 * steps.len() - events.len();
         let (mut searched, mut ids) = (History::new(), Vec::with_capacity(steps.len()));
         for (_, step) in events {
             match ids.get(step) {
@@ -67,7 +70,7 @@ impl<'a, A: Clone> Key<'a, A> {
                 None => ids.push(searched.invoke(steps[step].1.clone())),
             }
         }
-        Self { history, indices, searched, limits }
+        Self { history, indices, searched, pending, limits }
     }
 
     /// Decides any model with the depth-first search.
@@ -102,7 +105,11 @@ impl<'a, A: Clone> Key<'a, A> {
         let (mut configurations, mut sweeps) = (2 * self.indices.len() as u64 + 64, None);
         loop {
             let mut stuck = None;
-            let turn = if sweeps.is_none() { configurations.min(FIRST_TURN) } else { configurations };
+            let turn = if sweeps.is_none() && self.pending > MANY_PENDING {
+                configurations.min(FIRST_TURN)
+            } else {
+                configurations
+            };
             for _ in 0..turn.div_ceil(SLICE) {
                 match search(turn.min(SLICE)) {
                     Some(Ok(())) => return Ok(None),
@@ -292,8 +299,9 @@ fn fewest(mut steps: Vec<usize>, test: &mut dyn FnMut(Vec<usize>) -> Attempt<Vec
 const SLICE: u64 = 4096;
 /// The same for models whose states can be large: each configuration of a queue has a copy of it.
 const SHORT_SLICE: u64 = 32;
-/// Largest number of configurations before the first sweep. The cost of a configuration grows with the length of its
-/// order, and that of a sweep's step does not.
+/// Number of pending operations above which the search's first turn is short. Its memory grows with their square.
+const MANY_PENDING: usize = 4096;
+/// Number of configurations in that turn.
 const FIRST_TURN: u64 = 1 << 15;
 /// Number of steps that sweeps get for each configuration of the search.
 const STEPS_PER_CONFIGURATION: u64 = 128;

@@ -228,11 +228,15 @@ pub(super) struct Strings<'a> {
 
 impl Strings<'_> {
     fn locate(&self, text: &[u8]) -> Prefix {
-        self.append(Some((0, 0)), text)
+        let at = self.observed.partition_point(|seen| *seen < text);
+        self.observed.get(at)?.starts_with(text).then_some((at as u32, text.len() as u32))
     }
 
     fn append(&self, state: Prefix, suffix: &[u8]) -> Prefix {
         let (first, length) = state.map(|(first, length)| (first as usize, length as usize))?;
+        if self.observed[first][length..].starts_with(suffix) {
+            return Some((first as u32, (length + suffix.len()) as u32));
+        }
         let extends = |seen: &[u8]| seen.starts_with(&self.observed[first][..length]);
         let at = first + self.observed[first..].partition_point(|seen| extends(seen) && seen[length..] < *suffix);
         let is_observed = self.observed.get(at).is_some_and(|seen| extends(seen) && seen[length..].starts_with(suffix));

@@ -138,6 +138,9 @@ impl<S: Sequential<Response = ()>> Sweep<'_, S> {
     fn respond(&mut self, position: usize, id: OperationId) -> Option<u64> {
         let Some(at) = self.active.iter().position(|active| active.id == id) else { return Some(0) };
         let awaited = self.active[at].bit;
+        if self.ledger.set_ceiling(self.groups.iter().flat_map(|group| &group.usages)) {
+            self.groups.iter_mut().flat_map(|group| &mut group.usages).for_each(|usage| usage.tried = 0);
+        }
         self.index.clear();
         self.index.extend(self.groups.iter().enumerate().map(|(at, group)| ((group.state.clone(), group.done), at)));
         self.queue.extend(0..self.groups.len());
@@ -156,6 +159,7 @@ impl<S: Sequential<Response = ()>> Sweep<'_, S> {
     fn expand(&mut self, from: usize, position: usize) {
         let mut usages = Vec::new();
         for usage in self.groups[from].usages.iter_mut().filter(|usage| usage.tried < position) {
+            self.ledger.note_extension(usage);
             usages.push(usage.clone());
             usage.tried = position;
         }

@@ -37,6 +37,7 @@ pub(super) fn check(
     action: &dyn Fn(usize) -> Option<Action>,
 ) -> Option<Finding> {
     match model {
+        Model::Kv if indices.iter().any(|&index| history.operations()[index].function() == "append") => None,
         Model::Register | Model::CasRegister | Model::Kv => {
             let (accesses, values) = accesses(history, initial, indices, action)?;
             match unique_writes::conflict(&accesses, values) {

@@ -29,7 +29,8 @@ pub(super) struct Precision {
 /// What happens to a usage beyond the width.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Overflow {
-    /// The costliest one is dropped. That only removes orders, so an order that is found is real.
+    /// The costliest one is dropped, and so is any that is more than `width` operations above the cheapest of all
+    /// configurations. That only removes orders, so an order that is found is real.
     Drop,
     /// Two are replaced by their minimum in each class. That only adds orders, so a refutation is real.
     Merge,
@@ -53,6 +54,8 @@ pub(super) struct Ledger<'a> {
     is_last: &'a [bool],
     /// Number of invoked operations of each counted class.
     supply: Vec<u32>,
+    /// The highest cost of a usage to which an operation may be added.
+    ceiling: u64,
     /// The counts that are being added.
     new: Vec<u32>,
     pub(super) has_overflowed: bool,
@@ -108,7 +111,7 @@ impl<'a> Ledger<'a> {
     pub(super) fn new(classes: &'a Classes, precision: &'a Precision) -> Self {
         let is_last = &classes.is_last[precision.counted.clone()];
         let none = vec![0; is_last.len()];
-        Self { precision, is_last, supply: none.clone(), new: none, has_overflowed: false, work: 0 }
+        Self { precision, is_last, supply: none.clone(), ceiling: u64::MAX, new: none, has_overflowed: false, work: 0 }
     }
 
     /// Returns the usage without any operations.
@@ -123,9 +126,24 @@ impl<'a> Ledger<'a> {
         Some(counted)
     }
 
-    /// Returns whether an operation of a counted class is left.
+    /// Sets the ceiling from the usages of all configurations. Returns whether it changed.
+    pub(super) fn set_ceiling<'b>(&mut self, usages: impl Iterator<Item = &'b Usage>) -> bool {
+        if self.precision.overflow == Overflow::Merge {
+            return false;
+        }
+        let slack = (self.precision.width as u64 - 1).saturating_mul(weight(true)).saturating_add(1);
+        let ceiling = usages.map(|usage| usage.cost).min().unwrap_or_default().saturating_add(slack);
+        std::mem::replace(&mut self.ceiling, ceiling) != ceiling
+    }
+
+    /// Records that a usage is being extended, which is inexact above the ceiling.
+    pub(super) fn note_extension(&mut self, usage: &Usage) {
+        self.has_overflowed |= usage.cost > self.ceiling;
+    }
+
+    /// Returns whether an operation of a counted class is left, and may be added.
     pub(super) fn allows(&self, usage: &Usage, counted: Option<usize>) -> bool {
-        counted.is_none_or(|class| usage.counts[class] < self.supply[class])
+        counted.is_none_or(|class| usage.counts[class] < self.supply[class] && usage.cost <= self.ceiling)
     }
 
     /// Adds a usage, with one more operation if that is counted. Returns whether the set changed.
