@@ -2,130 +2,309 @@
 //!
 //! Reading is not measured. The arguments select cases by the beginning of their names; the default is all.
 
+use fastrand::Rng;
 use porcupine_rs::CheckResult as PeerResult;
 use proofmark_history::objects::{Model, Options, check};
 use proofmark_history::{HistoryBuilder, Limits, Operation, Outcome, Place, RecordedHistory, Validity, Value};
 use proofmark_history_benches::timed;
 use proofmark_measurement::{Measurement, Skipped, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
 use std::time::Duration;
 
 fn main() {
     let names: Vec<_> = std::env::args().skip(1).collect();
     let is_selected = |case: &str| names.is_empty() || names.iter().any(|name| case.starts_with(name));
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/histories/porcupine");
-    if let Ok(expected) = std::fs::read_to_string(root.join("expected.tsv")) {
-        for set in ["etcd", "c01-ok", "c01-bad", "c10-ok", "c10-bad", "c50-ok", "c50-bad"] {
-            let files = expected.lines().filter_map(|row| row.split('\t').next()).filter(|file| file.contains(set));
-            let read = |file| std::fs::read_to_string(root.join(file)).expect("the listed files exist");
-            let histories = files.map(|file| RecordedHistory::parse(&read(file)).expect("the files are histories"));
-            if is_selected(set) {
-                measure(
-                    set,
-                    if set == "etcd" { Model::CasRegister } else { Model::Kv },
-                    &histories.collect::<Vec<_>>(),
-                );
+    // The peak of the process only rises, so this comes first.
+    if is_selected("memory") {
+        memory();
+    }
+    porcupine(&is_selected);
+    for (name, model) in [("register", Model::Register), ("cas", Model::CasRegister)] {
+        let short =
+            |fault| Workload { operations: 300, unanswered: 48, values: Values::Few, fault, ..Workload::of(model) };
+        for (verdict, fault) in [("valid", Fault::None), ("wrong", Fault::Invented)] {
+            let case = format!("unanswered-{name}-{verdict}");
+            if is_selected(&case) {
+                measure(&case, model, &[short(fault).record(1)], Some(peer::<Cas>));
             }
         }
-    } else {
-        Skipped::new(BENCH, &format!("Porcupine's test sets: {} is absent", root.display())).print();
-    }
-    for (case, fault) in [("unanswered-valid", None), ("unanswered-wrong", Some(5))] {
-        if is_selected(case) {
-            measure(case, Model::CasRegister, &[register(300, 48, Some(5), fault)]);
+        let case = format!("unanswered-{name}-random");
+        if is_selected(&case) {
+            let faults = [5, 10, 20, 40].map(|percent| Fault::Random { percent }).into_iter().cycle();
+            sample(&case, model, (0..500).zip(faults).map(|(seed, fault)| short(fault).record(seed)));
         }
     }
-    for (case, operations) in [("unique-100k", 100_000), ("unique-1m", 1_000_000)] {
-        if is_selected(case) {
-            measure(case, Model::Register, &[register(operations, operations / 100, None, None)]);
+    for (name, model, values) in [
+        ("multi-register", Model::MultiRegister, Values::Counted),
+        ("multi-register-few", Model::MultiRegister, Values::Few),
+        ("kv", Model::Kv, Values::Counted),
+        ("kv-few", Model::Kv, Values::Few),
+    ] {
+        let case = format!("timeouts-{name}");
+        if is_selected(&case) {
+            let long = |fault| Workload { operations: 2_000, unanswered: 100, values, fault, ..Workload::of(model) };
+            let faults = [Fault::None, Fault::Stale].into_iter().cycle();
+            sample(&case, model, (0..4).zip(faults).map(|(seed, fault)| long(fault).record(seed)));
+        }
+    }
+    if is_selected("repeated-100k") {
+        let few =
+            Workload { operations: 100_000, unanswered: 1_000, values: Values::Few, ..Workload::of(Model::Register) };
+        measure("repeated-100k", Model::Register, &[few.record(1)], None);
+    }
+    for (name, model, values) in [
+        ("register", Model::Register, Values::Counted),
+        ("scattered", Model::Register, Values::Scattered),
+        ("cas", Model::CasRegister, Values::Counted),
+        ("queue", Model::Queue, Values::Counted),
+    ] {
+        for (size, operations) in [("100k", 100_000), ("1m", 1_000_000)] {
+            let case = format!("unique-{name}-{size}");
+            if is_selected(&case) {
+                let workload = Workload { operations, unanswered: operations / 100, values, ..Workload::of(model) };
+                measure(&case, model, &[workload.record(1)], None);
+            }
         }
     }
 }
 
-fn measure(case: &str, model: Model, histories: &[RecordedHistory]) {
+/// Measures the peak of resident memory, with the history, for a million operations with unique values.
+fn memory() {
+    for (case, fault) in [("memory-valid", Fault::None), ("memory-wrong", Fault::Stale)] {
+        let history = Workload { fault, ..Workload::of(Model::Register) }.record(1);
+        let is_valid = decide(&history, Model::Register, &Options::default()) == Validity::Valid;
+        assert_eq!(is_valid, fault == Fault::None);
+        let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+        let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
+        let Some(kibibytes) = peak.and_then(|peak| peak.trim().parse::<u32>().ok()) else {
+            return Skipped::new(BENCH, "the peak of memory is measured only on Linux").print();
+        };
+        let operations = u32::try_from(history.operations().len()).expect("there are a million");
+        let bytes = f64::from(kibibytes) * 1024.0 / f64::from(operations);
+        let params = json!({"case": case, "operations": operations});
+        Measurement::of(BENCH, "proofmark", params, "bytes/operation", vec![bytes]).print();
+    }
+}
+
+/// Measures Porcupine's test sets.
+fn porcupine(is_selected: &dyn Fn(&str) -> bool) {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/histories/porcupine");
+    let Ok(expected) = std::fs::read_to_string(root.join("expected.tsv")) else {
+        return Skipped::new(BENCH, &format!("Porcupine's test sets: {} is absent", root.display())).print();
+    };
+    let sets = ["etcd", "c01-ok", "c01-bad", "c10-ok", "c10-bad", "c50-ok", "c50-bad"];
+    for set in sets.into_iter().filter(|set| is_selected(set)) {
+        let files = expected.lines().filter_map(|row| row.split('\t').next()).filter(|file| file.contains(set));
+        let read = |file| std::fs::read_to_string(root.join(file)).expect("the listed files exist");
+        let parse = |file| RecordedHistory::parse(&read(file)).expect("the files are histories");
+        let histories: Vec<_> = files.map(parse).collect();
+        match set {
+            "etcd" => measure(set, Model::CasRegister, &histories, Some(peer::<Cas>)),
+            _ => measure(set, Model::Kv, &histories, Some(peer::<Kv>)),
+        }
+    }
+}
+
+/// Measures each history once. Prints the median and the slowest of each verdict.
+fn sample(case: &str, model: Model, histories: impl Iterator<Item = RecordedHistory>) {
+    let (mut samples, mut operations) = (BTreeMap::<_, Vec<f64>>::new(), 0);
+    for history in histories {
+        let (verdict, seconds) = timed(|| decide(&history, model, &Options::default()));
+        samples.entry(verdict.name()).or_default().push(seconds);
+        operations = history.operations().len();
+    }
+    for (verdict, seconds) in samples {
+        let params = json!({"case": case, "operations": operations, "verdict": verdict, "histories": seconds.len()});
+        let slowest = seconds.iter().copied().fold(0.0, f64::max);
+        Measurement::of(BENCH, "proofmark", params.clone(), "seconds", seconds).print();
+        Measurement::of(BENCH, "proofmark", params, "seconds of the slowest", vec![slowest]).print();
+    }
+}
+
+/// Measures repeated checks of all histories together.
+fn measure(case: &str, model: Model, histories: &[RecordedHistory], peer: Option<fn(&[RecordedHistory]) -> Runs>) {
     let operations: usize = histories.iter().map(|history| history.operations().len()).sum();
-    let print = |subject: &str, (verdicts, seconds): (Vec<Validity>, Vec<f64>)| {
+    let print = |subject: &str, (verdicts, seconds): Runs| {
         let stopped = if verdicts.contains(&Validity::Undecided) { ", stopped" } else { "" };
         let params = json!({"case": case, "operations": operations});
         Measurement::of(BENCH, &format!("{subject}{stopped}"), params, "seconds", seconds).print();
         verdicts
     };
     let mut options = Options::default();
-    options.failed_cas_compares = true;
-    let ours = |history| check(history, model, &options, &Limits::default().with_timeout(LIMIT));
-    let ours = print("proofmark", repeat(histories, |history| ours(history).expect("the model fits").validity()));
-    // The peer keeps a set of all operations for each configuration, which takes gigabytes beyond this.
-    if operations > 50_000 {
-        return;
-    }
-    let theirs =
-        print("porcupine-rs 0.3", if model == Model::Kv { peer::<Kv>(histories) } else { peer::<Cas>(histories) });
+    options.failed_cas_compares = peer.is_some();
+    let ours = print("proofmark", repeat(histories, |history| decide(history, model, &options)));
+    let Some(peer) = peer else { return };
+    let theirs = print("porcupine-rs 0.3", peer(histories));
     let agree =
         |(ours, theirs): (&Validity, &Validity)| ours == theirs || [ours, theirs].contains(&&Validity::Undecided);
     assert!(ours.iter().zip(&theirs).all(agree), "the verdicts on {case} differ");
 }
 
-/// Returns the verdicts, and the seconds of each run over all histories. It starts no run after half a second.
-fn repeat<'a, H>(histories: &'a [H], check: impl Fn(&'a H) -> Validity) -> (Vec<Validity>, Vec<f64>) {
+fn decide(history: &RecordedHistory, model: Model, options: &Options) -> Validity {
+    check(history, model, options, &Limits::default().with_timeout(LIMIT)).expect("the model fits").validity()
+}
+
+/// The verdicts, and the seconds of each run over all histories.
+type Runs = (Vec<Validity>, Vec<f64>);
+
+/// Checks all histories up to 21 times. It starts no run after a second.
+fn repeat<'a, H>(histories: &'a [H], check: impl Fn(&'a H) -> Validity) -> Runs {
     let mut runs = Vec::new();
     loop {
         let (verdicts, seconds) = timed(|| histories.iter().map(&check).collect());
         runs.push(seconds);
-        if runs.len() == 21 || runs.iter().sum::<f64>() > 0.5 {
+        if runs.len() == 21 || runs.iter().sum::<f64>() > 1.0 {
             return (verdicts, runs);
         }
     }
 }
 
-/// Records five clients of a correct register. With a number of `values`, they also compare and set, as in Jepsen's
-/// tests; otherwise each write has a value of its own. A last read returns `fault`, if there is one.
-fn register(operations: usize, unanswered: usize, values: Option<i64>, fault: Option<i64>) -> RecordedHistory {
-    let (mut builder, mut random) = (HistoryBuilder::new(), fastrand::Rng::with_seed(1));
-    let (mut clients, mut state, mut lost) = ([const { None }; 5], Value::NIL, 0);
-    while builder.operations().len() < operations || clients.iter().any(Option::is_some) {
-        let (client, serial) = (random.u8(..5), builder.operations().len());
-        let slot = &mut clients[usize::from(client)];
-        *slot = match slot.take() {
-            None if serial == operations => None,
-            None => {
-                let fresh = i64::try_from(serial).expect("the history fits into memory");
-                let [old, new] = [(); 2].map(|()| values.map_or(fresh, |values| random.i64(0..values)));
-                let (function, input) = match random.u8(..2 + u8::from(values.is_some())) {
-                    0 => ("read", Value::NIL),
-                    1 => ("write", new.into()),
-                    _ => ("cas", Value::list([old, new])),
-                };
-                Some((builder.invoke(i64::from(client), function, input, Place::UNKNOWN), None))
-            }
-            Some((id, None)) => {
-                let operation = &builder.operations()[id];
-                let is_lost =
-                    operation.function() != "read" && lost < unanswered && lost * operations <= id * unanswered;
-                let (outcome, next) = match (operation.function(), operation.input().as_tuple()) {
-                    ("read", _) => (Outcome::Ok, state.clone()),
-                    (_, None) => (Outcome::Ok, operation.input().clone()),
-                    (_, Some([old, new])) if old == state => (Outcome::Ok, new),
-                    _ => (Outcome::Fail, state.clone()),
-                };
-                lost += usize::from(is_lost);
-                if !is_lost || random.bool() {
-                    state = next;
+/// Five clients of one object. Half of the unanswered operations take effect.
+struct Workload {
+    model: Model,
+    operations: usize,
+    unanswered: usize,
+    values: Values,
+    fault: Fault,
+}
+
+/// The values that are written. If they are unique, a `cas` expects the current one.
+#[derive(Clone, Copy)]
+enum Values {
+    /// One of five.
+    Few,
+    /// The number of the operation.
+    Counted,
+    /// A large multiple of that number.
+    Scattered,
+}
+
+/// The reads that return a wrong value.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fault {
+    None,
+    /// Some return any of five values.
+    Random {
+        percent: u8,
+    },
+    /// One near the end returns a value that nobody wrote.
+    Invented,
+    /// One near the end sees the object as it was 100 operations earlier.
+    Stale,
+}
+
+impl Workload {
+    /// Returns a million correct operations with unique values, of which 1 % are unanswered.
+    fn of(model: Model) -> Self {
+        Self { model, operations: 1_000_000, unanswered: 10_000, values: Values::Counted, fault: Fault::None }
+    }
+
+    fn record(&self, seed: u64) -> RecordedHistory {
+        let (mut builder, mut random) = (HistoryBuilder::new(), Rng::with_seed(seed));
+        let (mut clients, mut object, mut lost) = ([const { None }; 5], Object::default(), 0);
+        let (late, mut earlier) = (self.operations / 10 * 9, None);
+        while builder.operations().len() < self.operations || clients.iter().any(Option::is_some) {
+            let (client, serial) = (random.u8(..5), builder.operations().len());
+            let slot = &mut clients[usize::from(client)];
+            *slot = match slot.take() {
+                None if serial == self.operations => None,
+                None => {
+                    if serial + 100 == late {
+                        earlier = Some(object.clone());
+                    }
+                    let (function, input) = self.invocation(serial, &object, &mut random);
+                    Some((builder.invoke(i64::from(client), function, input, Place::UNKNOWN), None))
                 }
-                let output = if operation.function() == "read" { &state } else { operation.input() };
-                Some((id, Some((if is_lost { Outcome::Info } else { outcome }, output.clone()))))
-            }
-            Some((id, Some((outcome, output)))) => {
-                builder.complete(id, outcome, output, Place::UNKNOWN);
-                None
-            }
+                Some((id, None)) => {
+                    let operation = &builder.operations()[id];
+                    let is_read = matches!(operation.function(), "read" | "get");
+                    let completion = match (self.fault, earlier.take_if(|_| is_read && id >= late)) {
+                        _ if !is_read && lost < self.unanswered && lost * self.operations <= id * self.unanswered => {
+                            lost += 1;
+                            if random.bool() {
+                                object.run(operation);
+                            }
+                            (Outcome::Info, Value::NIL)
+                        }
+                        (Fault::Random { percent }, _) if is_read && random.u8(..100) < percent => {
+                            (Outcome::Ok, random.i64(0..5).into())
+                        }
+                        (Fault::Invented, Some(_)) => (Outcome::Ok, (-1).into()),
+                        (Fault::Stale, Some(mut earlier)) => earlier.run(operation),
+                        _ => object.run(operation),
+                    };
+                    Some((id, Some(completion)))
+                }
+                Some((id, Some((outcome, output)))) => {
+                    builder.complete(id, outcome, output, Place::UNKNOWN);
+                    None
+                }
+            };
+        }
+        builder.finish()
+    }
+
+    fn invocation(&self, serial: usize, object: &Object, random: &mut Rng) -> (&'static str, Value) {
+        let serial = i64::try_from(serial).expect("there are at most a million");
+        let [old, new]: [Value; 2] = match self.values {
+            Values::Few => [(); 2].map(|()| random.i64(0..5).into()),
+            Values::Counted => [object.registers[0].clone(), serial.into()],
+            Values::Scattered => [object.registers[0].clone(), (serial * 1_000_003).into()],
         };
+        let parts = |function: &str, value: &Value, first: i64| {
+            Value::list([first, (first + 1) % 3].map(|key| Value::list([function.into(), key.into(), value.clone()])))
+        };
+        match (self.model, random.u8(..2 + u8::from(self.model == Model::CasRegister))) {
+            (Model::Queue, 0) => ("dequeue", Value::NIL),
+            (Model::Queue, _) => ("enqueue", new),
+            (Model::Kv, 0) => ("get", Value::NIL),
+            (Model::Kv, _) => (if random.u8(..5) == 0 { "put" } else { "append" }, format!("{new},").as_str().into()),
+            (Model::MultiRegister, 0) => ("read", parts("r", &Value::NIL, random.i64(0..3))),
+            (Model::MultiRegister, _) => ("write", parts("w", &new, random.i64(0..3))),
+            (_, 0) => ("read", Value::NIL),
+            (_, 1) => ("write", new),
+            _ => ("cas", Value::list([old, new])),
+        }
     }
-    if let Some(value) = fault {
-        let id = builder.invoke(0, "read", Value::NIL, Place::UNKNOWN);
-        builder.complete(id, Outcome::Ok, value, Place::UNKNOWN);
+}
+
+/// The objects of all models. A single register is the first.
+#[derive(Clone, Default)]
+struct Object {
+    registers: [Value; 3],
+    text: String,
+    queue: VecDeque<Value>,
+}
+
+impl Object {
+    /// Applies an operation, and returns its completion.
+    fn run(&mut self, operation: &Operation) -> (Outcome, Value) {
+        let (input, text) = (operation.input().clone(), operation.input().as_text().unwrap_or_default());
+        match (operation.function(), input.as_tuple::<2>()) {
+            ("get", _) => return (Outcome::Ok, self.text.as_str().into()),
+            ("put", _) => text.clone_into(&mut self.text),
+            ("append", _) => self.text += text,
+            ("dequeue", _) => return (Outcome::Ok, self.queue.pop_front().into()),
+            ("enqueue", _) => self.queue.push_back(input.clone()),
+            ("read", None) => return (Outcome::Ok, self.registers[0].clone()),
+            ("write", None) => self.registers[0] = input.clone(),
+            ("cas", Some([old, new])) if old == self.registers[0] => self.registers[0] = new,
+            ("read" | "write", Some(parts)) => return (Outcome::Ok, Value::list(parts.map(|it| self.access(&it)))),
+            _ => return (Outcome::Fail, input),
+        }
+        (Outcome::Ok, input)
     }
-    builder.finish()
+
+    /// Applies a part of a transaction, and returns it with its result.
+    fn access(&mut self, part: &Value) -> Value {
+        let [function, key, value] = part.as_tuple().expect("a part has a function, a key and a value");
+        let index = key.as_int().and_then(|key| usize::try_from(key).ok()).expect("a key is an index");
+        if function.as_text() == Some("w") {
+            self.registers[index] = value;
+        }
+        Value::list([function, key, self.registers[index].clone()])
+    }
 }
 
 /// A model of the peer, with the same rules as in Porcupine's tests.
@@ -133,7 +312,7 @@ trait Peer: porcupine_rs::Model {
     fn operation(operation: &Operation) -> Option<Self::Op>;
 }
 
-fn peer<M: Peer>(histories: &[RecordedHistory]) -> (Vec<Validity>, Vec<f64>) {
+fn peer<M: Peer>(histories: &[RecordedHistory]) -> Runs {
     let convert = |operation: &Operation| {
         let returned = operation.completed().filter(|_| operation.outcome() != Outcome::Info);
         Some(porcupine_rs::Operation::<M> {
@@ -235,4 +414,4 @@ impl porcupine_rs::Model for Kv {
 
 const BENCH: &str = "linearizability";
 /// The time after which the check of one history is stopped.
-const LIMIT: Duration = Duration::from_secs(10);
+const LIMIT: Duration = Duration::from_secs(5);
