@@ -3,6 +3,7 @@
 use super::visited::{Flags, Visit, Visited};
 use super::{History, Obstacle, OperationId, Sequential, Stuck};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// An operation as the search sees it. Minimisation may relax its times or make it optional.
 #[derive(Clone, Copy, Debug)]
@@ -56,6 +57,8 @@ pub(super) struct Search<'a, S: Sequential> {
     pending_searches: Vec<PendingSearch>,
     /// The greatest number of completed operations in any order so far, and that order.
     longest: (usize, Vec<usize>),
+    /// Length of a common prefix of `order` and that order.
+    common: usize,
 }
 
 /// A branch of the search: an operation takes effect, or is skipped.
@@ -134,7 +137,7 @@ impl<'a, S: Sequential> Search<'a, S> {
             history,
             reads,
             remaining: Remaining::of(&ops),
-            linearized: Linearized { explained: 0, flags: Flags::none(plan.slots), pending: Vec::new(), answered: 0 },
+            linearized: Linearized { explained: 0, flags: Flags::none(plan.slots), pending: [].into(), answered: 0 },
             ops,
             plan,
             state: spec.initial(),
@@ -143,6 +146,7 @@ impl<'a, S: Sequential> Search<'a, S> {
             candidate: None,
             pending_searches: Vec::new(),
             longest: (0, Vec::new()),
+            common: 0,
         };
         search.read();
         search.candidate = search.first_of(ANSWERED).map(Choice::takes);
@@ -349,6 +353,7 @@ impl<'a, S: Sequential> Search<'a, S> {
     /// Takes back the last step.
     fn undo(&mut self) -> Option<(Choice, Reason)> {
         let Step { choice, why, before, explained, flags } = self.order.pop()?;
+        self.common = self.common.min(self.order.len());
         if let Some(before) = before {
             self.state = before;
         }
@@ -364,14 +369,15 @@ impl<'a, S: Sequential> Search<'a, S> {
         }
     }
 
-    /// Records the current order if it is the longest so far. This is called only at dead ends, to avoid copying at
-    /// every step. Trailing pending operations explain no response, and are omitted.
+    /// Records the current order if it is the longest so far. This is called only at dead ends, and copies only the
+    /// steps that have changed. Trailing pending operations explain no response, and are omitted.
     fn record_longest(&mut self) {
         if self.linearized.answered > self.longest.0 {
             let answered = |step: &Step<S::State>| self.ops[step.choice.op].answered.is_some();
             let last = self.order.iter().rposition(answered).unwrap_or_default();
-            let ops = self.order[..=last].iter().map(|step| step.choice.op);
-            self.longest = (self.linearized.answered, ops.collect());
+            self.longest.1.truncate(self.common);
+            self.longest.1.extend(self.order[self.common..=last].iter().map(|step| step.choice.op));
+            (self.longest.0, self.common) = (self.linearized.answered, last + 1);
         }
     }
 
@@ -440,8 +446,8 @@ impl Plan {
 struct Linearized {
     explained: usize,
     flags: Flags,
-    /// The pending operations, in ascending order.
-    pending: Vec<usize>,
+    /// The pending operations, in ascending order. All configurations that are reached with them share the list.
+    pending: Arc<[usize]>,
     /// Number of completed operations.
     answered: usize,
 }
@@ -449,8 +455,9 @@ struct Linearized {
 impl Linearized {
     fn insert(&mut self, op: usize, plan: &Plan) {
         let Some(slot) = plan.slot[op] else {
-            let index = self.pending.partition_point(|&other| other < op);
-            return self.pending.insert(index, op);
+            let (before, after) = self.pending.split_at(self.pending.partition_point(|&other| other < op));
+            self.pending = before.iter().chain([&op]).chain(after).copied().collect();
+            return;
         };
         self.answered += 1;
         self.flags.raise(slot);
@@ -468,7 +475,8 @@ impl Linearized {
         if plan.slot[op].is_some() {
             self.answered -= 1;
         } else {
-            self.pending.retain(|&other| other != op);
+            let index = self.pending.partition_point(|&other| other < op);
+            self.pending = self.pending[..index].iter().chain(&self.pending[index + 1..]).copied().collect();
         }
     }
 }

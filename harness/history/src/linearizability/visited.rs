@@ -3,6 +3,7 @@
 use foldhash::fast::FixedState;
 use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
+use std::sync::Arc;
 
 /// The configurations that were visited: each a set of operations that took effect, with the state that they led to.
 ///
@@ -25,9 +26,9 @@ struct Reached(Option<Box<Sets>>);
 #[derive(Default)]
 struct Sets {
     /// Minimal sets. Their supersets count as visited.
-    least: Vec<Box<[usize]>>,
+    least: Vec<Arc<[usize]>>,
     /// Sets that were added after `least` was full. Only equal sets count as visited.
-    others: HashSet<Box<[usize]>, FixedState>,
+    others: HashSet<Arc<[usize]>, FixedState>,
 }
 
 /// Result of visiting a configuration.
@@ -48,7 +49,7 @@ impl<T: Clone + Eq + Hash> Visited<T> {
         explained: usize,
         flags: &Flags,
         state: &T,
-        pending: &[usize],
+        pending: &Arc<[usize]>,
         allowed: bool,
     ) -> Visit {
         let configuration = Configuration { explained, flags: flags.clone(), state: state.clone() };
@@ -73,17 +74,17 @@ impl<T> Default for Visited<T> {
 }
 
 impl Reached {
-    fn with(pending: &[usize]) -> Self {
-        Self((!pending.is_empty()).then(|| Box::new(Sets { least: vec![pending.into()], ..Sets::default() })))
+    fn with(pending: &Arc<[usize]>) -> Self {
+        Self((!pending.is_empty()).then(|| Box::new(Sets { least: vec![pending.clone()], ..Sets::default() })))
     }
 
     /// Whether a set, or a part of it, was there before.
-    fn covers(&self, pending: &[usize]) -> bool {
+    fn covers(&self, pending: &Arc<[usize]>) -> bool {
         let Some(sets) = &self.0 else { return true };
         sets.least.iter().any(|least| contains(pending, least)) || sets.others.contains(pending)
     }
 
-    fn add(&mut self, pending: &[usize]) -> Visit {
+    fn add(&mut self, pending: &Arc<[usize]>) -> Visit {
         if self.covers(pending) {
             return Visit::Another;
         }
@@ -96,12 +97,12 @@ impl Reached {
 }
 
 impl Sets {
-    fn add(&mut self, pending: &[usize]) {
+    fn add(&mut self, pending: &Arc<[usize]>) {
         self.least.retain(|other| !contains(other, pending));
         if self.least.len() < MANY {
-            self.least.push(pending.into());
+            self.least.push(pending.clone());
         } else {
-            self.others.insert(pending.into());
+            self.others.insert(pending.clone());
         }
     }
 }
