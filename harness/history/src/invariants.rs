@@ -115,7 +115,7 @@ pub fn check(
             Invariant::SetFull => checker.set(&reads, &updates)?,
             Invariant::Counter => checker.counter(&reads, &updates)?,
             Invariant::Bank => checker.bank(&reads)?,
-            Invariant::UniqueIds => checker.unique_ids(&reads),
+            Invariant::UniqueIds => checker.unique_ids(&reads)?,
             Invariant::LongFork => checker.long_fork(&reads, &updates)?,
         }
     }
@@ -284,15 +284,19 @@ impl Checker<'_> {
         Ok(())
     }
 
-    fn unique_ids(&mut self, generated: &Indexed<'_>) {
+    fn unique_ids(&mut self, generated: &Indexed<'_>) -> Result<(), HistoryError> {
         let mut seen: HashMap<&Value, usize, FixedState> = HashMap::default();
         for &(index, operation) in generated {
+            if operation.output().is_nil() {
+                return Err(self.refuse(index, "its completion must have the ID as its value"));
+            }
             if let Some(earlier) = seen.insert(operation.output(), index) {
                 self.report("duplicate-id", [earlier, index], |[a, b]| {
                     format!("The ID {} is returned at {a} and at {b}.", operation.output().brief())
                 });
             }
         }
+        Ok(())
     }
 
     /// Reports an anomaly that affects the last of its operations.
@@ -347,10 +351,10 @@ impl Checker<'_> {
     }
 }
 
-/// Returns an integer, which may be written as a decimal, such as `5.00` or EDN's `5M`.
+/// Returns an integer, which may be written as text or as a decimal, such as `5.00` or EDN's `5M`.
 fn whole_number(value: &Value) -> Option<i64> {
     value.as_int().or_else(|| {
-        let written = value.to_string();
+        let written = value.as_text().map_or_else(|| value.to_string(), str::to_owned);
         let number = written.trim_end_matches('M');
         let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
         whole.parse().ok().filter(|_| fraction.bytes().all(|digit| digit == b'0'))

@@ -107,10 +107,12 @@ impl<'a> Decoder<'a> {
         };
         let valid = error.valid_up_to();
         self.append(&String::from_utf8_lossy(&bytes[..valid]), text);
-        if error.error_len().is_none() && !is_last {
-            return Ok(valid);
+        let (line, byte) = (self.line, bytes[valid]);
+        match error.error_len() {
+            None if !is_last => Ok(valid),
+            None => Err(format!("it is cut off, or is not UTF-8 text: line {line} ends with a part of a character")),
+            Some(_) => Err(format!("it is not UTF-8 text: line {line} has the byte 0x{byte:02X}; {SAVE}")),
         }
-        Err(format!("it is not UTF-8 text: line {} has the byte 0x{:02X}; {SAVE}", self.line, bytes[valid]))
     }
 
     /// Appends the complete characters of `bytes` to `text`, and returns the number of their bytes.

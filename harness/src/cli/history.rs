@@ -116,6 +116,8 @@ fn refuse_misuse(session: &Session<'_>, args: &History) -> Result<(), Failure> {
         "--page takes one history; use --report DIR for a page of each"
     } else if args.files.iter().filter(|file| is_stdin(file)).count() > 1 {
         "`-` is named twice, but standard input can be read only once"
+    } else if session.global.report.as_ref().is_some_and(|report| args.files.iter().any(|it| is_page_in(it, report))) {
+        "--report could replace a history whose name ends in .html; name another directory"
     } else {
         session.refuse_unwritable()?;
         session.refuse_overwriting(&[("--page", &args.page)], &args.files, "the history")?;
@@ -125,6 +127,12 @@ fn refuse_misuse(session: &Session<'_>, args: &History) -> Result<(), Failure> {
     Err(Failure::Usage(problem.to_owned()))
 }
 
+/// Returns whether a file is in a directory, and is named like a page.
+fn is_page_in(file: &Path, directory: &Path) -> bool {
+    let (Ok(file), Ok(directory)) = (file.canonicalize(), directory.canonicalize()) else { return false };
+    file.parent() == Some(&directory) && file.extension().is_some_and(|it| it.eq_ignore_ascii_case("html"))
+}
+
 /// Refuses to replace anything but an earlier report. In `--junit runs/*.edn`, the option takes the first history.
 fn refuse_replacing(option: &str, output: Option<&Path>) -> Result<(), Failure> {
     let Some(output) = output else { return Ok(()) };
@@ -132,9 +140,11 @@ fn refuse_replacing(option: &str, output: Option<&Path>) -> Result<(), Failure> 
         let first = Chunks::open(output).and_then(|mut chunks| chunks.next().transpose());
         !first.is_ok_and(|text| text.unwrap_or_default().trim_start().chars().next().is_none_or(|first| first == '<'))
     };
+    // These lead to a file if the shell has redirected them.
+    let is_stream = ["/dev/stdout", "/dev/stderr", "/dev/fd"].iter().any(|stream| output.starts_with(stream));
     let problem = if output.is_dir() {
         "this is a directory; name a file"
-    } else if output.is_file() && !output.starts_with("/dev") && has_other_content() {
+    } else if output.is_file() && !is_stream && has_other_content() {
         "this file exists and is neither HTML nor XML; name another, or remove it"
     } else {
         return Ok(());
@@ -203,11 +213,11 @@ fn check(
         return Err(refuse(HistoryError::new("its values have the form [key value]; add --independent")));
     }
     let history = if args.independent { history.split_keys().map_err(refuse)? } else { history };
-    let mut result = if incomplete.is_some() && !args.model.can_check_prefix(&args.rules) {
-        CheckResult::default()
-    } else {
-        args.model.check(&history, &args.rules, limits).map_err(refuse)?
-    };
+    if incomplete.is_some() && !history.operations().is_empty() && !args.model.can_check_prefix(&args.rules) {
+        let reason = "The history is cut off at its end, and this check needs all of it, so nothing was checked.";
+        return Ok((history, CheckResult::undecided(reason)));
+    }
+    let mut result = args.model.check(&history, &args.rules, limits).map_err(refuse)?;
     result.undecided = incomplete.or(result.undecided);
     if history.operations().is_empty() && result.validity() == Validity::Valid {
         result.notes.push("The history has no operations, so nothing was checked.".to_owned());

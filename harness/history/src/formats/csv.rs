@@ -93,14 +93,17 @@ fn cells(reader: &mut Reader, line: &str) -> Result<Vec<String>, String> {
 
 /// Returns the value of a cell. Anything that is not clearly something else is text, such as `007`.
 fn value(cell: &str, scratch: &mut Scratch) -> Value {
+    scratch.has_only_integers = true;
     let parsed = match cell.as_bytes() {
         b"" | b"nil" | b"null" => Some(Value::NIL),
         b"true" | b"false" | [b'[' | b'{' | b'"', ..] | [b'#', b'{', ..] => {
-            json::value(cell, scratch).or_else(|| edn::value(cell, scratch))
+            // Other JSON is also EDN, whose parser keeps decimals as they are written.
+            let may_need_json = cell.contains('"') || cell.contains("null");
+            may_need_json.then(|| json::value(cell, scratch)).flatten().or_else(|| edn::value(cell, scratch))
         }
-        _ => cell.parse::<i64>().ok().filter(|int| int.to_string() == cell).map(Value::from),
+        _ => None,
     };
-    parsed.unwrap_or_else(|| scratch.text(cell))
+    parsed.unwrap_or_else(|| scratch.integer_or_text(cell))
 }
 
 /// Number of lines with text that may precede the header.

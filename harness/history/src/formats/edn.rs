@@ -144,7 +144,7 @@ impl<'a> Cursor<'a> {
     fn atom(&mut self) -> Value {
         let word = self.word();
         match word.as_bytes() {
-            [b'0'..=b'9', ..] | [b'-' | b'+', b'0'..=b'9', ..] => Value::number(word.trim_end_matches('N')),
+            [b'0'..=b'9', ..] | [b'-' | b'+', b'0'..=b'9', ..] => self.scratch.number(word),
             b"nil" => Value::NIL,
             b"true" => true.into(),
             b"false" => false.into(),

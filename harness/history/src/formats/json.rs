@@ -105,7 +105,7 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
     }
 
     fn visit_u64<E>(self, value: u64) -> Result<Value, E> {
-        Ok(i64::try_from(value).map_or_else(|_| Value::number(&value.to_string()), Value::from))
+        Ok(i64::try_from(value).map_or_else(|_| self.0.number(&value.to_string()), Value::from))
     }
 
     /// An integer beyond 64 bits arrives here rounded, so different ones could become equal.
@@ -113,7 +113,7 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
         if value.abs() >= TWO_TO_THE_63 {
             return Err(E::custom("a number this large would be rounded; write it as a string"));
         }
-        Ok(Value::number(&format!("{value:?}")))
+        Ok(self.0.number(&format!("{value:?}")))
     }
 
     fn visit_str<E>(self, text: &str) -> Result<Value, E> {

@@ -14,7 +14,7 @@ impl Events<'_> {
             self.limits.advance(1).map_err(End::Stopped)?;
             match event(&line).map(|event| record(event, &mut source.scratch)) {
                 Some(Ok(record)) => {
-                    if record.is("ok") && line.ends_with(char::is_alphanumeric) {
+                    if record.is("ok") && !line.ends_with(['\n', '\t', ' ', ']', ')', '}', '"']) {
                         self.builder.note(format!("Line {number} has no line ending, so its value may be cut off."));
                     }
                     self.push(record)?;
@@ -83,6 +83,9 @@ fn record(event: &str, scratch: &mut Scratch) -> Result<Record, String> {
         // The nemesis logs free text.
         record.value = rest.trim().into();
         return Ok(record);
+    }
+    if rest.trim().is_empty() && rest.ends_with('\n') {
+        return Err("the event has no value; write `nil` for none".to_owned());
     }
     record.value = cursor.value(0)?;
     // Jepsen separates the value and an error by tabs, and its old versions print strings without quotes.

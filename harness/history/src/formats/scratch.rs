@@ -10,6 +10,8 @@ pub(super) struct Scratch {
     ints: Vec<i64>,
     /// Short texts, each at the index of its hash.
     texts: Vec<Value>,
+    /// Whether only plain integers are numbers. In CSV, a value must be the same within a collection as in a cell.
+    pub(super) has_only_integers: bool,
 }
 
 /// A collection that is open: the index of its first item.
@@ -18,7 +20,7 @@ pub(super) struct Collection(usize);
 
 impl Scratch {
     pub(super) fn new() -> Self {
-        Self { items: Vec::new(), ints: Vec::new(), texts: vec![Value::NIL; TEXTS] }
+        Self { items: Vec::new(), ints: Vec::new(), texts: vec![Value::NIL; TEXTS], has_only_integers: false }
     }
 
     /// Forgets the collections that an error left open.
@@ -37,6 +39,21 @@ impl Scratch {
             *known = text.into();
         }
         known.clone()
+    }
+
+    #[inline]
+    pub(super) fn number(&mut self, written: &str) -> Value {
+        if self.has_only_integers {
+            self.integer_or_text(written)
+        } else {
+            Value::number(written.trim_end_matches('N'))
+        }
+    }
+
+    /// Returns an integer if that loses nothing of the text. So `007` and `1.50` are text.
+    pub(super) fn integer_or_text(&mut self, written: &str) -> Value {
+        let int = written.parse::<i64>().ok().filter(|int| int.to_string() == written);
+        int.map_or_else(|| self.text(written), Value::from)
     }
 
     pub(super) fn open(&mut self) -> Collection {

@@ -127,6 +127,17 @@ fn only_unquoted_cells_are_trimmed() {
 }
 
 #[test]
+fn a_value_is_the_same_in_a_cell_and_in_a_collection() {
+    let lists = ["1.50", "007", "-3", "1e-05", "18446744073709551615", "1b9d-6bcd"].map(|it| (it, format!("[{it}]")));
+    for (cell, list) in lists.into_iter().chain([("0.25", "[0.25,null]".to_owned())]) {
+        let text = format!("process;f;value;call;return\n0;add;{cell};1;2\n0;read;{list};3;4");
+        let history = RecordedHistory::parse(&text).unwrap();
+        let [add, read] = history.operations() else { panic!("{text}") };
+        assert_eq!(read.output().items().unwrap().next().as_ref(), Some(add.input()), "{cell}");
+    }
+}
+
+#[test]
 fn a_log_that_ends_within_a_completion_is_cut_off() {
     let is_cut_off = |end: &str| {
         let log = format!("0 :invoke :read nil\n{end}");
@@ -135,7 +146,9 @@ fn a_log_that_ends_within_a_completion_is_cut_off() {
     assert_eq!(["0 :o", "Done\n", "0 :ok :read 1\nDone"].map(is_cut_off), [true, false, false]);
     let notes =
         |end: &str| RecordedHistory::parse(&format!("0 :invoke :read nil\n0 :ok :read {end}")).unwrap().notes().len();
-    assert_eq!(["10", "10\n", "[10]"].map(notes), [1, 0, 0]);
+    assert_eq!(["10", "-", "10\n", "[10]"].map(notes), [1, 1, 0, 0]);
+    let error = RecordedHistory::read(b"0 :invoke :acquire\n".as_slice(), &Limits::default()).unwrap_err();
+    assert!(error.to_string().starts_with("line 1: the event has no value"), "{error}");
 }
 
 #[test]
@@ -250,6 +263,7 @@ fn dates_may_have_the_forms_of_common_programs() {
         "2026-01-31 18:32:03.250000+05:30",
         "2026-01-31 13:02:03.25 UTC",
         "2026-01-31 14:02:03.25 +0100 CET",
+        "2026-01-31 16:02:03.25 +0300 +03 m=+0.000012345",
         "2026-01-31 13:02:03,250",
         "2026/01/31 13:02:03.25",
         "31.01.2026 13:02:03,25",

@@ -125,13 +125,13 @@ fn number(text: &str) -> Result<Time, &'static str> {
     Ok(Time { floor, fraction: scaled.rem_euclid(one) as u64 })
 }
 
-/// Returns the seconds by which a time zone is ahead of UTC. Go writes the zone's name after the offset.
+/// Returns the seconds by which a time zone is ahead of UTC. Go writes more words after the offset.
 fn offset(zone: &str) -> Option<i32> {
     if matches!(zone, "UTC" | "GMT") {
         return Some(0);
     }
     let mut parsed = Parsed::new();
-    let zone = zone.trim_end_matches(|letter: char| zone.contains(' ') && letter.is_ascii_alphabetic()).trim_end();
+    let zone = zone.split_once(' ').filter(|_| zone.starts_with(['+', '-'])).map_or(zone, |(offset, _)| offset);
     parse(&mut parsed, zone, StrftimeItems::new("%#z")).ok()?;
     parsed.offset()
 }

@@ -27,6 +27,8 @@ fn unanswered_and_failed_updates_differ() {
 fn a_duplicate_id_names_both_lines() {
     let result = run(Invariant::UniqueIds, &"0 :invoke :generate nil\n0 :ok :generate 7\n".repeat(2));
     assert_eq!(result.anomalies[0].sentences[0].text, "The ID 7 is returned at line 2 and at line 4.");
+    let history = RecordedHistory::parse(&"0 :invoke :generate nil\n0 :ok :generate nil\n".repeat(2)).unwrap();
+    assert!(check(&history, Invariant::UniqueIds, &Options::default(), &Limits::default()).is_err());
 }
 
 #[test]
@@ -47,7 +49,7 @@ fn further_anomalies_of_a_kind_are_counted() {
 #[test]
 fn balances_may_be_whole_decimals_and_other_accounts_get_a_note() {
     let reads = |second: &str| ["{0 5M, 1 5.00}", second].map(|it| format!("0 :invoke :read nil\n0 :ok :read {it}\n"));
-    assert_eq!(run(Invariant::Bank, &reads("{0 4, 1 6}").concat()), CheckResult::valid());
+    assert_eq!(run(Invariant::Bank, &reads("{0 \"4.00\", 1 6}").concat()), CheckResult::valid());
     assert!(run(Invariant::Bank, &reads("{0 4, 7 6}").concat()).notes[0].contains("different accounts"));
     let history = RecordedHistory::parse(&reads("{0 4.5, 1 5.5}").concat()).unwrap();
     assert!(check(&history, Invariant::Bank, &Options::default(), &Limits::default()).is_err());

@@ -37,6 +37,7 @@ fn another_encoding_is_refused_with_its_cause() {
             "line 1 has a NUL character: it is binary, or UTF-16 without a byte-order mark",
         ),
         (b"\xff\xfe\0\0m\0\0\0".to_vec(), "it is UTF-32 text; save it as UTF-8"),
+        (b"a\nf\xc3".to_vec(), "it is cut off, or is not UTF-8 text: line 2 ends with a part of a character"),
         (cut, "it is UTF-16 text whose last character is incomplete"),
         (damaged, "it is invalid UTF-16 text at line 2"),
     ] {

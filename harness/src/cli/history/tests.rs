@@ -95,6 +95,19 @@ fn an_output_replaces_only_an_earlier_report() {
         assert_eq!(refuse_replacing("--junit", Some(&file)).is_ok(), is_replaced, "{content:?}");
     }
     assert!(refuse_replacing("--page", Some(directory.path())).is_err());
+
+    let history = directory.path().join("index.html");
+    fs::write(&history, WRITE).unwrap();
+    let words = [
+        "toy".into(),
+        "history".into(),
+        "register".into(),
+        (&history).into(),
+        "--report".into(),
+        directory.path().into(),
+    ];
+    assert_eq!(super::super::run(&Registry::new().into(), &[], &words), exit::USAGE);
+    assert_eq!(fs::read_to_string(history).unwrap(), WRITE);
 }
 
 #[cfg(unix)]
