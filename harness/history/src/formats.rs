@@ -250,6 +250,7 @@ impl<'a> Events<'a> {
         let mut is_first = true;
         while self.next(source)? != close {
             self.limits.advance(1).map_err(End::Stopped)?;
+            #[expect(clippy::redundant_closure_for_method_calls, reason = "the method fits only one lifetime")]
             let record = source.parse(|cursor| cursor.record())?;
             if std::mem::take(&mut is_first) && !record.call.is_nil() && !record.is("invoke") {
                 self.timed = Some(Timed::default());

@@ -213,7 +213,7 @@ fn read_in_pieces(text: &str, size: usize) -> Result<String, String> {
 
 #[test]
 fn a_stream_may_be_split_anywhere() {
-    let escapes = r##"[#_ 12 #a #b {"type" :invoke :value ["\u00e9\ud83d\ude00" #'a/b \( #{1} [1 #_[2] 3] 12345 ##Inf]} #_{:a 1}]"##;
+    let escapes = r#"[#_ 12 #a #b {"type" :invoke :value ["\u00e9\ud83d\ude00" #'a/b \( #{1} [1 #_[2] 3] 12345 ##Inf]} #_{:a 1}]"#;
     let numbers = r#"[{"type":"invoke","value":[-1.5e-3,true,null,{"a":[1,[2],3]},"\ud83d\ude00"],"x":1.5e3}]"#;
     for text in [EDN, JSON, LOG, CSV, TIMED_JSON, escapes, numbers] {
         let whole = format!("{:?}", RecordedHistory::parse(text).unwrap());
