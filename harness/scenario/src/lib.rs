@@ -1,0 +1,27 @@
+//! The inputs of a fault test: a [`Plan`] of faults, and a [`Workload`] of clients' requests.
+//!
+//! Neither depends on how the system under test is run.
+//!
+//! ```
+//! use proofmark_scenario::{FaultKind, Nemesis, Plan};
+//!
+//! let nemesis = Nemesis::new(&["a", "b", "c"], &["client"]);
+//! let crashes = |plan: &Plan| plan.faults.iter().any(|fault| fault.kind == FaultKind::Crash);
+//! let mut plan = (0..).map(|seed| nemesis.plan(seed)).find(crashes).unwrap();
+//! plan.shrink(crashes);
+//! assert_eq!(plan.faults.len(), 1);
+//! assert_eq!(Plan::from_json(&plan.to_json()), Ok(plan));
+//! ```
+
+mod fault;
+mod nemesis;
+mod plan;
+mod rng;
+mod shrink;
+pub mod workload;
+
+pub use fault::{Fault, FaultKind};
+pub use nemesis::Nemesis;
+pub use plan::{Plan, PlanError};
+pub use rng::Rng;
+pub use workload::{Request, Workload};

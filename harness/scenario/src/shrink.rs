@@ -1,0 +1,165 @@
+//! Shrinks a failing plan.
+
+use crate::{Fault, FaultKind, Plan};
+use proofmark_shrink::{Attempt, Schedule};
+
+impl Plan {
+    /// Shrinks a plan that is known to fail. `fails` runs a candidate, and returns whether it fails in the same way.
+    ///
+    /// This deletes faults, shortens the run, and gives each fault fewer hosts and less time. It ends when none of these
+    /// helps, or after 1,000 candidates.
+    pub fn shrink(&mut self, mut fails: impl FnMut(&Self) -> bool) {
+        let mut shrinker = Shrinker { plan: self, fails: &mut fails, attempts: 0 };
+        loop {
+            let before = shrinker.plan.clone();
+            // This comes first since it makes the other attempts faster.
+            shrinker.reduce(earlier_ends);
+            shrinker.delete_faults();
+            shrinker.reduce(later_starts);
+            for index in 0..shrinker.plan.faults.len() {
+                shrinker.reduce(|plan| with_milder_fault(plan, index));
+            }
+            if *shrinker.plan == before {
+                shrinker.reduce(shifted_without_a_fault);
+            }
+            if *shrinker.plan == before {
+                return;
+            }
+        }
+    }
+}
+
+struct Shrinker<'a> {
+    plan: &'a mut Plan,
+    fails: &'a mut dyn FnMut(&Plan) -> bool,
+    attempts: usize,
+}
+
+impl Shrinker<'_> {
+    fn delete_faults(&mut self) {
+        proofmark_shrink::delete_chunks(self.plan.faults.len(), Schedule::FromWhole, &mut |chunk| {
+            let mut candidate = self.plan.clone();
+            candidate.faults.drain(chunk);
+            if self.accepts(candidate) { Attempt::Fails(self.plan.faults.len()) } else { Attempt::Passes }
+        });
+    }
+
+    /// Replaces the plan by the first of its candidates that fails, for as long as there is one.
+    fn reduce(&mut self, candidates: impl Fn(&Plan) -> Vec<Plan>) {
+        while candidates(self.plan).into_iter().any(|candidate| self.accepts(candidate)) {}
+    }
+
+    fn accepts(&mut self, candidate: Plan) -> bool {
+        if candidate == *self.plan || self.attempts == MOST_ATTEMPTS {
+            return false;
+        }
+        self.attempts += 1;
+        let fails = (self.fails)(&candidate);
+        if fails {
+            *self.plan = candidate;
+        }
+        fails
+    }
+}
+
+/// Returns plans whose faults end earlier.
+fn earlier_ends(plan: &Plan) -> Vec<Plan> {
+    let last_end = plan.faults.iter().map(|fault| fault.end_ms.max(fault.start_ms + 1)).max().unwrap_or(0);
+    let ending_at = |end_ms| {
+        let mut faults = plan.faults.clone();
+        faults.retain(|fault| fault.start_ms < end_ms);
+        for fault in &mut faults {
+            fault.end_ms = fault.end_ms.min(end_ms);
+        }
+        Plan::new(plan.seed, end_ms, faults)
+    };
+    let shorter = [2, 4, 8].map(|divisor| plan.duration_ms - plan.duration_ms / divisor);
+    [last_end.min(plan.duration_ms)].into_iter().chain(shorter).map(ending_at).collect()
+}
+
+/// Returns plans that omit a part of the time before the first fault.
+fn later_starts(plan: &Plan) -> Vec<Plan> {
+    let idle = plan.faults.iter().filter(|fault| is_timed(fault)).map(|fault| fault.start_ms).min().unwrap_or(0);
+    (1..8).rev().map(|eighths| shifted(plan, |time| time - idle / 8 * eighths)).collect()
+}
+
+/// Returns plans that lack one fault, and have the others a little later. A fault often seems to be needed only because
+/// it changes the timing, so that another one hits a narrow window.
+fn shifted_without_a_fault(plan: &Plan) -> Vec<Plan> {
+    let without = |index, shift| {
+        let mut candidate = shifted(plan, |time| time + shift);
+        candidate.faults.remove(index);
+        candidate
+    };
+    let indices = 0..if plan.faults.len() > 1 { plan.faults.len() } else { 0 };
+    (1..=LONGEST_SHIFT_MS).flat_map(|shift| indices.clone().map(move |index| without(index, shift))).collect()
+}
+
+fn shifted(plan: &Plan, shift: impl Fn(u64) -> u64) -> Plan {
+    let mut faults = plan.faults.clone();
+    for fault in faults.iter_mut().filter(|fault| is_timed(fault)) {
+        (fault.start_ms, fault.end_ms) = (shift(fault.start_ms), shift(fault.end_ms));
+    }
+    Plan::new(plan.seed, shift(plan.duration_ms), faults)
+}
+
+fn is_timed(fault: &Fault) -> bool {
+    fault.kind != FaultKind::TornWrite
+}
+
+/// Returns plans in which one fault has fewer hosts, less time or a smaller amount.
+fn with_milder_fault(plan: &Plan, index: usize) -> Vec<Plan> {
+    let mut candidates = Vec::new();
+    let mut add = |change: &dyn Fn(&mut Fault)| {
+        let mut candidate = plan.clone();
+        change(&mut candidate.faults[index]);
+        candidates.push(candidate);
+    };
+    let Fault { start_ms, end_ms, hosts, peers, .. } = &plan.faults[index];
+    for host in (0..hosts.len()).filter(|_| hosts.len() > 1) {
+        add(&|fault| _ = fault.hosts.remove(host));
+    }
+    for peer in (0..peers.len()).filter(|_| peers.len() > 1) {
+        add(&|fault| _ = fault.peers.remove(peer));
+    }
+    let half = (end_ms - start_ms) / 2;
+    add(&|fault| fault.end_ms -= half);
+    add(&|fault| fault.start_ms += half);
+    add(&|fault| fault.amount_ms = fault.amount_ms.div_ceil(2));
+    candidates
+}
+
+const MOST_ATTEMPTS: usize = 1_000;
+const LONGEST_SHIFT_MS: u64 = 48;
+
+#[cfg(test)]
+mod tests {
+    use crate::{Fault, FaultKind, Nemesis, Plan};
+
+    #[test]
+    fn only_what_the_failure_needs_remains_and_each_candidate_is_valid() {
+        let nemesis = Nemesis::new(&["a", "b", "c"], &["client"]);
+        let is_long_crash = |fault: &Fault| {
+            fault.kind == FaultKind::Crash && fault.hosts.contains(&"b".into()) && fault.end_ms - fault.start_ms >= 100
+        };
+        let fails = |plan: &Plan| {
+            assert_eq!(plan.validate(&nemesis.servers, &nemesis.clients), Ok(()));
+            plan.faults.iter().any(is_long_crash) && plan.faults.iter().any(|fault| fault.kind == FaultKind::TornWrite)
+        };
+        for mut plan in (0..).map(|seed| nemesis.plan(seed)).filter(fails).take(30) {
+            plan.shrink(fails);
+            assert!(fails(&plan) && plan.faults.len() == 2 && plan.duration_ms < 130, "{plan}");
+            assert_eq!(plan.faults[1].hosts, ["b"]);
+        }
+    }
+
+    #[test]
+    fn a_fault_that_only_changes_the_timing_is_deleted() {
+        let crash = |plan: &Plan| plan.faults.iter().find(|it| it.kind == FaultKind::Crash).map(|it| it.start_ms);
+        let fails = |plan: &Plan| crash(plan).is_some_and(|at| (at + 7 * plan.faults.len() as u64).is_multiple_of(40));
+        let nemesis = Nemesis::new(&["a"], &["client"]);
+        let mut plan = (0..).map(|seed| nemesis.plan(seed)).find(|plan| plan.faults.len() > 5 && fails(plan)).unwrap();
+        plan.shrink(fails);
+        assert_eq!(plan.faults.len(), 1, "{plan}");
+    }
+}
