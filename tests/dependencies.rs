@@ -27,6 +27,7 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-network", ours: &["proofmark-check"], stateright: false },
     // Programs of users depend on it alone.
     Row { name: "proofmark-history", ours: &["proofmark-shrink"], stateright: false },
+    Row { name: "proofmark-scenario", ours: &["proofmark-history", "proofmark-shrink"], stateright: false },
     Row {
         name: "proofmark-conform",
         ours: &["proofmark-core", "proofmark-vocabulary", "proofmark-input", "proofmark-check", "proofmark-history"],
@@ -170,7 +171,9 @@ const RULE: &[Row] = &[
     },
     Row { name: "proofmark-raft-rs", ours: &["proofmark-conform", "proofmark-raft-runs"], stateright: false },
     Row { name: "proofmark-openraft", ours: &["proofmark-conform", "proofmark-raft-runs"], stateright: false },
-    Row { name: "shared-features", ours: &["proofmark-raft-rs"], stateright: false },
+    Row { name: "proofmark-sim", ours: &["proofmark-history", "proofmark-scenario"], stateright: false },
+    Row { name: "shared-features", ours: &["proofmark-raft-rs", "proofmark-sim"], stateright: false },
+    Row { name: "quorum", ours: &["proofmark-sim"], stateright: false },
     Row { name: "counter", ours: &["proofmark-raft-rs"], stateright: false },
     Row { name: "tally", ours: &["proofmark-openraft"], stateright: false },
 ];
@@ -189,7 +192,9 @@ const ALONE: &[(&str, &str)] = &[
     ("proofmark-raft-runs", "recorders"),
     ("proofmark-raft-rs", "recorders"),
     ("proofmark-openraft", "recorders"),
+    ("proofmark-sim", "recorders"),
     ("shared-features", "recorders"),
+    ("quorum", "recorders"),
     ("counter", "recorders"),
     ("tally", "recorders"),
 ];
@@ -280,6 +285,8 @@ fn a_planted_violation_is_noticed() {
         ("proofmark-model-raft", "proofmark-mapping-raft"),
         ("proofmark-vocabulary", "proofmark-models"),
         ("proofmark", "proofmark-benches"),
+        ("proofmark", "proofmark-sim"),
+        ("quickstart", "proofmark-sim"),
         ("proofmark-models", "proofmark-impl"),
         ("proofmark-impl", "stateright"),
         ("proofmark-impl", "proofmark-vocabulary"),

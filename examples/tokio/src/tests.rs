@@ -1,0 +1,33 @@
+use crate::client::{Client, TIMEOUT};
+use crate::replica::{Bug, serve};
+use proofmark_sim::{Reply, Simulation, workload};
+
+fn simulation(bug: Option<Bug>) -> Simulation {
+    let simulation = Simulation::new(move |cluster| {
+        for name in ["a", "b", "c"] {
+            cluster.server(name, async move || serve("0.0.0.0:7000", "/", bug).await);
+        }
+        let connect = async |_| Ok(Client(vec!["a:7000".into(), "b:7000".into(), "c:7000".into()]));
+        cluster.clients(3, workload::register(), connect, async |client, request| {
+            let key = request.key.as_int().unwrap();
+            match request.value.as_int() {
+                None => Ok(Reply::ok(client.read(key).await?)),
+                Some(value) => Ok(client.write(key, value).await.map(|()| Reply::ok(value))?),
+            }
+        });
+    });
+    simulation.timeout(TIMEOUT)
+}
+
+#[test]
+fn registers_are_linearizable() {
+    simulation(None).assert_ok();
+}
+
+#[test]
+fn a_reply_before_the_sync_loses_a_write() {
+    let report = simulation(Some(Bug::ReplyBeforeSync)).seeds(1_000).run();
+    println!("{report}");
+    assert_eq!(report.rule(), Some("not-linearizable"));
+    assert!(report.plan().unwrap().faults.len() <= 5);
+}

@@ -1,0 +1,131 @@
+//! The events of a run. Two runs of one plan must have equal events.
+
+use crate::run::Run;
+use crate::{Request, Value};
+use bytes::Bytes;
+use proofmark_history::Outcome;
+use std::fmt::{self, Display};
+use std::path::Path;
+use std::sync::Arc;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Event {
+    pub(crate) time_ms: u64,
+    /// The index of the host, or `None` for an event of the nemesis.
+    pub(crate) host: Option<usize>,
+    pub(crate) kind: EventKind,
+}
+
+/// Faults are indices in the plan, operations in the history, and `send` in the events.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum EventKind {
+    FaultStarts(usize),
+    FaultEnds(usize),
+    /// A server starts or stops, or the run enters a phase.
+    Status(&'static str),
+    Exit(String),
+    Send {
+        to: usize,
+        ports: [u16; 2],
+        message: Message,
+    },
+    Receive {
+        send: usize,
+    },
+    Lose {
+        send: usize,
+    },
+    Disk {
+        action: &'static str,
+        path: Arc<Path>,
+    },
+    /// A crash finds writes to this file that are not durable.
+    Unsynced(Arc<Path>),
+    Invoke {
+        operation: usize,
+        request: Request,
+    },
+    Complete {
+        operation: usize,
+        outcome: Outcome,
+        result: Result<Value, String>,
+    },
+    Note(String),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Message {
+    Syn,
+    Data(Bytes),
+    Fin,
+    Rst,
+    Datagram(Bytes),
+}
+
+impl Event {
+    /// Returns a line with the time, the host and what happened.
+    pub(crate) fn line(&self, run: &Run) -> String {
+        format!("{:>6} ms  {}", self.time_ms, self.text(run))
+    }
+
+    /// Returns whether a report should show it although it lies far before the failure.
+    pub(crate) fn is_notable(&self, run: &Run) -> bool {
+        match self.kind {
+            EventKind::Status(_) | EventKind::Exit(_) | EventKind::Unsynced(_) => self.host.is_some(),
+            EventKind::Invoke { operation, .. } | EventKind::Complete { operation, .. } => run.is_involved(operation),
+            _ => false,
+        }
+    }
+
+    pub(crate) fn text(&self, run: &Run) -> String {
+        let text = match &self.kind {
+            EventKind::FaultStarts(fault) => run.plan.faults[*fault].to_string(),
+            EventKind::FaultEnds(fault) => format!("end of the {}", run.plan.faults[*fault]),
+            EventKind::Status(text) => (*text).to_owned(),
+            EventKind::Exit(reason) => format!("exits: {reason}"),
+            EventKind::Send { to, ports: [source, destination], message } => {
+                format!("sends {message} from port {source} to {}:{destination}", run.hosts[*to])
+            }
+            EventKind::Receive { send } => format!("receives {}", sent(run, *send)),
+            EventKind::Lose { send } => format!("never receives {}", sent(run, *send)),
+            EventKind::Disk { action, path } => format!("{action} {}", path.display()),
+            EventKind::Unsynced(path) => format!("has unsynced writes to {}", path.display()),
+            EventKind::Invoke { operation, request: Request { function, key, value, .. } } => {
+                let key = if key.is_nil() { String::new() } else { format!(" {key}:") };
+                let value = if value.is_nil() { String::new() } else { format!(" {}", value.brief()) };
+                let request = format!("{function}{key}{value}");
+                format!("invokes operation {}, `{}`", operation + 1, request.trim_end_matches(':'))
+            }
+            EventKind::Complete { operation, outcome, result } => match (outcome, result) {
+                (_, Ok(_)) => format!("completes operation {}, `{}`", operation + 1, run.operation(*operation)),
+                (Outcome::Fail, Err(reason)) => format!("learns that operation {} failed: {reason}", operation + 1),
+                (_, Err(reason)) => format!("does not know the outcome of operation {}: {reason}", operation + 1),
+            },
+            EventKind::Note(text) => format!("notes: {text}"),
+        };
+        self.host.map_or_else(|| text.clone(), |host| format!("{} {text}", run.hosts[host]))
+    }
+}
+
+fn sent(run: &Run, send: usize) -> String {
+    let Event { host: Some(from), kind: EventKind::Send { message, .. }, .. } = &run.events[send] else {
+        unreachable!("the index is that of a message")
+    };
+    format!("{message} from {}", run.hosts[*from])
+}
+
+impl Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Syn => f.write_str("SYN"),
+            Self::Fin => f.write_str("FIN"),
+            Self::Rst => f.write_str("RST"),
+            Self::Data(bytes) | Self::Datagram(bytes) if bytes.len() > SHOWN_BYTES => {
+                write!(f, "\"{}…\" ({} bytes)", bytes[..SHOWN_BYTES].escape_ascii(), bytes.len())
+            }
+            Self::Data(bytes) | Self::Datagram(bytes) => write!(f, "\"{}\"", bytes.escape_ascii()),
+        }
+    }
+}
+
+const SHOWN_BYTES: usize = 64;

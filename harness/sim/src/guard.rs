@@ -1,0 +1,95 @@
+//! Notices panics and hangs.
+
+use crate::run::Failure;
+use crate::world;
+use std::backtrace::Backtrace;
+use std::cell::{Cell, RefCell};
+use std::panic::{self, AssertUnwindSafe};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::{Arc, Once};
+use std::thread;
+use std::time::Duration;
+
+/// The simulated time of a run, for another thread.
+#[derive(Default)]
+pub(crate) struct Heartbeat(AtomicU64);
+
+impl Heartbeat {
+    pub(crate) fn beat(&self, now_ms: u64) {
+        self.0.store(now_ms, Ordering::Relaxed);
+    }
+
+    /// Ends the supervision, since checks may take long.
+    pub(crate) fn finish(&self) {
+        self.beat(FINISHED);
+    }
+}
+
+/// Runs a function on a new thread, so that no thread-local state of another run is left.
+///
+/// The error is the simulated time if that has stood still for `limit`. The thread is then abandoned.
+pub(crate) fn watch<R: Send + 'static>(
+    limit: Duration,
+    function: impl FnOnce(&Heartbeat) -> R + Send + 'static,
+) -> Result<R, u64> {
+    let (heartbeat, (sender, receiver)) = (Arc::new(Heartbeat::default()), channel());
+    let beating = Arc::clone(&heartbeat);
+    let work = move || _ = sender.send(function(&beating));
+    let thread = thread::Builder::new().stack_size(STACK_BYTES).spawn(work).expect("cannot start a thread for a run");
+    let mut before = None;
+    loop {
+        match receiver.recv_timeout(limit / 2) {
+            Ok(result) => return Ok(result),
+            Err(RecvTimeoutError::Disconnected) => panic::resume_unwind(thread.join().expect_err("it sent no result")),
+            Err(RecvTimeoutError::Timeout) => {}
+        }
+        let now_ms = heartbeat.0.load(Ordering::Relaxed);
+        if now_ms != FINISHED && before.replace(now_ms) == Some(now_ms) {
+            return Err(now_ms);
+        }
+    }
+}
+
+thread_local! {
+    static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
+    static FIRST_PANIC: RefCell<Option<(Option<usize>, Failure)>> = const { RefCell::new(None) };
+}
+
+/// Runs a function, and turns the first panic on this thread into a failure. This includes the panics of spawned tasks,
+/// which tokio would hide.
+pub(crate) fn catch(hosts: &[String], function: impl FnOnce() -> Result<(), Failure>) -> Result<(), Failure> {
+    static HOOK: Once = Once::new();
+    HOOK.call_once(install_hook);
+    IS_CATCHING.set(true);
+    let result = panic::catch_unwind(AssertUnwindSafe(function));
+    IS_CATCHING.set(false);
+    if let Some((host, mut failure)) = FIRST_PANIC.take() {
+        failure.explanation[0].insert_str(0, host.map_or("The test", |host| &hosts[host]));
+        return Err(failure);
+    }
+    result.unwrap_or_else(|_| Err(Failure::new("panic", "The run panicked, and another hook took the message.".into())))
+}
+
+/// Returns whether the function in [`catch`] has seen a panic, and should return.
+pub(crate) fn has_panicked() -> bool {
+    FIRST_PANIC.with_borrow(Option::is_some)
+}
+
+fn install_hook() {
+    let previous = panic::take_hook();
+    panic::set_hook(Box::new(move |panic| {
+        if !IS_CATCHING.get() {
+            previous(panic);
+        } else if !has_panicked() {
+            let location = panic.location().map(ToString::to_string).unwrap_or_default();
+            let text = format!(" panicked at {location}: {}", panic.payload_as_str().unwrap_or("no message"));
+            let failure = Failure { location, backtrace: Some(Backtrace::capture()), ..Failure::new("panic", text) };
+            FIRST_PANIC.set(Some((world::current_host(), failure)));
+        }
+    }));
+}
+
+const FINISHED: u64 = u64::MAX;
+/// That of a main thread on Linux. Unoptimised futures need much.
+const STACK_BYTES: usize = 8 << 20;

@@ -1,0 +1,60 @@
+//! Deterministic simulation of tokio programs, on [turmoil].
+//!
+//! A [`Simulation`] runs your servers and clients with many seeds, each with its own plan of faults. It checks the
+//! clients' history, and shrinks a plan that fails. In tests, the program must use [`net`] and [`fs`] instead of
+//! tokio's modules. The guide is docs/how-to/tokio.md, and docs/reference/simulation.md has the limits.
+//!
+//! ```
+//! use proofmark_sim::net::{TcpListener, TcpStream};
+//! use proofmark_sim::{Reply, Simulation, workload};
+//! use tokio::io::{AsyncReadExt, AsyncWriteExt};
+//!
+//! /// Serves a counter, which it keeps only in memory.
+//! async fn serve() -> std::io::Result<()> {
+//!     let (listener, mut count) = (TcpListener::bind("0.0.0.0:7000").await?, 0);
+//!     loop {
+//!         let (mut stream, _) = listener.accept().await?;
+//!         if let Ok(amount) = stream.read_i64().await {
+//!             count += amount;
+//!             _ = stream.write_i64(count).await;
+//!         }
+//!     }
+//! }
+//!
+//! let simulation = Simulation::new(|cluster| {
+//!     cluster.server("counter", serve);
+//!     let connect = async |_| Ok(());
+//!     cluster.clients(2, workload::counter(), connect, async |(), request| {
+//!         let mut stream = TcpStream::connect("counter:7000").await?;
+//!         stream.write_i64(request.value.as_int().unwrap_or(0)).await?;
+//!         Ok(Reply::ok(stream.read_i64().await?))
+//!     });
+//! });
+//! // A test would call `assert_ok` instead.
+//! let report = simulation.timeout(std::time::Duration::from_millis(100)).run();
+//! assert_eq!(report.rule(), Some("counter-out-of-range"));
+//! assert_eq!(report.plan().unwrap().faults.len(), 1);
+//! ```
+
+mod clients;
+mod cluster;
+mod context;
+mod event;
+pub mod fs;
+mod guard;
+pub mod net;
+mod network;
+mod page;
+mod report;
+mod run;
+mod servers;
+mod simulation;
+mod world;
+
+pub use cluster::{Cluster, Error, Reply};
+pub use context::{disk_fault, note, now, plan, random, violation};
+pub use proofmark_history::{self as history, Value};
+pub use proofmark_scenario::{Fault, FaultKind, Plan, PlanError, Request, Rng, Workload, workload};
+pub use report::{Report, Verdict};
+pub use simulation::Simulation;
+pub use turmoil;

@@ -1,0 +1,263 @@
+//! Runs one plan, and checks the result.
+
+use crate::clients::{Clients, Phase};
+use crate::cluster::{Check, Client, Cluster};
+use crate::event::{Event, EventKind};
+use crate::guard::{self, Heartbeat};
+use crate::network::{Cause, Network};
+use crate::servers::Process;
+use crate::world::{self, World};
+use crate::{FaultKind, Plan, Simulation, net};
+use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory};
+use std::backtrace::Backtrace;
+use std::mem::take;
+use std::num::NonZero;
+use std::rc::Rc;
+use std::time::{Duration, UNIX_EPOCH};
+use tokio::runtime::Handle;
+use turmoil::Sim;
+
+/// A finished run.
+pub(crate) struct Run {
+    pub(crate) plan: Plan,
+    pub(crate) hosts: Vec<String>,
+    pub(crate) events: Vec<Event>,
+    pub(crate) history: RecordedHistory,
+    pub(crate) checked: CheckResult,
+    pub(crate) failure: Option<Failure>,
+    /// Whether each fault of the plan has changed the run.
+    pub(crate) fired: Vec<bool>,
+}
+
+/// A broken rule.
+pub(crate) struct Failure {
+    pub(crate) rule: String,
+    pub(crate) explanation: Vec<String>,
+    /// The operations that show it.
+    pub(crate) operations: Vec<usize>,
+    /// The source line of a panic.
+    pub(crate) location: String,
+    pub(crate) backtrace: Option<Backtrace>,
+}
+
+/// The parts of a run that is under way.
+struct Driver<'a> {
+    sim: Sim<'static>,
+    network: Network,
+    processes: Vec<Process>,
+    clients: &'a Rc<Clients>,
+    invariants: Vec<Check>,
+    heartbeat: &'a Heartbeat,
+}
+
+impl Run {
+    /// Runs a valid plan.
+    pub(crate) fn of(simulation: &Simulation, plan: &Plan) -> Self {
+        let (copy, watchdog) = ((simulation.clone(), plan.clone()), simulation.watchdog);
+        guard::watch(watchdog, move |heartbeat| Self::execute(&copy.0, copy.1, heartbeat)).unwrap_or_else(|now_ms| {
+            let text = format!(
+                "Simulated time stands still at {now_ms} ms. A task blocks its thread, or loops without waiting for a \
+                 timer or a message. If it only computes for long, raise `Simulation::watchdog`."
+            );
+            Self { failure: Some(Failure::new("hang", text)), ..Self::empty(plan.clone(), Vec::new()) }
+        })
+    }
+
+    fn empty(plan: Plan, hosts: Vec<String>) -> Self {
+        let (history, checked) = (RecordedHistory::default(), CheckResult::valid());
+        Self { plan, hosts, events: Vec::new(), history, checked, failure: None, fired: Vec::new() }
+    }
+
+    fn execute(simulation: &Simulation, plan: Plan, heartbeat: &Heartbeat) -> Self {
+        let mut cluster = Cluster::new(plan.seed, &*simulation.setup);
+        let mut run = Self::empty(plan, cluster.host_names());
+        World::install(&run.plan, &run.hosts);
+        let (workload, client) = cluster.clients.take().expect("a cluster has clients");
+        let clients = Rc::new(Clients::new(workload, &cluster, simulation));
+        let mut driver = None;
+        let driven = guard::catch(&run.hosts, || {
+            let driver = driver.insert(Driver::new(&mut cluster, &client, &clients, &run.plan, heartbeat));
+            driver.drive(run.plan.duration_ms, simulation.recovery_ms())
+        });
+        // A panic or an exit may have followed a reported violation in the same millisecond.
+        let driven = check_all(&mut []).and(driven);
+        world::with(|world| {
+            run.events = take(&mut world.events);
+            run.fired = world.faults.iter().map(|fault| fault.has_fired).collect();
+        });
+        heartbeat.finish();
+        run.history = take(&mut clients.state.borrow_mut().history).finish();
+        let broken = cluster.final_checks.chunks_mut(1).find_map(|check| {
+            let name = check[0].name.clone();
+            let failure = guard::catch(&run.hosts, || check_all(check)).err()?;
+            Some(if failure.rule == "panic" { Failure { rule: name, ..failure } } else { failure })
+        });
+        let anomaly = run.check_history(&clients);
+        // The likeliest cause comes first.
+        let failures = match driven {
+            Err(failure) if failure.rule != "recovery" => [broken, Some(failure), anomaly],
+            recovery => [broken, anomaly, recovery.err()],
+        };
+        run.failure = failures.into_iter().flatten().reduce(Failure::followed_by);
+        // Destructors run outside of their hosts here, so their panics mean nothing.
+        _ = guard::catch(&run.hosts, || {
+            drop(driver);
+            Ok(())
+        });
+        run
+    }
+
+    fn check_history(&mut self, clients: &Clients) -> Option<Failure> {
+        let limits = Limits::default().with_threads(NonZero::<usize>::MIN).with_timeout(LONGEST_CHECK);
+        match clients.state.borrow().workload.check(&self.history, &limits) {
+            Ok(checked) => self.checked = checked,
+            Err(error) => return Some(Failure::new("workload", error.to_string())),
+        }
+        let anomaly = self.checked.anomalies.first()?;
+        let reasons = anomaly.cycle.iter().map(|edge| &edge.reason);
+        let explanation = anomaly.sentences.iter().map(|it| &it.text).chain(reasons).chain(&self.checked.notes);
+        Some(Failure {
+            explanation: explanation.cloned().collect(),
+            operations: anomaly.operations.clone(),
+            ..Failure::new(&anomaly.name, String::new())
+        })
+    }
+
+    /// Returns whether no fault changed the run, or no operation was invoked and succeeded before the faults ended.
+    pub(crate) fn is_vacuous(&self) -> bool {
+        let end = (self.plan.duration_ms * 1_000_000).cast_signed();
+        let mut operations = self.history.operations().iter();
+        let is_tested = operations.any(|it| it.outcome() == Outcome::Ok && it.invocation().time() < Some(end));
+        !self.plan.faults.is_empty() && !(is_tested && self.fired.contains(&true))
+    }
+
+    /// Returns whether its thread was abandoned, so that only its plan is known.
+    pub(crate) fn has_hung(&self) -> bool {
+        self.hosts.is_empty()
+    }
+
+    pub(crate) fn fails_like(&self, other: &Self) -> bool {
+        let both = self.failure.as_ref().zip(other.failure.as_ref());
+        both.is_some_and(|(one, other)| one.rule == other.rule && one.location == other.location)
+    }
+
+    /// Returns the index of the event that shows the failure: the end of its last operation, or the end of the run.
+    pub(crate) fn focus(&self) -> Option<usize> {
+        let last = self.events.iter().rposition(|event| match &event.kind {
+            EventKind::Complete { operation, outcome, .. } => *outcome == Outcome::Ok && self.is_involved(*operation),
+            _ => false,
+        });
+        last.or(self.events.len().checked_sub(1))
+    }
+
+    pub(crate) fn is_involved(&self, operation: usize) -> bool {
+        self.failure.as_ref().is_some_and(|failure| failure.operations.contains(&operation))
+    }
+
+    pub(crate) fn operation(&self, index: usize) -> &proofmark_history::Operation {
+        &self.history.operations()[index]
+    }
+}
+
+impl Failure {
+    pub(crate) fn new(rule: &str, explanation: String) -> Self {
+        let (explanation, operations) = (vec![explanation], Vec::new());
+        Self { rule: rule.to_owned(), explanation, operations, location: String::new(), backtrace: None }
+    }
+
+    fn followed_by(mut self, other: Self) -> Self {
+        self.explanation.push(format!("The run also violates {}: {}", other.rule, other.explanation.join(" ")));
+        self
+    }
+}
+
+impl<'a> Driver<'a> {
+    fn new(
+        cluster: &mut Cluster,
+        client: &Client,
+        clients: &'a Rc<Clients>,
+        plan: &Plan,
+        heartbeat: &'a Heartbeat,
+    ) -> Self {
+        let mut builder = turmoil::Builder::new();
+        builder.rng_seed(plan.seed).epoch(UNIX_EPOCH + EPOCH).simulation_duration(Duration::MAX);
+        // With a full backlog turmoil panics, and it never wakes a writer whose window was full when its peer died.
+        builder.tcp_capacity(1 << 24);
+        if plan.faults.iter().any(|fault| fault.kind == FaultKind::TornWrite) {
+            builder.fs().block_size(1);
+        }
+        let mut sim = builder.build();
+        let servers = cluster.server_names.iter().zip(take(&mut cluster.servers)).enumerate();
+        let processes: Vec<_> =
+            servers.map(|(host, (name, main))| Process::start(&mut sim, host, name, main)).collect();
+        for (index, name) in cluster.client_names.iter().enumerate() {
+            let (host, client) = (processes.len() + index, client(index, Rc::clone(clients)));
+            sim.client(name.as_str(), async move {
+                world::with(|world| world.hosts[host].runtime = Some(Handle::current().id()));
+                client.await;
+                Ok(())
+            });
+        }
+        let network = world::with(|world| Network::new(&sim, world, &cluster.host_names()));
+        Self { sim, network, processes, clients, invariants: take(&mut cluster.invariants), heartbeat }
+    }
+
+    fn drive(&mut self, duration_ms: u64, recovery_ms: u64) -> Result<(), Failure> {
+        self.run_phase(Phase::Faults, duration_ms)?;
+        for (phase, text) in [
+            (Phase::Recovery, "the phase without faults begins"),
+            (Phase::Draining, "the workload ends"),
+            (Phase::Final, "the final requests begin"),
+        ] {
+            world::with(|world| world.record(None, EventKind::Status(text)));
+            // Each open operation times out, so draining ends by itself.
+            self.run_phase(phase, if phase == Phase::Draining { u64::MAX } else { recovery_ms })?;
+            self.clients.state.borrow().overdue(recovery_ms)?;
+        }
+        Ok(())
+    }
+
+    fn run_phase(&mut self, phase: Phase, limit_ms: u64) -> Result<(), Failure> {
+        self.clients.state.borrow_mut().enter(phase);
+        for _ in 0..limit_ms {
+            if self.clients.state.borrow().is_done() {
+                break;
+            }
+            self.step()?;
+        }
+        Ok(())
+    }
+
+    /// Simulates one millisecond.
+    fn step(&mut self) -> Result<(), Failure> {
+        let Self { sim, network, processes, .. } = self;
+        world::with(|world| {
+            world.update_faults();
+            net::reset_connections(world);
+        });
+        processes.iter().for_each(|process| process.inject(sim, network));
+        world::with(|world| network.release(sim, world));
+        let stepped = sim.step();
+        world::with(|world| network.collect(sim, world, Cause::Step));
+        if stepped.is_err() || guard::has_panicked() {
+            return Err(Failure::new("panic", stepped.err().map(|error| error.to_string()).unwrap_or_default()));
+        }
+        processes.iter().try_for_each(|process| process.reap(sim, network))?;
+        check_all(&mut self.invariants)?;
+        world::with(|world| {
+            world.now_ms += 1;
+            self.heartbeat.beat(world.now_ms);
+        });
+        Ok(())
+    }
+}
+
+/// Returns the first of the checks that fails, or else a violation that was reported.
+fn check_all(checks: &mut [Check]) -> Result<(), Failure> {
+    checks.iter_mut().try_for_each(|Check { name, holds }| holds().map_err(|text| Failure::new(name, text)))?;
+    world::with(|world| world.violation.take()).map_or(Ok(()), Err)
+}
+
+const LONGEST_CHECK: Duration = Duration::from_mins(1);
+/// The start of each run, for `turmoil::since_epoch` and the times of files: 1 January 2025.
+const EPOCH: Duration = Duration::from_secs(1_735_689_600);

@@ -1,0 +1,300 @@
+//! Runs many seeds, and shrinks the first failure.
+
+use crate::report::{Finding, Report, Tally};
+use crate::run::Run;
+use crate::{Cluster, FaultKind, Plan, PlanError, Verdict};
+use proofmark_scenario::Nemesis;
+use std::num::NonZero;
+use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use std::{env, fs, panic, thread};
+
+/// A test that runs a cluster with many plans of faults.
+#[derive(Clone)]
+#[must_use = "call `assert_ok` or `run`"]
+pub struct Simulation {
+    pub(crate) setup: Arc<dyn Fn(&mut Cluster) + Send + Sync>,
+    pub(crate) timeout_ms: u64,
+    pub(crate) watchdog: Duration,
+    pub(crate) operation_timeout_ms: Option<u64>,
+    duration_ms: Option<u64>,
+    recovery_ms: Option<u64>,
+    seeds: u64,
+    shrinks: bool,
+    kinds: Vec<FaultKind>,
+    pinned: Vec<Plan>,
+}
+
+impl Simulation {
+    /// Returns a simulation of the cluster that `setup` describes. It is called at least once for each run, and must
+    /// only create state, which no two calls share.
+    pub fn new(setup: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Self {
+        Self {
+            setup: Arc::new(setup),
+            timeout_ms: 1_000,
+            watchdog: Duration::from_mins(1),
+            operation_timeout_ms: None,
+            duration_ms: None,
+            recovery_ms: None,
+            seeds: 100,
+            shrinks: true,
+            kinds: FaultKind::ALL.to_vec(),
+            pinned: Vec::new(),
+        }
+    }
+
+    /// Sets the number of seeds, which count from 0. The default is 100.
+    pub fn seeds(self, seeds: u64) -> Self {
+        Self { seeds, ..self }
+    }
+
+    /// Names the longest timeout of the program. The default is 1 s. Faults last up to four times as long.
+    ///
+    /// # Panics
+    /// If it is less than 20 ms or more than an hour.
+    #[track_caller]
+    pub fn timeout(self, timeout: Duration) -> Self {
+        Self { timeout_ms: millis("timeout", timeout, 20, 3_600_000), ..self }
+    }
+
+    /// Sets the time after which a client gives up an operation, or an attempt to connect. The default is 2 timeouts.
+    ///
+    /// # Panics
+    /// If it is less than 1 ms or more than a day.
+    #[track_caller]
+    pub fn operation_timeout(self, timeout: Duration) -> Self {
+        Self { operation_timeout_ms: Some(millis("timeout of operations", timeout, 1, DAY_MS)), ..self }
+    }
+
+    /// Sets the length of the phase with faults. The default is 10 timeouts.
+    ///
+    /// # Panics
+    /// If it is less than 1 ms or more than a day.
+    #[track_caller]
+    pub fn duration(self, duration: Duration) -> Self {
+        Self { duration_ms: Some(millis("duration", duration, 1, DAY_MS)), ..self }
+    }
+
+    /// Sets the time after the faults within which each client and each function must succeed. The default is 20
+    /// timeouts, or 10 timeouts of operations if that is longer.
+    ///
+    /// # Panics
+    /// If it is less than 1 ms or more than a day.
+    #[track_caller]
+    pub fn recovery(self, recovery: Duration) -> Self {
+        Self { recovery_ms: Some(millis("recovery", recovery, 1, DAY_MS)), ..self }
+    }
+
+    /// Sets the real time within which a run must notice that simulated time stands still. One simulated millisecond
+    /// may take half of it. The default is a minute.
+    ///
+    /// # Panics
+    /// If it is less than 1 s or more than a day.
+    #[track_caller]
+    pub fn watchdog(self, watchdog: Duration) -> Self {
+        Self { watchdog: Duration::from_millis(millis("watchdog", watchdog, 1_000, DAY_MS)), ..self }
+    }
+
+    /// Sets whether a failure is shrunk, which takes up to 1,000 runs. The default is true.
+    pub fn shrinking(self, shrinks: bool) -> Self {
+        Self { shrinks, ..self }
+    }
+
+    /// Allows only these kinds of fault. The default allows all.
+    pub fn faults(self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
+        let wanted: Vec<_> = kinds.into_iter().collect();
+        Self { kinds: FaultKind::ALL.iter().copied().filter(|kind| wanted.contains(kind)).collect(), ..self }
+    }
+
+    /// Excludes kinds of fault that the program need not survive.
+    pub fn without(mut self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
+        kinds.into_iter().for_each(|excluded| self.kinds.retain(|&kind| kind != excluded));
+        self
+    }
+
+    /// Adds a saved plan as a regression test, which runs before the seeds. Pass its text with `include_str!`.
+    ///
+    /// # Panics
+    /// If the text is no plan for this cluster.
+    #[track_caller]
+    pub fn pin(mut self, json: &str) -> Self {
+        match Plan::from_json(json).and_then(|plan| self.validate(&plan).map(|()| plan)) {
+            Ok(plan) => self.pinned.push(plan),
+            Err(error) => panic!("cannot pin the plan: {error}"),
+        }
+        self
+    }
+
+    /// Runs the simulation, and fails the test unless its verdict is [`Verdict::Ok`].
+    ///
+    /// The run that failed is saved in `.proofmark/sim`. These environment variables change what is run:
+    ///
+    /// - `PROOFMARK_PLAN`: only the plan in this file, without shrinking.
+    /// - `PROOFMARK_SEED`: only this seed.
+    /// - `PROOFMARK_SEEDS`: this number of seeds.
+    ///
+    /// # Panics
+    /// With the report, or if a variable has a wrong value.
+    #[track_caller]
+    pub fn assert_ok(&self) {
+        let report = self.run_as_requested().unwrap_or_else(|error| panic!("{error}"));
+        // The test harness names each thread after its test.
+        let thread = thread::current();
+        let test = thread.name().filter(|&name| name != "main");
+        let mut text = report.to_string();
+        if let Some(plan) = report.plan() {
+            let name = format!("{}-{}", test.unwrap_or("run").replace("::", "-"), plan.seed);
+            let file = env::current_dir().unwrap_or_default().join(".proofmark/sim").join(name).with_extension("json");
+            text += &match report.save(&file) {
+                Ok(()) => next_steps(&file, test),
+                Err(error) => format!("\ncannot save {}: {error}\nThe plan:\n{}", file.display(), plan.to_json()),
+            };
+        }
+        assert!(report.verdict() == Verdict::Ok, "{text}");
+        println!("{text}");
+    }
+
+    /// Runs the pinned plans, and then the seeds on all processors. The report has the lowest seed that fails, with its
+    /// plan shrunk.
+    ///
+    /// # Panics
+    /// If the cluster has no server or no client, or `setup` or the workload's checker panics.
+    pub fn run(&self) -> Report {
+        let mut tally = Tally::new(&self.kinds);
+        for plan in &self.pinned {
+            let run = Run::of(self, plan);
+            tally.add(&run);
+            if let Some(finding) = self.examine(run, true) {
+                return Report::new(tally, Some(finding));
+            }
+        }
+        let (tally, next, lowest) = (Mutex::new(tally), AtomicU64::new(0), AtomicU64::new(self.seeds));
+        let work = || loop {
+            let seed = next.fetch_add(1, Ordering::Relaxed);
+            if seed >= lowest.load(Ordering::Relaxed) {
+                return None;
+            }
+            let run = Run::of(self, &self.plan(seed));
+            tally.lock().unwrap_or_else(PoisonError::into_inner).add(&run);
+            if let Some(finding) = self.examine(run, seed < 3 || seed.is_multiple_of(32)) {
+                lowest.fetch_min(seed, Ordering::Relaxed);
+                return Some(finding);
+            }
+        };
+        let first = thread::scope(|scope| {
+            let threads = thread::available_parallelism().map_or(1, NonZero::get);
+            let threads: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
+            let findings = threads.into_iter().map(|it| it.join().unwrap_or_else(|panic| panic::resume_unwind(panic)));
+            findings.flatten().min_by_key(|finding| finding.run.plan.seed)
+        });
+        Report::new(tally.into_inner().unwrap_or_else(PoisonError::into_inner), first.map(|it| self.shrink(it)))
+    }
+
+    /// Runs one plan twice, and does not shrink it. The report has its run even if that passes.
+    ///
+    /// # Errors
+    /// If the plan does not fit the cluster.
+    pub fn replay(&self, plan: &Plan) -> Result<Report, PlanError> {
+        self.validate(plan)?;
+        let (run, mut tally) = (Run::of(self, plan), Tally::new(&[]));
+        tally.add(&run);
+        Ok(Report::new(tally, Some(self.repeat(run))))
+    }
+
+    pub(crate) fn recovery_ms(&self) -> u64 {
+        self.recovery_ms.unwrap_or((20 * self.timeout_ms).max(10 * self.operation_timeout_ms.unwrap_or(0)))
+    }
+
+    fn run_as_requested(&self) -> Result<Report, String> {
+        let variable = |name| env::var_os(name).filter(|value| !value.is_empty());
+        let number = |name| {
+            let parse = |text: &str| text.trim().parse().map_err(|_| format!("{name} is `{text}`; set it to a number"));
+            variable(name).map(|value| parse(&value.to_string_lossy())).transpose()
+        };
+        if let Some(file) = variable("PROOFMARK_PLAN") {
+            let replay = || Ok(self.replay(&Plan::from_json(&fs::read_to_string(&file)?)?)?);
+            return replay().map_err(|error: crate::Error| format!("cannot replay {}: {error}", file.display()));
+        }
+        if let Some(seed) = number("PROOFMARK_SEED")? {
+            let (run, mut tally) = (Run::of(self, &self.plan(seed)), Tally::new(&[]));
+            tally.add(&run);
+            return Ok(Report::new(tally, Some(self.shrink(self.repeat(run)))));
+        }
+        Ok(self.clone().seeds(number("PROOFMARK_SEEDS")?.unwrap_or(self.seeds)).run())
+    }
+
+    fn validate(&self, plan: &Plan) -> Result<(), PlanError> {
+        let cluster = Cluster::new(plan.seed, &*self.setup);
+        plan.validate(&cluster.server_names, &cluster.client_names)
+    }
+
+    fn plan(&self, seed: u64) -> Plan {
+        let cluster = Cluster::new(seed, &*self.setup);
+        let mut nemesis = Nemesis::new(&cluster.server_names, &cluster.client_names);
+        nemesis.kinds.clone_from(&self.kinds);
+        (nemesis.timeout_ms, nemesis.duration_ms) = (self.timeout_ms, self.duration_ms.unwrap_or(10 * self.timeout_ms));
+        nemesis.plan(seed)
+    }
+
+    /// Returns a finding if the run has failed, or if it is to be repeated and differs then.
+    fn examine(&self, run: Run, repeats: bool) -> Option<Finding> {
+        let finding = (repeats || run.failure.is_some()).then(|| self.repeat(run))?;
+        (finding.run.failure.is_some() || finding.other.is_some()).then_some(finding)
+    }
+
+    fn repeat(&self, run: Run) -> Finding {
+        let other = (!run.has_hung()).then(|| Run::of(self, &run.plan));
+        match other {
+            Some(other) if other.has_hung() => Finding { run: other, other: None, shrunk_from: None },
+            Some(other) if other.failure.is_some() && run.failure.is_none() => {
+                Finding { run: other, other: Some(run), shrunk_from: None }
+            }
+            other => {
+                let differs =
+                    |other: &Run| other.events != run.events || other.failure.is_some() != run.failure.is_some();
+                Finding { other: other.filter(differs), run, shrunk_from: None }
+            }
+        }
+    }
+
+    /// Shrinks a failure that can be repeated. Each hang leaves a thread behind, so the first one ends this.
+    fn shrink(&self, finding: Finding) -> Finding {
+        if !self.shrinks || finding.run.failure.is_none() || finding.other.is_some() || finding.run.has_hung() {
+            return finding;
+        }
+        let (mut smallest, mut has_hung) = (finding.run, false);
+        let shrunk_from = Some(smallest.plan.faults.len());
+        smallest.plan.clone().shrink(|candidate| {
+            let Some(run) = (!has_hung).then(|| Run::of(self, candidate)) else { return false };
+            has_hung = run.has_hung();
+            let fails = run.fails_like(&smallest);
+            if fails {
+                smallest = run;
+            }
+            fails
+        });
+        Finding { shrunk_from, ..self.repeat(smallest) }
+    }
+}
+
+#[track_caller]
+fn millis(setting: &str, time: Duration, least: u64, most: u64) -> u64 {
+    let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+    assert!((least..=most).contains(&millis), "the {setting} is {time:?}, but must be {least} to {most} ms");
+    millis
+}
+
+fn next_steps(file: &Path, test: Option<&str>) -> String {
+    let (page, name) = (file.with_extension("html"), file.file_name().unwrap_or_default().display());
+    let quoted = file.display().to_string().replace('\'', r"'\''");
+    let filter = test.map(|test| format!(" -- --exact {test} --nocapture")).unwrap_or_default();
+    format!(
+        "\npage:   {}\nreplay: PROOFMARK_PLAN='{quoted}' cargo test{filter}\n\
+         pin:    copy that file next to the test, and add `.pin(include_str!(\"{name}\"))`",
+        page.display()
+    )
+}
+
+const DAY_MS: u64 = 24 * 60 * 60 * 1_000;

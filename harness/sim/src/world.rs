@@ -1,0 +1,180 @@
+//! The state of a run that sockets and files can reach. Each run has a thread of its own.
+
+use crate::event::{Event, EventKind};
+use crate::net::Connection;
+use crate::run::Failure;
+use crate::{FaultKind, Plan, Rng};
+use std::cell::RefCell;
+use std::net::IpAddr;
+use std::path::Path;
+use std::sync::{Arc, Weak};
+use std::task::Waker;
+use tokio::runtime::{Handle, Id};
+
+pub(crate) struct World {
+    pub(crate) plan: Plan,
+    pub(crate) now_ms: u64,
+    /// The servers, and then the clients.
+    pub(crate) hosts: Vec<Host>,
+    pub(crate) addresses: Vec<IpAddr>,
+    pub(crate) events: Vec<Event>,
+    /// The faults of the plan, in its order.
+    pub(crate) faults: Vec<Injection>,
+    /// Indices of the faults that have started and not ended.
+    active: Vec<usize>,
+    /// The ends of TCP connections.
+    pub(crate) connections: Vec<Weak<Connection>>,
+    pub(crate) violation: Option<Failure>,
+}
+
+#[derive(Default)]
+pub(crate) struct Host {
+    pub(crate) runtime: Option<Id>,
+    /// Whether it has lost power.
+    pub(crate) is_crashed: bool,
+    pub(crate) unsynced: Vec<Arc<Path>>,
+    /// Whether the running process has got an error from its disk.
+    pub(crate) has_disk_error: bool,
+    /// The reason why the process has exited.
+    pub(crate) exit: Option<String>,
+    /// The time by which its clock must advance, and the task that does so.
+    pub(crate) clock_gain_ms: u64,
+    pub(crate) clock_task: Option<Waker>,
+    /// The time of its latest random stream, and the number of streams at that time.
+    streams: (u64, u64),
+}
+
+/// A fault with the indices of its hosts.
+pub(crate) struct Injection {
+    /// Its index in the plan.
+    pub(crate) index: usize,
+    pub(crate) kind: FaultKind,
+    pub(crate) start_ms: u64,
+    end_ms: u64,
+    pub(crate) amount_ms: u64,
+    hosts: Vec<usize>,
+    peers: Vec<usize>,
+    /// Whether it has changed the run.
+    pub(crate) has_fired: bool,
+}
+
+thread_local! {
+    static WORLD: RefCell<Option<World>> = const { RefCell::new(None) };
+}
+
+/// Calls a function with the world of this thread. The function must not run users' code.
+pub(crate) fn with<R>(function: impl FnOnce(&mut World) -> R) -> R {
+    WORLD.with_borrow_mut(|world| function(world.as_mut().expect(OUTSIDE)))
+}
+
+/// Like [`with`], and also passes the index of the running host.
+pub(crate) fn with_host<R>(function: impl FnOnce(&mut World, usize) -> R) -> R {
+    let host = current_host().expect(OUTSIDE);
+    with(|world| function(world, host))
+}
+
+pub(crate) fn current_host() -> Option<usize> {
+    let runtime = Some(Handle::try_current().ok()?.id());
+    WORLD.try_with(|world| world.try_borrow().ok()?.as_ref()?.hosts.iter().position(|it| it.runtime == runtime)).ok()?
+}
+
+impl World {
+    /// Creates the world of this thread.
+    pub(crate) fn install(plan: &Plan, names: &[String]) {
+        let indices = |hosts: &[String]| (0..names.len()).filter(|&host| hosts.contains(&names[host])).collect();
+        let faults = plan.faults.iter().enumerate().map(|(index, fault)| Injection {
+            index,
+            kind: fault.kind,
+            start_ms: fault.start_ms,
+            end_ms: fault.end_ms,
+            amount_ms: fault.amount_ms,
+            hosts: indices(&fault.hosts),
+            peers: indices(&fault.peers),
+            has_fired: false,
+        });
+        WORLD.set(Some(Self {
+            plan: plan.clone(),
+            now_ms: 0,
+            hosts: names.iter().map(|_| Host::default()).collect(),
+            addresses: Vec::new(),
+            events: Vec::new(),
+            faults: faults.collect(),
+            active: Vec::new(),
+            connections: Vec::new(),
+            violation: None,
+        }));
+    }
+
+    /// Starts and ends the faults of this millisecond. A fault without duration is active for that millisecond.
+    pub(crate) fn update_faults(&mut self) {
+        for index in 0..self.faults.len() {
+            let Injection { kind, start_ms, end_ms, .. } = self.faults[index];
+            if self.now_ms == start_ms {
+                self.active.push(index);
+                self.record(None, EventKind::FaultStarts(index));
+            } else if self.now_ms == end_ms.max(start_ms + 1) {
+                self.active.retain(|&other| other != index);
+                if kind.has_duration() {
+                    self.record(None, EventKind::FaultEnds(index));
+                }
+            }
+        }
+    }
+
+    /// Returns an active fault of a kind that affects a server.
+    pub(crate) fn server_fault(&mut self, kind: FaultKind, server: usize) -> Option<&mut Injection> {
+        self.active_fault(kind, |fault| fault.hosts.contains(&server))
+    }
+
+    /// Returns an active fault of a kind that affects the messages from one host to another.
+    pub(crate) fn link_fault(&mut self, kind: FaultKind, from: usize, to: usize) -> Option<&mut Injection> {
+        self.active_fault(kind, |fault| {
+            let leads = |from, to| fault.hosts.contains(&from) && fault.peers.contains(&to);
+            leads(from, to) || kind != FaultKind::OneWayPartition && leads(to, from)
+        })
+    }
+
+    /// Returns whether there is such a fault, and notes that it has changed the run.
+    pub(crate) fn fires_on_link(&mut self, kind: FaultKind, from: usize, to: usize) -> bool {
+        self.link_fault(kind, from, to).map(Injection::fire).is_some()
+    }
+
+    pub(crate) fn host_at(&self, address: IpAddr) -> Option<usize> {
+        self.addresses.iter().position(|&known| known == address)
+    }
+
+    pub(crate) fn is_active(&self, kind: FaultKind) -> bool {
+        self.active.iter().any(|&index| self.faults[index].kind == kind)
+    }
+
+    fn active_fault(&mut self, kind: FaultKind, affects: impl Fn(&Injection) -> bool) -> Option<&mut Injection> {
+        let index =
+            self.active.iter().find(|&&index| self.faults[index].kind == kind && affects(&self.faults[index]))?;
+        Some(&mut self.faults[*index])
+    }
+
+    /// Returns a new random stream. It does not depend on other hosts, nor on earlier milliseconds.
+    pub(crate) fn rng(&mut self, host: usize) -> Rng {
+        let (time_ms, count) = &mut self.hosts[host].streams;
+        *count = if *time_ms == self.now_ms { *count + 1 } else { 0 };
+        *time_ms = self.now_ms;
+        Rng::of(self.plan.seed, &[host as u64, self.now_ms, *count])
+    }
+
+    /// Appends an event, and returns its index.
+    pub(crate) fn record(&mut self, host: impl Into<Option<usize>>, kind: EventKind) -> usize {
+        self.events.push(Event { time_ms: self.now_ms, host: host.into(), kind });
+        self.events.len() - 1
+    }
+}
+
+impl Injection {
+    /// Notes that the fault has changed the run, and returns its amount.
+    pub(crate) fn fire(&mut self) -> u64 {
+        self.has_fired = true;
+        self.amount_ms
+    }
+}
+
+const OUTSIDE: &str = "the sockets, files and functions of proofmark-sim work only in the tasks of a simulated \
+                       server or client, and not on another thread or runtime, such as that of `spawn_blocking`";

@@ -1,0 +1,48 @@
+//! The integration tests.
+
+mod counter;
+mod determinism;
+mod faults;
+mod verdicts;
+
+use proofmark_sim::history::{CheckResult, HistoryError, Limits, RecordedHistory};
+use proofmark_sim::{Cluster, Plan, Reply, Request, Rng, Value, Workload};
+use std::time::Duration;
+
+/// A workload of reads whose history has a fixed result.
+struct Reads(CheckResult);
+
+impl Workload for Reads {
+    fn generate(&mut self, _: usize, _: &mut Rng) -> Request {
+        Request::new("read", Value::NIL, Value::NIL)
+    }
+
+    fn check(&self, _: &RecordedHistory, _: &Limits) -> Result<CheckResult, HistoryError> {
+        Ok(self.0.clone())
+    }
+}
+
+/// Adds a client that succeeds without the servers.
+fn add_idle_client(cluster: &mut Cluster) {
+    cluster.clients(1, Reads(CheckResult::valid()), async |_| Ok(()), async |(), _| Ok(Reply::ok(0)));
+}
+
+/// Returns a plan of 200 ms. Each fault is its kind, its start, its end and its other fields in JSON.
+fn plan(seed: u64, faults: &[(&str, u64, u64, &str)]) -> Plan {
+    let faults = faults.iter().map(|(kind, start, end, rest)| {
+        let comma = if rest.is_empty() { "" } else { "," };
+        format!(r#"{{"kind":"{kind}","start_ms":{start},"end_ms":{end}{comma}{rest}}}"#)
+    });
+    let faults = faults.collect::<Vec<_>>().join(",");
+    Plan::from_json(&format!(r#"{{"version":1,"seed":{seed},"duration_ms":200,"faults":[{faults}]}}"#)).unwrap()
+}
+
+async fn sleep(millis: u64) {
+    tokio::time::sleep(Duration::from_millis(millis)).await;
+}
+
+async fn forever() -> std::io::Result<()> {
+    std::future::pending().await
+}
+
+const TIMEOUT: Duration = Duration::from_millis(40);

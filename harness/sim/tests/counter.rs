@@ -1,0 +1,174 @@
+//! A durable counter with planted bugs, from the search to the pinned plan.
+
+use crate::TIMEOUT;
+use proofmark_sim::fs::{self, File};
+use proofmark_sim::net::{TcpListener, TcpStream};
+use proofmark_sim::{FaultKind, Plan, Reply, Simulation, Verdict, workload};
+use std::process::Command;
+use std::{env, io};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::sync::{mpsc, oneshot};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Bug {
+    NoDirectorySync,
+    IgnoresFullDisk,
+    ReadsOnce,
+    ExpectsNoReset,
+    RetriesAdd,
+}
+
+async fn serve(bug: Option<Bug>) -> io::Result<()> {
+    let mut count = 0;
+    if fs::try_exists("/count").await? {
+        // A killed process may have left the entry unsynced.
+        File::open("/").await?.sync_all().await?;
+        count = File::open("/count").await?.read_i64().await?;
+    }
+    let listener = TcpListener::bind("0.0.0.0:1").await?;
+    let (sender, mut requests) = mpsc::unbounded_channel();
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            let sender = sender.clone();
+            tokio::spawn(async move {
+                let error = answer(stream, &sender, bug).await.unwrap_err();
+                assert!(bug != Some(Bug::ExpectsNoReset) || error.kind() != io::ErrorKind::ConnectionReset);
+            });
+        }
+    });
+    while let Some((amount, reply)) = requests.recv().await {
+        count += amount;
+        match store(count, bug).await {
+            Err(error) if bug == Some(Bug::IgnoresFullDisk) && error.kind() == io::ErrorKind::StorageFull => {}
+            result => result?,
+        }
+        _ = reply.send(count);
+    }
+    Ok(())
+}
+
+async fn store(count: i64, bug: Option<Bug>) -> io::Result<()> {
+    let mut file = File::create("/new").await?;
+    file.write_i64(count).await?;
+    file.sync_all().await?;
+    fs::rename("/new", "/count").await?;
+    if bug == Some(Bug::NoDirectorySync) { Ok(()) } else { File::open("/").await?.sync_all().await }
+}
+
+type Requests = mpsc::UnboundedSender<(i64, oneshot::Sender<i64>)>;
+
+async fn answer(stream: TcpStream, requests: &Requests, bug: Option<Bug>) -> io::Result<()> {
+    let (mut read, mut write) = stream.into_split();
+    loop {
+        let mut bytes = [0; 8];
+        let length = if bug == Some(Bug::ReadsOnce) {
+            read.read(&mut bytes).await?
+        } else {
+            read.read_exact(&mut bytes).await?
+        };
+        let (reply, count) = oneshot::channel();
+        if length == 0 || requests.send((i64::from_be_bytes(bytes) % 1_000, reply)).is_err() {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        write.write_i64(count.await.map_err(io::Error::other)?).await?;
+    }
+}
+
+fn simulation(bug: Option<Bug>) -> Simulation {
+    let simulation = Simulation::new(move |cluster| {
+        cluster.server("counter", async move || serve(bug).await);
+        let connect = async |_| Ok(TcpStream::connect("counter:1").await?);
+        cluster.clients(3, workload::counter(), connect, async move |stream, request| {
+            let add = async |stream: &mut TcpStream| {
+                stream.write_i64(request.value.as_int().unwrap_or(0)).await?;
+                stream.read_i64().await
+            };
+            let mut result = add(stream).await;
+            if result.is_err() && bug == Some(Bug::RetriesAdd) {
+                *stream = TcpStream::connect("counter:1").await?;
+                result = add(stream).await;
+            }
+            Ok(Reply::ok(result?))
+        });
+    });
+    simulation.timeout(TIMEOUT)
+}
+
+#[test]
+fn the_correct_counter_survives_every_kind_of_fault() {
+    let report = simulation(None).seeds(if env::var_os("PROOFMARK_DEEP").is_some() { 10_000 } else { 100 }).run();
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    let idle: Vec<_> = FaultKind::ALL.iter().filter(|&&kind| report.fired(kind) == 0).collect();
+    assert_eq!(idle, [&FaultKind::Loss]);
+    assert!(report.to_string().contains("never fired: datagram loss"));
+    assert_eq!(report.to_string().contains("`tokio_unstable` is not set"), !cfg!(tokio_unstable));
+}
+
+#[test]
+fn each_bug_shrinks_to_the_faults_that_it_needs() {
+    use FaultKind::{Crash, FailingDisk, FullDisk, Kill, Reset, ShortWrite};
+    for (bug, excluded, rule, needed) in [
+        (Bug::NoDirectorySync, &[Kill, FullDisk, FailingDisk][..], "counter-out-of-range", &[Crash][..]),
+        (Bug::IgnoresFullDisk, &[Crash, FailingDisk], "counter-out-of-range", &[Kill, FullDisk]),
+        (Bug::ReadsOnce, &[], "counter-out-of-range", &[ShortWrite]),
+        (Bug::ExpectsNoReset, &[], "panic", &[Reset]),
+        (Bug::RetriesAdd, &[Crash, Kill, FullDisk, FailingDisk], "counter-out-of-range", &[Reset]),
+    ] {
+        let simulation = simulation(Some(bug)).without(excluded.iter().copied()).seeds(500);
+        let report = simulation.run();
+        assert_eq!(report.rule(), Some(rule), "{bug:?}: {report}");
+        let mut kinds: Vec<_> = report.plan().unwrap().faults.iter().map(|fault| fault.kind).collect();
+        kinds.sort();
+        kinds.dedup();
+        assert_eq!(kinds, needed, "{bug:?}: {report}");
+    }
+}
+
+#[test]
+fn a_saved_failure_can_be_replayed_and_pinned() {
+    let (directory, faulty) = (tempfile::tempdir().unwrap(), simulation(Some(Bug::ReadsOnce)));
+    let (report, file) = (faulty.run(), directory.path().join("failure.json"));
+    assert_eq!(faulty.run().to_string(), report.to_string());
+    report.save(&file).unwrap();
+    let json = std::fs::read_to_string(&file).unwrap();
+    assert_eq!(faulty.replay(&Plan::from_json(&json).unwrap()).unwrap().rule(), report.rule());
+    assert_eq!(faulty.seeds(0).pin(&json).run().rule(), report.rule());
+    assert_eq!(simulation(None).seeds(0).pin(&json).run().verdict(), Verdict::Ok);
+
+    let page = std::fs::read_to_string(file.with_extension("html")).unwrap();
+    for part in
+        ["<h1>violated: counter-out-of-range", ">client-2<", "receives SYN", "<title>short write", "\"involved\""]
+    {
+        assert!(page.contains(part), "{part}");
+    }
+    assert!(page.contains("failure.history.html") && file.with_extension("history.html").exists());
+}
+
+/// The next test runs this one with a bug.
+#[test]
+fn as_a_user_would() {
+    simulation(env::var_os(PLANT).map(|_| Bug::ReadsOnce)).seeds(10).assert_ok();
+}
+
+#[test]
+fn a_failed_test_prints_the_command_that_repeats_it() {
+    let directory = tempfile::tempdir().unwrap();
+    let run = |variable: &str, value: &str| {
+        let mut test = Command::new(env::current_exe().unwrap());
+        test.args(["--exact", "counter::as_a_user_would"]).current_dir(&directory);
+        let output = test.env_clear().env(PLANT, "1").env(variable, value).output().unwrap();
+        assert!(!output.status.success());
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let first = run("PROOFMARK_SEEDS", "100");
+    let (file, rest) = first.split_once("PROOFMARK_PLAN='").unwrap().1.split_once('\'').unwrap();
+    assert!(rest.starts_with(" cargo test -- --exact counter::as_a_user_would"), "{first}");
+    let headline = first.lines().find(|line| line.starts_with("violated: ")).unwrap();
+    assert!(run("PROOFMARK_PLAN", file).contains(headline));
+    assert!(run("PROOFMARK_SEED", headline.rsplit(' ').next().unwrap()).contains(headline));
+    assert!(run("PROOFMARK_SEEDS", "0").contains("vacuous: "));
+    assert!(run("PROOFMARK_SEED", "seven").contains("PROOFMARK_SEED is `seven`"));
+    assert!(run("PROOFMARK_PLAN", "missing.json").contains("cannot replay missing.json"));
+}
+
+const PLANT: &str = "PLANT_A_BUG";

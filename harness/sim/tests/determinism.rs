@@ -1,0 +1,77 @@
+//! The test that a seed gives one run.
+
+use crate::{TIMEOUT, add_idle_client, forever, sleep};
+use proofmark_sim::turmoil::net::{TcpListener, TcpStream};
+use proofmark_sim::{FaultKind, Report, Simulation, Verdict, note, random};
+use std::collections::HashSet;
+use std::io;
+use tokio::io::AsyncReadExt;
+
+fn run(main: impl AsyncFn() + Copy + Send + Sync + 'static) -> Report {
+    let simulation = Simulation::new(move |cluster| {
+        cluster.server("a", async move || {
+            main().await;
+            forever().await
+        });
+        add_idle_client(cluster);
+    });
+    simulation.timeout(TIMEOUT).seeds(3).faults([FaultKind::Kill]).run()
+}
+
+#[test]
+fn the_first_event_that_differs_is_reported() {
+    let report = run(async || {
+        note(random());
+        note(format_args!("{:?}", (0..30).collect::<HashSet<_>>()));
+    });
+    assert_eq!(report.verdict(), Verdict::Nondeterministic);
+    let text = report.to_string();
+    assert!(text.contains("differs:\n  one run:       0 ms  a notes: {") && text.contains("`HashMap`"), "{text}");
+}
+
+#[test]
+fn select_needs_tokio_unstable() {
+    let report = run(async || {
+        for _ in 0..64 {
+            tokio::select! {
+                () = async {} => note("left"),
+                () = async {} => note("right"),
+            }
+        }
+    });
+    assert_eq!(report.verdict(), if cfg!(tokio_unstable) { Verdict::Ok } else { Verdict::Nondeterministic });
+    assert_eq!(report.to_string().contains("RUSTFLAGS='--cfg tokio_unstable'"), !cfg!(tokio_unstable));
+}
+
+/// tokio drops the tasks of a killed server in a random order, and each closes a connection to the same peer.
+#[test]
+fn the_order_in_which_tasks_are_dropped_is_hidden() {
+    async fn accept() -> io::Result<()> {
+        let listener = TcpListener::bind("0.0.0.0:1").await?;
+        loop {
+            let (read, write) = listener.accept().await?.0.into_split();
+            tokio::spawn(async move { (forever().await, read) });
+            tokio::spawn(async move { (forever().await, write) });
+        }
+    }
+    async fn connect(number: u8) {
+        loop {
+            if let Ok(mut stream) = TcpStream::connect("a:1").await {
+                _ = stream.try_write(&vec![0; usize::from(number % 2)]);
+                note(format_args!("{number}: {:?}", stream.read_u8().await));
+            }
+            sleep(5).await;
+        }
+    }
+    let simulation = Simulation::new(|cluster| {
+        cluster.server("a", accept);
+        cluster.server("b", async || {
+            (0..12).for_each(|number| _ = tokio::spawn(connect(number)));
+            forever().await
+        });
+        add_idle_client(cluster);
+    });
+    let faults = [FaultKind::Kill, FaultKind::Crash, FaultKind::Partition];
+    let report = simulation.timeout(TIMEOUT).faults(faults).seeds(200).run();
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+}

@@ -1,0 +1,222 @@
+//! Each verdict and each built-in rule.
+
+use crate::{Reads, TIMEOUT, add_idle_client, forever, plan, sleep};
+use proofmark_sim::history::CheckResult;
+use proofmark_sim::net::TcpStream;
+use proofmark_sim::{Cluster, FaultKind, Reply, Report, Simulation, Value, Verdict, workload};
+use std::cell::Cell;
+use std::io;
+use std::rc::Rc;
+use std::time::Duration;
+
+fn simulation(setup: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Simulation {
+    Simulation::new(setup).timeout(TIMEOUT).seeds(5).faults([FaultKind::Kill])
+}
+
+#[track_caller]
+fn assert_starts(report: &Report, verdict: Verdict, start: &str) {
+    assert!(report.verdict() == verdict && report.to_string().starts_with(start), "{report}");
+}
+
+/// Adds a server, and returns the number of its starts.
+fn count_starts(cluster: &mut Cluster) -> Rc<Cell<u32>> {
+    let starts = Rc::new(Cell::new(0));
+    let shared = Rc::clone(&starts);
+    cluster.server("a", async move || {
+        shared.set(shared.get() + 1);
+        forever().await
+    });
+    starts
+}
+
+#[test]
+fn an_invariant_stops_the_run_and_a_final_check_takes_precedence() {
+    let check = |has_final_check| {
+        let setup = move |cluster: &mut Cluster| {
+            let starts = count_starts(cluster);
+            let once = move || if starts.get() > 1 { Err("it has restarted".to_owned()) } else { Ok(()) };
+            cluster.invariant("one start", once.clone());
+            if has_final_check {
+                cluster.final_check("trace", once);
+            }
+            add_idle_client(cluster);
+        };
+        simulation(setup).run()
+    };
+    assert_starts(&check(false), Verdict::Violated, "violated: one start, in the run of seed 0\n  it has restarted\n");
+    assert!(check(false).to_string().contains("ms  a restarts"));
+    assert_eq!(check(true).rule(), Some("trace"));
+    assert!(check(true).to_string().contains("The run also violates one start: it has restarted"));
+}
+
+#[test]
+fn a_final_check_may_fail_by_a_panic() {
+    let simulation = simulation(|cluster| {
+        let starts = count_starts(cluster);
+        cluster.final_check("trace", move || {
+            assert_eq!(starts.get(), 1);
+            Ok(())
+        });
+        add_idle_client(cluster);
+    });
+    let report = simulation.run();
+    assert_eq!((report.rule(), report.plan().unwrap().faults.len()), (Some("trace"), 1));
+    assert!(simulation.shrinking(false).run().to_string().contains("\nThe faults:\n"));
+}
+
+#[test]
+fn a_host_can_report_a_violation() {
+    let simulation = simulation(|cluster| {
+        cluster.server("a", async || {
+            while proofmark_sim::disk_fault(FaultKind::FullDisk).is_none() {
+                sleep(10).await;
+            }
+            let start_ms = proofmark_sim::plan().faults[0].start_ms;
+            proofmark_sim::violation("has space", format_args!("full since {start_ms} at {:?}", proofmark_sim::now()));
+            Err("the first failure counts")
+        });
+        add_idle_client(cluster);
+    });
+    let report = simulation.replay(&plan(0, &[("full-disk", 15, 50, r#""hosts":["a"]"#)])).unwrap();
+    assert_starts(&report, Verdict::Violated, "violated: has space, in the run of seed 0\n  full since 15 at 20ms\n");
+    assert_eq!(report.fired(FaultKind::FullDisk), 1);
+}
+
+#[test]
+fn each_function_must_work_again_after_the_faults() {
+    let report = simulation(|cluster| {
+        let (starts, value) = (count_starts(cluster), Cell::new(0));
+        cluster.clients(
+            2,
+            workload::counter(),
+            async |_| Ok(()),
+            async move |(), request| {
+                if request.function == "add" && starts.get() > 1 {
+                    return Ok(Reply::fail("read-only"));
+                }
+                value.set(value.get() + request.value.as_int().unwrap_or(0));
+                Ok(Reply::ok(value.get()))
+            },
+        );
+    });
+    let text = "violated: recovery, in the run of seed 0\n  Each `add` failed for 800 ms without faults. The last error: \
+                read-only\nThe faults, shrunk from";
+    assert_starts(&report.run(), Verdict::Violated, text);
+}
+
+#[test]
+fn a_deadlock_prevents_recovery() {
+    let report = simulation(|cluster| {
+        let starts = count_starts(cluster);
+        cluster.clients(
+            1,
+            Reads(CheckResult::valid()),
+            async |_| Ok(()),
+            async move |(), _| {
+                if starts.get() > 1 {
+                    forever().await?;
+                }
+                Ok(Reply::ok(0))
+            },
+        );
+    });
+    let text = "violated: recovery, in the run of seed 0\n  Each request of client-0 failed for 800 ms without faults. \
+                The last error: no answer within 70 ms";
+    assert_starts(&report.operation_timeout(Duration::from_millis(70)).run(), Verdict::Violated, text);
+}
+
+#[test]
+fn a_panic_of_a_spawned_task_names_its_host_and_line() {
+    let report = simulation(|cluster| {
+        cluster.server("a", async || {
+            tokio::spawn(async { panic!("<planted>") });
+            forever().await
+        });
+        add_idle_client(cluster);
+    })
+    .run();
+    assert_starts(&report, Verdict::Violated, "violated: panic, in the run of seed 0\n  a panicked at ");
+    assert!(report.to_string().contains("verdicts.rs:") && report.plan().unwrap().faults.is_empty());
+    let directory = tempfile::tempdir().unwrap();
+    report.save(directory.path().join("run.json")).unwrap();
+    let page = std::fs::read_to_string(directory.path().join("run.html")).unwrap();
+    assert!(page.contains("planted") && !page.contains("<planted>"));
+}
+
+#[test]
+fn a_server_may_not_exit_without_a_disk_error() {
+    let report = simulation(|cluster| {
+        cluster.server("a", async || Err("no peer"));
+        add_idle_client(cluster);
+    });
+    let text = "violated: exit, in the run of seed 0\n  a exited although its disk works: no peer";
+    assert_starts(&report.run(), Verdict::Violated, text);
+}
+
+#[test]
+fn a_blocked_thread_is_a_hang() {
+    let report = simulation(|cluster| {
+        cluster.server("a", async || {
+            sleep(7).await;
+            loop {
+                std::thread::park();
+            }
+            #[expect(unreachable_code, reason = "it gives the type")]
+            io::Result::Ok(())
+        });
+        add_idle_client(cluster);
+    });
+    let report = report.watchdog(Duration::from_secs(2)).replay(&plan(0, &[])).unwrap();
+    assert_starts(
+        &report,
+        Verdict::Violated,
+        "violated: hang, in the run of seed 0\n  Simulated time stands still at 7 ms",
+    );
+}
+
+#[test]
+fn a_test_that_checks_nothing_is_not_ok() {
+    let unreachable = simulation(|cluster| {
+        cluster.server("a", forever);
+        let connect = async |_| Ok(TcpStream::connect("a:1").await?);
+        cluster.clients(1, workload::register(), connect, async |_, _| Ok(Reply::ok(0)));
+    });
+    assert_starts(&unreachable.run(), Verdict::Vacuous, "vacuous: no operation succeeds, even without faults");
+
+    let idle = simulation(|cluster| {
+        cluster.server("a", forever);
+        add_idle_client(cluster);
+    });
+    assert_starts(&idle.clone().faults([FaultKind::Partition]).run(), Verdict::Vacuous, "vacuous: no run had");
+    assert_starts(&idle.faults([]).run(), Verdict::Ok, "ok: ");
+}
+
+#[test]
+fn a_history_that_cannot_be_checked_is_not_ok() {
+    let undecided = simulation(|cluster| {
+        cluster.server("a", forever);
+        cluster.clients(
+            1,
+            Reads(CheckResult::undecided("Too long.")),
+            async |_| Ok(()),
+            async |(), _| Ok(Reply::ok(0)),
+        );
+    });
+    assert_starts(&undecided.run(), Verdict::Incomplete, "incomplete: the history of seed 0 is undecided. Too long.");
+
+    let mistyped = simulation(|cluster| {
+        cluster.server("a", forever);
+        cluster.clients(1, workload::counter(), async |_| Ok(()), async |(), _| Ok(Reply::ok(Value::NIL)));
+    });
+    assert_eq!(mistyped.run().rule(), Some("workload"));
+}
+
+#[test]
+#[should_panic(expected = "names `b`, but the test has no such server")]
+fn a_plan_of_another_cluster_cannot_be_pinned() {
+    let simulation = simulation(|cluster| {
+        cluster.server("a", forever);
+        add_idle_client(cluster);
+    });
+    _ = simulation.pin(&plan(0, &[("crash", 1, 2, r#""hosts":["b"]"#)]).to_json());
+}
