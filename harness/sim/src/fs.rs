@@ -1,12 +1,14 @@
-//! Replaces `tokio::fs`. Each host has its own files, and paths should be absolute.
+//! Replaces `tokio::fs`. Each host has its own files, and starts with an empty root as its working directory.
 //!
-//! This wraps turmoil's file system, and adds the faults of disks. A sync takes effect at the end of its latency, so a
-//! crash can interrupt it. A new, renamed or removed file is durable only after its directory has been synced, with
+//! turmoil keeps the contents of files, but its own module `fs` does not know their names. A sync takes effect at the end
+//! of its latency, so a crash can interrupt it. A new, renamed or removed file is durable only after its directory has been synced, with
 //! `File::open(directory).await?.sync_all().await?`.
 
 #![expect(clippy::missing_errors_doc, reason = "the errors are those of tokio")]
+#![expect(clippy::unused_async, reason = "tokio's functions are async")]
 
 use crate::FaultKind;
+use crate::directories::{Directories, Inode};
 use crate::event::EventKind;
 use crate::world::{self, Injection};
 use std::ffi::OsString;
@@ -19,21 +21,29 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncSeek, AsyncWrite, AsyncWriteExt, ReadBuf};
 use turmoil::fs::shim::tokio::fs as simulated;
 
-pub use simulated::{
-    Metadata, create_dir, create_dir_all, metadata, remove_dir, remove_dir_all, remove_file, rename, try_exists,
-};
+pub use simulated::Metadata;
 
 /// Replaces `tokio::fs::File`.
 #[derive(Debug)]
 pub struct File {
     /// `None` for a directory, which turmoil cannot open.
     file: Option<simulated::File>,
+    inode: Inode,
+    /// The path with which it was opened, for events.
     path: Arc<Path>,
 }
 
 /// Replaces `tokio::fs::OpenOptions`.
 #[derive(Clone, Debug, Default)]
-pub struct OpenOptions(simulated::OpenOptions);
+#[expect(clippy::struct_excessive_bools, reason = "these are tokio's options")]
+pub struct OpenOptions {
+    read: bool,
+    write: bool,
+    append: bool,
+    truncate: bool,
+    create: bool,
+    create_new: bool,
+}
 
 /// Replaces `tokio::fs::ReadDir`.
 #[derive(Debug)]
@@ -62,11 +72,58 @@ pub async fn write(path: impl AsRef<Path>, contents: impl AsRef<[u8]>) -> io::Re
 
 /// Lists a directory, in an order that the seed decides.
 pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
-    let entries = simulated::read_dir(path).await?.map(|entry| entry.map(|entry| entry.path()));
-    let mut paths = entries.collect::<io::Result<Vec<_>>>()?;
-    // turmoil lists them in the order of a `HashSet`.
-    paths.sort();
-    Ok(ReadDir(paths))
+    let path = path.as_ref();
+    with_directories(|all| Ok(ReadDir(all.list(all.find(path)?.expect(true)?).map(|name| path.join(name)).collect())))
+}
+
+/// Returns the length, the type and the times of a file or a directory.
+pub async fn metadata(path: impl AsRef<Path>) -> io::Result<Metadata> {
+    simulated::metadata(with_directories(|all| all.find(path.as_ref()))?.location()).await
+}
+
+/// Returns whether there is such a file or directory.
+pub async fn try_exists(path: impl AsRef<Path>) -> io::Result<bool> {
+    match with_directories(|all| all.find(path.as_ref())) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+        found => found.map(|_| true),
+    }
+}
+
+/// Creates a directory.
+pub async fn create_dir(path: impl AsRef<Path>) -> io::Result<()> {
+    change("creates", path.as_ref(), |all, path| all.create(path, true).map(drop))
+}
+
+/// Creates a directory and those above it, unless they exist.
+pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
+    let ancestors: Vec<_> = path.as_ref().ancestors().collect();
+    for directory in ancestors.into_iter().rev() {
+        if !with_directories(|all| all.find(directory).is_ok_and(|inode| inode.is_directory)) {
+            create_dir(directory).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Removes the name of a file. Those who have it open can still use it.
+pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
+    change("removes", path.as_ref(), |all, path| all.remove(path, false))
+}
+
+/// Removes an empty directory.
+pub async fn remove_dir(path: impl AsRef<Path>) -> io::Result<()> {
+    with_directories(|all| all.expect_empty(all.find(path.as_ref())?))?;
+    remove_dir_all(path).await
+}
+
+/// Removes a directory with all that it contains.
+pub async fn remove_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
+    change("removes", path.as_ref(), |all, path| all.remove(path, true))
+}
+
+/// Renames a file or a directory, and replaces what has the new name.
+pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
+    change("renames a file to", to.as_ref(), |all, to| all.rename(from.as_ref(), to))
 }
 
 impl File {
@@ -96,9 +153,9 @@ impl File {
         self.fail_sometimes("cannot sync")?;
         match &self.file {
             Some(file) => file.sync_all().await?,
-            None => simulated::sync_dir(&self.path).await?,
+            None => with_directories(|all| all.sync(self.inode)),
         }
-        world::with_host(|world, host| world.hosts[host].unsynced.retain(|path| *path != self.path));
+        world::with_host(|world, host| world.hosts[host].unsynced.retain(|(inode, _)| *inode != self.inode));
         self.record("syncs");
         Ok(())
     }
@@ -118,7 +175,7 @@ impl File {
 
     /// Returns the length, the type and the times.
     pub async fn metadata(&self) -> io::Result<Metadata> {
-        metadata(&self.path).await
+        simulated::metadata(self.inode.location()).await
     }
 
     fn contents(&mut self) -> io::Result<Pin<&mut simulated::File>> {
@@ -126,7 +183,7 @@ impl File {
     }
 
     fn record(&self, action: &'static str) {
-        world::with_host(|world, host| world.record(host, EventKind::Disk { action, path: Arc::clone(&self.path) }));
+        record(action, Arc::clone(&self.path));
     }
 
     fn fail(&self, action: &'static str, error: io::Error) -> io::Error {
@@ -174,8 +231,8 @@ impl AsyncWrite for File {
         let written = self.contents()?.poll_write(context, &bytes[..length])?;
         world::with_host(|world, host| {
             let unsynced = &mut world.hosts[host].unsynced;
-            if !unsynced.contains(&self.path) {
-                unsynced.push(Arc::clone(&self.path));
+            if unsynced.iter().all(|(inode, _)| *inode != self.inode) {
+                unsynced.push((self.inode, Arc::clone(&self.path)));
             }
         });
         self.record("writes to");
@@ -206,7 +263,7 @@ macro_rules! options {
     ($($name:ident: $doc:literal,)*) => {$(
         #[doc = $doc]
         pub fn $name(&mut self, $name: bool) -> &mut Self {
-            self.0.$name($name);
+            self.$name = $name;
             self
         }
     )*};
@@ -230,14 +287,30 @@ impl OpenOptions {
     /// Opens a file, or a directory to sync it.
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
         let path = path.as_ref();
-        let is_directory = metadata(path).await.is_ok_and(|metadata| metadata.is_dir());
-        Ok(File { file: if is_directory { None } else { Some(self.0.open(path).await?) }, path: path.into() })
+        let writes = self.write || self.append;
+        if !writes && (!self.read || self.create || self.create_new) || self.truncate && (!self.write || self.append) {
+            return Err(ErrorKind::InvalidInput.into());
+        }
+        let inode = if self.create_new || self.create && !try_exists(path).await? {
+            let inode = change("creates", path, |all, path| all.create(path, false))?;
+            // A crash must lose the name, but never the inode.
+            simulated::OpenOptions::new().write(true).create(true).open(inode.location()).await?;
+            simulated::sync_dir("/").await?;
+            inode
+        } else {
+            with_directories(|all| all.find(path))?
+        };
+        if inode.is_directory && !writes {
+            return Ok(File { file: None, inode, path: path.into() });
+        }
+        let mut options = simulated::OpenOptions::new();
+        options.read(self.read).write(self.write).append(self.append).truncate(self.truncate);
+        Ok(File { file: Some(options.open(inode.expect(false)?.location()).await?), inode, path: path.into() })
     }
 }
 
 impl ReadDir {
     /// Returns the next entry, or `None` after the last.
-    #[expect(clippy::unused_async, reason = "tokio's method is async")]
     pub async fn next_entry(&mut self) -> io::Result<Option<DirEntry>> {
         let index = world::with_host(|world, host| world.rng(host).below(self.0.len() as u64)) as usize;
         Ok((!self.0.is_empty()).then(|| DirEntry(self.0.swap_remove(index))))
@@ -259,6 +332,23 @@ impl DirEntry {
     pub async fn metadata(&self) -> io::Result<Metadata> {
         metadata(&self.0).await
     }
+}
+
+fn with_directories<R>(function: impl FnOnce(&mut Directories) -> R) -> R {
+    world::with_host(|world, host| function(&mut world.hosts[host].directories))
+}
+
+/// Changes a directory, and records that.
+fn change<R>(
+    action: &'static str,
+    path: &Path,
+    function: impl FnOnce(&mut Directories, &Path) -> io::Result<R>,
+) -> io::Result<R> {
+    with_directories(|all| function(all, path)).inspect(|_| record(action, path.into()))
+}
+
+fn record(action: &'static str, path: Arc<Path>) {
+    world::with_host(|world, host| world.record(host, EventKind::Disk { action, path }));
 }
 
 const LONGEST_SYNC_MS: u64 = 3;

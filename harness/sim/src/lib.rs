@@ -39,6 +39,7 @@
 mod clients;
 mod cluster;
 mod context;
+mod directories;
 mod event;
 pub mod fs;
 mod guard;

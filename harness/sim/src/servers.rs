@@ -94,10 +94,8 @@ impl Process {
         world::with(|world| {
             let host = &mut world.hosts[self.host];
             (host.runtime, host.is_crashed, host.has_disk_error, host.clock_gain_ms) = (None, is_crashed, false, 0);
-            for path in if is_crashed { take(&mut host.unsynced) } else { Vec::new() } {
-                world.record(self.host, EventKind::Unsynced(path));
-                let torn = world.faults.iter_mut().filter(|fault| fault.kind == FaultKind::TornWrite);
-                torn.for_each(|fault| fault.has_fired = true);
+            if is_crashed {
+                self.lose_power(world);
             }
             let text = match status {
                 Status::Running => "restarts",
@@ -113,6 +111,18 @@ impl Process {
             sim.bounce(self.name.as_str());
         }
         world::with(|world| network.collect(sim, world, if is_crashed { Cause::Crash } else { Cause::Kill }));
+    }
+
+    /// Undoes the unsynced changes of directories. turmoil does that for the contents of files.
+    fn lose_power(&self, world: &mut World) {
+        if world.hosts[self.host].directories.crash() {
+            world.record(self.host, EventKind::Status("has unsynced changes of a directory"));
+        }
+        for (_, path) in take(&mut world.hosts[self.host].unsynced) {
+            world.record(self.host, EventKind::Unsynced(path));
+            let torn = world.faults.iter_mut().filter(|fault| fault.kind == FaultKind::TornWrite);
+            torn.for_each(|fault| fault.has_fired = true);
+        }
     }
 
     fn skew_clock(&self, world: &mut World) {

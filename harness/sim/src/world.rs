@@ -1,5 +1,6 @@
 //! The state of a run that sockets and files can reach. Each run has a thread of its own.
 
+use crate::directories::{Directories, Inode};
 use crate::event::{Event, EventKind};
 use crate::net::Connection;
 use crate::run::Failure;
@@ -32,7 +33,9 @@ pub(crate) struct Host {
     pub(crate) runtime: Option<Id>,
     /// Whether it has lost power.
     pub(crate) is_crashed: bool,
-    pub(crate) unsynced: Vec<Arc<Path>>,
+    pub(crate) directories: Directories,
+    /// The files with writes that are not durable.
+    pub(crate) unsynced: Vec<(Inode, Arc<Path>)>,
     /// Whether the running process has got an error from its disk.
     pub(crate) has_disk_error: bool,
     /// The reason why the process has exited.

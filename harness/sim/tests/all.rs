@@ -3,6 +3,7 @@
 mod counter;
 mod determinism;
 mod faults;
+mod files;
 mod verdicts;
 
 use proofmark_sim::history::{CheckResult, HistoryError, Limits, RecordedHistory};

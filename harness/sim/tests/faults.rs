@@ -10,10 +10,10 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// What the servers have seen, each with its time.
 #[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<(u128, String)>>>);
+pub(crate) struct Log(Arc<Mutex<Vec<(u128, String)>>>);
 
 impl Log {
-    fn add(&self, seen: &impl ToString) {
+    pub(crate) fn add(&self, seen: &impl ToString) {
         self.0.lock().unwrap().push((turmoil::sim_elapsed().unwrap().as_millis(), seen.to_string()));
     }
 
@@ -21,13 +21,13 @@ impl Log {
         self.0.lock().unwrap().iter().find(|(_, text)| text == seen).map(|(time, _)| *time)
     }
 
-    fn texts(&self) -> Vec<String> {
+    pub(crate) fn texts(&self) -> Vec<String> {
         self.0.lock().unwrap().iter().map(|(_, text)| text.clone()).collect()
     }
 }
 
 /// Runs a program on the servers `a` and `b`. It is told whether it runs on `a`.
-fn observe(
+pub(crate) fn observe(
     plan: &Plan,
     main: impl AsyncFn(bool, &Log) -> io::Result<()> + Copy + Send + Sync + 'static,
 ) -> (Log, Report) {
@@ -208,23 +208,6 @@ fn a_fast_clock_fires_timers_early() {
     assert_eq!(lead(("clock-drift", 0, 200, A)), 1);
 }
 
-#[test]
-fn a_directory_is_listed_in_the_same_order_in_each_run() {
-    let (log, _) = observe(&plan(0, &[]), async |_, log| {
-        fs::create_dir("/data").await?;
-        for name in 0..8 {
-            fs::write(format!("/data/{name}"), "text").await?;
-        }
-        let mut entries = fs::read_dir("/data").await?;
-        while let Some(entry) = entries.next_entry().await? {
-            proofmark_sim::note(entry.path().display());
-            log.add(&entry.metadata().await?.len());
-        }
-        Ok(())
-    });
-    assert_eq!(log.texts(), ["4"; 16]);
-}
-
-const A: &str = r#""hosts":["a"]"#;
+pub(crate) const A: &str = r#""hosts":["a"]"#;
 const LINK: &str = r#""hosts":["a"],"peers":["b"]"#;
 const TORN: (&str, u64, u64, &str) = ("torn-write", 0, 0, "");
