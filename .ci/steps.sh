@@ -122,7 +122,8 @@ recorders() {
     step "format of the recorders" in_workspace recorders fmt --all --check
     step "recorders" test_recorders -p proofmark-raft-runs -p proofmark-raft-rs -p proofmark-openraft
     step "the simulator" test_recorders -p proofmark-sim
-    step "examples of the recorders and the simulator" test_recorders -p counter -p tally -p quorum
+    step "examples of the recorders and the simulator" \
+        test_recorders -p counter -p tally -p quorum --features quorum/guide
     step "clippy with openraft's other features" \
         in_workspace recorders clippy -p shared-features "${openraft_features[@]}" --all-targets -- -D warnings
 }

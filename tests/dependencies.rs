@@ -171,7 +171,20 @@ const RULE: &[Row] = &[
     },
     Row { name: "proofmark-raft-rs", ours: &["proofmark-conform", "proofmark-raft-runs"], stateright: false },
     Row { name: "proofmark-openraft", ours: &["proofmark-conform", "proofmark-raft-runs"], stateright: false },
-    Row { name: "proofmark-sim", ours: &["proofmark-history", "proofmark-scenario"], stateright: false },
+    // All but the first two are optional.
+    Row {
+        name: "proofmark-sim",
+        ours: &[
+            "proofmark-history",
+            "proofmark-scenario",
+            "proofmark-check",
+            "proofmark-conform",
+            "proofmark-export",
+            "proofmark-recorder",
+            "proofmark-vocabulary",
+        ],
+        stateright: false,
+    },
     Row { name: "shared-features", ours: &["proofmark-raft-rs", "proofmark-sim"], stateright: false },
     Row { name: "quorum", ours: &["proofmark-sim"], stateright: false },
     Row { name: "counter", ours: &["proofmark-raft-rs"], stateright: false },

@@ -1,9 +1,11 @@
 //! Linearizable registers on three replicas, after Attiya, Bar-Noy and Dolev.
 //!
-//! A replica keeps the newest version of each key in a log. A client asks a majority for their versions, and then stores
-//! a version on a majority: a newer one to write, and the newest that it saw to read.
+//! A replica keeps the newest version of each key in a log. A client asks a majority for their versions, and then
+//! stores a version on a majority: a newer one to write, and the newest that it saw to read.
 
 pub mod client;
+#[cfg(all(test, feature = "guide"))]
+mod guide;
 pub mod replica;
 #[cfg(test)]
 mod tests;

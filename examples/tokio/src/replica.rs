@@ -12,8 +12,8 @@ use tokio::sync::{mpsc, oneshot};
 /// A planted bug.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Bug {
-    /// The replica replies while it is still syncing its log.
-    ReplyBeforeSync,
+    /// The replica replies without syncing its log.
+    NoSync,
 }
 
 type Request = (i64, Version, oneshot::Sender<Version>);
@@ -37,13 +37,10 @@ pub async fn serve(address: &str, directory: &str, bug: Option<Bug>) -> io::Resu
         *newest = version;
         log.write_all(encode(key, version).as_bytes()).await?;
         log.flush().await?;
-        if bug == Some(Bug::ReplyBeforeSync) {
-            _ = reply.send(version);
+        if bug != Some(Bug::NoSync) {
             log.sync_data().await?;
-        } else {
-            log.sync_data().await?;
-            _ = reply.send(version);
         }
+        _ = reply.send(version);
     }
     Ok(())
 }

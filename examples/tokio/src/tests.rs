@@ -2,7 +2,7 @@ use crate::client::{Client, TIMEOUT};
 use crate::replica::{Bug, serve};
 use proofmark_sim::{Reply, Simulation, workload};
 
-fn simulation(bug: Option<Bug>) -> Simulation {
+pub fn simulation(bug: Option<Bug>) -> Simulation {
     let simulation = Simulation::new(move |cluster| {
         for name in ["a", "b", "c"] {
             cluster.server(name, async move || serve("0.0.0.0:7000", "/", bug).await);
@@ -25,9 +25,14 @@ fn registers_are_linearizable() {
 }
 
 #[test]
-fn a_reply_before_the_sync_loses_a_write() {
-    let report = simulation(Some(Bug::ReplyBeforeSync)).seeds(1_000).run();
+fn a_missing_sync_loses_a_write() {
+    let report = simulation(Some(Bug::NoSync)).run();
     println!("{report}");
     assert_eq!(report.rule(), Some("not-linearizable"));
     assert!(report.plan().unwrap().faults.len() <= 5);
+}
+
+#[test]
+fn the_write_is_no_longer_lost() {
+    simulation(None).seeds(0).pin(include_str!("lost-write.json")).assert_ok();
 }

@@ -6,8 +6,8 @@ use proofmark_shrink::{Attempt, Schedule};
 impl Plan {
     /// Shrinks a plan that is known to fail. `fails` runs a candidate, and returns whether it fails in the same way.
     ///
-    /// This deletes faults, shortens the run, and gives each fault fewer hosts and less time. It ends when none of these
-    /// helps, or after 1,000 candidates.
+    /// This deletes faults, shortens the run, and gives each fault fewer hosts and less time. It ends when none of
+    /// these helps, or after 1,000 candidates.
     pub fn shrink(&mut self, mut fails: impl FnMut(&Self) -> bool) {
         let mut shrinker = Shrinker { plan: self, fails: &mut fails, attempts: 0 };
         loop {

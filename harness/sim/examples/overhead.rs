@@ -2,7 +2,7 @@
 //!
 //! Usage: `overhead [SEEDS [proofmark|turmoil]]`. The program does little, so the simulators take most of the time.
 
-use proofmark_sim::{Reply, Rng, Simulation, Verdict, turmoil, workload};
+use proofmark_sim::{Reply, Rng, Simulation, Verdict, workload};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use std::{env, thread};
@@ -73,11 +73,9 @@ fn main() {
             seconds
         })
     };
-    for _ in 0..3 {
-        let ours = measure("proofmark", with_proofmark, &checked::OPERATIONS);
-        if let Some((ours, bare)) = ours.zip(measure("turmoil", with_turmoil, &bare::OPERATIONS)) {
-            println!("ratio: {:.2}", ours / bare);
-        }
+    let ours = measure("proofmark", with_proofmark, &checked::OPERATIONS);
+    if let Some((ours, bare)) = ours.zip(measure("turmoil", with_turmoil, &bare::OPERATIONS)) {
+        println!("ratio: {:.2}", ours / bare);
     }
 }
 
@@ -92,7 +90,8 @@ fn with_proofmark(seeds: u64) {
             Ok(Reply::ok(Some(checked::call(streams, key, value).await?).filter(|&value| value > 0)))
         });
     });
-    let report = simulation.faults([]).timeout(Duration::from_millis(80)).duration(DURATION).seeds(seeds).run();
+    let simulation = simulation.faults([]).timeout(Duration::from_millis(80)).quiet_time(Duration::ZERO);
+    let report = simulation.duration(DURATION).seeds(seeds).run();
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }
 

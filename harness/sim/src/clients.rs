@@ -35,6 +35,8 @@ pub(crate) enum Phase {
     Recovery,
     /// The open operations complete.
     Draining,
+    /// The servers can converge.
+    Quiet,
     /// Each client repeats each final request until it succeeds.
     Final,
 }
@@ -133,7 +135,7 @@ impl Clients {
         let client = &mut state.clients[index];
         let request = match state.phase {
             Phase::Faults | Phase::Recovery => state.workload.generate(index, &mut self.rng(index)),
-            Phase::Draining => return None,
+            Phase::Draining | Phase::Quiet => return None,
             Phase::Final => client.final_requests.front()?.clone(),
         };
         client.is_busy = true;
@@ -187,7 +189,7 @@ impl State {
     /// Returns whether the goal of a phase without faults has been reached.
     pub(crate) fn is_done(&self) -> bool {
         match self.phase {
-            Phase::Faults => false,
+            Phase::Faults | Phase::Quiet => false,
             Phase::Recovery => {
                 self.clients.iter().map(|it| &it.progress).chain(self.functions.values()).all(|it| it.has_succeeded)
             }

@@ -1,6 +1,8 @@
 //! The description of the system under test.
 
 use crate::clients::{self, Clients};
+use crate::event::Event;
+use crate::run::{CheckedTrace, Failure};
 use crate::{Request, Value, Workload};
 use std::fmt::Display;
 use std::pin::Pin;
@@ -17,6 +19,7 @@ pub struct Cluster {
     pub(crate) clients: Option<(Box<dyn Workload>, Client)>,
     pub(crate) invariants: Vec<Check>,
     pub(crate) final_checks: Vec<Check>,
+    pub(crate) trace: Option<TraceCheck>,
 }
 
 /// The answer that a client got. If it cannot know the outcome, it returns an [`Error`] instead.
@@ -31,6 +34,9 @@ pub(crate) type Server = Rc<dyn Fn() -> LocalFuture<String>>;
 
 /// Starts the client with an index.
 pub(crate) type Client = Box<dyn Fn(usize, Rc<Clients>) -> LocalFuture<()>>;
+
+/// Checks the records among the events of a run.
+pub(crate) type TraceCheck = Box<dyn FnOnce(&[Event], &mut CheckedTrace) -> Result<(), Failure>>;
 
 type LocalFuture<T> = Pin<Box<dyn Future<Output = T>>>;
 
@@ -50,6 +56,7 @@ impl Cluster {
             clients: None,
             invariants: Vec::new(),
             final_checks: Vec::new(),
+            trace: None,
         };
         setup(&mut cluster);
         assert!(!cluster.servers.is_empty(), "the cluster has no server; call `Cluster::server`");
@@ -111,8 +118,8 @@ impl Cluster {
         self.invariants.push(Check { name: name.into(), holds: Box::new(holds) });
     }
 
-    /// Adds a rule that is checked once, after the run. Use it to check a recorded trace against a model. It may also
-    /// fail by a panic. Its violation is reported before all others, which are often its consequences.
+    /// Adds a rule that is checked once, after the run, unless a violation has ended that early. It may also fail by a
+    /// panic. Its violation is reported before those of the history and of the recovery.
     pub fn final_check(&mut self, name: impl Into<String>, holds: impl FnMut() -> Result<(), String> + 'static) {
         self.final_checks.push(Check { name: name.into(), holds: Box::new(holds) });
     }

@@ -5,7 +5,7 @@ use crate::run::Failure;
 use crate::world::{current_host, with, with_host};
 use crate::{Fault, FaultKind, Plan};
 use std::fmt::Display;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Returns a random number that the seed decides. Use it for timeouts and IDs, or to seed your own generator.
 ///
@@ -21,6 +21,14 @@ pub fn random() -> u64 {
 /// Outside of the hosts and checks of a run.
 pub fn now() -> Duration {
     Duration::from_millis(with(|world| world.now_ms))
+}
+
+/// Replaces `SystemTime::now`. Each run begins on 1 January 2025, and the faults of a host's clock advance it for good.
+///
+/// # Panics
+/// Outside of a simulated server or client.
+pub fn system_time() -> SystemTime {
+    UNIX_EPOCH + START + Duration::from_millis(with_host(|world, host| world.now_ms + world.hosts[host].clock_lead_ms))
 }
 
 /// Returns the plan of the run, for a rule that depends on the faults.
@@ -66,3 +74,5 @@ pub fn note(text: impl Display) {
         with(|world| world.record(host, EventKind::Note(text)));
     }
 }
+
+const START: Duration = Duration::from_hours(482_136);

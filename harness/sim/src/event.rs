@@ -51,6 +51,9 @@ pub(crate) enum EventKind {
         result: Result<Value, String>,
     },
     Note(String),
+    /// A line of the program's trace.
+    #[cfg_attr(not(feature = "trace"), expect(dead_code, reason = "only a recorder creates it"))]
+    Record(String),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,6 +105,7 @@ impl Event {
                 (_, Err(reason)) => format!("does not know the outcome of operation {}: {reason}", operation + 1),
             },
             EventKind::Note(text) => format!("notes: {text}"),
+            EventKind::Record(line) => format!("records {}", line.trim_end()),
         };
         self.host.map_or_else(|| text.clone(), |host| format!("{} {text}", run.hosts[host]))
     }

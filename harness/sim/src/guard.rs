@@ -20,9 +20,9 @@ impl Heartbeat {
         self.0.store(now_ms, Ordering::Relaxed);
     }
 
-    /// Ends the supervision, since checks may take long.
-    pub(crate) fn finish(&self) {
-        self.beat(FINISHED);
+    /// Allows more time until the next beat, since checks may take long.
+    pub(crate) fn start_checks(&self) {
+        self.0.fetch_or(CHECKING, Ordering::Relaxed);
     }
 }
 
@@ -37,16 +37,17 @@ pub(crate) fn watch<R: Send + 'static>(
     let beating = Arc::clone(&heartbeat);
     let work = move || _ = sender.send(function(&beating));
     let thread = thread::Builder::new().stack_size(STACK_BYTES).spawn(work).expect("cannot start a thread for a run");
-    let mut before = None;
+    let (mut before, mut waits) = (None, 0);
     loop {
         match receiver.recv_timeout(limit / 2) {
             Ok(result) => return Ok(result),
             Err(RecvTimeoutError::Disconnected) => panic::resume_unwind(thread.join().expect_err("it sent no result")),
             Err(RecvTimeoutError::Timeout) => {}
         }
-        let now_ms = heartbeat.0.load(Ordering::Relaxed);
-        if now_ms != FINISHED && before.replace(now_ms) == Some(now_ms) {
-            return Err(now_ms);
+        let beat = heartbeat.0.load(Ordering::Relaxed);
+        waits = if before.replace(beat) == Some(beat) { waits + 1 } else { 0 };
+        if waits >= if beat & CHECKING == 0 { 1 } else { WAITS_FOR_CHECKS } {
+            return Err(beat & !CHECKING);
         }
     }
 }
@@ -66,9 +67,20 @@ pub(crate) fn catch(hosts: &[String], function: impl FnOnce() -> Result<(), Fail
     IS_CATCHING.set(false);
     if let Some((host, mut failure)) = FIRST_PANIC.take() {
         failure.explanation[0].insert_str(0, host.map_or("The test", |host| &hosts[host]));
+        if host.is_some_and(|host| world::with(|world| world.hosts[host].has_disk_error)) {
+            failure.explanation.push(AFTER_DISK_ERROR.to_owned());
+        }
         return Err(failure);
     }
     result.unwrap_or_else(|_| Err(Failure::new("panic", "The run panicked, and another hook took the message.".into())))
+}
+
+/// Runs a function, and neither prints nor reports its panics.
+pub(crate) fn ignore_panics(function: impl FnOnce()) {
+    let (was_catching, earlier) = (IS_CATCHING.replace(true), FIRST_PANIC.take());
+    _ = panic::catch_unwind(AssertUnwindSafe(function));
+    IS_CATCHING.set(was_catching);
+    FIRST_PANIC.set(earlier);
 }
 
 /// Returns whether the function in [`catch`] has seen a panic, and should return.
@@ -84,12 +96,20 @@ fn install_hook() {
         } else if !has_panicked() {
             let location = panic.location().map(ToString::to_string).unwrap_or_default();
             let text = format!(" panicked at {location}: {}", panic.payload_as_str().unwrap_or("no message"));
-            let failure = Failure { location, backtrace: Some(Backtrace::capture()), ..Failure::new("panic", text) };
+            let failure = Failure {
+                origin: location,
+                backtrace: Some(Backtrace::capture().into()),
+                ..Failure::new("panic", text)
+            };
             FIRST_PANIC.set(Some((world::current_host(), failure)));
         }
     }));
 }
 
-const FINISHED: u64 = u64::MAX;
+const CHECKING: u64 = 1 << 63;
+/// Ten times the limit, with the wait in which the checks began.
+const WAITS_FOR_CHECKS: u32 = 19;
+const AFTER_DISK_ERROR: &str = "Its disk had reported an error. If the program is meant to stop then, return the error \
+                                from the server's function, or exclude `FailingDisk` and `FullDisk`.";
 /// That of a main thread on Linux. Unoptimised futures need much.
 const STACK_BYTES: usize = 8 << 20;

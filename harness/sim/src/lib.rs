@@ -39,7 +39,6 @@
 mod clients;
 mod cluster;
 mod context;
-mod directories;
 mod event;
 pub mod fs;
 mod guard;
@@ -50,12 +49,15 @@ mod report;
 mod run;
 mod servers;
 mod simulation;
+#[cfg(feature = "trace")]
+mod trace;
 mod world;
 
 pub use cluster::{Cluster, Error, Reply};
-pub use context::{disk_fault, note, now, plan, random, violation};
+pub use context::{disk_fault, note, now, plan, random, system_time, violation};
 pub use proofmark_history::{self as history, Value};
 pub use proofmark_scenario::{Fault, FaultKind, Plan, PlanError, Request, Rng, Workload, workload};
 pub use report::{Report, Verdict};
 pub use simulation::Simulation;
-pub use turmoil;
+#[cfg(feature = "trace")]
+pub use {proofmark_recorder::Recorder, proofmark_vocabulary as vocabulary};

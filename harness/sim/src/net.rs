@@ -1,7 +1,9 @@
 //! Replaces `tokio::net`.
 //!
-//! The TCP types wrap turmoil's, and add resets and short writes. A program that uses `turmoil::net` directly gets all
-//! other faults of the network.
+//! The TCP types wrap turmoil's. They add resets and short writes, and behave like those of a kernel where turmoil's do
+//! not: a listener has a backlog, a read can return several segments, and a dropped read half closes nothing.
+
+mod listener;
 
 use crate::FaultKind;
 use crate::event::EventKind;
@@ -9,16 +11,14 @@ use crate::world::{self, World};
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
-use std::task::{Context, Poll, Waker};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, Waker, ready};
 use tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
+pub use listener::{TcpListener, TcpListenerStream};
 pub use turmoil::ToSocketAddrs;
 pub use turmoil::net::{UdpSocket, lookup_host};
-
-/// Replaces `tokio::net::TcpListener`.
-pub struct TcpListener(turmoil::net::TcpListener);
 
 /// Replaces `tokio::net::TcpStream`.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ pub mod tcp {
 
     /// The reading half of a stream.
     #[derive(Debug)]
-    pub struct OwnedReadHalf(pub(super) turmoil::net::tcp::OwnedReadHalf, pub(super) Arc<Connection>);
+    pub struct OwnedReadHalf(pub(super) Arc<Connection>);
 
     /// The writing half of a stream.
     #[derive(Debug)]
@@ -48,35 +48,12 @@ pub(crate) struct Connection {
     state: Mutex<State>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct State {
+    /// turmoil may reset the connection when this is dropped, so it lives as long as either half.
+    read: turmoil::net::tcp::OwnedReadHalf,
     is_reset: bool,
     reader: Option<Waker>,
-}
-
-#[expect(clippy::missing_errors_doc, reason = "the errors are those of tokio")]
-impl TcpListener {
-    /// Listens on a port of the current host. The address must be `0.0.0.0` or `127.0.0.1`.
-    pub async fn bind(address: impl ToSocketAddrs) -> io::Result<Self> {
-        turmoil::net::TcpListener::bind(address).await.map(Self)
-    }
-
-    /// Waits for a connection, and returns it with the address of its peer.
-    pub async fn accept(&self) -> io::Result<(TcpStream, SocketAddr)> {
-        let (stream, peer) = self.0.accept().await?;
-        Ok((TcpStream::new(stream)?, peer))
-    }
-
-    /// Returns the address that it is bound to.
-    pub fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.0.local_addr()
-    }
-}
-
-impl std::fmt::Debug for TcpListener {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("TcpListener").field(&self.local_addr()).finish()
-    }
 }
 
 #[expect(clippy::missing_errors_doc, reason = "the errors are those of tokio")]
@@ -88,27 +65,28 @@ impl TcpStream {
 
     fn new(stream: turmoil::net::TcpStream) -> io::Result<Self> {
         let address = stream.peer_addr()?.ip();
+        let (read, write) = stream.into_split();
+        let state = Mutex::new(State { read, is_reset: false, reader: None });
         let connection = world::with_host(|world, host| {
             let peer = world.host_at(address).unwrap_or(host);
-            let connection = Arc::new(Connection { host, peer, state: Mutex::default() });
+            let connection = Arc::new(Connection { host, peer, state });
             if world.connections.len() == world.connections.capacity() {
                 world.connections.retain(|connection| connection.strong_count() > 0);
             }
             world.connections.push(Arc::downgrade(&connection));
             connection
         });
-        let (read, write) = stream.into_split();
-        Ok(Self { read: OwnedReadHalf(read, Arc::clone(&connection)), write: OwnedWriteHalf(write, connection) })
+        Ok(Self { read: OwnedReadHalf(Arc::clone(&connection)), write: OwnedWriteHalf(write, connection) })
     }
 
     /// Returns the address of this end.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.read.0.local_addr()
+        self.write.0.local_addr()
     }
 
     /// Returns the address of the other end.
     pub fn peer_addr(&self) -> io::Result<SocketAddr> {
-        self.read.0.peer_addr()
+        self.write.0.peer_addr()
     }
 
     /// Does nothing, since each write is sent at once.
@@ -128,19 +106,23 @@ impl TcpStream {
 }
 
 impl AsyncRead for OwnedReadHalf {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        self.1.ensure_open(Some(context.waker()))?;
-        Pin::new(&mut self.0).poll_read(context, buffer)
+    fn poll_read(self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        let mut state = self.0.open_state()?;
+        state.reader.get_or_insert_with(|| context.waker().clone()).clone_from(context.waker());
+        let mut before = buffer.remaining();
+        ready!(Pin::new(&mut state.read).poll_read(context, buffer))?;
+        // turmoil returns one segment at a time. It repeats an end or an error at the next call.
+        while (1..before).contains(&buffer.remaining()) {
+            before = buffer.remaining();
+            _ = Pin::new(&mut state.read).poll_read(context, buffer);
+        }
+        Poll::Ready(Ok(()))
     }
 }
 
 impl AsyncWrite for OwnedWriteHalf {
     fn poll_write(mut self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        self.1.ensure_open(None)?;
+        drop(self.1.open_state()?);
         let length = self.1.accepted_length(bytes.len());
         Pin::new(&mut self.0).poll_write(context, &bytes[..length])
     }
@@ -150,8 +132,11 @@ impl AsyncWrite for OwnedWriteHalf {
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.1.ensure_open(None)?;
-        Pin::new(&mut self.0).poll_shutdown(context)
+        // Like tokio, this succeeds if the connection is already closed.
+        if self.1.open_state().is_ok() {
+            _ = ready!(Pin::new(&mut self.0).poll_shutdown(context));
+        }
+        Poll::Ready(Ok(()))
     }
 }
 
@@ -180,13 +165,10 @@ impl AsyncWrite for TcpStream {
 }
 
 impl Connection {
-    /// Fails after a reset. Otherwise a reset will wake `reader`. Writers never wait.
-    fn ensure_open(&self, reader: Option<&Waker>) -> io::Result<()> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(reader) = reader {
-            state.reader.get_or_insert_with(|| reader.clone()).clone_from(reader);
-        }
-        if state.is_reset { Err(ErrorKind::ConnectionReset.into()) } else { Ok(()) }
+    /// Fails after a reset.
+    fn open_state(&self) -> io::Result<MutexGuard<'_, State>> {
+        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        if state.is_reset { Err(ErrorKind::ConnectionReset.into()) } else { Ok(state) }
     }
 
     fn accepted_length(&self, offered: usize) -> usize {
@@ -205,9 +187,11 @@ pub(crate) fn reset_connections(world: &mut World) {
         return;
     }
     for connection in world.connections.clone().iter().filter_map(std::sync::Weak::upgrade) {
-        let mut state = connection.state.lock().unwrap_or_else(PoisonError::into_inner);
-        if !state.is_reset && world.fires_on_link(FaultKind::Reset, connection.host, connection.peer) {
+        if let Ok(mut state) = connection.open_state()
+            && world.fires_on_link(FaultKind::Reset, connection.host, connection.peer)
+        {
             state.is_reset = true;
+            // Writers never wait.
             state.reader.take().into_iter().for_each(Waker::wake);
             world.record(connection.host, EventKind::Status("loses a connection"));
         }

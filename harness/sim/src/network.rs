@@ -38,7 +38,8 @@ enum State {
 pub(crate) enum Cause {
     Step,
     Kill,
-    Crash,
+    /// The crash of a host.
+    Crash(usize),
 }
 
 impl Network {
@@ -71,8 +72,11 @@ impl Network {
                 match cause {
                     Cause::Step => {}
                     Cause::Kill => keep_one_for_each_connection(held, &mut messages),
-                    // turmoil closes the sockets, but a host without power tells nobody.
-                    Cause::Crash => messages.clear(),
+                    Cause::Crash(host) => {
+                        // turmoil closes the sockets, but a host without power tells nobody.
+                        messages.clear();
+                        lose_unsent(held, host, world);
+                    }
                 }
                 for (index, message) in messages {
                     schedule(held, index, message, world, cause);
@@ -123,8 +127,7 @@ impl Held {
             return false;
         }
         let Self { from, to, .. } = *self;
-        let mut fires = |kind| world.fires_on_link(kind, from, to);
-        let is_cut = fires(FaultKind::Partition) || fires(FaultKind::OneWayPartition) || world.hosts[to].is_crashed;
+        let is_cut = self.is_cut(world);
         if self.state != State::Datagram {
             return !is_cut;
         }
@@ -134,6 +137,11 @@ impl Held {
         }
         self.state != State::Lost
     }
+
+    fn is_cut(&self, world: &mut World) -> bool {
+        let kinds = [FaultKind::Partition, FaultKind::OneWayPartition];
+        world.hosts[self.to].is_crashed || kinds.into_iter().any(|kind| world.fires_on_link(kind, self.from, self.to))
+    }
 }
 
 fn schedule(held: &mut [Held], index: usize, message: Message, world: &mut World, cause: Cause) {
@@ -142,6 +150,7 @@ fn schedule(held: &mut [Held], index: usize, message: Message, world: &mut World
     let mut due_ms = world.now_ms + 1 + rng.below(LONGEST_LATENCY_MS);
     if let Some(fault) = world.link_fault(FaultKind::Delay, from, to) {
         due_ms += 1 + rng.below(fault.fire());
+        world.delayed_until_ms = world.delayed_until_ms.max(due_ms);
     }
     let state = match message {
         Message::Datagram(_) => State::Datagram,
@@ -155,6 +164,18 @@ fn schedule(held: &mut [Held], index: usize, message: Message, world: &mut World
     }
     let send = world.record(from, EventKind::Send { to, ports, message });
     held[index] = Held { from, to, ports, send, due_ms, state };
+}
+
+/// Loses the segments that were still in the kernel of a host when it crashed: those that cannot pass, and those that
+/// are due after a random time. They are a suffix of each connection.
+fn lose_unsent(held: &mut [Held], host: usize, world: &mut World) {
+    let last_ms = world.now_ms + world.rng(host).below(2 * LONGEST_LATENCY_MS);
+    for held in held.iter_mut().filter(|it| it.from == host && it.state == State::Segment) {
+        if held.due_ms > last_ms || held.is_cut(world) {
+            held.state = State::Lost;
+            world.record(held.to, EventKind::Lose { send: held.send });
+        }
+    }
 }
 
 /// Sorts the last messages of a killed process by their ports, and prefers a reset to the other messages of its

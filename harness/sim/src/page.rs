@@ -75,11 +75,12 @@ impl Page<'_> {
     fn add_events(&mut self, run: &Run) {
         for (index, event) in self.shown.clone().zip(&run.events[self.shown.clone()]) {
             let class = match &event.kind {
+                EventKind::Record(_) if run.failure.as_ref().is_some_and(|it| it.event == Some(index)) => "involved",
                 EventKind::Invoke { operation, .. } | EventKind::Complete { operation, .. } => {
                     if run.is_involved(*operation) { "involved" } else { "operation" }
                 }
                 EventKind::Send { .. } | EventKind::Receive { .. } => "message",
-                EventKind::Disk { .. } | EventKind::Note(_) => "local",
+                EventKind::Disk { .. } | EventKind::Note(_) | EventKind::Record(_) => "local",
                 _ => "fault",
             };
             self.rows.push(Row { index, time_ms: event.time_ms, host: event.host, text: event.text(run), class });
@@ -102,10 +103,10 @@ impl Page<'_> {
                 }
                 EventKind::FaultEnds(fault) => _ = faults.entry(fault).and_modify(|events| events.end = index),
                 EventKind::Invoke { operation, .. } => {
-                    _ = operations.insert(operation, (event.host, index..self.total))
+                    operations.insert(operation, (event.host, index..self.total));
                 }
                 EventKind::Complete { operation, .. } => {
-                    _ = operations.entry(operation).and_modify(|it| it.1.end = index)
+                    operations.entry(operation).and_modify(|it| it.1.end = index);
                 }
                 _ => {}
             }

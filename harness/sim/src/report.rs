@@ -26,7 +26,7 @@ pub enum Verdict {
     Violated,
     /// Two runs of one plan differed.
     Nondeterministic,
-    /// The checker could not decide a history, and found no violation.
+    /// The checker could not decide a history or a trace, and found no violation.
     Incomplete,
     /// In each run, no fault changed anything or no operation succeeded.
     Vacuous,
@@ -46,12 +46,14 @@ pub(crate) struct Finding {
 pub(crate) struct Tally {
     runs: u64,
     vacuous: u64,
+    /// The seeds of the pinned plans whose runs were vacuous.
+    pub(crate) vacuous_pins: Vec<u64>,
     operations: usize,
     succeeded: usize,
     /// The number of faults of each enabled kind that changed their run.
     fired: BTreeMap<FaultKind, u64>,
-    /// The lowest seed whose history is undecided, and the reason.
-    undecided: Option<(u64, String)>,
+    /// The lowest seed whose history or trace is undecided, which of them it is, and the reason.
+    undecided: Option<(u64, &'static str, String)>,
 }
 
 impl Report {
@@ -71,8 +73,8 @@ impl Report {
         }
     }
 
-    /// Returns the broken rule: the name of an anomaly, an invariant or a final check, or one of `recovery`, `panic`,
-    /// `exit`, `hang` and `workload`.
+    /// Returns the broken rule: the name of an anomaly, an invariant or a final check, or one of `trace`, `recovery`,
+    /// `panic`, `exit`, `hang` and `workload`.
     pub fn rule(&self) -> Option<&str> {
         self.finding.as_ref()?.run.failure.as_ref().map(|failure| failure.rule.as_str())
     }
@@ -88,7 +90,7 @@ impl Report {
     }
 
     /// Writes the [plan](Self::plan) to a file. Next to it, writes the timeline with the extension `html`, and the page
-    /// of the clients' history with `history.html`.
+    /// of the clients' history with `history.html`. A recorded trace has `trace.jsonl`, and its page `trace.html`.
     ///
     /// # Errors
     /// If the report has no plan, or a file cannot be written.
@@ -99,6 +101,7 @@ impl Report {
         file.parent().map_or(Ok(()), fs::create_dir_all)?;
         fs::write(file, run.plan.to_json())?;
         fs::write(&history, proofmark_history::page::html(&title, &run.history, &run.checked))?;
+        run.trace.files.iter().try_for_each(|(extension, text)| fs::write(file.with_extension(extension), text))?;
         let link = history.file_name().unwrap_or_default().to_string_lossy();
         fs::write(file.with_extension("html"), page::html(run, &self.to_string(), &link).map_err(io::Error::other)?)
     }
@@ -129,7 +132,8 @@ impl fmt::Debug for Report {
 }
 
 impl Finding {
-    /// Returns whether the clients cannot use the servers at all, which is more likely a mistake in the test than a bug.
+    /// Returns whether the clients cannot use the servers at all, which is more likely a mistake in the test than a
+    /// bug.
     fn never_works(&self) -> bool {
         let Run { plan, history, failure, .. } = &self.run;
         let has_succeeded = history.operations().iter().any(|operation| operation.outcome() == Outcome::Ok);
@@ -142,24 +146,27 @@ impl Tally {
         Self { fired: kinds.iter().map(|&kind| (kind, 0)).collect(), ..Self::default() }
     }
 
-    pub(crate) fn add(&mut self, run: &Run) {
+    pub(crate) fn add(&mut self, run: &Run, is_saved: bool) {
         self.runs += 1;
-        self.vacuous += u64::from(run.is_vacuous());
+        self.vacuous += u64::from(run.is_vacuous(is_saved));
         self.operations += run.history.operations().len();
         self.succeeded += run.history.operations().iter().filter(|it| it.outcome() == Outcome::Ok).count();
         for (fault, &has_fired) in run.plan.faults.iter().zip(&run.fired) {
             *self.fired.entry(fault.kind).or_default() += u64::from(has_fired);
         }
-        let undecided = run.checked.undecided.clone().map(|reason| (run.plan.seed, reason));
+        let undecided = [("history", &run.checked.undecided), ("trace", &run.trace.undecided)].into_iter();
+        let undecided = undecided.filter_map(|(what, reason)| Some((run.plan.seed, what, reason.clone()?)));
         self.undecided = self.undecided.take().into_iter().chain(undecided).min();
     }
 
     fn write(&self, f: &mut Formatter<'_>, verdict: Verdict) -> fmt::Result {
         let Self { runs, vacuous, operations, succeeded, .. } = self;
         match (verdict, &self.undecided) {
-            (_, Some((seed, reason))) => write!(f, "incomplete: the history of seed {seed} is undecided. {reason}")?,
+            (_, Some((seed, what, reason))) => {
+                write!(f, "incomplete: the {what} of seed {seed} is undecided. {reason}")?;
+            }
             (Verdict::Vacuous, _) => {
-                f.write_str("vacuous: no run had both a fault that fired and a successful operation")?
+                f.write_str("vacuous: no run had both a fault that fired and a successful operation")?;
             }
             _ => f.write_str("ok: no run broke a rule")?,
         }
@@ -172,6 +179,9 @@ impl Tally {
             if !items.is_empty() {
                 write!(f, "\n  {label}: {}", items.join(", "))?;
             }
+        }
+        for seed in &self.vacuous_pins {
+            write!(f, "\n  note: the pinned plan of seed {seed} is vacuous, so it no longer tests anything.")?;
         }
         if cfg!(tokio_unstable) { Ok(()) } else { write!(f, "\n  note: {MISSING_FLAG}") }
     }
@@ -230,7 +240,7 @@ const MISSING_FLAG: &str = "`tokio_unstable` is not set, so the seed does not de
 const CAUSES: &[&str] = &[
     "The order of a `HashMap` or `HashSet`. Use `BTreeMap`, `IndexMap` or a fixed hasher.",
     "Random numbers, UUIDs and `futures::select!`. Use `proofmark_sim::random` and `select_biased!`.",
-    "Real clocks: `std::time::Instant` and `SystemTime`. Use `tokio::time::Instant` and `turmoil::since_epoch`.",
+    "Real clocks: `std::time::Instant` and `SystemTime`. Use `tokio::time::Instant` and `proofmark_sim::system_time`.",
     "Threads, `spawn_blocking`, real files and real sockets. Use tasks, `proofmark_sim::fs` and `proofmark_sim::net`.",
     "A `static` that runs share, such as a counter of IDs. Create the state in the setup of the cluster.",
 ];

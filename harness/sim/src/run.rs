@@ -7,7 +7,7 @@ use crate::guard::{self, Heartbeat};
 use crate::network::{Cause, Network};
 use crate::servers::Process;
 use crate::world::{self, World};
-use crate::{FaultKind, Plan, Simulation, net};
+use crate::{Plan, Simulation, net};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory};
 use std::backtrace::Backtrace;
 use std::mem::take;
@@ -27,6 +27,16 @@ pub(crate) struct Run {
     pub(crate) failure: Option<Failure>,
     /// Whether each fault of the plan has changed the run.
     pub(crate) fired: Vec<bool>,
+    pub(crate) trace: CheckedTrace,
+}
+
+/// The result for the trace that the program has recorded, except a failure.
+#[derive(Default)]
+pub(crate) struct CheckedTrace {
+    /// The reason why it is neither valid nor wrong.
+    pub(crate) undecided: Option<String>,
+    /// The files to save, each with its extension.
+    pub(crate) files: Vec<(&'static str, String)>,
 }
 
 /// A broken rule.
@@ -35,9 +45,11 @@ pub(crate) struct Failure {
     pub(crate) explanation: Vec<String>,
     /// The operations that show it.
     pub(crate) operations: Vec<usize>,
-    /// The source line of a panic.
-    pub(crate) location: String,
-    pub(crate) backtrace: Option<Backtrace>,
+    /// The event that shows it.
+    pub(crate) event: Option<usize>,
+    /// The source line of a panic, or the reason of an exit. Shrinking keeps it.
+    pub(crate) origin: String,
+    pub(crate) backtrace: Option<Box<Backtrace>>,
 }
 
 /// The parts of a run that is under way.
@@ -56,8 +68,8 @@ impl Run {
         let (copy, watchdog) = ((simulation.clone(), plan.clone()), simulation.watchdog);
         guard::watch(watchdog, move |heartbeat| Self::execute(&copy.0, copy.1, heartbeat)).unwrap_or_else(|now_ms| {
             let text = format!(
-                "Simulated time stands still at {now_ms} ms. A task blocks its thread, or loops without waiting for a \
-                 timer or a message. If it only computes for long, raise `Simulation::watchdog`."
+                "Simulated time stands still at {now_ms} ms. A task or a check blocks its thread, or loops without \
+                 waiting for a timer or a message. If it only computes for long, raise `Simulation::watchdog`."
             );
             Self { failure: Some(Failure::new("hang", text)), ..Self::empty(plan.clone(), Vec::new()) }
         })
@@ -65,7 +77,16 @@ impl Run {
 
     fn empty(plan: Plan, hosts: Vec<String>) -> Self {
         let (history, checked) = (RecordedHistory::default(), CheckResult::valid());
-        Self { plan, hosts, events: Vec::new(), history, checked, failure: None, fired: Vec::new() }
+        Self {
+            plan,
+            hosts,
+            events: Vec::new(),
+            history,
+            checked,
+            failure: None,
+            fired: Vec::new(),
+            trace: CheckedTrace::default(),
+        }
     }
 
     fn execute(simulation: &Simulation, plan: Plan, heartbeat: &Heartbeat) -> Self {
@@ -75,36 +96,49 @@ impl Run {
         let (workload, client) = cluster.clients.take().expect("a cluster has clients");
         let clients = Rc::new(Clients::new(workload, &cluster, simulation));
         let mut driver = None;
-        let driven = guard::catch(&run.hosts, || {
+        let ended = guard::catch(&run.hosts, || {
             let driver = driver.insert(Driver::new(&mut cluster, &client, &clients, &run.plan, heartbeat));
-            driver.drive(run.plan.duration_ms, simulation.recovery_ms())
+            driver.drive(run.plan.duration_ms, simulation)
         });
         // A panic or an exit may have followed a reported violation in the same millisecond.
-        let driven = check_all(&mut []).and(driven);
+        let ended = check_all(&mut []).and(ended);
         world::with(|world| {
             run.events = take(&mut world.events);
             run.fired = world.faults.iter().map(|fault| fault.has_fired).collect();
         });
-        heartbeat.finish();
+        heartbeat.start_checks();
         run.history = take(&mut clients.state.borrow_mut().history).finish();
-        let broken = cluster.final_checks.chunks_mut(1).find_map(|check| {
-            let name = check[0].name.clone();
-            let failure = guard::catch(&run.hosts, || check_all(check)).err()?;
-            Some(if failure.rule == "panic" { Failure { rule: name, ..failure } } else { failure })
-        });
-        let anomaly = run.check_history(&clients);
-        // The likeliest cause comes first.
-        let failures = match driven {
-            Err(failure) if failure.rule != "recovery" => [broken, Some(failure), anomaly],
-            recovery => [broken, anomaly, recovery.err()],
-        };
-        run.failure = failures.into_iter().flatten().reduce(Failure::followed_by);
-        // Destructors run outside of their hosts here, so their panics mean nothing.
-        _ = guard::catch(&run.hosts, || {
-            drop(driver);
-            Ok(())
-        });
+        run.failure = run.check(ended, &mut cluster, &clients);
+        heartbeat.beat(world::with(|world| world.now_ms));
+        world::drop_tasks(|| drop((driver, client, cluster)));
         run
+    }
+
+    /// Runs the checks that follow the run, and returns the likeliest cause among all failures.
+    fn check(&mut self, ended: Result<(), Failure>, cluster: &mut Cluster, clients: &Clients) -> Option<Failure> {
+        let trace = cluster
+            .trace
+            .take()
+            .and_then(|check| guard::catch(&self.hosts, || check(&self.events, &mut self.trace)).err());
+        let anomaly = self.check_history(clients);
+        let failures = match ended {
+            Err(failure) if failure.is_out_of_ports() => {
+                self.checked.undecided = Some(OUT_OF_PORTS.to_owned());
+                [trace, anomaly, None, None]
+            }
+            // Final checks may assume that the faults have ended, so they do not run here.
+            Err(failure) if failure.rule != "recovery" => [trace, Some(failure), anomaly, None],
+            recovery => [trace, self.check_finally(&mut cluster.final_checks), anomaly, recovery.err()],
+        };
+        failures.into_iter().flatten().reduce(Failure::followed_by)
+    }
+
+    fn check_finally(&self, checks: &mut [Check]) -> Option<Failure> {
+        checks.chunks_mut(1).find_map(|check| {
+            let name = check[0].name.clone();
+            let failure = guard::catch(&self.hosts, || check_all(check)).err()?;
+            Some(if failure.rule == "panic" { Failure { rule: name, ..failure } } else { failure })
+        })
     }
 
     fn check_history(&mut self, clients: &Clients) -> Option<Failure> {
@@ -123,12 +157,13 @@ impl Run {
         })
     }
 
-    /// Returns whether no fault changed the run, or no operation was invoked and succeeded before the faults ended.
-    pub(crate) fn is_vacuous(&self) -> bool {
-        let end = (self.plan.duration_ms * 1_000_000).cast_signed();
+    /// Returns whether no fault changed the run, or no operation succeeded before the faults ended. A saved plan may
+    /// have been shrunk to less than one operation, so its operations count until the end of the run.
+    pub(crate) fn is_vacuous(&self, is_saved: bool) -> bool {
+        let end = if is_saved { i64::MAX } else { (self.plan.duration_ms * 1_000_000).cast_signed() };
         let mut operations = self.history.operations().iter();
-        let is_tested = operations.any(|it| it.outcome() == Outcome::Ok && it.invocation().time() < Some(end));
-        !self.plan.faults.is_empty() && !(is_tested && self.fired.contains(&true))
+        let is_tested = operations.any(|it| it.outcome() == Outcome::Ok && it.completion().time() < Some(end));
+        !(self.plan.faults.is_empty() || is_tested && self.fired.contains(&true))
     }
 
     /// Returns whether its thread was abandoned, so that only its plan is known.
@@ -138,16 +173,17 @@ impl Run {
 
     pub(crate) fn fails_like(&self, other: &Self) -> bool {
         let both = self.failure.as_ref().zip(other.failure.as_ref());
-        both.is_some_and(|(one, other)| one.rule == other.rule && one.location == other.location)
+        both.is_some_and(|(one, other)| one.rule == other.rule && one.origin == other.origin)
     }
 
-    /// Returns the index of the event that shows the failure: the end of its last operation, or the end of the run.
+    /// Returns the index of the event that shows the failure: a record of the trace, the end of its last operation, or
+    /// the end of the run.
     pub(crate) fn focus(&self) -> Option<usize> {
         let last = self.events.iter().rposition(|event| match &event.kind {
             EventKind::Complete { operation, outcome, .. } => *outcome == Outcome::Ok && self.is_involved(*operation),
             _ => false,
         });
-        last.or(self.events.len().checked_sub(1))
+        self.failure.as_ref().and_then(|failure| failure.event).or(last).or(self.events.len().checked_sub(1))
     }
 
     pub(crate) fn is_involved(&self, operation: usize) -> bool {
@@ -162,11 +198,18 @@ impl Run {
 impl Failure {
     pub(crate) fn new(rule: &str, explanation: String) -> Self {
         let (explanation, operations) = (vec![explanation], Vec::new());
-        Self { rule: rule.to_owned(), explanation, operations, location: String::new(), backtrace: None }
+        Self { rule: rule.to_owned(), explanation, operations, event: None, origin: String::new(), backtrace: None }
     }
 
-    fn followed_by(mut self, other: Self) -> Self {
-        self.explanation.push(format!("The run also violates {}: {}", other.rule, other.explanation.join(" ")));
+    /// Returns whether it is a panic of turmoil, which never frees the port of a connection that was not established.
+    fn is_out_of_ports(&self) -> bool {
+        let is_about_ports =
+            ["ports exhausted", "is already connected"].iter().any(|it| self.explanation[0].contains(it));
+        self.origin.contains("turmoil") && is_about_ports
+    }
+
+    fn followed_by(mut self, Self { rule, explanation, .. }: Self) -> Self {
+        self.explanation.push(format!("The run also violates {rule}: {}", explanation.join(" ")));
         self
     }
 }
@@ -180,12 +223,9 @@ impl<'a> Driver<'a> {
         heartbeat: &'a Heartbeat,
     ) -> Self {
         let mut builder = turmoil::Builder::new();
-        builder.rng_seed(plan.seed).epoch(UNIX_EPOCH + EPOCH).simulation_duration(Duration::MAX);
+        builder.rng_seed(plan.seed).epoch(UNIX_EPOCH).simulation_duration(Duration::MAX);
         // With a full backlog turmoil panics, and it never wakes a writer whose window was full when its peer died.
-        builder.tcp_capacity(1 << 24);
-        if plan.faults.iter().any(|fault| fault.kind == FaultKind::TornWrite) {
-            builder.fs().block_size(1);
-        }
+        builder.tcp_capacity(1 << 24).udp_capacity(1 << 24).ephemeral_ports(10_000..=65_535);
         let mut sim = builder.build();
         let servers = cluster.server_names.iter().zip(take(&mut cluster.servers)).enumerate();
         let processes: Vec<_> =
@@ -202,16 +242,19 @@ impl<'a> Driver<'a> {
         Self { sim, network, processes, clients, invariants: take(&mut cluster.invariants), heartbeat }
     }
 
-    fn drive(&mut self, duration_ms: u64, recovery_ms: u64) -> Result<(), Failure> {
+    fn drive(&mut self, duration_ms: u64, simulation: &Simulation) -> Result<(), Failure> {
         self.run_phase(Phase::Faults, duration_ms)?;
-        for (phase, text) in [
-            (Phase::Recovery, "the phase without faults begins"),
-            (Phase::Draining, "the workload ends"),
-            (Phase::Final, "the final requests begin"),
+        let recovery_ms = simulation.recovery_ms();
+        let delayed_ms = world::with(|world| world.delayed_until_ms.saturating_sub(world.now_ms));
+        for (phase, limit_ms, text) in [
+            (Phase::Recovery, delayed_ms + recovery_ms, "the phase without faults begins"),
+            // Each open operation times out, so draining ends by itself.
+            (Phase::Draining, u64::MAX, "the workload ends"),
+            (Phase::Quiet, simulation.quiet_ms(), "the clients are idle"),
+            (Phase::Final, recovery_ms, "the final requests begin"),
         ] {
             world::with(|world| world.record(None, EventKind::Status(text)));
-            // Each open operation times out, so draining ends by itself.
-            self.run_phase(phase, if phase == Phase::Draining { u64::MAX } else { recovery_ms })?;
+            self.run_phase(phase, limit_ms)?;
             self.clients.state.borrow().overdue(recovery_ms)?;
         }
         Ok(())
@@ -235,7 +278,9 @@ impl<'a> Driver<'a> {
             world.update_faults();
             net::reset_connections(world);
         });
-        processes.iter().for_each(|process| process.inject(sim, network));
+        for process in &*processes {
+            process.inject(sim, network);
+        }
         world::with(|world| network.release(sim, world));
         let stepped = sim.step();
         world::with(|world| network.collect(sim, world, Cause::Step));
@@ -259,5 +304,5 @@ fn check_all(checks: &mut [Check]) -> Result<(), Failure> {
 }
 
 const LONGEST_CHECK: Duration = Duration::from_mins(1);
-/// The start of each run, for `turmoil::since_epoch` and the times of files: 1 January 2025.
-const EPOCH: Duration = Duration::from_secs(1_735_689_600);
+const OUT_OF_PORTS: &str = "A host has used all its ports, since turmoil never frees those of refused and cancelled \
+                            connections. Shorten the run, or connect less often.";

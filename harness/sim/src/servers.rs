@@ -67,7 +67,8 @@ impl Process {
         let Some(reason) = world::with(|world| world.hosts[self.host].exit.take()) else { return Ok(()) };
         world::with(|world| world.record(self.host, EventKind::Exit(reason.clone())));
         if !world::with(|world| world.hosts[self.host].has_disk_error) {
-            return Err(Failure::new("exit", format!("{} exited although its disk works: {reason}", self.name)));
+            let failure = Failure::new("exit", format!("{} exited although its disk works: {reason}", self.name));
+            return Err(Failure { origin: reason.replace(char::is_numeric, ""), ..failure });
         }
         self.change(Status::Exited, sim, network);
         Ok(())
@@ -105,23 +106,24 @@ impl Process {
             };
             world.record(self.host, EventKind::Status(text));
         });
-        if is_crashed {
-            sim.crash(self.name.as_str());
-        } else {
-            sim.bounce(self.name.as_str());
-        }
-        world::with(|world| network.collect(sim, world, if is_crashed { Cause::Crash } else { Cause::Kill }));
+        world::drop_tasks(|| if is_crashed { sim.crash(self.name.as_str()) } else { sim.bounce(self.name.as_str()) });
+        world::with(|world| {
+            network.collect(sim, world, if is_crashed { Cause::Crash(self.host) } else { Cause::Kill });
+        });
     }
 
-    /// Undoes the unsynced changes of directories. turmoil does that for the contents of files.
     fn lose_power(&self, world: &mut World) {
-        if world.hosts[self.host].directories.crash() {
+        let torn = world.faults.iter().position(|fault| fault.kind == FaultKind::TornWrite);
+        let tearing = torn.map(|_| world.rng(self.host));
+        let unsynced = world.hosts[self.host].disk.crash(tearing);
+        if unsynced.has_directories {
             world.record(self.host, EventKind::Status("has unsynced changes of a directory"));
         }
-        for (_, path) in take(&mut world.hosts[self.host].unsynced) {
+        for path in unsynced.files {
             world.record(self.host, EventKind::Unsynced(path));
-            let torn = world.faults.iter_mut().filter(|fault| fault.kind == FaultKind::TornWrite);
-            torn.for_each(|fault| fault.has_fired = true);
+        }
+        if let Some(fault) = torn.filter(|_| unsynced.is_torn) {
+            world.faults[fault].has_fired = true;
         }
     }
 
@@ -136,6 +138,7 @@ impl Process {
         }
         let host = &mut world.hosts[self.host];
         host.clock_gain_ms += gain_ms;
+        host.clock_lead_ms += gain_ms;
         if let Some(task) = host.clock_task.take_if(|_| gain_ms > 0) {
             task.wake();
         }

@@ -21,6 +21,7 @@ pub struct Simulation {
     pub(crate) operation_timeout_ms: Option<u64>,
     duration_ms: Option<u64>,
     recovery_ms: Option<u64>,
+    quiet_ms: Option<u64>,
     seeds: u64,
     shrinks: bool,
     kinds: Vec<FaultKind>,
@@ -38,6 +39,7 @@ impl Simulation {
             operation_timeout_ms: None,
             duration_ms: None,
             recovery_ms: None,
+            quiet_ms: None,
             seeds: 100,
             shrinks: true,
             kinds: FaultKind::ALL.to_vec(),
@@ -87,8 +89,17 @@ impl Simulation {
         Self { recovery_ms: Some(millis("recovery", recovery, 1, DAY_MS)), ..self }
     }
 
+    /// Sets the idle time before the final requests, in which replicas can converge. The default is 2 timeouts.
+    ///
+    /// # Panics
+    /// If it is more than a day.
+    #[track_caller]
+    pub fn quiet_time(self, time: Duration) -> Self {
+        Self { quiet_ms: Some(millis("quiet time", time, 0, DAY_MS)), ..self }
+    }
+
     /// Sets the real time within which a run must notice that simulated time stands still. One simulated millisecond
-    /// may take half of it. The default is a minute.
+    /// may take half of it, and the checks after a run ten times as long. The default is a minute.
     ///
     /// # Panics
     /// If it is less than 1 s or more than a day.
@@ -143,17 +154,20 @@ impl Simulation {
         // The test harness names each thread after its test.
         let thread = thread::current();
         let test = thread.name().filter(|&name| name != "main");
-        let mut text = report.to_string();
+        let mut message = report.to_string();
         if let Some(plan) = report.plan() {
-            let name = format!("{}-{}", test.unwrap_or("run").replace("::", "-"), plan.seed);
+            // A run that passes after a fix must not replace the saved failure.
+            let suffix = if report.rule().is_some() { "" } else { "-other" };
+            let name = format!("{}-{}{suffix}", test.unwrap_or("run").replace("::", "-"), plan.seed);
             let file = env::current_dir().unwrap_or_default().join(".proofmark/sim").join(name).with_extension("json");
-            text += &match report.save(&file) {
-                Ok(()) => next_steps(&file, test),
+            let steps = match report.save(&file) {
+                Ok(()) => next_steps(&file, test, report.rule() == Some("trace")),
                 Err(error) => format!("\ncannot save {}: {error}\nThe plan:\n{}", file.display(), plan.to_json()),
             };
+            message += &steps;
         }
-        assert!(report.verdict() == Verdict::Ok, "{text}");
-        println!("{text}");
+        assert!(report.verdict() == Verdict::Ok, "{message}");
+        println!("{message}");
     }
 
     /// Runs the pinned plans, and then the seeds on all processors. The report has the lowest seed that fails, with its
@@ -165,7 +179,8 @@ impl Simulation {
         let mut tally = Tally::new(&self.kinds);
         for plan in &self.pinned {
             let run = Run::of(self, plan);
-            tally.add(&run);
+            tally.add(&run, true);
+            tally.vacuous_pins.extend(run.is_vacuous(true).then_some(plan.seed));
             if let Some(finding) = self.examine(run, true) {
                 return Report::new(tally, Some(finding));
             }
@@ -177,7 +192,7 @@ impl Simulation {
                 return None;
             }
             let run = Run::of(self, &self.plan(seed));
-            tally.lock().unwrap_or_else(PoisonError::into_inner).add(&run);
+            tally.lock().unwrap_or_else(PoisonError::into_inner).add(&run, false);
             if let Some(finding) = self.examine(run, seed < 3 || seed.is_multiple_of(32)) {
                 lowest.fetch_min(seed, Ordering::Relaxed);
                 return Some(finding);
@@ -199,12 +214,16 @@ impl Simulation {
     pub fn replay(&self, plan: &Plan) -> Result<Report, PlanError> {
         self.validate(plan)?;
         let (run, mut tally) = (Run::of(self, plan), Tally::new(&[]));
-        tally.add(&run);
+        tally.add(&run, true);
         Ok(Report::new(tally, Some(self.repeat(run))))
     }
 
     pub(crate) fn recovery_ms(&self) -> u64 {
         self.recovery_ms.unwrap_or((20 * self.timeout_ms).max(10 * self.operation_timeout_ms.unwrap_or(0)))
+    }
+
+    pub(crate) fn quiet_ms(&self) -> u64 {
+        self.quiet_ms.unwrap_or(2 * self.timeout_ms)
     }
 
     fn run_as_requested(&self) -> Result<Report, String> {
@@ -219,7 +238,7 @@ impl Simulation {
         }
         if let Some(seed) = number("PROOFMARK_SEED")? {
             let (run, mut tally) = (Run::of(self, &self.plan(seed)), Tally::new(&[]));
-            tally.add(&run);
+            tally.add(&run, false);
             return Ok(Report::new(tally, Some(self.shrink(self.repeat(run)))));
         }
         Ok(self.clone().seeds(number("PROOFMARK_SEEDS")?.unwrap_or(self.seeds)).run())
@@ -286,14 +305,20 @@ fn millis(setting: &str, time: Duration, least: u64, most: u64) -> u64 {
     millis
 }
 
-fn next_steps(file: &Path, test: Option<&str>) -> String {
+fn next_steps(file: &Path, test: Option<&str>, has_trace: bool) -> String {
     let (page, name) = (file.with_extension("html"), file.file_name().unwrap_or_default().display());
-    let quoted = file.display().to_string().replace('\'', r"'\''");
+    let quote = |text: &str| format!("'{}'", text.replace('\'', r"'\''"));
     let filter = test.map(|test| format!(" -- --exact {test} --nocapture")).unwrap_or_default();
+    // Cargo passes both on to the test. Without the flags, the replay could lack `tokio_unstable`.
+    let flags = env::var("RUSTFLAGS").map(|flags| format!("RUSTFLAGS={} ", quote(&flags))).unwrap_or_default();
+    let package = env::var("CARGO_PKG_NAME").map(|package| format!(" -p {package}")).unwrap_or_default();
+    let trace = Some(file.with_extension("trace.html")).filter(|_| has_trace);
     format!(
-        "\npage:   {}\nreplay: PROOFMARK_PLAN='{quoted}' cargo test{filter}\n\
+        "\npage:   {}{}\nreplay: {flags}PROOFMARK_PLAN={} cargo test{package}{filter}\n\
          pin:    copy that file next to the test, and add `.pin(include_str!(\"{name}\"))`",
-        page.display()
+        page.display(),
+        trace.map(|trace| format!("\ntrace:  {}", trace.display())).unwrap_or_default(),
+        quote(&file.display().to_string()),
     )
 }
 

@@ -1,20 +1,21 @@
 //! The state of a run that sockets and files can reach. Each run has a thread of its own.
 
-use crate::directories::{Directories, Inode};
 use crate::event::{Event, EventKind};
+use crate::fs::disk::Disk;
 use crate::net::Connection;
 use crate::run::Failure;
-use crate::{FaultKind, Plan, Rng};
+use crate::{FaultKind, Plan, Rng, guard};
 use std::cell::RefCell;
 use std::net::IpAddr;
-use std::path::Path;
-use std::sync::{Arc, Weak};
+use std::sync::Weak;
 use std::task::Waker;
 use tokio::runtime::{Handle, Id};
 
 pub(crate) struct World {
     pub(crate) plan: Plan,
     pub(crate) now_ms: u64,
+    /// The time at which the last message or sync that a fault has delayed is due.
+    pub(crate) delayed_until_ms: u64,
     /// The servers, and then the clients.
     pub(crate) hosts: Vec<Host>,
     pub(crate) addresses: Vec<IpAddr>,
@@ -26,6 +27,8 @@ pub(crate) struct World {
     /// The ends of TCP connections.
     pub(crate) connections: Vec<Weak<Connection>>,
     pub(crate) violation: Option<Failure>,
+    /// Whether the tasks of a process that has ended are being dropped. Their destructors must have no effect.
+    pub(crate) is_dropping: bool,
 }
 
 #[derive(Default)]
@@ -33,13 +36,13 @@ pub(crate) struct Host {
     pub(crate) runtime: Option<Id>,
     /// Whether it has lost power.
     pub(crate) is_crashed: bool,
-    pub(crate) directories: Directories,
-    /// The files with writes that are not durable.
-    pub(crate) unsynced: Vec<(Inode, Arc<Path>)>,
+    pub(crate) disk: Disk,
     /// Whether the running process has got an error from its disk.
     pub(crate) has_disk_error: bool,
     /// The reason why the process has exited.
     pub(crate) exit: Option<String>,
+    /// The time that its clock has gained since the start of the run.
+    pub(crate) clock_lead_ms: u64,
     /// The time by which its clock must advance, and the task that does so.
     pub(crate) clock_gain_ms: u64,
     pub(crate) clock_task: Option<Waker>,
@@ -76,6 +79,17 @@ pub(crate) fn with_host<R>(function: impl FnOnce(&mut World, usize) -> R) -> R {
     with(|world| function(world, host))
 }
 
+/// Calls a function that drops the tasks of processes. A real process would not run their destructors, so their panics,
+/// their violations and their calls of files are ignored.
+pub(crate) fn drop_tasks(function: impl FnOnce()) {
+    let earlier = with(|world| {
+        world.is_dropping = true;
+        world.violation.take()
+    });
+    guard::ignore_panics(function);
+    with(|world| (world.is_dropping, world.violation) = (false, earlier));
+}
+
 pub(crate) fn current_host() -> Option<usize> {
     let runtime = Some(Handle::try_current().ok()?.id());
     WORLD.try_with(|world| world.try_borrow().ok()?.as_ref()?.hosts.iter().position(|it| it.runtime == runtime)).ok()?
@@ -98,6 +112,7 @@ impl World {
         WORLD.set(Some(Self {
             plan: plan.clone(),
             now_ms: 0,
+            delayed_until_ms: 0,
             hosts: names.iter().map(|_| Host::default()).collect(),
             addresses: Vec::new(),
             events: Vec::new(),
@@ -105,6 +120,7 @@ impl World {
             active: Vec::new(),
             connections: Vec::new(),
             violation: None,
+            is_dropping: false,
         }));
     }
 

@@ -4,6 +4,8 @@ mod counter;
 mod determinism;
 mod faults;
 mod files;
+#[cfg(feature = "trace")]
+mod trace;
 mod verdicts;
 
 use proofmark_sim::history::{CheckResult, HistoryError, Limits, RecordedHistory};

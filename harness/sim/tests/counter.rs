@@ -12,6 +12,7 @@ use tokio::sync::{mpsc, oneshot};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Bug {
     NoDirectorySync,
+    NoFlush,
     IgnoresFullDisk,
     ReadsOnce,
     ExpectsNoReset,
@@ -50,6 +51,9 @@ async fn serve(bug: Option<Bug>) -> io::Result<()> {
 async fn store(count: i64, bug: Option<Bug>) -> io::Result<()> {
     let mut file = File::create("/new").await?;
     file.write_i64(count).await?;
+    if bug != Some(Bug::NoFlush) {
+        file.flush().await?;
+    }
     file.sync_all().await?;
     fs::rename("/new", "/count").await?;
     if bug == Some(Bug::NoDirectorySync) { Ok(()) } else { File::open("/").await?.sync_all().await }
@@ -110,6 +114,7 @@ fn each_bug_shrinks_to_the_faults_that_it_needs() {
     for (bug, excluded, rule, needed) in [
         (Bug::NoDirectorySync, &[Kill, FullDisk, FailingDisk][..], "counter-out-of-range", &[Crash][..]),
         (Bug::IgnoresFullDisk, &[Crash, FailingDisk], "counter-out-of-range", &[Kill, FullDisk]),
+        (Bug::NoFlush, &[Crash, FailingDisk], "exit", &[Kill, FullDisk]),
         (Bug::ReadsOnce, &[], "counter-out-of-range", &[ShortWrite]),
         (Bug::ExpectsNoReset, &[], "panic", &[Reset]),
         (Bug::RetriesAdd, &[Crash, Kill, FullDisk, FailingDisk], "counter-out-of-range", &[Reset]),
@@ -156,13 +161,15 @@ fn a_failed_test_prints_the_command_that_repeats_it() {
     let run = |variable: &str, value: &str| {
         let mut test = Command::new(env::current_exe().unwrap());
         test.args(["--exact", "counter::as_a_user_would"]).current_dir(&directory);
-        let output = test.env_clear().env(PLANT, "1").env(variable, value).output().unwrap();
+        test.env_clear().envs([("RUSTFLAGS", "--cfg tokio_unstable"), ("CARGO_PKG_NAME", "mine")]);
+        let output = test.env(PLANT, "1").env(variable, value).output().unwrap();
         assert!(!output.status.success());
         String::from_utf8(output.stdout).unwrap()
     };
     let first = run("PROOFMARK_SEEDS", "100");
-    let (file, rest) = first.split_once("PROOFMARK_PLAN='").unwrap().1.split_once('\'').unwrap();
-    assert!(rest.starts_with(" cargo test -- --exact counter::as_a_user_would"), "{first}");
+    let (file, rest) =
+        first.split_once("RUSTFLAGS='--cfg tokio_unstable' PROOFMARK_PLAN='").unwrap().1.split_once('\'').unwrap();
+    assert!(rest.starts_with(" cargo test -p mine -- --exact counter::as_a_user_would"), "{first}");
     let headline = first.lines().find(|line| line.starts_with("violated: ")).unwrap();
     assert!(run("PROOFMARK_PLAN", file).contains(headline));
     assert!(run("PROOFMARK_SEED", headline.rsplit(' ').next().unwrap()).contains(headline));

@@ -1,11 +1,11 @@
 //! The test that a seed gives one run.
 
 use crate::{TIMEOUT, add_idle_client, forever, sleep};
-use proofmark_sim::turmoil::net::{TcpListener, TcpStream};
+use proofmark_sim::net::{TcpListener, TcpStream};
 use proofmark_sim::{FaultKind, Report, Simulation, Verdict, note, random};
 use std::collections::HashSet;
 use std::io;
-use tokio::io::AsyncReadExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 fn run(main: impl AsyncFn() + Copy + Send + Sync + 'static) -> Report {
     let simulation = Simulation::new(move |cluster| {
@@ -57,7 +57,7 @@ fn the_order_in_which_tasks_are_dropped_is_hidden() {
     async fn connect(number: u8) {
         loop {
             if let Ok(mut stream) = TcpStream::connect("a:1").await {
-                _ = stream.try_write(&vec![0; usize::from(number % 2)]);
+                _ = stream.write_all(&vec![0; usize::from(number % 2)]).await;
                 note(format_args!("{number}: {:?}", stream.read_u8().await));
             }
             sleep(5).await;

@@ -1,11 +1,15 @@
 //! Each kind of fault, as the program sees it.
 
 use crate::{add_idle_client, forever, plan, sleep};
+use futures_core::Stream;
 use proofmark_sim::fs::{self, File};
-use proofmark_sim::net::{TcpListener, TcpStream, UdpSocket};
-use proofmark_sim::{FaultKind, Plan, Report, Simulation, Verdict, turmoil};
+use proofmark_sim::net::{TcpListener, TcpListenerStream, TcpStream, UdpSocket};
+use proofmark_sim::{FaultKind, Plan, Report, Simulation, Verdict};
+use std::future::poll_fn;
 use std::io::{self, ErrorKind};
+use std::pin::Pin;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// What the servers have seen, each with its time.
@@ -14,7 +18,7 @@ pub(crate) struct Log(Arc<Mutex<Vec<(u128, String)>>>);
 
 impl Log {
     pub(crate) fn add(&self, seen: &impl ToString) {
-        self.0.lock().unwrap().push((turmoil::sim_elapsed().unwrap().as_millis(), seen.to_string()));
+        self.0.lock().unwrap().push((proofmark_sim::now().as_millis(), seen.to_string()));
     }
 
     fn time_of(&self, seen: &str) -> Option<u128> {
@@ -44,7 +48,7 @@ pub(crate) fn observe(
         }
         add_idle_client(cluster);
     });
-    let report = simulation.replay(plan).unwrap();
+    let report = simulation.quiet_time(Duration::ZERO).replay(plan).unwrap();
     assert!(matches!(report.verdict(), Verdict::Ok | Verdict::Vacuous), "{report}");
     (log, report)
 }
@@ -117,6 +121,63 @@ fn a_kill_closes_connections_but_a_crash_tells_nobody() {
 }
 
 #[test]
+fn a_server_can_listen_on_its_own_name_and_accept_from_a_stream() {
+    let (log, _) = observe(&plan(0, &[]), async |is_a, log| {
+        if is_a {
+            assert_eq!(TcpListener::bind("b:1").await.unwrap_err().kind(), ErrorKind::AddrNotAvailable);
+            let listener = TcpListener::bind("a:1").await?;
+            assert_eq!(listener.local_addr()?, (turmoil::lookup("a"), 1).into());
+            let mut streams = TcpListenerStream::new(listener);
+            while let Some(stream) = poll_fn(|context| Pin::new(&mut streams).poll_next(context)).await {
+                log.add(&stream?.read_u8().await?);
+            }
+        }
+        for number in 1..=3 {
+            TcpStream::connect("a:1").await?.write_u8(number).await?;
+        }
+        Ok(())
+    });
+    assert_eq!(log.texts(), ["1", "2", "3"]);
+}
+
+#[test]
+fn servers_can_connect_before_they_accept_and_keep_one_half_each() {
+    let (log, _) = observe(&plan(0, &[]), async |is_a, log| {
+        let listener = TcpListener::bind("0.0.0.0:1").await?;
+        let (_, mut write) = TcpStream::connect(if is_a { "b:1" } else { "a:1" }).await?.into_split();
+        let (mut read, _) = listener.accept().await?.0.into_split();
+        sleep(10).await;
+        write.write_all(b"one ").await?;
+        write.write_all(b"read").await?;
+        write.shutdown().await.and(write.shutdown().await)?;
+        sleep(10).await;
+        let mut buffer = [0; 16];
+        let length = read.read(&mut buffer).await?;
+        log.add(&buffer[..length].escape_ascii());
+        drop(listener);
+        TcpListener::bind("0.0.0.0:1").await.map(drop)
+    });
+    assert_eq!(log.texts(), ["one read"; 2]);
+}
+
+#[test]
+fn a_crash_loses_the_segments_that_a_partition_holds_but_a_kill_does_not() {
+    let arrives =
+        |kind| observe(&plan(0, &[("partition", 20, 120, LINK), (kind, 70, 80, A)]), exchange).0.time_of("from a");
+    assert_eq!((arrives("crash"), arrives("kill")), (None, Some(120)));
+}
+
+#[test]
+fn the_wall_clock_keeps_its_lead_after_a_restart() {
+    let faults = [("clock-jump", 20, 20, r#""hosts":["a"],"amount_ms":70"#), ("crash", 30, 40, A)];
+    let (log, _) = observe(&plan(0, &faults), async |_, log| {
+        log.add(&(proofmark_sim::system_time().duration_since(std::time::UNIX_EPOCH).unwrap().as_millis() % 1_000));
+        Ok(())
+    });
+    assert_eq!(log.texts(), ["0", "0", "110"]);
+}
+
+#[test]
 fn datagrams_are_lost_and_not_held() {
     let received = |fault| {
         let (log, _) = observe(&plan(0, &[fault]), async |is_a, log| {
@@ -171,10 +232,10 @@ fn a_crash_loses_unsynced_writes_but_a_kill_does_not() {
 fn a_torn_write_keeps_a_prefix() {
     let contents = |seed| {
         let (log, report) = observe(&plan(seed, &[TORN, ("crash", 50, 60, A)]), append);
-        assert_eq!(report.fired(FaultKind::TornWrite), 1);
+        assert_eq!(report.fired(FaultKind::TornWrite), u64::from(log.texts()[1] != "synced"));
         log.texts().remove(1)
     };
-    let all: Vec<_> = (0..8).map(contents).collect();
+    let all: Vec<_> = (0..48).map(contents).collect();
     assert!(all.iter().all(|it| it.starts_with("synced") && "synced pending".starts_with(it)), "{all:?}");
     assert!(all.iter().any(|it| it != "synced" && it != "synced pending"), "{all:?}");
 }
@@ -210,4 +271,4 @@ fn a_fast_clock_fires_timers_early() {
 
 pub(crate) const A: &str = r#""hosts":["a"]"#;
 const LINK: &str = r#""hosts":["a"],"peers":["b"]"#;
-const TORN: (&str, u64, u64, &str) = ("torn-write", 0, 0, "");
+pub(crate) const TORN: (&str, u64, u64, &str) = ("torn-write", 0, 0, "");

@@ -1,12 +1,13 @@
 //! The simulated files, against real ones and after crashes.
 
-use crate::faults::{A, observe};
-use crate::plan;
+use crate::faults::{A, TORN, observe};
+use crate::{forever, plan, sleep};
 use proofmark_sim::Rng;
-use proofmark_sim::fs::{self, File};
-use std::io;
+use proofmark_sim::fs::{self, File, blocking};
+use std::collections::BTreeSet;
+use std::io::{self, BufWriter, Write};
 use std::path::Path;
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncSeekExt, AsyncWriteExt};
 
 /// Defines a function that makes random calls of a module below a directory, and returns their results.
 macro_rules! random_calls {
@@ -14,9 +15,9 @@ macro_rules! random_calls {
         async fn $name(seed: u64, root: &Path) -> Vec<String> {
             use $($module)::+ as fs;
             let (mut rng, mut open, mut results) = (Rng::of(seed, &[]), None, Vec::new());
-            for step in 0..60 {
+            for step in 0..60_u64 {
                 let [path, other] = [(); 2].map(|()| root.join(rng.pick(&["a", "b", "d", "d/a", "d/b"]).unwrap()));
-                let (call, text) = (rng.below(14), format!("{step} "));
+                let (call, text) = (rng.below(17), format!("{step} "));
                 let result = async {
                     match (call, &mut open) {
                         (0, _) => fs::write(&path, text).await?,
@@ -30,6 +31,11 @@ macro_rules! random_calls {
                         (9 | 10, Some(file)) => {
                             file.write_all(text.as_bytes()).await?;
                             file.flush().await?;
+                        }
+                        (11, Some(file)) => file.set_len(step % 7).await?,
+                        (12, _) => open = Some(fs::File::options().write(true).open(&path).await?),
+                        (13, Some(file)) => {
+                            return Ok(file.seek(io::SeekFrom::End(step.cast_signed() % 5 - 2)).await?.to_string());
                         }
                         _ => return fs::read_to_string(&path).await,
                     }
@@ -106,4 +112,105 @@ fn a_directory_is_listed_in_the_same_order_in_each_run() {
         Ok(())
     });
     assert_eq!(log.texts(), ["4"; 16]);
+}
+
+#[test]
+#[cfg(unix)]
+fn blocking_calls_share_the_files_and_lose_unsynced_writes() {
+    use std::os::unix::fs::FileExt;
+    let (log, _) = observe(&plan(0, &[("crash", 50, 60, A)]), async |is_a, log| {
+        if is_a {
+            let file = blocking::File::options().read(true).write(true).create(true).open("file")?;
+            log.add(&fs::read_to_string("file").await?);
+            blocking::File::open(".")?.sync_all()?;
+            file.write_all_at(b"synced", 0)?;
+            file.sync_data()?;
+            file.write_all_at(b"lost", 3)?;
+            let mut bytes = [0; 5];
+            file.read_exact_at(&mut bytes, 2)?;
+            log.add(&bytes.escape_ascii());
+        }
+        Ok(())
+    });
+    assert_eq!(log.texts(), ["", "nlost", "synced", "nlost"]);
+}
+
+#[test]
+fn the_destructors_of_a_crashed_or_killed_process_have_no_effect() {
+    struct Store(BufWriter<blocking::File>);
+    impl Drop for Store {
+        fn drop(&mut self) {
+            proofmark_sim::violation("runs until it is stopped", "the store was dropped");
+            self.0.flush().and_then(|()| self.0.get_ref().sync_all()).unwrap();
+        }
+    }
+    for kind in ["crash", "kill"] {
+        let (log, _) = observe(&plan(0, &[(kind, 50, 60, A)]), async |_, log| {
+            log.add(&blocking::read("file").map_or(-1, |bytes| bytes.len().cast_signed()));
+            let mut store = Store(BufWriter::new(blocking::File::create("file")?));
+            blocking::File::open(".")?.sync_all()?;
+            store.0.write_all(b"buffered")?;
+            forever().await
+        });
+        assert_eq!(log.texts(), ["-1", "-1", "0"], "{kind}");
+    }
+}
+
+/// Returns the contents that the file `state` can have after a crash at 50 ms, which follows these steps.
+fn outcomes(
+    seeds: u64,
+    is_torn: bool,
+    steps: impl AsyncFn() -> io::Result<()> + Copy + Send + Sync + 'static,
+) -> Vec<String> {
+    let faults = [("crash", 50, 60, A), TORN];
+    let outcome = |seed| {
+        let (log, _) = observe(&plan(seed, &faults[..=usize::from(is_torn)]), async move |is_a, log| {
+            if fs::try_exists("state").await? {
+                log.add(&fs::read_to_string("state").await?);
+            } else if is_a {
+                fs::write("state", "old").await?;
+                File::open("state").await?.sync_all().await?;
+                File::open(".").await?.sync_all().await?;
+                steps().await?;
+            }
+            Ok(())
+        });
+        log.texts().concat()
+    };
+    (0..seeds).map(outcome).collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+#[test]
+fn a_torn_crash_can_keep_a_truncation_or_a_rename_without_the_data() {
+    assert_eq!(outcomes(48, true, async || fs::write("state", "n").await), ["", "n", "old"]);
+    let replace = async || fs::write("next", "n").await.and(fs::rename("next", "state").await);
+    assert_eq!(outcomes(48, true, replace), ["", "n", "old"]);
+}
+
+#[test]
+fn a_sync_does_not_cover_a_write_that_is_made_while_it_runs() {
+    let steps = async || {
+        let mut file = File::options().append(true).open("state").await?;
+        file.write_all(b" early").await?;
+        let other = File::open("state").await?;
+        let (synced, written) = tokio::join!(biased; other.sync_all(), file.write_all(b" late"));
+        sleep(5).await;
+        synced.and(written)
+    };
+    assert_eq!(outcomes(1, false, steps), ["old early"]);
+}
+
+#[test]
+fn a_rename_between_directories_is_atomic() {
+    for synced in [".", "other"] {
+        let steps = async move || {
+            fs::create_dir("other").await?;
+            fs::write("other/next", "new").await?;
+            File::open("other/next").await?.sync_all().await?;
+            File::open("other").await?.sync_all().await?;
+            fs::rename("other/next", "state").await?;
+            File::open(synced).await?.sync_all().await
+        };
+        assert_eq!(outcomes(1, false, steps), ["new"], "{synced}");
+    }
 }

@@ -4,7 +4,7 @@ use crate::{Reads, TIMEOUT, add_idle_client, forever, plan, sleep};
 use proofmark_sim::history::CheckResult;
 use proofmark_sim::net::TcpStream;
 use proofmark_sim::{Cluster, FaultKind, Reply, Report, Simulation, Value, Verdict, workload};
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::io;
 use std::rc::Rc;
 use std::time::Duration;
@@ -30,37 +30,66 @@ fn count_starts(cluster: &mut Cluster) -> Rc<Cell<u32>> {
 }
 
 #[test]
-fn an_invariant_stops_the_run_and_a_final_check_takes_precedence() {
-    let check = |has_final_check| {
-        let setup = move |cluster: &mut Cluster| {
-            let starts = count_starts(cluster);
-            let once = move || if starts.get() > 1 { Err("it has restarted".to_owned()) } else { Ok(()) };
-            cluster.invariant("one start", once.clone());
-            if has_final_check {
-                cluster.final_check("trace", once);
+fn an_invariant_stops_the_run_before_the_final_checks() {
+    let simulation = simulation(|cluster| {
+        let starts = count_starts(cluster);
+        let once = move || if starts.get() > 1 { Err("it has restarted".to_owned()) } else { Ok(()) };
+        cluster.invariant("one start", once.clone());
+        cluster.final_check("one start in the end", once);
+        add_idle_client(cluster);
+    });
+    let report = simulation.run();
+    assert_starts(&report, Verdict::Violated, "violated: one start, in the run of seed 0\n  it has restarted\nThe fau");
+    assert!(report.to_string().contains("ms  a restarts"));
+}
+
+#[test]
+fn replicas_have_time_to_converge_before_the_final_reads() {
+    let simulation = simulation(|cluster| {
+        let sets: Rc<RefCell<[Vec<Value>; 2]>> = Rc::default();
+        let shared = Rc::clone(&sets);
+        cluster.server("gossip", async move || {
+            loop {
+                sleep(30).await;
+                let [added, visible] = &mut *shared.borrow_mut();
+                visible.append(added);
             }
-            add_idle_client(cluster);
-        };
-        simulation(setup).run()
-    };
-    assert_starts(&check(false), Verdict::Violated, "violated: one start, in the run of seed 0\n  it has restarted\n");
-    assert!(check(false).to_string().contains("ms  a restarts"));
-    assert_eq!(check(true).rule(), Some("trace"));
-    assert!(check(true).to_string().contains("The run also violates one start: it has restarted"));
+            #[expect(unreachable_code, reason = "it gives the type")]
+            io::Result::Ok(())
+        });
+        let connect = async |_| Ok(());
+        cluster.clients(1, workload::set(), connect, async move |(), request| {
+            let [added, visible] = &mut *sets.borrow_mut();
+            added.extend(Some(request.value.clone()).filter(|value| !value.is_nil()));
+            Ok(Reply::ok(Value::list(visible.clone())))
+        });
+    });
+    assert_starts(&simulation.run(), Verdict::Ok, "ok: ");
+    assert_eq!(simulation.quiet_time(Duration::ZERO).shrinking(false).run().verdict(), Verdict::Violated);
+}
+
+#[test]
+fn a_pinned_plan_that_changes_nothing_is_named() {
+    let simulation = simulation(|cluster| {
+        cluster.server("a", forever);
+        add_idle_client(cluster);
+    });
+    let report = simulation.pin(&plan(9, &[("full-disk", 1, 9, r#""hosts":["a"]"#)]).to_json()).run();
+    assert!(report.to_string().contains("the pinned plan of seed 9 is vacuous"), "{report}");
 }
 
 #[test]
 fn a_final_check_may_fail_by_a_panic() {
     let simulation = simulation(|cluster| {
         let starts = count_starts(cluster);
-        cluster.final_check("trace", move || {
+        cluster.final_check("one start", move || {
             assert_eq!(starts.get(), 1);
             Ok(())
         });
         add_idle_client(cluster);
     });
     let report = simulation.run();
-    assert_eq!((report.rule(), report.plan().unwrap().faults.len()), (Some("trace"), 1));
+    assert_eq!((report.rule(), report.plan().unwrap().faults.len()), (Some("one start"), 1));
     assert!(simulation.shrinking(false).run().to_string().contains("\nThe faults:\n"));
 }
 
@@ -99,8 +128,8 @@ fn each_function_must_work_again_after_the_faults() {
             },
         );
     });
-    let text = "violated: recovery, in the run of seed 0\n  Each `add` failed for 800 ms without faults. The last error: \
-                read-only\nThe faults, shrunk from";
+    let text = "violated: recovery, in the run of seed 0\n  Each `add` failed for 800 ms without faults. The last \
+                error: read-only\nThe faults, shrunk from";
     assert_starts(&report.run(), Verdict::Violated, text);
 }
 

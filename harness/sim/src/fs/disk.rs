@@ -1,0 +1,255 @@
+//! The directories and files of a host, and what a crash leaves of them.
+//!
+//! turmoil's file system would hide common bugs and invent others. It identifies a file by its path, so an open file
+//! loses its contents at a rename. Its sync also covers the writes that were made while it ran, and an unsynced
+//! truncation never survives its crash.
+
+use crate::Rng;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::{OsStr, OsString};
+use std::io::{self, ErrorKind};
+use std::path::{Component, Path};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+#[derive(Default)]
+pub(crate) struct Disk {
+    current: BTreeMap<Name, Inode>,
+    durable: BTreeMap<Name, Inode>,
+    /// The changes that lead from `durable` to `current`.
+    pending: Vec<Move>,
+    /// The number of changes so far, of directories and of files. Each change is stamped with it.
+    pub(super) changes: u64,
+}
+
+/// A file or a directory.
+#[derive(Clone, Debug)]
+pub(super) struct Inode {
+    /// The stamp of its creation.
+    number: u64,
+    /// `None` for a directory.
+    contents: Option<Arc<Mutex<Contents>>>,
+}
+
+#[derive(Debug)]
+pub(super) struct Contents {
+    pub(super) current: Vec<u8>,
+    durable: Vec<u8>,
+    /// The changes that lead from `durable` to `current`, with their stamps.
+    pending: Vec<(u64, Change)>,
+    /// The path of the latest change, for events.
+    path: Arc<Path>,
+}
+
+#[derive(Debug)]
+pub(super) enum Change {
+    Write { offset: usize, bytes: Vec<u8> },
+    Resize(usize),
+}
+
+/// The creation, renaming or removal of an entry. It is atomic.
+struct Move {
+    stamp: u64,
+    inode: Inode,
+    from: Option<Name>,
+    to: Option<Name>,
+}
+
+/// The changes that a crash has found unsynced.
+pub(crate) struct Unsynced {
+    pub(crate) has_directories: bool,
+    pub(crate) files: Vec<Arc<Path>>,
+    /// Whether a part of them has survived.
+    pub(crate) is_torn: bool,
+}
+
+/// The number of a directory, and a name in it.
+type Name = (u64, OsString);
+
+impl Disk {
+    pub(super) fn find(&self, path: &Path) -> io::Result<Inode> {
+        self.walk(&components(path))
+    }
+
+    pub(super) fn create(&mut self, path: &Path, is_directory: bool) -> io::Result<Inode> {
+        if self.find(path).is_ok() {
+            return Err(ErrorKind::AlreadyExists.into());
+        }
+        let empty = || Contents { current: Vec::new(), durable: Vec::new(), pending: Vec::new(), path: path.into() };
+        let inode = Inode { number: self.changes + 1, contents: (!is_directory).then(|| Arc::new(empty().into())) };
+        self.change_entry(inode.clone(), None, Some(self.name(path)?));
+        Ok(inode)
+    }
+
+    /// Removes an entry, and with it all below it.
+    pub(super) fn remove(&mut self, path: &Path, is_directory: bool) -> io::Result<()> {
+        self.change_entry(self.find(path)?.expect(is_directory)?, Some(self.name(path)?), None);
+        Ok(())
+    }
+
+    pub(super) fn rename(&mut self, from: &Path, to: &Path) -> io::Result<()> {
+        let (inode, source, target) = (self.find(from)?, self.name(from)?, self.name(to)?);
+        if source == target {
+            return Ok(());
+        }
+        if components(to).starts_with(&components(from)) {
+            return Err(ErrorKind::InvalidInput.into());
+        }
+        if let Some(replaced) = self.current.get(&target) {
+            self.expect_empty(&replaced.clone().expect(inode.is_directory())?)?;
+        }
+        self.change_entry(inode, Some(source), Some(target));
+        Ok(())
+    }
+
+    /// Returns the names in a directory, in ascending order.
+    pub(super) fn list(&self, directory: &Inode) -> impl Iterator<Item = &OsStr> + use<'_> {
+        let entries = self.current.range((directory.number, OsString::new())..(directory.number + 1, OsString::new()));
+        entries.map(|((_, name), _)| name.as_os_str())
+    }
+
+    pub(super) fn expect_empty(&self, directory: &Inode) -> io::Result<()> {
+        self.list(directory).next().map_or(Ok(()), |_| Err(ErrorKind::DirectoryNotEmpty.into()))
+    }
+
+    pub(super) fn change_file(&mut self, file: &Inode, path: &Arc<Path>, change: Change) -> io::Result<()> {
+        let mut contents = file.contents()?;
+        self.changes += 1;
+        change.apply(&mut contents.current);
+        contents.pending.push((self.changes, change));
+        contents.path = Arc::clone(path);
+        Ok(())
+    }
+
+    /// Makes the changes of a file or a directory durable, up to a stamp.
+    ///
+    /// As in a journal, a change of a directory takes along the earlier ones that it depends on: the creation of the
+    /// directory, and the changes at the other end of a rename.
+    pub(super) fn sync(&mut self, inode: &Inode, last: u64) {
+        if let Ok(mut contents) = inode.contents() {
+            let Contents { durable, pending, .. } = &mut *contents;
+            let covered = pending.partition_point(|(stamp, _)| *stamp <= last);
+            return pending.drain(..covered).for_each(|(_, change)| change.apply(durable));
+        }
+        let (mut directories, mut covered) = (BTreeSet::from([inode.number]), BTreeSet::new());
+        for change in self.pending.iter().rev().filter(|change| change.stamp <= last) {
+            let parents = || change.from.iter().chain(&change.to).map(|(parent, _)| *parent);
+            if parents().chain([change.inode.number]).any(|number| directories.contains(&number)) {
+                directories.extend(parents());
+                covered.insert(change.stamp);
+            }
+        }
+        self.pending.extract_if(.., |it| covered.contains(&it.stamp)).for_each(|it| it.apply(&mut self.durable));
+    }
+
+    /// Undoes the changes that are not durable. With `tearing`, a random part of them survives.
+    pub(crate) fn crash(&mut self, mut tearing: Option<Rng>) -> Unsynced {
+        let kept = tearing.as_mut().map_or(0, |rng| rng.below(self.pending.len() as u64 + 1) as usize);
+        let mut found = Unsynced { has_directories: !self.pending.is_empty(), files: Vec::new(), is_torn: kept > 0 };
+        self.pending.drain(..).take(kept).for_each(|change| change.apply(&mut self.durable));
+        self.current.clone_from(&self.durable);
+        for mut contents in self.durable.values().filter_map(|inode| inode.contents().ok()) {
+            if !contents.pending.is_empty() {
+                found.files.push(Arc::clone(&contents.path));
+                found.is_torn |= tearing.as_mut().is_some_and(|rng| contents.tear(rng));
+                let Contents { current, durable, pending, .. } = &mut *contents;
+                pending.clear();
+                current.clone_from(durable);
+            }
+        }
+        found
+    }
+
+    fn change_entry(&mut self, inode: Inode, from: Option<Name>, to: Option<Name>) {
+        self.changes += 1;
+        let change = Move { stamp: self.changes, inode, from, to };
+        change.apply(&mut self.current);
+        self.pending.push(change);
+    }
+
+    fn walk(&self, names: &[&OsStr]) -> io::Result<Inode> {
+        names.iter().try_fold(ROOT, |parent, &name| {
+            Ok(self.current.get(&(parent.expect(true)?.number, name.to_owned())).ok_or(ErrorKind::NotFound)?.clone())
+        })
+    }
+
+    fn name(&self, path: &Path) -> io::Result<Name> {
+        let names = components(path);
+        let (&last, parents) = names.split_last().ok_or(ErrorKind::ResourceBusy)?;
+        Ok((self.walk(parents)?.expect(true)?.number, last.to_owned()))
+    }
+}
+
+impl Inode {
+    pub(super) fn is_directory(&self) -> bool {
+        self.contents.is_none()
+    }
+
+    pub(super) fn contents(&self) -> io::Result<MutexGuard<'_, Contents>> {
+        Ok(self.contents.as_ref().ok_or(ErrorKind::IsADirectory)?.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Fails unless it has the expected type.
+    pub(super) fn expect(self, is_directory: bool) -> io::Result<Self> {
+        match (self.is_directory(), is_directory) {
+            (true, false) => Err(ErrorKind::IsADirectory.into()),
+            (false, true) => Err(ErrorKind::NotADirectory.into()),
+            _ => Ok(self),
+        }
+    }
+}
+
+impl Contents {
+    /// Makes a prefix of each pending write durable, and returns whether anything was kept. A change of the length
+    /// survives half of the time, and nothing after it survives without it.
+    fn tear(&mut self, rng: &mut Rng) -> bool {
+        let mut is_torn = false;
+        for (_, mut change) in self.pending.drain(..) {
+            match &mut change {
+                Change::Resize(_) if rng.one_in(2) => break,
+                Change::Write { bytes, .. } if rng.one_in(2) => bytes.truncate(rng.below(bytes.len() as u64) as usize),
+                _ => {}
+            }
+            if !matches!(&change, Change::Write { bytes, .. } if bytes.is_empty()) {
+                change.apply(&mut self.durable);
+                is_torn = true;
+            }
+        }
+        is_torn
+    }
+}
+
+impl Change {
+    fn apply(&self, contents: &mut Vec<u8>) {
+        match self {
+            Self::Resize(length) => contents.resize(*length, 0),
+            Self::Write { offset, bytes } => {
+                contents.resize(contents.len().max(offset + bytes.len()), 0);
+                contents[*offset..][..bytes.len()].copy_from_slice(bytes);
+            }
+        }
+    }
+}
+
+impl Move {
+    fn apply(&self, entries: &mut BTreeMap<Name, Inode>) {
+        if let Some(from) = &self.from {
+            entries.remove(from);
+        }
+        entries.extend(self.to.clone().map(|to| (to, self.inode.clone())));
+    }
+}
+
+/// Returns the names on the way from the root, which is also the working directory.
+fn components(path: &Path) -> Vec<&OsStr> {
+    let mut names = Vec::new();
+    for component in path.components() {
+        match component {
+            Component::Normal(name) => names.push(name),
+            Component::ParentDir => _ = names.pop(),
+            _ => {}
+        }
+    }
+    names
+}
+
+const ROOT: Inode = Inode { number: 0, contents: None };

@@ -1,0 +1,82 @@
+//! A recorded trace against a model.
+
+use crate::{TIMEOUT, add_idle_client, sleep};
+use proofmark_sim::fs::File;
+use proofmark_sim::vocabulary::{Model, Plain};
+use proofmark_sim::{FaultKind, Recorder, Simulation, Verdict};
+use std::io;
+use tokio::io::AsyncWriteExt;
+
+/// A generator of IDs, each of which is greater than the one before.
+struct Ids;
+
+#[derive(Clone, Debug, PartialEq)]
+struct Issue(u64);
+
+impl Model for Ids {
+    type State = u64;
+    type Action = Issue;
+
+    fn init_states(&self) -> Vec<u64> {
+        vec![0]
+    }
+
+    fn actions(&self, last: &u64, actions: &mut Vec<Issue>) {
+        actions.extend((last + 1..last + 20).map(Issue));
+    }
+
+    fn next_state(&self, _: &u64, Issue(id): Issue) -> Option<u64> {
+        Some(id)
+    }
+}
+
+/// Issues IDs. The length of a file is the last one.
+async fn issue(recorder: &Recorder, syncs: bool) -> io::Result<()> {
+    let mut file = File::options().create(true).append(true).open("ids").await?;
+    File::open(".").await?.sync_all().await?;
+    loop {
+        file.write_u8(0).await?;
+        if syncs {
+            file.sync_all().await?;
+        }
+        recorder.event("a").action(format!("Issue({})", file.metadata().await?.len())).record();
+        sleep(20).await;
+    }
+}
+
+fn simulation(main: impl AsyncFn(&Recorder) -> io::Result<()> + Copy + Send + Sync + 'static) -> Simulation {
+    let simulation = Simulation::new(move |cluster| {
+        let recorder = cluster.trace("ids", Plain(Ids));
+        cluster.server("a", async move || main(&recorder).await);
+        add_idle_client(cluster);
+    });
+    simulation.timeout(TIMEOUT).seeds(5).faults([FaultKind::Crash, FaultKind::Kill])
+}
+
+#[test]
+fn a_trace_that_the_model_does_not_allow_is_shrunk_and_saved() {
+    assert_eq!(simulation(async |recorder| issue(recorder, true).await).run().verdict(), Verdict::Ok);
+    let report = simulation(async |recorder| issue(recorder, false).await).run();
+    let text = report.to_string();
+    assert_eq!((report.rule(), report.plan().unwrap().faults.len()), (Some("trace"), 1), "{text}");
+    assert!(text.contains("The model ids does not allow `") && text.contains("a restarts"), "{text}");
+    assert!(text.ends_with(r#"a records {"node":"a","action":"Issue(1)"}"#), "{text}");
+
+    let directory = tempfile::tempdir().unwrap();
+    report.save(directory.path().join("run.json")).unwrap();
+    let read = |name| std::fs::read_to_string(directory.path().join(name)).unwrap();
+    assert_eq!(read("run.trace.jsonl").matches("Issue(1)").count(), 2);
+    assert!(read("run.trace.html").contains("Issue(1)"));
+}
+
+#[test]
+fn a_trace_that_cannot_be_checked_is_neither_ok_nor_a_violation() {
+    let empty = simulation(async |_| crate::forever().await).run();
+    assert!(empty.to_string().starts_with("incomplete: the trace of seed 0 is undecided. The program has recorded no"));
+    let misspelt = simulation(async |recorder| {
+        recorder.event("a").set("lust", 1).record();
+        crate::forever().await
+    });
+    let report = misspelt.run();
+    assert!(report.verdict() == Verdict::Incomplete && report.to_string().contains("lust"), "{report}");
+}
