@@ -158,6 +158,11 @@ impl<C: Core> Effects<C> {
         self.writes.len()
     }
 
+    /// Returns the records to write.
+    pub fn records(&self) -> &[C::Record] {
+        &self.writes
+    }
+
     /// Returns the number of outputs.
     pub fn outputs(&self) -> usize {
         self.early.len() + self.outputs.len()

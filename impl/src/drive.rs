@@ -64,6 +64,8 @@ mod disk;
 mod driver;
 mod handle;
 mod handshake;
+#[doc(hidden)]
+pub mod host;
 mod network;
 mod pool;
 mod storage;

@@ -3,18 +3,18 @@
 //! Handshakes, peers and clients each have their own limit, so that no kind of connection can keep another out.
 
 use super::handle::{COMMAND_BYTES, Route};
+use super::host::{Listener, Stream};
 use super::pool::{Pool, Slot};
 use super::tcp::{Frame, Heard, Shared};
-use super::wire::{self, Wire, in_time, invalid};
+use super::wire::{Wire, in_time, invalid};
 use super::{Handle, Hello, Peer, TcpOptions, Welcome};
 use crate::replicated::Service;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
-use tokio::net::{TcpListener, TcpStream};
+use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use tracing::Instrument;
 
 /// The other side of a connection.
@@ -31,7 +31,7 @@ struct Pools {
     clients: Arc<Pool>,
 }
 
-pub(super) async fn run<S: Service>(listener: TcpListener, shared: Arc<Shared>, handle: Handle<S>) {
+pub(super) async fn run<S: Service>(listener: Box<dyn Listener>, shared: Arc<Shared>, handle: Handle<S>) {
     let TcpOptions { max_clients, max_peers, max_handshakes, .. } = shared.options;
     let grace = HANDSHAKE_GRACE_PER_SLOT * max_handshakes.clamp(1, 256) as u32;
     let handshakes = Pool::new("unfinished handshakes", max_handshakes, grace);
@@ -56,7 +56,13 @@ pub(super) async fn run<S: Service>(listener: TcpListener, shared: Arc<Shared>, 
     }
 }
 
-async fn serve<S: Service>(stream: TcpStream, handshake: Slot, shared: Arc<Shared>, handle: Handle<S>, pools: Pools) {
+async fn serve<S: Service>(
+    stream: Box<dyn Stream>,
+    handshake: Slot,
+    shared: Arc<Shared>,
+    handle: Handle<S>,
+    pools: Pools,
+) {
     let greeted = handshake.run(in_time("no handshake", Box::pin(greet(stream, &shared, &pools)))).await;
     drop(handshake);
     let result = match greeted {
@@ -76,11 +82,10 @@ async fn serve<S: Service>(stream: TcpStream, handshake: Slot, shared: Arc<Share
     }
 }
 
-async fn greet(stream: TcpStream, shared: &Shared, pools: &Pools) -> io::Result<(Wire, Guest, Slot)> {
-    wire::configure(&stream)?;
+async fn greet(stream: Box<dyn Stream>, shared: &Shared, pools: &Pools) -> io::Result<(Wire, Guest, Slot)> {
     let (mut wire, certificate) = match &shared.options.tls {
         Some(tls) => tls.accept(stream).await.map(|(stream, certificate)| (Wire::new(stream), Some(certificate)))?,
-        None => (Wire::new(Box::new(stream)), None),
+        None => (Wire::new(stream), None),
     };
     let hello = Hello::read(&mut wire.reader).await?;
     let admit = async {

@@ -12,4 +12,6 @@ pub enum Bug {
     LastFrameIgnored,
     /// A connection to a peer that breaks is not made again.
     NoReconnect,
+    /// The identifiers of operations begin again at each start, so a client can get the answer to an earlier one.
+    OperationIdsRestart,
 }

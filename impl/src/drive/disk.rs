@@ -1,5 +1,6 @@
-//! The thread that writes a node's records.
+//! The thread that writes a node's records. In a simulation, it is a task.
 
+use super::host::{self, Background, Host};
 use super::storage::{Sizes, encode_checkpoint};
 use super::wire::encode;
 use super::{Bug, Identity, Observer, Options};
@@ -11,14 +12,22 @@ use std::io;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::mpsc;
+use tokio::task;
+use tokio::time::{Instant, sleep, timeout};
 
 /// The driver's end of the disk's thread.
 pub(super) struct Disk<S: Service> {
-    jobs: SyncSender<Job<S>>,
-    reports: mpsc::Receiver<io::Result<Report<S>>>,
-    thread: JoinHandle<()>,
+    worker: Worker<S>,
+    /// Few reports can wait here, since there is only one job and one checkpoint at a time.
+    reports: mpsc::UnboundedReceiver<io::Result<Report<S>>>,
+}
+
+/// The owner of the [`Writer`], with its queue of jobs.
+enum Worker<S: Service> {
+    Thread(SyncSender<Job<S>>, JoinHandle<()>),
+    Simulated(mpsc::UnboundedSender<Job<S>>, task::JoinHandle<()>),
 }
 
 /// The effects of the steps that share a sync.
@@ -49,7 +58,7 @@ impl<S: Service> Disk<S> {
         options: Options,
         observer: Option<Arc<dyn Observer<S>>>,
     ) -> io::Result<Self> {
-        let ((jobs, queue), (sender, reports)) = (sync_channel(1), mpsc::channel(8));
+        let (sender, reports) = mpsc::unbounded_channel();
         let mut writer = Writer {
             wal,
             identity,
@@ -65,20 +74,30 @@ impl<S: Service> Disk<S> {
             sync_seconds: histogram!("proofmark_wal_sync_seconds"),
             written_bytes: counter!("proofmark_wal_bytes_total"),
         };
-        let span = tracing::info_span!("disk");
+        if let Some(host) = host::simulated() {
+            let (jobs, queue) = mpsc::unbounded_channel();
+            let task = tokio::spawn(async move {
+                let result = writer.simulate(queue, host).await;
+                writer.finish(result);
+            });
+            return Ok(Self { worker: Worker::Simulated(jobs, task), reports });
+        }
+        let ((jobs, queue), span) = (sync_channel(1), tracing::info_span!("disk"));
         let thread = thread::Builder::new().name("disk".to_owned()).spawn(move || {
             let _entered = span.enter();
-            if let Err(error) = writer.run(&queue).and(writer.end_checkpoint()) {
-                let _ = writer.reports.blocking_send(Err(error));
-            }
+            let result = writer.run(&queue);
+            writer.finish(result);
         })?;
-        Ok(Self { jobs, reports, thread })
+        Ok(Self { worker: Worker::Thread(jobs, thread), reports })
     }
 
     /// Begins a job. The one before must have been released.
     pub(super) fn write(&self, job: Job<S>) {
         // If the thread has ended, the next report says why.
-        let _ = self.jobs.send(job);
+        match &self.worker {
+            Worker::Thread(jobs, _) => drop(jobs.send(job)),
+            Worker::Simulated(jobs, _) => drop(jobs.send(job)),
+        }
     }
 
     /// Waits for a report. It is safe to cancel.
@@ -88,9 +107,17 @@ impl<S: Service> Disk<S> {
 
     /// Waits until the files are closed, so that the directory can be opened again.
     pub(super) async fn close(self) {
-        let Self { jobs, reports, thread } = self;
-        drop((jobs, reports));
-        let _ = tokio::task::spawn_blocking(|| thread.join()).await;
+        drop(self.reports);
+        match self.worker {
+            Worker::Thread(jobs, thread) => {
+                drop(jobs);
+                let _ = task::spawn_blocking(|| thread.join()).await;
+            }
+            Worker::Simulated(jobs, task) => {
+                drop(jobs);
+                let _ = task.await;
+            }
+        }
     }
 }
 
@@ -100,13 +127,14 @@ struct Writer<S: Service> {
     sizes: Sizes,
     options: Options,
     observer: Option<Arc<dyn Observer<S>>>,
-    reports: mpsc::Sender<io::Result<Report<S>>>,
+    reports: mpsc::UnboundedSender<io::Result<Report<S>>>,
+    /// The encoded records of the current job, until the log has taken them.
     frame: Vec<u8>,
     /// The number of the current job.
     number: u64,
     is_full: bool,
     /// The thread that writes a checkpoint, and returns its size and that of the frames that it replaces.
-    checkpoint: Option<JoinHandle<Result<Sizes, wal::Error>>>,
+    checkpoint: Option<Background<Result<Sizes, wal::Error>>>,
     /// The time from which it may ask for a checkpoint; `None` while one is requested or running.
     ask_from: Option<Instant>,
     sync_seconds: Histogram,
@@ -116,31 +144,90 @@ struct Writer<S: Service> {
 impl<S: Service> Writer<S> {
     fn run(&mut self, jobs: &Receiver<Job<S>>) -> io::Result<()> {
         loop {
-            let is_full = !self.wal.has_reserve();
-            if is_full {
-                // A log that has failed in the background has no reserve either. This returns its error.
-                self.wal.sync().map_err(io::Error::other)?;
-            }
-            self.set_full(is_full);
-            if self.checkpoint.as_ref().is_some_and(JoinHandle::is_finished) {
-                self.end_checkpoint()?;
-            }
-            // A large state is written less often, so that checkpoints at most double the writes.
-            let due = self.sizes.checkpoint.max(if is_full { 0 } else { self.options.checkpoint_bytes });
-            if self.sizes.frames >= due && self.ask_from.take_if(|from| *from <= Instant::now()).is_some() {
-                self.report(Report::CheckpointDue);
-            }
-            match jobs.recv_timeout(POLL) {
-                Ok(job) => self.write(job)?,
-                Err(RecvTimeoutError::Timeout) => {}
+            self.maintain()?;
+            let job = match jobs.recv_timeout(POLL) {
+                Ok(job) => job,
+                Err(RecvTimeoutError::Timeout) => continue,
                 Err(RecvTimeoutError::Disconnected) => return Ok(()),
+            };
+            while !self.try_append(&job)? {
+                thread::sleep(POLL);
             }
+            self.release(job)?;
         }
     }
 
-    fn write(&mut self, Job { number, effects, checkpoint }: Job<S>) -> io::Result<()> {
+    /// Takes the same steps as [`Self::run`], but waits in simulated time.
+    async fn simulate(&mut self, mut jobs: mpsc::UnboundedReceiver<Job<S>>, host: &dyn Host) -> io::Result<()> {
+        loop {
+            self.maintain()?;
+            let job = match timeout(POLL, jobs.recv()).await {
+                Ok(Some(job)) => job,
+                Err(_) => continue,
+                Ok(None) => return Ok(()),
+            };
+            while !self.try_append(&job)? {
+                sleep(POLL).await;
+            }
+            sleep(host.sync_time()).await;
+            self.release(job)?;
+        }
+    }
+
+    /// Waits for the checkpoint, and reports the first error.
+    fn finish(&mut self, result: io::Result<()>) {
+        if let Err(error) = result.and(self.end_checkpoint()) {
+            let _ = self.reports.send(Err(error));
+        }
+    }
+
+    /// Reports a change of the free space, a checkpoint that has ended, and one that is due.
+    fn maintain(&mut self) -> io::Result<()> {
+        let is_full = !self.wal.has_reserve();
+        if is_full {
+            // A log that has failed in the background has no reserve either. This returns its error.
+            self.wal.sync().map_err(io::Error::other)?;
+        }
+        self.set_full(is_full);
+        if self.checkpoint.as_ref().is_some_and(Background::is_finished) {
+            self.end_checkpoint()?;
+        }
+        // A large state is written less often, so that checkpoints at most double the writes.
+        let due = self.sizes.checkpoint.max(if is_full { 0 } else { self.options.checkpoint_bytes });
+        if self.sizes.frames >= due && self.ask_from.take_if(|from| *from <= Instant::now()).is_some() {
+            self.report(Report::CheckpointDue);
+        }
+        Ok(())
+    }
+
+    /// Appends the records of a job as one frame, so that a crash keeps all records of a step or none. Returns false if
+    /// the disk is full.
+    fn try_append(&mut self, job: &Job<S>) -> io::Result<bool> {
+        self.number = job.number;
+        if job.effects.writes() == 0 {
+            return Ok(true);
+        }
+        if self.frame.is_empty() {
+            mutate!(self.options, LateSync => self.sync_up_to(self.number - 1)?);
+            encode(&job.effects.records(), &mut self.frame);
+        }
+        if let Err(error) = self.wal.append(&self.frame) {
+            if !error.is_full() || self.reports.is_closed() {
+                return Err(io::Error::other(error));
+            }
+            self.set_full(true);
+            return Ok(false);
+        }
+        self.sizes.frames += self.frame.len() as u64;
+        self.written_bytes.increment(self.frame.len() as u64);
+        self.frame.clear();
+        self.frame.shrink_to(1 << 20);
+        Ok(true)
+    }
+
+    /// Syncs a job that was appended, and returns its outputs to the driver.
+    fn release(&mut self, Job { number, effects, checkpoint }: Job<S>) -> io::Result<()> {
         let _span = tracing::debug_span!("write", number, records = effects.writes()).entered();
-        self.number = number;
         let outputs = effects.release(self)?;
         self.report(Report::Released(outputs));
         checkpoint.map_or(Ok(()), |records| self.begin_checkpoint(records))
@@ -149,11 +236,12 @@ impl<S: Service> Writer<S> {
     fn begin_checkpoint(&mut self, mut records: Vec<S::Record>) -> io::Result<()> {
         mutate!(self.options, CheckpointWithoutVote => records.remove(0));
         let (file, identity, frames) = (self.wal.begin_snapshot(), self.identity.clone(), self.sizes.frames);
-        self.ask_from = None;
-        self.checkpoint = Some(thread::Builder::new().name("checkpoint".to_owned()).spawn(move || {
+        let write = move || {
             let bytes = encode_checkpoint(&identity, &records);
             file?.write(&bytes).map(|()| Sizes { checkpoint: bytes.len() as u64, frames })
-        })?);
+        };
+        self.ask_from = None;
+        self.checkpoint = Some(Background::spawn("checkpoint", Box::new(write))?);
         Ok(())
     }
 
@@ -184,7 +272,7 @@ impl<S: Service> Writer<S> {
 
     fn report(&self, report: Report<S>) {
         // A driver that has stopped needs no reports.
-        let _ = self.reports.blocking_send(Ok(report));
+        let _ = self.reports.send(Ok(report));
     }
 
     fn sync_up_to(&mut self, number: u64) -> io::Result<()> {
@@ -199,21 +287,8 @@ impl<S: Service> Writer<S> {
 }
 
 impl<S: Service> Log<S::Record> for Writer<S> {
-    /// Appends one frame, so that a crash keeps all records of a step or none. It waits while the disk is full.
-    fn append(&mut self, records: &[S::Record]) -> io::Result<()> {
-        mutate!(self.options, LateSync => self.sync_up_to(self.number - 1)?);
-        encode(&records, &mut self.frame);
-        while let Err(error) = self.wal.append(&self.frame) {
-            if !error.is_full() || self.reports.is_closed() {
-                return Err(io::Error::other(error));
-            }
-            self.set_full(true);
-            thread::sleep(POLL);
-        }
-        self.sizes.frames += self.frame.len() as u64;
-        self.written_bytes.increment(self.frame.len() as u64);
-        self.frame.clear();
-        self.frame.shrink_to(1 << 20);
+    /// [`Self::try_append`] has appended the records already. This method could not wait for space in a simulation.
+    fn append(&mut self, _: &[S::Record]) -> io::Result<()> {
         Ok(())
     }
 

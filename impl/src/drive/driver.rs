@@ -10,7 +10,9 @@ use crate::{Planted, failure_detector};
 use metrics::{Counter, counter, gauge};
 use proofmark_core::{Effects, Input, Log, NodeId, Output, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::hash::{BuildHasherDefault, DefaultHasher};
 use std::io;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
@@ -35,7 +37,8 @@ pub struct Driver<S: Service> {
     detector: Option<Hosted>,
     start: Instant,
     now: Instant,
-    callers: HashMap<u64, Caller<S::Output>>,
+    /// The hasher is fixed, so that callers are dropped in the same order in each run of a simulation.
+    callers: HashMap<u64, Caller<S::Output>, BuildHasherDefault<DefaultHasher>>,
     /// The identifier of the last operation.
     last_id: u64,
     /// The leader and the addresses at the last tick.
@@ -112,6 +115,9 @@ impl<S: Service> Driver<S> {
         let (node, effects) = S::recover(config, &records.into_iter().flatten().collect::<Vec<_>>());
         let probes = mpsc::channel(MESSAGES);
         let (handle, inbox) = Handle::new(options.queue_bytes, probes.0);
+        // The log and the network may still have operations of an earlier start.
+        let mut last_id = fastrand::u64(..1 << 62);
+        mutate!(options, OperationIdsRestart => last_id = 0);
         let start = Instant::now();
         Ok(Self {
             id: identity.node,
@@ -130,9 +136,8 @@ impl<S: Service> Driver<S> {
             timers: Timers::new(),
             start,
             now: start,
-            callers: HashMap::new(),
-            // The log and the network may still have operations of an earlier start.
-            last_id: fastrand::u64(..1 << 62),
+            callers: HashMap::default(),
+            last_id,
             leader: None,
             requests: counter!("proofmark_requests_total"),
         })
@@ -199,16 +204,25 @@ impl<S: Service> Driver<S> {
             // Peers wait while the disk is far behind. Clients can still read.
             let has_room = self.effects.outputs() < HELD_OUTPUTS;
             let (mut report, mut timer, mut has_probed) = (None, None, false);
-            tokio::select! {
-                next = next_report(self.disk.as_mut()) => report = Some(next?),
-                _ = self.inbox.messages.recv_many(&mut messages, BATCH), if has_room => {}
-                _ = self.inbox.calls.recv_many(&mut calls, BATCH) => {}
-                fired = self.timers.fired() => timer = Some(fired),
-                () = next_probe(self.detector.as_mut()) => has_probed = true,
-            }
+            any(&mut [
+                pin!(async { report = Some(next_report(self.disk.as_mut()).await) }),
+                pin!(async {
+                    if !has_room {
+                        std::future::pending::<()>().await;
+                    }
+                    self.inbox.messages.recv_many(&mut messages, BATCH).await;
+                }),
+                pin!(async { _ = self.inbox.calls.recv_many(&mut calls, BATCH).await }),
+                pin!(async { timer = Some(self.timers.fired().await) }),
+                pin!(async {
+                    next_probe(self.detector.as_mut()).await;
+                    has_probed = true;
+                }),
+            ])
+            .await;
             self.now = Instant::now();
             if let Some(report) = report {
-                self.take_report(report, network);
+                self.take_report(report?, network);
             }
             if has_probed {
                 self.flush_detector(network);
@@ -395,6 +409,17 @@ async fn requeue() {
         }
         context.waker().wake_by_ref();
         Poll::Pending
+    })
+    .await;
+}
+
+/// Waits until one of the futures completes. It is as fair as `select!`, whose random numbers no simulation can seed
+/// without a compiler flag.
+async fn any(futures: &mut [Pin<&mut (dyn Future<Output = ()> + Send + '_)>]) {
+    std::future::poll_fn(|context| {
+        let (before, after) = futures.split_at_mut(fastrand::usize(..futures.len()));
+        let is_ready = after.iter_mut().chain(before).any(|future| future.as_mut().poll(context).is_ready());
+        if is_ready { Poll::Ready(()) } else { Poll::Pending }
     })
     .await;
 }

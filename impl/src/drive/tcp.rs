@@ -1,5 +1,6 @@
 //! Connections to peers. Each node sends on those that it has made, and receives on those that it has accepted.
 
+use super::host::Listener;
 use super::wire::Wire;
 use super::{Backoff, Bug, ClusterId, Handle, Hello, Identity, Network, Peer, Ping, Tls, VERSIONS, accept};
 use crate::replicated::Service;
@@ -10,10 +11,11 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, OnceLock};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 use tracing::Instrument;
 
 /// The network of a node. Dropping it closes the listener and all connections.
@@ -88,6 +90,15 @@ impl TcpOptions {
 impl<S: Service> Tcp<S> {
     /// Accepts peers and clients for a node. It must be called within a tokio runtime.
     pub fn start(listener: TcpListener, handle: Handle<S>, identity: &Identity, options: TcpOptions) -> Self {
+        Self::start_on(Box::new(listener), handle, identity, options)
+    }
+
+    pub(crate) fn start_on(
+        listener: Box<dyn Listener>,
+        handle: Handle<S>,
+        identity: &Identity,
+        options: TcpOptions,
+    ) -> Self {
         let Identity { cluster, node, protocol, .. } = identity.clone();
         let (peers, heard, incarnation) = Default::default();
         let shared = Arc::new(Shared { cluster, node, protocol, options, peers, heard, incarnation });

@@ -1,11 +1,11 @@
 //! Mutual TLS.
 
-use super::wire::{Stream, invalid};
+use super::host::Stream;
+use super::wire::invalid;
 use proofmark_core::NodeId;
 use std::fmt::{self, Display};
 use std::io;
 use std::sync::Arc;
-use tokio::net::TcpStream;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use tokio_rustls::rustls::server::{ParsedCertificate, WebPkiClientVerifier};
@@ -65,13 +65,13 @@ impl Tls {
         self.certificate.check_node(node)
     }
 
-    pub(super) async fn connect(&self, address: &str, stream: TcpStream) -> io::Result<Box<dyn Stream>> {
+    pub(super) async fn connect(&self, address: &str, stream: Box<dyn Stream>) -> io::Result<Box<dyn Stream>> {
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
         let name = ServerName::try_from(host.to_owned()).map_err(unusable("the host name"))?;
         Ok(Box::new(self.connector.connect(name, stream).await.map_err(|error| failed(&error))?))
     }
 
-    pub(super) async fn accept(&self, stream: TcpStream) -> io::Result<(Box<dyn Stream>, Certificate)> {
+    pub(super) async fn accept(&self, stream: Box<dyn Stream>) -> io::Result<(Box<dyn Stream>, Certificate)> {
         let stream = self.acceptor.accept(stream).await.map_err(|error| failed(&error))?;
         let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first).cloned();
         Ok((Box::new(stream), Certificate(certificate.ok_or_else(|| invalid("no certificate"))?)))

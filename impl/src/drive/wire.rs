@@ -1,21 +1,17 @@
 //! Frames on a connection: a length of 4 bytes, big-endian, and a value in postcard's format.
 
 use super::Tls;
+use super::host::{self, Stream};
 use bytes::BytesMut;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use socket2::{SockRef, TcpKeepalive};
 use std::io::{self, ErrorKind};
 use std::time::Duration;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
+use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio_util::codec::{Decoder, LengthDelimitedCodec};
-
-/// A connection with or without TLS.
-pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// Both halves of a connection.
 pub(super) struct Wire {
@@ -46,11 +42,10 @@ impl Wire {
     }
 
     pub(super) async fn connect(address: &str, tls: Option<&Tls>) -> io::Result<Self> {
-        let stream = TcpStream::connect(address).await?;
-        configure(&stream)?;
+        let stream = host::connect(address).await?;
         Ok(Self::new(match tls {
             Some(tls) => tls.connect(address, stream).await?,
-            None => Box::new(stream),
+            None => stream,
         }))
     }
 }

@@ -5,6 +5,7 @@ use super::{
     Backup, Bug, ClientOptions, Config, Consensus, Entry, Limits, LogSettings, Node, Protocol, Role, check_address,
     members,
 };
+use crate::drive::host::{self, Listener};
 use crate::drive::{self, ClusterId, Driver, Hello, Identity, Observer, Opened, Storage, Tcp, TcpOptions};
 use crate::raft::Raft;
 use crate::replicated::{self, Sessions};
@@ -16,7 +17,6 @@ use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tracing::Instrument;
@@ -87,7 +87,7 @@ pub enum ServeError {
 pub(super) struct Prepared {
     options: ServeOptions,
     opened: Opened,
-    listener: TcpListener,
+    listener: Box<dyn Listener>,
     stop: Boxed<()>,
 }
 
@@ -110,8 +110,7 @@ fn boxed(options: ServeOptions, stop: Boxed<()>) -> Boxed<Result<(), ServeError>
 async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeError> {
     options.validate().map_err(ServeError::Settings)?;
     let (directory, settings) = (options.directory.clone(), options.wal.clone());
-    let opened = tokio::task::spawn_blocking(move || Storage::open(&directory, settings)).await;
-    let opened = opened.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()))?;
+    let opened = host::blocking(move || Storage::open(&directory, settings)).await?;
     if let Opened::Used(storage) = &opened {
         options.protocol = Some(options.stored_protocol(storage.identity()).map_err(ServeError::Settings)?);
     }
@@ -122,7 +121,7 @@ async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeErro
     .map_err(ServeError::Settings)?;
     // The directory stays blank if this fails, so that the addresses can still be corrected.
     let address = options.listen_address();
-    let listener = TcpListener::bind(&address).await.map_err(|error| ServeError::Listen(address, error))?;
+    let listener = host::bind(&address).await.map_err(|error| ServeError::Listen(address, error))?;
     (options.protocol().engine().run)(Prepared { options, opened, listener, stop }).await
 }
 
@@ -145,7 +144,7 @@ pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), Serve
     } else {
         tracing::warn!("{origin}");
     }
-    let network = Tcp::start(listener, driver.handle(), &identity, options.network);
+    let network = Tcp::start_on(listener, driver.handle(), &identity, options.network);
     tracing::info!(cluster = %identity.cluster, protocol = %identity.protocol, "listening on {address}");
     Ok(driver.run(network, stop).await?)
 }

@@ -119,7 +119,7 @@ impl Client {
             Response::Opened(id) => id,
             other => return Err(failure(&other)),
         };
-        let keeper = Arc::new(Keeper::new(cluster, Session::new(id, sent, lease, grace, planted)));
+        let keeper = Arc::new(Keeper::new(cluster, Session::new(id, sent, lease, grace, planted), planted));
         let (alive, dropped) = oneshot::channel();
         tokio::spawn(keeper.clone().run(dropped));
         Ok(Self { keeper, _alive: Arc::new(alive) })
@@ -188,6 +188,8 @@ impl Client {
             Response::Over if acquire.waits => return Err(Error::Full),
             other => return Err(failure(&other)),
         }
+        mutate!(self.keeper, ReturnsLapsedLock => return Ok(guard));
+        // The grant may have been delayed for longer than the lease.
         self.keeper.until_held().await?;
         Ok(guard)
     }

@@ -2,7 +2,13 @@
 
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, TryRecvError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+#[cfg(not(feature = "drive"))]
+use std::time::Instant;
+
+// This is the same clock, except that a simulation of the driver controls it.
+#[cfg(feature = "drive")]
+use tokio::time::Instant;
 
 use super::Error;
 use super::directory::Directory;

@@ -1,8 +1,8 @@
 //! Drives a [`Session`]: sends its requests, and renews its lease.
 
 use super::{Error, POLL, Result, Status, call, clock};
-use crate::kv;
-use crate::locks::service::{Request, Response, Session, Ticket};
+use crate::locks::service::{Bug, Request, Response, Session, Ticket};
+use crate::{Planted, kv};
 use parking_lot::Mutex;
 use proofmark_core::Time;
 use std::sync::Arc;
@@ -17,11 +17,12 @@ pub(super) struct Keeper {
     pub(super) runtime: Handle,
     /// Notified when an answer has changed the status.
     changed: Notify,
+    pub(super) planted: Planted<Bug>,
 }
 
 impl Keeper {
-    pub(super) fn new(cluster: kv::Client, session: Session) -> Self {
-        Self { cluster, session: Mutex::new(session), runtime: Handle::current(), changed: Notify::new() }
+    pub(super) fn new(cluster: kv::Client, session: Session, planted: Planted<Bug>) -> Self {
+        Self { cluster, session: Mutex::new(session), runtime: Handle::current(), changed: Notify::new(), planted }
     }
 
     /// Renews the lease until the session is lost, or closes it when the client is dropped.
@@ -40,6 +41,7 @@ impl Keeper {
             if clock::now() < due {
                 clock::nap(due).await;
             } else if self.send(request).await.is_err() {
+                mutate!(self, RenewalsEndAtTimeout => return);
                 sleep(clock::NAP).await;
             }
         }
@@ -113,6 +115,7 @@ impl Keeper {
                 return status;
             }
             tokio::select! {
+                biased;
                 () = changed => {}
                 () = clock::nap(next) => {}
             }

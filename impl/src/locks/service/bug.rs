@@ -48,4 +48,8 @@ pub enum Bug {
     TakesStaleGrant,
     /// The fence admits old sequencers.
     FenceAdmitsAll,
+    /// The async client returns a lock whose grant arrives after the lease has lapsed.
+    ReturnsLapsedLock,
+    /// The async client stops renewing its lease when one renewal has timed out.
+    RenewalsEndAtTimeout,
 }
