@@ -1,0 +1,44 @@
+//! Runs `kv::serve` with its driver and write-ahead log, `kv::Client` and the lock client under `proofmark-sim`.
+//! docs/internals/store-tests.md is the manual.
+
+#![cfg(test)]
+
+mod holders;
+mod host;
+mod locks;
+mod nodes;
+mod store;
+
+use proofmark_sim::{Simulation, Verdict};
+use std::cell::Cell;
+use std::fmt::Display;
+
+/// Checks that the first seed that fails violates this property, and does so in the same way when it is repeated.
+#[track_caller]
+fn assert_killed(mutant: Simulation, property: &str) {
+    let report = mutant.seeds(MUTANT_SEEDS).shrinking(false).run();
+    println!("{report}");
+    assert_eq!((report.verdict(), report.rule()), (Verdict::Violated, Some(property)));
+}
+
+/// Reports a violation, unless the run has a mutant that must be killed by another property.
+fn violation(property: &str, explanation: impl Display) {
+    if EVIDENCE.get().is_none_or(|evidence| evidence == property) {
+        proofmark_sim::violation(property, explanation);
+    }
+}
+
+/// Returns a random item.
+fn pick<T: Copy>(items: &[T]) -> T {
+    items[fastrand::usize(..items.len())]
+}
+
+thread_local! {
+    /// The property that must kill the mutant of this thread's run, if it has one.
+    static EVIDENCE: Cell<Option<&'static str>> = const { Cell::new(None) };
+}
+
+/// The number of seeds for code without a planted bug, unless `PROOFMARK_SEEDS` is set.
+const SEEDS: u64 = 5;
+/// The number of seeds after which a mutant has survived.
+const MUTANT_SEEDS: u64 = 1_000;

@@ -1,0 +1,120 @@
+//! The servers of a run. Each runs `kv::serve` on the log's simulated disk, which gets the plan's faults of disks.
+
+use crate::{EVIDENCE, pick};
+use proofmark_core::NodeId;
+use proofmark_impl::Planted;
+use proofmark_impl::drive::{self, Bug};
+use proofmark_impl::kv::{Limits, Protocol, ServeError, ServeOptions, serve};
+use proofmark_impl::wal::testing::{Fault as DiskFault, SimulatedDisk};
+use proofmark_sim::{Cluster, FaultKind, disk_fault, now, violation};
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::future::pending;
+use std::io::ErrorKind;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// The kinds of fault that cannot affect a node. It sends no datagrams, and its disk tears writes at any crash.
+pub(crate) const IRRELEVANT_FAULTS: [FaultKind; 2] = [FaultKind::Loss, FaultKind::TornWrite];
+
+/// Adds one to five nodes with random settings, and returns their addresses. To be killed in few and fast runs, a
+/// mutant gets one node, which replays its whole log at each start.
+pub(crate) fn add(cluster: &mut Cluster, protocol: Protocol, planted: Planted<Bug>) -> Vec<String> {
+    let name = |id: NodeId| format!("node-{id}");
+    let has_mutant = EVIDENCE.get().is_some();
+    let count = if has_mutant { 1 } else { pick(&[1, 2, 3, 3, 3, 3, 4, 5]) };
+    let ids = (1..=count).map(NodeId);
+    let addresses: BTreeMap<_, _> = ids.map(|id| (id, format!("{}:{PORT}", name(id)))).collect();
+    let mut options = ServeOptions::new(NodeId(1), addresses.clone(), "/data");
+    options.listen = Some(format!("0.0.0.0:{PORT}"));
+    options.protocol = Some(protocol);
+    options.election_timeout = Duration::from_millis(fastrand::u64(100..=200));
+    options.probe_period = Some(Duration::from_millis(pick(&[0, 30])));
+    // Small sizes force new segments, checkpoints and transfers of snapshots. With large ones, a restart replays much.
+    options.limits = Limits { quota_bytes: 4 << 10, history_bytes: pick(&[0, 2 << 10, 32 << 10]) };
+    options.wal.segment_bytes = pick(&[1 << 10, 16 << 10]);
+    options.driver.checkpoint_bytes = if has_mutant { 1 << 20 } else { pick(&[1 << 10, 8 << 10, 1 << 20]) };
+    // The smaller queue has room for only a few commands, so the node is often busy.
+    options.driver.queue_bytes = pick(&[64 << 10, options.driver.queue_bytes]);
+    (options.driver.planted, options.network.planted) = (planted, planted);
+    for &id in addresses.keys() {
+        let disk = RefCell::new(SimulatedDisk::new(fastrand::u64(..)));
+        let mut node = Node { name: name(id), options: options.clone(), disk, started: Cell::default() };
+        node.options.id = id;
+        cluster.server(name(id), async move || node.run().await);
+    }
+    addresses.into_values().collect()
+}
+
+/// The state of a server that outlasts its process.
+struct Node {
+    name: String,
+    options: ServeOptions,
+    disk: RefCell<SimulatedDisk>,
+    /// The time of the last start.
+    started: Cell<Duration>,
+}
+
+impl Node {
+    /// Runs the node, and restarts it when a fault of its disk has stopped it. Any other error is a violation.
+    async fn run(&self) -> Result<(), ServeError> {
+        loop {
+            let disk = self.reopen_disk();
+            let mut options = self.options.clone();
+            options.wal.file_system = Arc::new(disk.clone());
+            let error = tokio::select! {
+                biased;
+                () = self.inject_faults(&disk) => unreachable!("it never ends"),
+                result = serve(options, pending()) => result.expect_err("nothing stops the node"),
+            };
+            // Only a new directory needs space to start.
+            let lacks_space = matches!(&error, ServeError::Storage(drive::Error::Wal(error)) if error.is_full());
+            if disk.failed_operation().is_none() && !lacks_space {
+                violation(NO_EXIT, format_args!("{} has stopped: {error}", self.name));
+                return Err(error);
+            }
+            proofmark_sim::note(format_args!("stops: {error}"));
+            sleep(RESTART_DELAY).await;
+        }
+    }
+
+    /// Returns the disk as a new process finds it.
+    fn reopen_disk(&self) -> SimulatedDisk {
+        let started = self.started.replace(now());
+        let has_lost_power = self.crashes().any(|crash| (started..=now()).contains(&crash));
+        self.disk.replace_with(|disk| if has_lost_power { disk.after_power_loss() } else { disk.after_kill() });
+        self.disk.borrow().clone()
+    }
+
+    async fn inject_faults(&self, disk: &SimulatedDisk) {
+        let crashes: Vec<_> = self.crashes().collect();
+        let soon = || disk.operations() + fastrand::u64(..4);
+        while disk.failed_operation().is_none() {
+            disk.set_capacity(if disk_fault(FaultKind::FullDisk).is_some() { 0 } else { u64::MAX });
+            // No simulated time passes within a call of the log. To interrupt one, the disk stops before its host.
+            if crashes.iter().any(|crash| (now()..=now() + POLL).contains(crash)) && fastrand::bool() {
+                disk.inject(soon(), DiskFault::Crash);
+            } else {
+                let operation = disk_fault(FaultKind::FailingDisk).map_or(u64::MAX, |_| soon());
+                disk.inject(operation, DiskFault::Error(ErrorKind::Other));
+            }
+            sleep(POLL).await;
+        }
+        pending::<()>().await;
+    }
+
+    /// Returns the times at which the host loses power.
+    fn crashes(&self) -> impl Iterator<Item = Duration> {
+        let faults = proofmark_sim::plan().faults.into_iter();
+        let crashes = faults.filter(|fault| fault.kind == FaultKind::Crash && fault.hosts.contains(&self.name));
+        crashes.map(|fault| Duration::from_millis(fault.start_ms))
+    }
+}
+
+const NO_EXIT: &str = "nodes do not fail by themselves";
+
+const PORT: u16 = 7_000;
+/// The time between two looks at the faults of the disk.
+const POLL: Duration = Duration::from_millis(10);
+const RESTART_DELAY: Duration = Duration::from_millis(100);

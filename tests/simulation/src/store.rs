@@ -1,0 +1,176 @@
+//! Clients of the store read, write, compare-and-set and watch registers. The history must be linearizable.
+
+use crate::host::{self, FAST_DISK, SLOW_DISK};
+use crate::nodes::{self, IRRELEVANT_FAULTS};
+use crate::{EVIDENCE, SEEDS, assert_killed, pick, violation};
+use proofmark_impl::Planted;
+use proofmark_impl::drive::Bug;
+use proofmark_impl::kv::{
+    Client, ClientError, ClientOptions, KeyRange, KeyValue, Protocol, PutRequest, RangeRequest, Rejection, RequestOp,
+    TxnRequest,
+};
+use proofmark_sim::{Error, FaultKind, Reply, Request, Simulation, Value, workload};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::time::Duration;
+use tokio::time::sleep;
+
+#[test]
+fn on_raft() {
+    simulation(Protocol::Raft, None).seeds(SEEDS).assert_ok();
+}
+
+#[test]
+fn on_paxos() {
+    simulation(Protocol::Paxos, None).seeds(SEEDS).assert_ok();
+}
+
+#[test]
+fn mutant_operation_ids_restart() {
+    kill(Bug::OperationIdsRestart, FaultKind::Kill, OWN_ANSWER);
+}
+
+#[test]
+fn mutant_late_sync() {
+    kill(Bug::LateSync, FaultKind::Crash, "not-linearizable");
+}
+
+/// Checks that a kind of fault makes a bug violate a property.
+#[track_caller]
+fn kill(bug: Bug, fault: FaultKind, property: &'static str) {
+    assert_killed(simulation(Protocol::Raft, Some((bug, property))).faults([fault]), property);
+}
+
+fn simulation(protocol: Protocol, mutant: Option<(Bug, &'static str)>) -> Simulation {
+    let planted = mutant.map_or(Planted::none(), |(bug, _)| Planted::some(bug));
+    let simulation = Simulation::new(move |cluster| {
+        EVIDENCE.set(mutant.map(|(_, property)| property));
+        host::install(cluster.seed(), if mutant.is_some() { &[SLOW_DISK] } else { &[FAST_DISK, FAST_DISK, SLOW_DISK] });
+        let addresses = nodes::add(cluster, protocol, planted);
+        let (clients, revisions) = (RefCell::new(BTreeMap::new()), Rc::new(Revisions::default()));
+        let shared = Rc::clone(&revisions);
+        // A client outlasts an operation with an unknown outcome, so that it uses the session of that one again.
+        let connect = async move |index: usize| {
+            Ok(clients.borrow_mut().entry(index).or_insert_with(|| start_client(&addresses, &shared)).clone())
+        };
+        cluster.clients(CLIENTS, workload::cas_register(), connect, async move |client, request| {
+            execute(client, request, &revisions).await.or_else(classify)
+        });
+    });
+    simulation.timeout(TIMEOUT).duration(6 * TIMEOUT).without(IRRELEVANT_FAULTS)
+}
+
+/// Returns a client with random settings. It may share its connection with a watcher.
+fn start_client(addresses: &[String], revisions: &Rc<Revisions>) -> Client {
+    let mut addresses = addresses.to_vec();
+    fastrand::shuffle(&mut addresses);
+    let mut options = ClientOptions::default();
+    // With the longer timeout, the simulator drops the call first.
+    options.timeout = pick(&[TIMEOUT, 10 * TIMEOUT]);
+    options.attempt_timeout = pick(&[TIMEOUT / 8, TIMEOUT / 2]);
+    let client = Client::new(addresses, options);
+    if fastrand::u8(..4) == 0 {
+        tokio::task::spawn_local(watch(client.clone(), Rc::clone(revisions)));
+    }
+    client
+}
+
+/// Makes a request in one of the ways that the API has for it.
+async fn execute(client: &Client, request: &Request, revisions: &Revisions) -> Result<Reply, ClientError> {
+    let (key, value) = (request.key.to_string(), &request.value);
+    match request.function {
+        "read" => {
+            let range = if fastrand::bool() { KeyRange::key(key.clone()) } else { all_keys() };
+            let limit = pick(&[0, 4, u64::MAX]);
+            let kvs = client.range(RangeRequest { limit, ..range.into() }).await?.kvs;
+            Ok(Reply::ok(kvs.iter().find(|kv| kv.key == key).map_or(Value::NIL, |kv| revisions.read(kv))))
+        }
+        "write" => {
+            let revision = if fastrand::bool() {
+                client.put(key, encode(value)).await?
+            } else {
+                let success =
+                    vec![RequestOp::Put(PutRequest { key: key.into(), value: encode(value).into(), lease: 0 })];
+                client.txn(TxnRequest { success, ..TxnRequest::default() }).await?.revision
+            };
+            revisions.record(revision, value);
+            Ok(Reply::ok(value.clone()))
+        }
+        _ => {
+            let [old, new] = value.as_tuple().expect("a `cas` has two values").map(|value| encode(&value));
+            let has_set = client.compare_and_set(key, Some(old.into()), new).await?;
+            Ok(if has_set { Reply::ok(value.clone()) } else { Reply::fail("the key has another value") })
+        }
+    }
+}
+
+/// Turns the error of a client into the outcome of its operation.
+fn classify(error: ClientError) -> Result<Reply, Error> {
+    let ClientError::Unknown(reason) = error else { return Ok(Reply::fail(error)) };
+    if reason.contains("does not fit the request") {
+        violation(OWN_ANSWER, "A client has got the answer to another kind of request.");
+    }
+    Err(reason.into())
+}
+
+/// Watches all keys for ever. Each write changes one, so the events must have consecutive revisions.
+async fn watch(client: Client, revisions: Rc<Revisions>) {
+    // The empty store has revision 1.
+    let mut next = 2;
+    let mut watcher = client.watch(all_keys(), next);
+    loop {
+        match watcher.next().await {
+            Ok(events) => {
+                for event in events {
+                    if event.kv().mod_revision != next {
+                        violation(NO_GAPS, format_args!("A watcher has got {event:?} instead of revision {next}."));
+                    }
+                    revisions.read(event.kv());
+                    next += 1;
+                }
+            }
+            Err(ClientError::Rejected(Rejection::Compacted { oldest })) => {
+                (next, watcher) = (oldest, client.watch(all_keys(), oldest));
+            }
+            Err(_) => sleep(TIMEOUT / 8).await,
+        }
+    }
+}
+
+/// Pads one value in four with spaces, so that frames of the log have many sizes.
+fn encode(value: &Value) -> String {
+    let number = value.as_int().expect("a value is a number");
+    let width = if number % 4 == 1 { number.unsigned_abs() as usize * 37 % 600 } else { 0 };
+    format!("{number:<width$}")
+}
+
+fn all_keys() -> KeyRange {
+    KeyRange { key: "0".into(), range_end: "\0".into() }
+}
+
+/// The value that each revision has written, according to the answers so far. A history of registers does not show when
+/// a write gets the answer to another.
+#[derive(Default)]
+struct Revisions(RefCell<BTreeMap<u64, Value>>);
+
+impl Revisions {
+    /// Records and returns the value of a key.
+    fn read(&self, kv: &KeyValue) -> Value {
+        let value = Value::number(String::from_utf8_lossy(&kv.value).trim_end());
+        self.record(kv.mod_revision, &value);
+        value
+    }
+
+    fn record(&self, revision: u64, value: &Value) {
+        if let Some(other) = self.0.borrow_mut().insert(revision, value.clone()).filter(|other| other != value) {
+            violation(OWN_ANSWER, format_args!("Two answers say that revision {revision} wrote {other} and {value}."));
+        }
+    }
+}
+
+const OWN_ANSWER: &str = "each answer belongs to its request";
+const NO_GAPS: &str = "watches return exactly the changes";
+
+const CLIENTS: usize = 4;
+const TIMEOUT: Duration = Duration::from_millis(400);
