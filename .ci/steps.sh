@@ -118,12 +118,17 @@ test_recorders() {
 # These features of openraft 0.9 change it for the whole build.
 readonly -a openraft_features=(-p proofmark-openraft --features "v0_10,storage-v2,single-term-leader")
 
+simulated_services() {
+    step "the store and the lock service in the simulator" test_recorders -p proofmark-simulation-tests "$@"
+}
+
 recorders() {
     step "format of the recorders" in_workspace recorders fmt --all --check
     step "recorders" test_recorders -p proofmark-raft-runs -p proofmark-raft-rs -p proofmark-openraft
     step "the simulator" test_recorders -p proofmark-sim
     step "examples of the recorders and the simulator" \
         test_recorders -p counter -p tally -p quorum --features quorum/guide
+    simulated_services
     step "clippy with openraft's other features" \
         in_workspace recorders clippy -p shared-features "${openraft_features[@]}" --all-targets -- -D warnings
 }

@@ -49,6 +49,12 @@ fn a_change_to_the_conformance_checks_selects_no_crate_of_a_model() {
 }
 
 #[test]
+fn a_change_to_the_driver_selects_its_simulation() {
+    assert_eq!(listed(&selection(&["impl/src/drive/disk.rs"]), "also"), ["simulation"]);
+    assert_eq!(listed(&selection(&["tests/simulation/src/lib.rs"]), "also"), ["recorders"]);
+}
+
+#[test]
 fn a_page_of_the_manual_selects_the_tests_that_read_it() {
     let selected = selection(&["docs/tutorials/locks.md"]);
     assert!(listed(&selected, "packages").contains(&"proofmark-kv"), "{selected}");
