@@ -175,7 +175,11 @@ impl Run {
             sent: 0,
             disk: Disk::new(syncs.contains(&i)),
         });
-        Self { nodes: nodes.collect(), follower: Follower::new(names, at_once), digests: Digests::default() }
+        let nodes = nodes.collect();
+        // A server that crashes before a sync returns to an earlier term, whose messages can still arrive.
+        let follower = Follower::new(names, at_once);
+        let follower = if syncs.is_empty() { follower } else { follower.keeping_messages() };
+        Self { nodes, follower, digests: Digests::default() }
     }
 
     fn take(&mut self, read: &Read, causality: Causality) -> Result<(), Unexplained> {

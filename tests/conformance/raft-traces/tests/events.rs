@@ -62,6 +62,23 @@ fn committed() -> Vec<Value> {
 }
 
 #[test]
+fn a_crash_can_return_a_server_to_a_term_that_all_have_left() {
+    let heartbeat = json!({
+        "type": "AppendEntries", "from": "a", "to": "c", "term": 1, "prev_log_index": 1, "prev_log_term": 1,
+        "entries": 0, "leader_commit": 1,
+    });
+    let mut events = committed();
+    events.extend([json!({ "node": "a", "sent": [heartbeat] }), json!({ "node": "c", "action": "Sync" })]);
+    events.extend(voted_with("b", "a", 2, (1, 1)));
+    events.extend([
+        json!({ "node": "c", "state": { "current_term": 2 } }),
+        json!({ "node": "c", "action": "Start", "state": { "current_term": 1, "last_log_index": 1 } }),
+        json!({ "node": "c", "received": heartbeat, "state": { "commit_index": 1 } }),
+    ]);
+    assert_eq!(evidence(&events), None);
+}
+
+#[test]
 fn a_message_may_leave_when_its_term_is_over() {
     let mut events = voted("a", "b", 1);
     events.extend(voted("c", "b", 2));
