@@ -22,4 +22,12 @@ pub enum Bug {
     WatchIgnoresCompaction,
     /// The leader grants a lock when it appends the request, before a quorum has it.
     GrantsBeforeQuorum,
+    /// The last voter can be removed.
+    LastVoterRemoved,
+    /// The identifier of a removed member can be added again.
+    RemovedIdReused,
+    /// Each put of a transaction is compared with the quota alone.
+    QuotaCheckedPerPut,
+    /// A new leader does not repeat its `Configure` if its log is busy.
+    ConfiguresOnce,
 }

@@ -1,6 +1,7 @@
 //! The members that operators have asked for. They are in the state machine, so any leader can complete a change.
 
-use super::{Member, Rejection, Role};
+use super::{Bug, Member, Rejection, Role};
+use crate::Planted;
 use crate::replicated::Status;
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
@@ -15,7 +16,14 @@ impl Members {
         self.0.insert(id, Member { address: address.to_owned(), role, has_started: false });
     }
 
-    pub(super) fn add(&mut self, id: NodeId, address: &str, role: Role) -> Result<(), Rejection> {
+    pub(super) fn add(
+        &mut self,
+        id: NodeId,
+        address: &str,
+        role: Role,
+        planted: Planted<Bug>,
+    ) -> Result<(), Rejection> {
+        mutate!(in planted, RemovedIdReused if self.is_removed(id) => self.0.remove(&id));
         let mut current = self.0.iter().filter(|(_, member)| member.role != Role::Removed);
         let problem = if self.0.contains_key(&id) {
             format!("the ID {id} is taken; a cluster uses each ID only once")
@@ -31,10 +39,11 @@ impl Members {
     }
 
     /// Promotes or removes a member.
-    pub(super) fn set_role(&mut self, id: NodeId, role: Role) -> Result<(), Rejection> {
+    pub(super) fn set_role(&mut self, id: NodeId, role: Role, planted: Planted<Bug>) -> Result<(), Rejection> {
         let stays =
             |(other, member): (&NodeId, &Member)| *other != id && member.role == Role::Voter && member.has_started;
-        let is_last = role == Role::Removed && !self.0.iter().any(stays);
+        let mut is_last = role == Role::Removed && !self.0.iter().any(stays);
+        mutate!(in planted, LastVoterRemoved => is_last = false);
         match self.0.get_mut(&id).filter(|member| member.role != Role::Removed) {
             None => Err(Rejection::Members(format!("node {id} is not a member"))),
             Some(Member { role: Role::Voter, .. }) if is_last => {

@@ -33,6 +33,8 @@ pub struct Node<L> {
     is_disk_full: bool,
     /// Whether it led after the last step.
     leads: bool,
+    /// Whether it has become the leader, and its log has not taken its `Configure` yet.
+    must_configure: bool,
     /// The revision after the last step.
     revision: u64,
     /// The commit index at the last tick. A member that has this entry counts as caught up.
@@ -99,6 +101,7 @@ impl<L: ReplicatedLog<Entry>> Core for Node<L> {
             limits: config.limits,
             is_disk_full: false,
             leads: false,
+            must_configure: false,
             revision: 0,
             recent_commit: 0,
             watches: Watches::default(),
@@ -359,17 +362,28 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
                 effects.push_early_reply(reply);
             }
         });
+        mutate!(self, LastVoterRemoved | RemovedIdReused | QuotaCheckedPerPut => self.plant_in_store());
         self.update_master(now, effects);
         if self.revision != self.store().revision() {
             self.revision = self.store().revision();
             let answer = |id, output| effects.push_early_reply(Reply::Done { id, output });
             self.watches.poll(self.server.machine().machine(), self.planted, answer);
         }
-        if !std::mem::replace(&mut self.leads, self.server.log().leads()) && self.leads {
-            // The election timeout is random, so the time of the election is too.
-            let (founders, incarnation) = (self.founders.clone(), now.as_nanos());
-            self.propose(now, vec![Command::Configure { founders, incarnation, limits: self.limits }], effects);
+        let led = std::mem::replace(&mut self.leads, self.server.log().leads());
+        let must_configure = std::mem::take(&mut self.must_configure) || !led;
+        if self.leads && must_configure {
+            self.configure(now, effects);
         }
+    }
+
+    /// Proposes the first command of a leader. The log refuses it while too many entries are uncommitted, or while its
+    /// members change. The leader then tries again after each step, so that no command of a client comes before it.
+    fn configure(&mut self, now: Time, effects: &mut Effects<Self>) {
+        // The election timeout is random, so the time of the election is too.
+        let (founders, incarnation, last) = (self.founders.clone(), now.as_nanos(), self.status().last_index);
+        self.propose(now, vec![Command::Configure { founders, incarnation, limits: self.limits }], effects);
+        mutate!(self, ConfiguresOnce => return);
+        self.must_configure = self.status().last_index == last;
     }
 
     /// Turns a result of the state machine into the answer for the client.

@@ -6,10 +6,11 @@ use super::leases::Leases;
 use super::members::Members;
 use super::tail::Tail;
 use super::{
-    DeleteRangeResponse, Event, KeyRange, KeyValue, Outcome, PutRequest, RangeRequest, RangeResponse, Rejection,
+    Bug, DeleteRangeResponse, Event, KeyRange, KeyValue, Outcome, PutRequest, RangeRequest, RangeResponse, Rejection,
     Request, RequestOp, Response, ResponseOp, Role, SnapshotResponse, TxnRequest, TxnResponse, WatchRequest,
     WatchResponse,
 };
+use crate::Planted;
 use crate::locks::service::{self, Locks};
 use crate::replicated::{Bytes, StateMachine};
 use proofmark_core::NodeId;
@@ -28,6 +29,8 @@ pub struct Store {
     pub(super) members: Members,
     pub(super) limits: Limits,
     pub(super) tail: Tail,
+    #[serde(skip)]
+    pub(super) planted: Planted<Bug>,
 }
 
 /// The limits of the store. They decide the results of commands, so the leader puts them into the log.
@@ -167,10 +170,11 @@ impl Store {
             Request::LeaseKeepAlive(id) => self.leases.renew(*id).map(Response::Lease),
             Request::LeaseRevoke(id) => self.revoke(*id).map(done),
             Request::MemberAdd { id, address, is_learner } => {
-                self.members.add(*id, address, if *is_learner { Role::Learner } else { Role::Voter }).map(done)
+                let role = if *is_learner { Role::Learner } else { Role::Voter };
+                self.members.add(*id, address, role, self.planted).map(done)
             }
-            Request::MemberPromote(id) => self.members.set_role(*id, Role::Voter).map(done),
-            Request::MemberRemove(id) => self.members.set_role(*id, Role::Removed).map(done),
+            Request::MemberPromote(id) => self.members.set_role(*id, Role::Voter, self.planted).map(done),
+            Request::MemberRemove(id) => self.members.set_role(*id, Role::Removed, self.planted).map(done),
             Request::Lock(request) => Ok(Response::Lock(self.tail.locks.execute(request))),
             _ => self.read(request),
         }
@@ -215,6 +219,7 @@ impl Store {
         puts.clone().filter(|put| put.lease != 0).try_for_each(|put| self.leases.get(put.lease).map(drop))?;
         let new = |put: &PutRequest| size_of_pair(&put.key, &put.value);
         let growth = |put: &PutRequest| new(put).saturating_sub(self.keys.get(&put.key).map_or(0, size));
+        mutate!(self, QuotaCheckedPerPut => return puts.map(growth).try_for_each(|bytes| self.check_growth(bytes)));
         // The old values are looked up only near the quota.
         self.check_growth(puts.clone().map(new).sum()).or_else(|_| self.check_growth(puts.map(growth).sum()))
     }

@@ -215,6 +215,12 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         &self.machine
     }
 
+    /// Returns the state machine, so that a bug can be planted in it.
+    #[cfg(feature = "kv")]
+    pub(crate) fn machine_mut(&mut self) -> &mut S {
+        &mut self.machine
+    }
+
     /// Returns the node of the log.
     pub fn log(&self) -> &L {
         &self.log

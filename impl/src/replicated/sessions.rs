@@ -94,6 +94,12 @@ impl<S: StateMachine> Sessions<S> {
         &self.machine
     }
 
+    /// Returns the state machine, so that a bug can be planted in it.
+    #[cfg(feature = "kv")]
+    pub(crate) fn machine_mut(&mut self) -> &mut S {
+        &mut self.machine
+    }
+
     fn open_session(&mut self, most: u32) -> u64 {
         let session = self.applied;
         self.open.insert(session, Session { last: None, used: self.applied, bytes: 0 });

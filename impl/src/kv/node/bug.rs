@@ -9,6 +9,16 @@ use proofmark_core::Effects;
 use std::sync::Arc;
 
 impl<L: ReplicatedLog<Entry>> Node<L> {
+    /// Passes the node's bug on to its state machine, which has none after a recovery or a snapshot.
+    pub(super) fn plant_in_store(&mut self) {
+        self.server.machine_mut().machine_mut().planted = self.planted;
+    }
+
+    /// Does the same for the state machine of the lock service.
+    pub(super) fn plant_in_locks(&mut self) {
+        self.server.machine_mut().machine_mut().tail.locks.planted = self.planted_in_locks;
+    }
+
     /// Answers a put before it is in the log. Returns the identifier under which the request goes to the log.
     pub(super) fn acknowledge_early(&self, id: u64, request: &Request, effects: &mut Effects<Self>) -> u64 {
         if !self.leads || !matches!(request, Request::Put(_)) {

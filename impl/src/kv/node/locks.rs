@@ -2,7 +2,7 @@
 
 use super::{Entry, Node, Reply, TICK, Timer};
 use crate::kv::{Command, LOCKS_VERSION, Response};
-use crate::locks::service::{self, Master, Request};
+use crate::locks::service::{self, Bug, Master, Request};
 use crate::replicated::ReplicatedLog;
 use proofmark_core::{Effects, Output, Time, Wait};
 use std::time::Duration;
@@ -32,6 +32,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
 
     /// Tells the master of a step, and starts or ends it with the leadership.
     pub(super) fn update_master(&mut self, now: Time, effects: &mut Effects<Self>) {
+        mutate!(in self.planted_in_locks, LatestDelayWins | NonceIgnored => self.plant_in_locks());
         let locks = self.server.machine().machine().locks();
         if self.server.log().leads() {
             let master = self.master.get_or_insert_with(|| Master::new(now, locks, self.planted_in_locks));

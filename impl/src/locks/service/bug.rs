@@ -48,4 +48,8 @@ pub enum Bug {
     TakesStaleGrant,
     /// The fence admits old sequencers.
     FenceAdmitsAll,
+    /// The lock-delay of a shared holder replaces a longer one that still runs.
+    LatestDelayWins,
+    /// A session is identified by its number alone.
+    NonceIgnored,
 }

@@ -27,7 +27,7 @@ pub struct Locks {
     #[serde(skip)]
     pub(super) journal: Journal,
     #[serde(skip)]
-    planted: Planted<Bug>,
+    pub(crate) planted: Planted<Bug>,
 }
 
 /// A command in the log.
@@ -273,7 +273,8 @@ impl Locks {
     fn delay(&mut self, name: &Name, millis: u64) {
         let lock = self.by_name.get_mut(name).expect("a lock with a holder is kept");
         let running = lock.delay.and_then(|countdown| self.countdowns.stop(countdown));
-        let left_ms = running.map_or(millis, |running| running.left_ms.max(millis));
+        let mut left_ms = running.map_or(millis, |running| running.left_ms.max(millis));
+        mutate!(self, LatestDelayWins => left_ms = millis);
         lock.delay = Some(self.countdowns.start(Subject::Delay(name.clone()), left_ms));
     }
 
@@ -308,6 +309,7 @@ impl Locks {
 
     /// Returns whether a session is open.
     pub fn is_open(&self, id: SessionId) -> bool {
+        mutate!(self, NonceIgnored => return self.sessions.contains_key(&id.number));
         self.session(id.number) == Some(id)
     }
 

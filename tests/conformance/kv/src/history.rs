@@ -9,11 +9,11 @@ mod object;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use coverage::KINDS;
+pub(crate) use coverage::{KINDS, LAST_VOTER, refuses_last_voter};
 
 use crate::recording::{Completion, Operation, Recording, violation};
-use crate::specification::State;
-use object::{Object, Step};
+use crate::specification::{State, is_valid};
+use object::{Object, Step, unknown_lease};
 use proofmark_conform::history::{History, Linearizability, OperationId, Sequential, linearize};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
@@ -36,13 +36,16 @@ type Interval<'a> = (Step<'a>, Duration, Option<Duration>);
 
 /// Checks a recording. A violation of safety takes precedence over a lack of progress.
 pub(crate) fn check(recording: &Recording) -> Conformance {
-    let operations = &recording.operations;
+    let Recording { initial, operations, .. } = recording;
     let answered = operations.iter().filter_map(Operation::answered).count();
     let mut found = Conformance::new("", Link::L5, 1, answered as u64);
     let failure = recording.failure.clone().map(|failure| FoundDivergence { events: operations.len(), ..failure });
-    let result = Search::new(operations, Level::LeaseTimes).run();
+    let failure = misjudged(operations).or(failure);
+    let result = Search::new(initial, operations, Level::LeaseTimes).run();
     (found.verdict, found.divergence) = match result {
-        Linearizability::NotLinearizable { .. } => (ConformVerdict::Violated, diagnose(operations)),
+        Linearizability::NotLinearizable { .. } => {
+            (ConformVerdict::Violated, misjudged(operations).or_else(|| diagnose(initial, operations)))
+        }
         _ if failure.is_some() => (ConformVerdict::Violated, failure),
         Linearizability::Unknown => (ConformVerdict::Incomplete, None),
         Linearizability::Linearizable(_) => (ConformVerdict::Ok, None),
@@ -51,8 +54,21 @@ pub(crate) fn check(recording: &Recording) -> Conformance {
     found
 }
 
+/// Returns the first request that was refused although it is valid, or answered although it is not.
+fn misjudged(operations: &[Operation]) -> Option<FoundDivergence> {
+    let index = operations.iter().position(|operation| match operation.completion {
+        Completion::Invalid => is_valid(&operation.request),
+        Completion::Answered(..) => !is_valid(&operation.request),
+        Completion::Pending | Completion::Failed => false,
+    })?;
+    Some(FoundDivergence { events: index + 1, ..violation(VALIDITY, &operations[index]) })
+}
+
 /// Returns the violation of the weakest level that fails.
-fn diagnose(operations: &[Operation]) -> Option<FoundDivergence> {
+fn diagnose(initial: &State, operations: &[Operation]) -> Option<FoundDivergence> {
+    let is_violated = |operations: &[Operation], level| {
+        matches!(Search::new(initial, operations, level).run(), Linearizability::NotLinearizable { .. })
+    };
     let (level, property) = LEVELS.into_iter().find(|&(level, _)| is_violated(operations, level))?;
     // The answers of weaker levels have an order, so they all stay. The last level has no answers of its own.
     let is_suspect = |operation| level_of(operation).is_some_and(|own| own == level || level == Level::LeaseTimes);
@@ -65,17 +81,13 @@ fn diagnose(operations: &[Operation]) -> Option<FoundDivergence> {
     let first = positions.partition_point(|&last| !is_violated(&without(operations, &suspects[last + 1..]), level));
     let blamed = *suspects.get(first)?;
     let (before, with) = (without(operations, &suspects[first..]), without(operations, &suspects[first + 1..]));
-    let reason = Search::new(&with, level).reason(&with[blamed], &Search::new(&before, level))?;
+    let reason = Search::new(initial, &with, level).reason(&with[blamed], &Search::new(initial, &before, level))?;
     let operation = &operations[blamed];
     Some(FoundDivergence {
         explanation: Some(format!("“{property}” is violated: {reason}")),
         events: operations.iter().filter(|other| other.invoked <= operation.invoked).count(),
         ..violation(property, operation)
     })
-}
-
-fn is_violated(operations: &[Operation], level: Level) -> bool {
-    matches!(Search::new(operations, level).run(), Linearizability::NotLinearizable { .. })
 }
 
 /// Returns a history without some answers, which are given in the order of their arrival. An operation that had begun
@@ -97,7 +109,7 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    fn new(operations: &'a [Operation], level: Level) -> Self {
+    fn new(initial: &State, operations: &'a [Operation], level: Level) -> Self {
         let calls: Vec<_> = operations.iter().filter(|call| level_of(call).is_some_and(|own| own <= level)).collect();
         let intervals = calls.iter().map(|&call| (Step::Call(call), call.invoked, call.answered()));
         let mut intervals: Vec<_> = intervals.chain(expiries(operations, level)).collect();
@@ -114,7 +126,7 @@ impl<'a> Search<'a> {
         for (_, id) in open {
             history.respond(id, ());
         }
-        Self { object: Object::new(&calls), history }
+        Self { object: Object::new(initial, &calls), history }
     }
 
     fn run(&self) -> Linearizability {
@@ -144,7 +156,7 @@ impl<'a> Search<'a> {
                 format!("in an order of the earlier answers, revision {revision} has the changes {events:?}")
             }
             (None, &Step::Call(call)) if std::ptr::eq(call, blamed) && level_of(call) == Some(Level::Linearizable) => {
-                format!("{reached}, where the answer is {:?}", state.execute(&call.request, call.response()).1)
+                format!("{reached}, where the answer is {:?}", state.execute(&call.request, call.outcome()).1)
             }
             (None, Step::Call(_)) => reached,
             (None, Step::Expiry { renewal, .. }) => format!("{reached}, where this lease cannot end: {renewal}"),
@@ -156,10 +168,7 @@ impl<'a> Search<'a> {
 /// Returns the first level that checks an operation.
 fn level_of(operation: &Operation) -> Option<Level> {
     match (&operation.request, &operation.completion) {
-        (_, Completion::Failed)
-        | (Request::MemberAdd { .. } | Request::MemberRemove(_) | Request::MemberList | Request::MoveLeader(_), _)
-        // No client knows this lease, so none can observe it.
-        | (Request::LeaseGrant { .. }, Completion::Pending) => None,
+        (_, Completion::Failed | Completion::Invalid) => None,
         (Request::Watch(_), _) => Some(Level::Watches),
         (Request::Range(range), _) if range.serializable => Some(Level::StaleReads),
         _ => Some(Level::Linearizable),
@@ -179,6 +188,10 @@ fn expiries(operations: &[Operation], level: Level) -> impl Iterator<Item = Inte
             Completion::Answered(at, Err(Rejection::LeaseNotFound(lease))) if renewals.contains_key(lease) => {
                 missed.entry(*lease).or_insert(*at);
             }
+            // No client knows this lease, but it counts against the quota.
+            Completion::Pending if matches!(operation.request, Request::LeaseGrant { .. }) => {
+                renewals.insert(unknown_lease(operation), (operation, operation.invoked));
+            }
             _ => {}
         }
     }
@@ -191,6 +204,7 @@ fn expiries(operations: &[Operation], level: Level) -> impl Iterator<Item = Inte
 
 pub(crate) const LINEARIZABLE: &str = "operations are linearizable";
 pub(crate) const LEASES_LAST: &str = "leases never end early";
+const VALIDITY: &str = "exactly the invalid requests are refused";
 const STALE_READS: &str = "stale reads return a past revision";
 pub(crate) const WATCHES: &str = "watches return exactly the changes";
 

@@ -3,10 +3,27 @@
 pub(crate) mod history;
 pub(crate) mod trace;
 
-use crate::workload::{below, pick};
+use crate::workload::{below, millis, pick};
 use proofmark_conform::sim::SimRng;
 use proofmark_impl::locks::client::{LockOptions, Mode};
+use std::ops::RangeInclusive;
 use std::time::Duration;
+
+/// The distribution of the sessions and turns of a run. Runs differ, since one kind of turn can hide another.
+#[derive(Clone, Debug)]
+pub(crate) struct Mix {
+    /// The locks that are used before the faults end.
+    locks: &'static [&'static str],
+    /// The shares of turns, per mille, that are in shared mode, have a lock-delay, and end with a fault.
+    shared: u16,
+    delayed: u16,
+    mishaps: u16,
+    /// These are in milliseconds.
+    lock_delay: RangeInclusive<u64>,
+    lease: RangeInclusive<u64>,
+    grace: RangeInclusive<u64>,
+    is_real_time: bool,
+}
 
 /// One request for a lock, and what its client does with it.
 #[derive(Clone, Copy, Debug)]
@@ -29,24 +46,63 @@ pub(crate) enum Mishap {
     Crash,
     /// It is cut off from the cluster, and keeps working. Only the simulator has this.
     Isolation,
+    /// It closes its session instead of releasing the lock. Only the simulator has this.
+    Close,
+}
+
+impl Mix {
+    /// Draws the mix of a seed. In real time, leases allow for a busy machine, and a run needs enough short turns.
+    pub(crate) fn draw(seed: u64, is_real_time: bool) -> Self {
+        let rng = &mut SimRng::of(seed, "locks");
+        let (locks, shared) = (pick(rng, &[&LOCKS[..], &LOCKS, &LOCKS[..1]]), pick(rng, &[150, 350, 850]));
+        if is_real_time {
+            let (lock_delay, lease, grace) = (1..=700, 600..=750, 1_500..=2_500);
+            return Self { locks: &LOCKS, shared, delayed: 350, mishaps: 60, lock_delay, lease, grace, is_real_time };
+        }
+        let (lease, grace) = (300..=1_000, 0..=2_500);
+        // Lock-delays overlap only if several readers of one lock fail, which independent draws make too rare.
+        if seed % 8 == 7 {
+            let (locks, lock_delay) = (&LOCKS[..1], 1..=2_500);
+            return Self { locks, shared: 900, delayed: 1_000, mishaps: 500, lock_delay, lease, grace, is_real_time };
+        }
+        let (delayed, mishaps) = (pick(rng, &[0, 300, 900]), pick(rng, &[50, 150, 400]));
+        let lock_delay = 1..=pick(rng, &[100, 600, 2_000]);
+        Self { locks, shared, delayed, mishaps, lock_delay, lease, grace, is_real_time }
+    }
+
+    /// Returns this mix without lock-delays.
+    pub(crate) fn without_delays(self) -> Self {
+        Self { delayed: 0, ..self }
+    }
+
+    /// Draws the lease of a session.
+    pub(crate) fn lease(&self, rng: &mut SimRng) -> Duration {
+        millis(rng, self.lease.clone())
+    }
+
+    /// Draws the grace period of a session.
+    pub(crate) fn grace(&self, rng: &mut SimRng) -> Duration {
+        millis(rng, self.grace.clone())
+    }
+
+    /// Draws a turn.
+    pub(crate) fn turn(&self, rng: &mut SimRng) -> Turn {
+        let (mut options, wait) = (LockOptions::default(), millis(rng, 1..=150));
+        options.mode = if rng.per_mille(self.shared) { Mode::Shared } else { Mode::Exclusive };
+        options.wait = pick(rng, &[None, None, None, Some(Duration::ZERO), Some(wait)]);
+        if rng.per_mille(self.delayed) {
+            options.lock_delay = millis(rng, self.lock_delay.clone());
+        }
+        let mishaps = [Mishap::Pause, Mishap::Crash, Mishap::Isolation, Mishap::Close];
+        let mishap = rng.per_mille(self.mishaps).then(|| pick(rng, &mishaps[..if self.is_real_time { 3 } else { 4 }]));
+        let lock = pick(rng, self.locks);
+        let longest = if self.is_real_time { [20, pick(rng, &[20, 20, 20, 200])] } else { [60, 150] };
+        let [think, hold] = longest.map(|millis| below(rng, Duration::from_millis(millis)));
+        Turn { lock, options, think, hold, mishap }
+    }
 }
 
 impl Turn {
-    /// Draws a turn. In real time, most are short, so that a run has enough of them.
-    pub(crate) fn draw(rng: &mut SimRng, is_real_time: bool) -> Self {
-        let mut options = LockOptions::default();
-        options.mode = pick(rng, &[Mode::Exclusive, Mode::Exclusive, Mode::Shared]);
-        options.wait = pick(rng, &[None, None, None, Some(Duration::ZERO), Some(Duration::from_millis(60))]);
-        options.lock_delay = pick(rng, &[Duration::ZERO, Duration::ZERO, LOCK_DELAY]);
-        let mishap = rng
-            .per_mille(if is_real_time { 60 } else { 120 })
-            .then(|| pick(rng, &[Mishap::Pause, Mishap::Crash, Mishap::Isolation]));
-        let lock = pick(rng, &LOCKS);
-        let longest = if is_real_time { [20, pick(rng, &[20, 20, 20, 200])] } else { [60, 150] };
-        let [think, hold] = longest.map(|millis| below(rng, Duration::from_millis(millis)));
-        Self { lock, options, think, hold, mishap }
-    }
-
     /// Returns a turn after the faults, which must succeed. A client has finished once it has had each lock.
     pub(crate) fn last(lock: &'static str) -> Self {
         Self { lock, options: LockOptions::default(), think: Duration::ZERO, hold: Duration::ZERO, mishap: None }
@@ -55,8 +111,5 @@ impl Turn {
 
 pub(crate) const LOCKS: [&str; 2] = ["a", "b"];
 pub(crate) const CLIENTS: usize = 4;
-pub(crate) const LEASE: Duration = Duration::from_millis(600);
-pub(crate) const GRACE: Duration = Duration::from_millis(1_500);
-/// The length of a pause or an isolation: long enough for another client to get the lock and write.
-pub(crate) const ABSENCE: Duration = Duration::from_millis(1_400);
-const LOCK_DELAY: Duration = Duration::from_millis(500);
+/// The time by which a pause or an isolation exceeds the lease: long enough for another client to write.
+pub(crate) const ABSENCE: Duration = Duration::from_millis(800);

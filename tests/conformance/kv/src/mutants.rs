@@ -1,7 +1,7 @@
 //! The planted bugs, each with the link that must report it and the evidence. Any other failure does not kill it.
 
 use crate::history::{LEASES_LAST, LINEARIZABLE, WATCHES};
-use crate::locks::history::{EXCLUSION, FENCED};
+use crate::locks::history::{DELAY, EXCLUSION, FENCED};
 use crate::trace::RECOVERY;
 use crate::workload::{LEASES_END, PROGRESS};
 use proofmark_conform::links::Link;
@@ -30,6 +30,13 @@ pub(crate) fn rows<B>(mutants: &[Mutant<B>], bound: &'static str) -> Vec<MutantE
 /// Returns the bug of the mutant with this name.
 pub(crate) fn planted<B: Copy>(mutants: &[Mutant<B>], name: Option<&str>) -> Planted<B> {
     mutants.iter().find(|mutant| Some(mutant.name) == name).map_or(Planted::none(), |mutant| Planted::some(mutant.bug))
+}
+
+/// Returns whether the bug of a node or that of its lock service changes the results of commands.
+pub(crate) fn is_in_state_machine((of_node, of_locks): (Planted<kv::Bug>, Planted<service::Bug>)) -> bool {
+    let of_store = [kv::Bug::LastVoterRemoved, kv::Bug::RemovedIdReused, kv::Bug::QuotaCheckedPerPut];
+    of_store.into_iter().any(|bug| of_node.is(bug))
+        || [service::Bug::LatestDelayWins, service::Bug::NonceIgnored].into_iter().any(|bug| of_locks.is(bug))
 }
 
 pub(crate) const OF_WAL: &[Mutant<wal::Bug>] = &[
@@ -138,6 +145,30 @@ pub(crate) const OF_STORE: &[Mutant<kv::Bug>] = &[
         expected: (Link::L5, WATCHES),
         lesson: "A client must be told that events are no longer available.",
     },
+    Mutant {
+        name: "last-voter-removed",
+        bug: kv::Bug::LastVoterRemoved,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "A cluster without voters can never commit a command again.",
+    },
+    Mutant {
+        name: "removed-id-reused",
+        bug: kv::Bug::RemovedIdReused,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "A new node with an old identifier has forgotten the votes that were cast under it.",
+    },
+    Mutant {
+        name: "quota-checked-per-put",
+        bug: kv::Bug::QuotaCheckedPerPut,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "The puts of a transaction can each fit, and exceed the quota together.",
+    },
+    Mutant {
+        name: "configures-once",
+        bug: kv::Bug::ConfiguresOnce,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "A busy log refuses a leader's own commands too, such as the one that sets the quota.",
+    },
 ];
 
 pub(crate) const OF_DRIVER: &[Mutant<drive::Bug>] = &[
@@ -175,7 +206,8 @@ pub(crate) const OF_LOCK_HOST: &[Mutant<kv::Bug>] = &[Mutant {
     lesson: "A grant that no quorum has is lost with its leader, and the next one grants the lock again.",
 }];
 
-/// Bugs of the lock service that need a real log or clocks that drift. `mutants lock-service` plants the others.
+/// Bugs of the lock service that need a real log, clocks that drift, or inputs that the model lacks.
+/// `mutants lock-service` plants the others.
 pub(crate) const OF_LOCKS: &[Mutant<service::Bug>] = &[
     Mutant {
         name: "no-drift-margin",
@@ -194,6 +226,18 @@ pub(crate) const OF_LOCKS: &[Mutant<service::Bug>] = &[
         bug: service::Bug::FenceAdmitsAll,
         expected: (Link::L5, FENCED),
         lesson: "A holder can be paused between its look at the guard and its write.",
+    },
+    Mutant {
+        name: "latest-delay-wins",
+        bug: service::Bug::LatestDelayWins,
+        expected: (Link::L5, DELAY),
+        lesson: "Shared holders can have different lock-delays, and the longest must be kept.",
+    },
+    Mutant {
+        name: "nonce-ignored",
+        bug: service::Bug::NonceIgnored,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "A client of an earlier cluster can have the number of another client's session.",
     },
 ];
 

@@ -9,7 +9,7 @@ mod round;
 
 pub use child::run_if_child;
 
-use crate::recording::{PAUSE, POWER_LOSS, REPLACEMENT};
+use crate::recording::{PAUSE, POWER_LOSS, REMOVAL};
 use crate::tally::{Checked, Part, Tally};
 use crate::{Load, mutants};
 use proofmark_conform::links::Link;
@@ -68,7 +68,7 @@ fn run_part(part: &Part<'_>, watch: &dyn Watch, has_failed: &AtomicBool) -> Resu
     let Part { protocol, plan, .. } = part;
     let duration = plan.duration.unwrap_or(if plan.mutant.is_some() { MUTANT_DURATION } else { DURATION });
     let faults = [Fault::Crash, Fault::Partition, Fault::OneWayPartition];
-    let disruptions = [PAUSE, POWER_LOSS, REPLACEMENT, nemesis::RESET, nemesis::SHUTDOWN];
+    let disruptions = [PAUSE, POWER_LOSS, REMOVAL, nemesis::RESET, nemesis::SHUTDOWN];
     let (started, mut tally) = (Instant::now(), Tally::new(part, &faults, &disruptions));
     let (mut seed, needs_coverage) = (plan.seeds.start, plan.mutant.is_none());
     loop {

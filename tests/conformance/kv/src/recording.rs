@@ -1,6 +1,7 @@
 //! The observations of one run.
 
 use crate::locks::history::History;
+use crate::specification::State;
 use proofmark_conform::outcome::FoundDivergence;
 use proofmark_conform::sim::FaultCounts;
 use proofmark_impl::kv::{Outcome, Request, Response};
@@ -15,9 +16,11 @@ use std::time::Duration;
 pub(crate) struct Recording {
     /// The Raft events or the lock commands of all nodes, as JSON lines. It is empty with other protocols.
     pub(crate) trace: String,
+    /// The specification at the start, with the founders and the quota.
+    pub(crate) initial: State,
     pub(crate) operations: Vec<Operation>,
     pub(crate) locks: History,
-    /// The injected faults and the output of the nodes, for people.
+    /// The settings, the injected faults and the output of the nodes, for people.
     pub(crate) log: String,
     pub(crate) fired: FaultCounts,
     /// The disruptions for which the harness has no kind of fault.
@@ -42,6 +45,8 @@ pub(crate) enum Completion {
     Pending,
     /// The client was told that it has no effect.
     Failed,
+    /// The request was refused as invalid.
+    Invalid,
     Answered(Duration, Outcome),
 }
 
@@ -93,6 +98,7 @@ impl fmt::Display for Operation {
         match &self.completion {
             Completion::Pending => f.write_str("unknown"),
             Completion::Failed => f.write_str("failed"),
+            Completion::Invalid => f.write_str("invalid"),
             Completion::Answered(at, outcome) => write!(f, "{:.6} {outcome:?}", at.as_secs_f64()),
         }
     }
@@ -113,4 +119,4 @@ pub(crate) const TRACE_FILE: &str = "trace.jsonl";
 
 pub(crate) const PAUSE: &str = "paused node";
 pub(crate) const POWER_LOSS: &str = "crash of all nodes";
-pub(crate) const REPLACEMENT: &str = "replaced node";
+pub(crate) const REMOVAL: &str = "removed node";

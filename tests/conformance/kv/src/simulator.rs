@@ -7,9 +7,11 @@ mod clients;
 mod faults;
 mod hosts;
 mod lockers;
+mod settings;
 mod world;
 
-use crate::recording::{PAUSE, POWER_LOSS, REPLACEMENT, Recording};
+use crate::history::LAST_VOTER;
+use crate::recording::{PAUSE, POWER_LOSS, REMOVAL, Recording};
 use crate::tally::{Checked, Part, Tally};
 use crate::trace::Recorder;
 use crate::{Load, locks, mutants};
@@ -68,7 +70,7 @@ fn run_part(part: &Part<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, Stri
         });
         Checked::new(seed, recording, part).map_err(InputError::new)
     };
-    let mut tally = Tally::new(part, &FAULTS, &[PAUSE, POWER_LOSS, REPLACEMENT]);
+    let mut tally = Tally::new(part, &FAULTS, &[PAUSE, POWER_LOSS, REMOVAL, LAST_VOTER]);
     let (seeds, mut done) = (plan.seeds.end - plan.seeds.start, 0);
     let take = |runs: Vec<Checked>| {
         for run in runs {

@@ -1,12 +1,21 @@
 //! The store as one sequential object. It shares only the types of the API with the code under test.
 //!
-//! Omitted: members, the quota, and the limits on the size of an answer. The workload stays below these limits.
+//! Omitted: backups, sessions, and the limits on the size of an answer and on the number of members. The workload stays
+//! below these limits.
 
+mod members;
+mod validity;
+
+pub(crate) use validity::is_valid;
+
+use members::Members;
+use proofmark_core::NodeId;
 use proofmark_impl::kv::{
     Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange, KeyValue, LeaseResponse, Outcome,
-    PutRequest, RangeRequest, RangeResponse, Rejection, Request, RequestOp, Response, ResponseOp, TxnRequest,
-    TxnResponse,
+    PutRequest, RangeRequest, RangeResponse, Rejection, Request, RequestOp, Response, ResponseOp, StatusResponse,
+    TxnRequest, TxnResponse,
 };
+use proofmark_impl::locks::service;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,16 +32,19 @@ pub(crate) struct State {
     leases: BTreeMap<u64, u64>,
     /// The identifiers of all leases so far.
     granted: Vec<u64>,
+    members: Arc<Members>,
+    quota: u64,
 }
 
 impl State {
-    pub(crate) fn new() -> Self {
-        Self { revision: 1, events: Vec::new(), keys: Vec::new(), leases: BTreeMap::new(), granted: Vec::new() }
+    pub(crate) fn new(founders: &BTreeMap<NodeId, String>, quota: u64) -> Self {
+        let (events, keys, leases, granted) = Default::default();
+        Self { revision: 1, events, keys, leases, granted, members: Arc::new(Members::new(founders)), quota }
     }
 
     /// Executes a request, and returns the next state with the answer. Where the store has a choice, it takes that of
     /// the `observed` answer if that is allowed.
-    pub(crate) fn execute(&self, request: &Request, observed: Option<&Response>) -> (Self, Outcome) {
+    pub(crate) fn execute(&self, request: &Request, observed: Option<&Outcome>) -> (Self, Outcome) {
         let mut next = Self { events: Vec::new(), ..self.clone() };
         let outcome = next.apply(request, observed);
         if next.events.is_empty() {
@@ -55,15 +67,16 @@ impl State {
         RangeResponse { revision, kvs, more, count }
     }
 
-    fn apply(&mut self, request: &Request, observed: Option<&Response>) -> Outcome {
+    fn apply(&mut self, request: &Request, observed: Option<&Outcome>) -> Outcome {
         let chosen = match observed {
-            Some(Response::Lease(lease) | Response::LeaseTimeToLive(lease)) => *lease,
+            Some(Ok(Response::Lease(lease) | Response::LeaseTimeToLive(lease))) => *lease,
             _ => LeaseResponse { id: 0, ttl_ms: 0 },
         };
         Ok(match *request {
             Request::Range(ref range) => Response::Range(self.read(range)),
             Request::Put(ref put) => {
-                self.put(put)?;
+                self.admit(&[put])?;
+                self.put(put);
                 Response::Put { revision: self.revision }
             }
             Request::DeleteRange(ref range) => {
@@ -72,6 +85,7 @@ impl State {
             }
             Request::Txn(ref txn) => Response::Txn(self.txn(txn)?),
             Request::LeaseGrant { ttl_ms } => {
+                self.check_room(ITEM_BYTES)?;
                 let id = (chosen.id.max(1)..u64::MAX).find(|id| !self.granted.contains(id)).unwrap_or(u64::MAX);
                 self.granted.push(id);
                 self.leases.insert(id, ttl_ms);
@@ -86,17 +100,43 @@ impl State {
                 self.delete(|kv| kv.lease == id);
                 Response::Done
             }
+            Request::MemberAdd { .. }
+            | Request::MemberRemove(_)
+            | Request::MemberPromote(_)
+            | Request::MoveLeader(_) => {
+                Arc::make_mut(&mut self.members).apply(request, observed)?;
+                Response::Done
+            }
+            Request::MemberList => Response::Status(Box::new(self.status(observed))),
+            // Clients send these only for snapshots and sessions that never existed.
+            Request::SnapshotPart { .. } => return Err(Rejection::SnapshotNotFound),
+            Request::SessionClose(_) => Response::Done,
+            Request::Lock(_) => Response::Lock(service::Response::SessionEnded),
             _ => unreachable!("the specification has no {request:?}"),
         })
     }
 
+    /// Returns the view of the cluster. The fields that describe the answering node are those of the observed one.
+    fn status(&mut self, observed: Option<&Outcome>) -> StatusResponse {
+        let view =
+            if let Some(Ok(Response::Status(view))) = observed { (**view).clone() } else { StatusResponse::default() };
+        let members = Arc::make_mut(&mut self.members).list(&view.members);
+        StatusResponse { revision: self.revision, db_size: self.size(), members, ..view }
+    }
+
     fn txn(&mut self, txn: &TxnRequest) -> Result<TxnResponse, Rejection> {
         let succeeded = txn.compare.iter().all(|compare| self.holds(compare));
+        let operations = if succeeded { &txn.success } else { &txn.failure };
+        let puts = operations.iter().filter_map(|op| if let RequestOp::Put(put) = op { Some(put) } else { None });
+        self.admit(&puts.collect::<Vec<_>>())?;
         let mut responses = Vec::new();
-        for operation in if succeeded { &txn.success } else { &txn.failure } {
+        for operation in operations {
             responses.push(match operation {
                 RequestOp::Range(range) => ResponseOp::Range { kvs: self.select(range), more: false },
-                RequestOp::Put(put) => self.put(put).map(|()| ResponseOp::Put)?,
+                RequestOp::Put(put) => {
+                    self.put(put);
+                    ResponseOp::Put
+                }
                 RequestOp::DeleteRange(range) => ResponseOp::DeleteRange(self.delete(|kv| covers(range, kv))),
             });
         }
@@ -121,18 +161,36 @@ impl State {
         )
     }
 
-    fn put(&mut self, put: &PutRequest) -> Result<(), Rejection> {
-        let PutRequest { key, value, lease } = put.clone();
-        if lease != 0 {
-            self.ttl(lease)?;
+    /// Checks the puts of a request. Each needs room for its growth over the value before the request, and the room
+    /// that the request frees does not count.
+    fn admit(&self, puts: &[&PutRequest]) -> Result<(), Rejection> {
+        let mut growth = 0;
+        for PutRequest { key, value, lease } in puts {
+            if *lease != 0 {
+                self.ttl(*lease)?;
+            }
+            let old = self.keys.iter().find(|kv| kv.key == key).map_or(0, |kv| size(key, &kv.value));
+            growth += size(key, value).saturating_sub(old);
         }
+        self.check_room(growth)
+    }
+
+    fn check_room(&self, bytes: u64) -> Result<(), Rejection> {
+        if self.size() + bytes <= self.quota { Ok(()) } else { Err(Rejection::QuotaExceeded(self.quota)) }
+    }
+
+    fn size(&self) -> u64 {
+        self.keys.iter().map(|kv| size(&kv.key, &kv.value)).sum::<u64>() + self.leases.len() as u64 * ITEM_BYTES
+    }
+
+    fn put(&mut self, put: &PutRequest) {
+        let PutRequest { key, value, lease } = put.clone();
         let mod_revision = self.revision_of_change();
         let old = self.keys.extract_if(.., |kv| kv.key == key).next();
         let (create_revision, version) = old.map_or((mod_revision, 1), |old| (old.create_revision, old.version + 1));
         let kv = Arc::new(KeyValue { key, value, create_revision, mod_revision, version, lease });
         self.keys.insert(self.keys.partition_point(|other| other.key < kv.key), kv.clone());
         self.events.push(Event::Put(kv));
-        Ok(())
     }
 
     fn delete(&mut self, selects: impl Fn(&KeyValue) -> bool) -> u64 {
@@ -159,7 +217,21 @@ impl State {
     }
 }
 
+/// An empty store without members and without a quota.
+impl Default for State {
+    fn default() -> Self {
+        Self::new(&BTreeMap::new(), u64::MAX)
+    }
+}
+
 /// Returns whether a range has a key. `KeyRange::contains` is part of the code under test.
 pub(crate) fn covers(KeyRange { key, range_end }: &KeyRange, kv: &KeyValue) -> bool {
     if range_end.is_empty() { kv.key == key } else { kv.key >= key && (range_end == "\0" || kv.key < range_end) }
 }
+
+/// Returns the bytes that a key counts against the quota.
+fn size(key: &[u8], value: &[u8]) -> u64 {
+    (3 * key.len() + value.len()) as u64 + ITEM_BYTES
+}
+
+const ITEM_BYTES: u64 = 256;

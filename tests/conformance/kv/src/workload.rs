@@ -3,6 +3,7 @@
 mod keys;
 mod leases;
 mod members;
+mod refusals;
 
 use crate::Load;
 use crate::recording::{Operation, violation};
@@ -11,6 +12,7 @@ use proofmark_conform::sim::SimRng;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Limits, Request};
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// The behaviour of a client.
@@ -28,30 +30,42 @@ pub(crate) trait Workload {
         false
     }
 
-    /// Returns the node that the client has removed, once that can be stopped for good.
-    fn removed(&self) -> Option<NodeId> {
-        None
+    /// Returns the nodes that the client has removed. Once it has finished, they can be stopped for good.
+    fn removed(&self) -> &[NodeId] {
+        &[]
     }
 }
 
-/// Returns the clients of a run. The last of the nodes is not a member yet, and will replace one of the others. `pace`
-/// is the longest pause between two reads or writes of a client.
-pub(crate) fn clients(
-    seed: u64,
-    load: Load,
-    addresses: &BTreeMap<NodeId, String>,
-    pace: Duration,
-) -> Vec<Box<dyn Workload>> {
+/// The nodes of a run.
+pub(crate) struct Nodes {
+    pub(crate) founders: BTreeMap<NodeId, String>,
+    /// A node that runs, but is not a member yet.
+    pub(crate) spare: Option<(NodeId, String)>,
+    /// Whether a client may remove all voters but one.
+    pub(crate) may_shrink: bool,
+}
+
+/// Returns the clients of a run. `pace` is the longest pause between two reads or writes of a client.
+pub(crate) fn clients(seed: u64, load: Load, nodes: &Nodes, pace: Duration) -> Vec<Box<dyn Workload>> {
     let client = |number: usize| -> Box<dyn Workload> {
         let rng = SimRng::of(seed, &format!("client {number}"));
         match number {
             0..4 => Box::new(keys::Writer::new(number, rng, pace)),
             4..6 => Box::new(keys::Watcher::new(rng, pace)),
             6..8 => Box::new(leases::Holder::new(rng)),
-            _ => Box::new(members::Operator::new(rng, addresses)),
+            8 => Box::new(members::Operator::new(rng, nodes)),
+            _ => Box::new(refusals::Prober::new(rng, load)),
         }
     };
-    if load == Load::Store { 0..9 } else { 8..9 }.map(client).collect()
+    if load == Load::Store { 0..10 } else { 8..10 }.map(client).collect()
+}
+
+/// Draws the limits of the store. The smallest quota has room for five keys or leases, and the largest for all. The
+/// history has at most 30 events.
+pub(crate) fn limits(seed: u64) -> Limits {
+    let rng = &mut SimRng::of(seed, "limits");
+    let quota_bytes = pick(rng, &[1_400, 2_200, 3_500]) + rng.below(600);
+    Limits { quota_bytes, history_bytes: pick(rng, &[0, 2_000, 7_000, 7_000]) + rng.below(1_000) }
 }
 
 /// Returns the violation of a run that has not ended in time, given the clients that have not finished.
@@ -77,6 +91,11 @@ pub(crate) fn below(rng: &mut SimRng, limit: Duration) -> Duration {
     Duration::from_nanos(rng.below(limit.as_nanos() as u64))
 }
 
+/// Returns a random whole number of milliseconds in a range.
+pub(crate) fn millis(rng: &mut SimRng, range: RangeInclusive<u64>) -> Duration {
+    Duration::from_millis(range.start() + rng.below(range.end() - range.start() + 1))
+}
+
 /// Returns a random item of a list that is not empty.
 pub(crate) fn pick<T: Clone>(rng: &mut SimRng, items: &[T]) -> T {
     items[rng.below(items.len() as u64) as usize].clone()
@@ -86,5 +105,5 @@ pub(crate) const PROGRESS: &str = "the cluster recovers after faults";
 const LOCKS_FREED: &str = "every client gets each lock after faults";
 pub(crate) const LEASES_END: &str = "leases end";
 
-/// Limits with room for all keys and leases of the workload, and for the last 30 events.
-pub(crate) const LIMITS: Limits = Limits { quota_bytes: 4 << 10, history_bytes: 8 << 10 };
+/// Identifiers that no lease has.
+pub(crate) const NO_LEASES: [u64; 3] = [0, 1 << 40, u64::MAX];

@@ -1,6 +1,7 @@
 //! The kinds of answer without which L5 is vacuous.
 
 use crate::recording::{Completion, Counts, Operation};
+use crate::workload::NO_LEASES;
 use proofmark_impl::kv::{Rejection, Request, Response};
 
 /// Counts the operations of each kind.
@@ -10,11 +11,17 @@ pub(super) fn count(operations: &[Operation]) -> Counts {
     counts
 }
 
+/// Returns whether the store has kept its last voter.
+pub(crate) fn refuses_last_voter(operation: &Operation) -> bool {
+    matches!(operation.outcome(), Some(Err(Rejection::Members(text))) if text.contains("last voter"))
+}
+
 fn kind(operation: &Operation) -> Option<&'static str> {
     let outcome = match &operation.completion {
         Completion::Answered(_, outcome) => outcome,
         Completion::Pending => return Some("unknown outcome"),
         Completion::Failed => return Some("definite failure"),
+        Completion::Invalid => return Some("invalid request"),
     };
     Some(match (&operation.request, outcome) {
         (Request::Range(range), _) if range.serializable => "stale read",
@@ -28,7 +35,12 @@ fn kind(operation: &Operation) -> Option<&'static str> {
         (_, Ok(Response::Txn(_))) => "false comparison",
         (_, Ok(Response::Watch(watch))) if !watch.events.is_empty() => "watch",
         (_, Err(Rejection::Compacted { .. })) => "compacted watch",
-        (_, Err(Rejection::LeaseNotFound(_))) => "lease expiry",
+        (_, Err(Rejection::LeaseNotFound(id))) if !NO_LEASES.contains(id) => "lease expiry",
+        (_, Err(Rejection::LeaseNotFound(_))) => "unknown lease",
+        (_, Err(Rejection::QuotaExceeded(_))) => "exceeded quota",
+        (Request::MemberAdd { .. }, Ok(_)) => "added member",
+        (_, Err(Rejection::Members(_))) => "rejected change of members",
+        (Request::Lock(_), Ok(_)) => "unknown session",
         _ => return None,
     })
 }
@@ -47,4 +59,12 @@ pub(crate) const KINDS: &[&str] = &[
     "lease renewal",
     "lease revocation",
     "lease expiry",
+    "unknown lease",
+    "exceeded quota",
+    "invalid request",
+    "added member",
+    "rejected change of members",
 ];
+
+/// Only the simulator removes so many voters.
+pub(crate) const LAST_VOTER: &str = "request to remove the last voter";

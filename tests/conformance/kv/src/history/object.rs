@@ -6,17 +6,18 @@
 use crate::recording::Operation;
 use crate::specification::{State, covers};
 use proofmark_conform::history::Sequential;
-use proofmark_impl::kv::{Rejection, Request, Response, ResponseOp, WatchResponse};
+use proofmark_impl::kv::{LeaseResponse, Rejection, Request, Response, ResponseOp, WatchResponse};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The specification, and the facts that a history states about revisions.
 #[derive(Default)]
 pub(super) struct Object<'a> {
+    initial: State,
     /// The watches and stale reads that describe each revision.
     observers: BTreeMap<u64, Vec<&'a Operation>>,
     /// The revisions that answered writes have created. No other step can create them, which keeps the search short.
     claimed: BTreeSet<u64>,
-    /// The latest revision in any answer. A pending write after it would explain nothing.
+    /// The latest revision that any answer may depend on. A pending write after it would explain nothing.
     latest: u64,
 }
 
@@ -32,8 +33,8 @@ pub(super) enum Step<'a> {
 }
 
 impl<'a> Object<'a> {
-    pub(super) fn new(calls: &[&'a Operation]) -> Self {
-        let mut object = Self::default();
+    pub(super) fn new(initial: &State, calls: &[&'a Operation]) -> Self {
+        let mut object = Self { initial: initial.clone(), ..Self::default() };
         // Each call accounts for at most one revision.
         let possible = calls.len() as u64 + 1;
         for &call in calls {
@@ -46,6 +47,9 @@ impl<'a> Object<'a> {
                 _ => continue,
             };
             (first..=revision.min(possible)).for_each(|at| object.observers.entry(at).or_default().push(call));
+        }
+        if ends_with_full_store(calls) {
+            object.latest = u64::MAX;
         }
         object
     }
@@ -74,14 +78,18 @@ impl<'a> Object<'a> {
             }
             (Request::Watch(_), _) => false,
             (Request::Range(range), _) if range.serializable => is_past() && revision_of(call) > Some(0),
+            (request @ &Request::LeaseGrant { ttl_ms }, None) => {
+                let answer = Ok(Response::Lease(LeaseResponse { id: unknown_lease(call), ttl_ms }));
+                return Some(state.execute(request, Some(&answer)).0);
+            }
             (request, observed) => {
-                let (next, outcome) = state.execute(request, call.response());
+                let (next, outcome) = state.execute(request, observed);
                 let is_visible = next.revision <= self.latest || matches!(request, Request::LeaseRevoke(_));
                 return observed.map_or(is_visible, |observed| *observed == outcome).then_some(next);
             }
         };
         // No step creates the first revision, so its observers are compared here.
-        (is_allowed && self.contradiction(&State::new()).is_none()).then(|| state.clone())
+        (is_allowed && self.contradiction(&self.initial).is_none()).then(|| state.clone())
     }
 }
 
@@ -92,7 +100,7 @@ impl<'a> Sequential for Object<'a> {
     type Response = ();
 
     fn initial(&self) -> State {
-        State::new()
+        self.initial.clone()
     }
 
     fn after(&self, state: &State, step: &Step<'a>, _: Option<&()>) -> Option<State> {
@@ -108,11 +116,31 @@ impl<'a> Sequential for Object<'a> {
         let Step::Call(call) = step else { return false };
         match (&call.request, call.outcome()) {
             (_, Some(Err(_))) => true,
-            (Request::LeaseGrant { .. } | Request::LeaseRevoke(_), _)
+            (
+                Request::LeaseGrant { .. }
+                | Request::LeaseRevoke(_)
+                | Request::MemberList
+                | Request::MemberAdd { .. }
+                | Request::MemberRemove(_)
+                | Request::MemberPromote(_),
+                _,
+            )
             | (Request::Put(_) | Request::DeleteRange(_) | Request::Txn(_), None) => false,
             _ => !changes_keys(call),
         }
     }
+}
+
+/// Returns an identifier for the lease of a grant without an answer. No other lease has it.
+pub(super) fn unknown_lease(grant: &Operation) -> u64 {
+    1 << 62 | (grant.invoked.as_nanos() as u64) << 8 | grant.client as u64
+}
+
+/// Returns whether a request exceeds the quota, and no later write shows the revision. A rejection has none.
+fn ends_with_full_store(calls: &[&Operation]) -> bool {
+    let rejected = calls.iter().filter(|call| matches!(call.outcome(), Some(Err(Rejection::QuotaExceeded(_)))));
+    let written = calls.iter().filter(|call| changes_keys(call)).map(|call| call.invoked).max();
+    rejected.filter_map(|call| call.answered()).any(|answered| Some(answered) >= written)
 }
 
 /// Returns the latest revision that an answer describes.
@@ -122,6 +150,7 @@ fn revision_of(call: &Operation) -> Option<u64> {
         Ok(Response::Range(response)) => Some(response.revision),
         Ok(Response::DeleteRange(response)) => Some(response.revision),
         Ok(Response::Txn(response)) => Some(response.revision),
+        Ok(Response::Status(response)) => Some(response.revision),
         Ok(Response::Watch(response)) => response.next_revision.checked_sub(1),
         Err(Rejection::Compacted { oldest }) => oldest.checked_sub(1),
         _ => None,

@@ -1,6 +1,7 @@
 //! Small histories, each in a valid and an invalid form.
 
 use super::*;
+use proofmark_core::NodeId;
 use proofmark_impl::kv::{
     Event, KeyRange, KeyValue, LeaseResponse, Outcome, PutRequest, RangeRequest, RangeResponse, WatchRequest,
     WatchResponse,
@@ -20,7 +21,8 @@ fn blamed(calls: impl IntoIterator<Item = (Request, Completion)>) -> (String, us
 
 /// Checks a history in which operation `n` is invoked after `10 * n` ms, and takes 1 ms.
 fn divergence(calls: impl IntoIterator<Item = (Request, Completion)>) -> Option<FoundDivergence> {
-    let mut recording = Recording::default();
+    let founders = [0, 1].map(|id| (NodeId(id), format!("node{id}:1"))).into();
+    let mut recording = Recording { initial: State::new(&founders, QUOTA), ..Recording::default() };
     for (n, (request, mut completion)) in (0..).zip(calls) {
         if let Completion::Answered(at, _) = &mut completion {
             *at = Duration::from_millis(10 * n + 1);
@@ -135,3 +137,51 @@ fn a_key_lasts_as_long_as_the_last_renewal_of_its_lease() {
     assert_eq!(violated(run(11)), None);
     assert_eq!(blamed(run(12)), (LEASES_LAST.to_owned(), 3));
 }
+
+#[test]
+fn a_put_is_rejected_only_beyond_the_quota() {
+    let run = |bytes: u64, outcome| {
+        let put = PutRequest { key: "k".into(), value: vec![0; bytes as usize].into(), lease: 0 };
+        violated([(Request::Put(put), answer(outcome))])
+    };
+    let (room, done, full) = (QUOTA - 259, Ok(Response::Put { revision: 2 }), Err(Rejection::QuotaExceeded(QUOTA)));
+    assert_eq!((run(room, done.clone()), run(room + 1, full.clone())), (None, None));
+    assert_eq!(run(room + 1, done).unwrap(), LINEARIZABLE);
+    assert_eq!(run(room, full).unwrap(), LINEARIZABLE);
+}
+
+#[test]
+fn a_pending_request_can_fill_the_store() {
+    let large = Request::Put(PutRequest { key: "l".into(), value: vec![0; 600].into(), lease: 0 });
+    let rejected = || (large.clone(), answer(Err(Rejection::QuotaExceeded(QUOTA))));
+    let grant = || (Request::LeaseGrant { ttl_ms: 1 }, Completion::Pending);
+    assert_eq!(violated([pending("a"), rejected()]), None);
+    assert_eq!(violated([grant(), rejected(), (large.clone(), put("", 2).1)]), None);
+    assert_eq!(violated([rejected(), grant()]).unwrap(), LINEARIZABLE);
+}
+
+#[test]
+fn the_last_voter_stays_and_an_identifier_is_used_once() {
+    let (done, rejected) = (|| answer(Ok(Response::Done)), || answer(Err(Rejection::Members(String::new()))));
+    let add = |id, address: &str| Request::MemberAdd { id: NodeId(id), address: address.into(), is_learner: false };
+    let after_removal =
+        |request, completion| violated([(Request::MemberRemove(NodeId(0)), done()), (request, completion)]);
+    for request in
+        [Request::MemberRemove(NodeId(1)), add(0, "new:1"), add(2, "NODE1:1"), Request::MoveLeader(NodeId(2))]
+    {
+        assert_eq!(after_removal(request.clone(), rejected()), None);
+        assert_eq!(after_removal(request, done()).unwrap(), LINEARIZABLE);
+    }
+    assert_eq!(after_removal(add(2, "node0:1"), done()), None);
+    assert_eq!(after_removal(add(2, "node0:1"), rejected()).unwrap(), LINEARIZABLE);
+}
+
+#[test]
+fn only_an_invalid_request_is_refused() {
+    let delete = |key: &'static str, completion| violated([(Request::DeleteRange(KeyRange::key(key)), completion)]);
+    assert_eq!(delete("", Completion::Invalid), None);
+    assert_eq!(delete("k", Completion::Invalid).unwrap(), VALIDITY);
+    assert_eq!(delete("", answer(Ok(Response::Done))).unwrap(), VALIDITY);
+}
+
+const QUOTA: u64 = 1_000;

@@ -1,8 +1,8 @@
 //! L5: checks what the clients of the lock service have seen. All times are by one clock, which the clients do not use.
 
 use super::Turn;
+use crate::history::LINEARIZABLE;
 use crate::recording::{Counts, Recording, violation};
-use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_impl::locks::client::Mode;
 use std::fmt;
@@ -139,11 +139,16 @@ impl Holding {
 /// Checks a recording. A violation of safety takes precedence over a lack of progress.
 pub(crate) fn check(recording: &Recording) -> Conformance {
     let history = &recording.locks;
-    let mut found = Conformance::new("", Link::L5, 1, (history.holdings.len() + history.writes.len()) as u64);
-    let wrong = history.first_violation().or_else(|| recording.failure.clone());
-    found.divergence = wrong.map(|wrong| FoundDivergence { events: found.steps as usize, ..wrong });
-    found.verdict = if found.divergence.is_some() { ConformVerdict::Violated } else { ConformVerdict::Ok };
-    found.witnessed = history.coverage();
+    // The other clients change the members, and send requests that must be refused.
+    let mut found = crate::history::check(recording);
+    found.steps = (history.holdings.len() + history.writes.len()) as u64;
+    let is_refusal_wrong = found.divergence.as_ref().is_some_and(|wrong| wrong.property == LINEARIZABLE);
+    if let Some(wrong) = history.first_violation().filter(|_| !is_refusal_wrong) {
+        found.divergence = Some(FoundDivergence { events: found.steps as usize, ..wrong });
+        found.verdict = ConformVerdict::Violated;
+    }
+    found.witnessed.retain(|kind, _| KINDS.contains(kind));
+    found.witnessed.extend(history.coverage());
     found
 }
 
@@ -151,7 +156,9 @@ pub(crate) fn check(recording: &Recording) -> Conformance {
 fn judge(earlier: &Holding, later: &Holding) -> Option<&'static str> {
     let is_later = earlier.sequencer < later.sequencer;
     let held_after = |margin| earlier.last_held.is_some_and(|held| held + margin > later.granted);
-    if earlier.conflicts_with(later) && (!is_later || held_after(Duration::ZERO)) {
+    // Readers with different sequencers are not compatible either: a writer may have come between them.
+    let overlaps = if is_later { held_after(Duration::ZERO) } else { earlier.conflicts_with(later) };
+    if overlaps {
         Some(EXCLUSION)
     } else if is_later && !earlier.has_released && held_after(earlier.turn.options.lock_delay) {
         Some(DELAY)
@@ -183,7 +190,7 @@ impl fmt::Display for Holding {
 
 pub(crate) const EXCLUSION: &str = "conflicting holders follow each other in the order of their sequencers";
 pub(crate) const FENCED: &str = "two holders never both write through the fence";
-const DELAY: &str = "the lock-delay is kept";
+pub(crate) const DELAY: &str = "the lock-delay is kept";
 const FAIR: &str = "no request passes an earlier one";
 const DATA: &str = "a holder reads the data of the last writer";
 
@@ -198,8 +205,19 @@ const DELAYED: &str = "lock-delay";
 const DATA_READ: &str = "data of an earlier holder";
 
 /// The observations without which L5 is vacuous.
-pub(crate) const KINDS: &[&str] =
-    &[PAUSED, CRASHED, REFUSED, RECOVERED, FENCED_OFF, GRANT_IN_FAILOVER, SHARED, DELAYED, DATA_READ];
+pub(crate) const KINDS: &[&str] = &[
+    PAUSED,
+    CRASHED,
+    REFUSED,
+    RECOVERED,
+    FENCED_OFF,
+    GRANT_IN_FAILOVER,
+    SHARED,
+    DELAYED,
+    DATA_READ,
+    "unknown session",
+    "invalid request",
+];
 
 #[cfg(test)]
 mod tests {

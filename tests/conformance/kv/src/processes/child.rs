@@ -2,8 +2,9 @@
 
 use crate::recording::TRACE_FILE;
 use crate::trace::Recorder;
-use crate::workload::LIMITS;
+use crate::workload::{self, millis, pick};
 use crate::{Load, locks, mutants};
+use proofmark_conform::sim::SimRng;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::ClusterId;
 use proofmark_impl::kv::{ServeOptions, Start, serve};
@@ -29,6 +30,8 @@ pub(super) struct Settings {
     pub(super) addresses: BTreeMap<NodeId, String>,
     /// The cluster, unless the node is a founder.
     pub(super) join: Option<ClusterId>,
+    /// The seed of the round, which determines the limits and timeouts.
+    pub(super) seed: u64,
     pub(super) protocol: String,
     pub(super) load: Load,
     pub(super) mutant: Option<String>,
@@ -68,12 +71,14 @@ impl Settings {
         options.listen = Some(self.listen.to_string());
         options.start = self.join.map_or(Start::New, Start::Join);
         options.protocol = Some(self.protocol.parse().map_err(io::Error::other)?);
-        options.election_timeout = Duration::from_millis(150);
-        options.probe_period = Some(Duration::from_millis(20));
-        options.limits = LIMITS;
+        // Shorter times and smaller sizes would fail on a busy machine.
+        let rng = &mut SimRng::of(self.seed, "settings");
+        options.election_timeout = millis(rng, 150..=220);
+        options.probe_period = Some(Duration::from_millis(pick(rng, &[20, 20, 30, 0])));
+        options.limits = workload::limits(self.seed);
         options.wal.file_system = Arc::new(VolatileDisk::default());
-        options.wal.segment_bytes = 16 << 10;
-        options.driver.checkpoint_bytes = 4 << 10;
+        options.wal.segment_bytes = pick(rng, &[16 << 10, 20_000, 64 << 10]);
+        options.driver.checkpoint_bytes = pick(rng, &[4 << 10, 4 << 10, 12_000]);
         options.raft_observer = Some(match self.load {
             Load::Store => Arc::new(Recorder::new(self.id, append)),
             Load::Locks => Arc::new(locks::trace::Recorder::new(append)),

@@ -5,6 +5,7 @@ use super::proxy::Network;
 use crate::Load;
 use crate::recording::{Recording, TRACE_FILE};
 use crate::tally::Part;
+use crate::workload::Nodes;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::ClusterId;
 use proofmark_impl::kv::Protocol;
@@ -25,7 +26,7 @@ pub(super) struct Cluster {
     pub(super) addresses: BTreeMap<NodeId, String>,
     /// The identifier, once the founders run.
     pub(super) id: Option<ClusterId>,
-    /// The nodes that are not replaced.
+    /// The nodes that are not removed.
     pub(super) nodes: Vec<NodeId>,
     /// Sockets that are bound but do not listen. A node can listen on the same port, and the kernel assigns it to no
     /// other program while the node is down.
@@ -33,6 +34,7 @@ pub(super) struct Cluster {
     running: BTreeMap<NodeId, Child>,
     /// The first node that has ended by itself.
     failed: Option<(NodeId, ExitStatus)>,
+    seed: u64,
     protocol: Protocol,
     load: Load,
     mutant: Option<String>,
@@ -41,7 +43,11 @@ pub(super) struct Cluster {
 
 impl Cluster {
     /// Reserves the ports and starts the proxies.
-    pub(super) async fn new(network: &Rc<Network>, Part { protocol, load, plan, .. }: &Part<'_>) -> io::Result<Self> {
+    pub(super) async fn new(
+        network: &Rc<Network>,
+        Part { protocol, load, plan, .. }: &Part<'_>,
+        seed: u64,
+    ) -> io::Result<Self> {
         let any_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
         let nodes: Vec<_> = FOUNDERS.into_iter().chain([SPARE]).collect();
         let (mut addresses, mut ports) = (BTreeMap::new(), BTreeMap::new());
@@ -57,7 +63,14 @@ impl Cluster {
         [TRACE_FILE, LOG_FILE].into_iter().try_for_each(|file| fs::write(directory.path().join(file), ""))?;
         let (running, mutant) = (BTreeMap::new(), plan.mutant.map(ToOwned::to_owned));
         let (protocol, load) = (*protocol, *load);
-        Ok(Self { addresses, id: None, nodes, ports, running, failed: None, protocol, load, mutant, directory })
+        Ok(Self { addresses, id: None, nodes, ports, running, failed: None, seed, protocol, load, mutant, directory })
+    }
+
+    /// Returns the nodes for the workload. Faults would matter little in a cluster that has shrunk to one node.
+    pub(super) fn first_nodes(&self) -> Nodes {
+        let mut founders = self.addresses.clone();
+        let spare = founders.remove_entry(&SPARE);
+        Nodes { founders, spare, may_shrink: false }
     }
 
     /// Starts the nodes that are down. The spare one needs the identifier of the cluster.
@@ -69,8 +82,8 @@ impl Cluster {
             let (mut addresses, join) = (self.addresses.clone(), self.id.filter(|_| id == SPARE));
             addresses.retain(|&peer, _| peer != SPARE || id == SPARE);
             let (protocol, load, mutant) = (self.protocol.to_string(), self.load, self.mutant.clone());
-            let settings =
-                Settings { id, listen: self.ports[&id].local_addr()?, addresses, join, protocol, load, mutant };
+            let (listen, seed) = (self.ports[&id].local_addr()?, self.seed);
+            let settings = Settings { id, listen, addresses, join, seed, protocol, load, mutant };
             self.running.insert(id, settings.spawn(self.directory.path())?);
         }
         Ok(())

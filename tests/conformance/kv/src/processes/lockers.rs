@@ -1,7 +1,7 @@
 //! Real clients of the lock service, and real fences. Each client has a thread, so that a pause stops its renewals too.
 
 use crate::locks::history::{CRASHED, History, PAUSED, RECOVERED, REFUSED};
-use crate::locks::{ABSENCE, CLIENTS, GRACE, LEASE, LOCKS, Mishap, Turn};
+use crate::locks::{ABSENCE, CLIENTS, LOCKS, Mishap, Mix, Turn};
 use proofmark_conform::sim::SimRng;
 use proofmark_impl::Planted;
 use proofmark_impl::locks::client::{Client, Error, Guard, Mode, Options, Status};
@@ -36,6 +36,9 @@ struct Shared {
 struct Locker {
     number: usize,
     rng: SimRng,
+    mix: Mix,
+    /// The lease of its current session.
+    lease: Duration,
     /// The locks that it must still get after the faults.
     last_turns: Vec<&'static str>,
     shared: Arc<Shared>,
@@ -53,7 +56,8 @@ impl Lockers {
         let shared = Arc::new(Shared { endpoints, directory, planted, started, history, faults_are_over, must_stop });
         let spawn = |number| {
             let rng = SimRng::of(seed, &format!("locker {number}"));
-            let locker = Locker { number, rng, last_turns: LOCKS.to_vec(), shared: shared.clone() };
+            let (mix, lease) = (Mix::draw(seed, true), Duration::ZERO);
+            let locker = Locker { number, rng, mix, lease, last_turns: LOCKS.to_vec(), shared: shared.clone() };
             std::thread::spawn(move || locker.run())
         };
         Self { threads: (0..CLIENTS).map(spawn).collect(), shared }
@@ -111,7 +115,9 @@ impl Locker {
 
     async fn session(&mut self) -> io::Result<()> {
         let mut options = Options::default();
-        (options.lease, options.grace, options.planted) = (LEASE, GRACE, self.shared.planted);
+        self.lease = self.mix.lease(&mut self.rng);
+        (options.lease, options.grace) = (self.lease, self.mix.grace(&mut self.rng));
+        options.planted = self.shared.planted;
         let Ok(client) = Client::connect(&self.shared.endpoints, options).await else { return Ok(()) };
         let recoveries = count_recoveries(&client, self.shared.clone());
         tokio::select! {
@@ -123,7 +129,7 @@ impl Locker {
     async fn take_turns(&mut self, client: &Client) -> io::Result<()> {
         while let Some(&last) = self.last_turns.last() {
             let is_last = self.shared.faults_are_over.load(Ordering::Relaxed);
-            let turn = if is_last { Turn::last(last) } else { Turn::draw(&mut self.rng, true) };
+            let turn = if is_last { Turn::last(last) } else { self.mix.turn(&mut self.rng) };
             sleep(turn.think).await;
             let requested = self.shared.started.elapsed();
             match client.lock_with(turn.lock, turn.options).await {
@@ -169,10 +175,10 @@ impl Locker {
             }
             Some(Mishap::Pause | Mishap::Isolation) => {
                 shared.history().count(PAUSED);
-                std::thread::sleep(ABSENCE);
+                std::thread::sleep(self.lease + ABSENCE);
                 look(&guard);
             }
-            None => {}
+            None | Some(Mishap::Close) => {}
         }
         match Fence::new(shared.directory.join(format!("{}.fence", turn.lock))).enter(sequencer) {
             Ok(_inside) => shared.history().write(index, true),

@@ -4,12 +4,14 @@ use super::cluster::Cluster;
 use super::lockers::Lockers;
 use super::nemesis;
 use super::proxy::Network;
-use crate::recording::{Completion, REPLACEMENT, Recording, violation};
+use crate::recording::{Completion, REMOVAL, Recording, violation};
+use crate::specification::State;
 use crate::tally::Part;
 use crate::workload::{self, PROGRESS, Workload};
 use crate::{Load, mutants};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::FoundDivergence;
+use proofmark_impl::drive::Refusal;
 use proofmark_impl::kv::{Client, ClientError, ClientOptions, Request, StatusResponse};
 use proofmark_registry::service::Watch;
 use std::cell::{Cell, RefCell};
@@ -39,12 +41,14 @@ pub(super) fn run(seed: u64, part: &Part<'_>, watch: &dyn Watch) -> io::Result<R
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     LocalSet::new().block_on(&runtime, async {
         let network = Rc::default();
-        let cluster = Cluster::new(&network, part).await?;
+        let cluster = Cluster::new(&network, part, seed).await?;
+        let nodes = cluster.first_nodes();
+        let initial = State::new(&nodes.founders, workload::limits(seed).quota_bytes);
         let round = Rc::new(Round {
-            workloads: RefCell::new((0..).zip(workload::clients(seed, part.load, &cluster.addresses, PACE)).collect()),
+            workloads: RefCell::new((0..).zip(workload::clients(seed, part.load, &nodes, PACE)).collect()),
             cluster: RefCell::new(cluster),
             network,
-            recording: RefCell::default(),
+            recording: RefCell::new(Recording { initial, ..Recording::default() }),
             faults_are_over: Cell::new(false),
             lockers: RefCell::default(),
             started: Instant::now(),
@@ -152,15 +156,17 @@ impl Round {
                 Ok(response) => Completion::Answered(self.started.elapsed(), Ok(response)),
                 Err(ClientError::Rejected(rejection)) => Completion::Answered(self.started.elapsed(), Err(rejection)),
                 Err(ClientError::Unknown(_)) => Completion::Pending,
+                Err(ClientError::Refused(Refusal::Invalid(_))) => Completion::Invalid,
                 Err(_) => Completion::Failed,
             };
             self.recording.borrow_mut().operations[index].completion = completion;
             last = Some(index);
         }
-        if let Some(id) = self.workloads.borrow_mut().remove(&number).and_then(|workload| workload.removed()) {
+        let workload = self.workloads.borrow_mut().remove(&number);
+        for &id in workload.iter().flat_map(|workload| workload.removed()) {
             self.cluster.borrow_mut().retire(id);
-            self.recording.borrow_mut().count(REPLACEMENT);
-            self.note(format_args!("node {id} is replaced"));
+            self.recording.borrow_mut().count(REMOVAL);
+            self.note(format_args!("node {id} is removed"));
         }
     }
 

@@ -2,11 +2,12 @@
 
 use super::hosts::HostEvent;
 use super::world::{Caller, Event, World};
-use crate::recording::{Completion, REPLACEMENT};
+use crate::history::{LAST_VOTER, refuses_last_voter};
+use crate::recording::{Completion, REMOVAL};
 use crate::workload::Workload;
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Call, Consensus, Outcome, Request, Response};
-use proofmark_impl::replicated::Response as Reply;
+use proofmark_impl::kv::{Call, Consensus, Node, Outcome, Request, Response};
+use proofmark_impl::replicated::{Response as Reply, Service};
 use std::time::Duration;
 
 pub(super) struct Client {
@@ -60,6 +61,9 @@ impl<L: Consensus> World<L> {
             ClientEvent::Reply(number, Reply::Done { output, .. }) if client.awaits(number) => {
                 if let Some(operation) = client.operation {
                     self.recording.operations[operation].completion = Completion::Answered(self.now, output);
+                    if refuses_last_voter(&self.recording.operations[operation]) {
+                        self.recording.count(LAST_VOTER);
+                    }
                 } else if let Ok(Response::Session(session)) = output {
                     client.session = session;
                 }
@@ -77,9 +81,15 @@ impl<L: Consensus> World<L> {
     fn invoke(&mut self, index: usize, request: Request) {
         let client = &mut self.clients[index];
         client.number += 1;
-        client.operation = Some(self.recording.invoke(index, request.clone(), self.now));
-        let number = client.number;
-        client.call = Some(Call { session: request.writes().then_some((client.session, number)), ..request.into() });
+        let (number, operation) = (client.number, self.recording.invoke(index, request.clone(), self.now));
+        let call = Call { session: request.writes().then_some((client.session, number)), ..request.into() };
+        client.operation = Some(operation);
+        // The driver asks this before it passes a call on to its node.
+        if Node::<L>::validate(&call).is_err() {
+            self.recording.operations[operation].completion = Completion::Invalid;
+            return self.proceed(index);
+        }
+        client.call = Some(call);
         if let Some(timeout) = client.workload.timeout() {
             self.schedule(timeout, Event::Client(index, ClientEvent::GiveUp(number)));
         }
@@ -105,11 +115,11 @@ impl<L: Consensus> World<L> {
             return;
         }
         client.has_finished = true;
-        if let Some(id) = client.workload.removed() {
+        for id in client.workload.removed().to_owned() {
             self.crash(id);
             self.hosts[id.index()].is_retired = true;
-            self.recording.count(REPLACEMENT);
-            self.recording.note(self.now, format_args!("node {id} is replaced"));
+            self.recording.count(REMOVAL);
+            self.recording.note(self.now, format_args!("node {id} is removed"));
         }
     }
 }

@@ -2,11 +2,12 @@
 
 use super::clients::ClientEvent;
 use super::lockers::LockerEvent;
+use super::settings::Settings;
 use super::world::{Bugs, Caller, Event, World};
 use crate::recording::violation;
-use crate::workload::{LIMITS, below};
+use crate::workload::below;
 use proofmark_conform::sim::{Fault, SAME_RECOVERY};
-use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time, Wait};
+use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::drive::Observer;
 use proofmark_impl::kv::{Call, Config, Consensus, LogSettings, Node, Timer};
 use proofmark_impl::replicated::{self, Operation, Response, Service};
@@ -15,7 +16,7 @@ use std::time::Duration;
 
 pub(super) struct Host<L: Consensus> {
     pub(super) paused_until: Duration,
-    /// Whether it was replaced, and never starts again.
+    /// Whether it was removed, and never starts again.
     pub(super) is_retired: bool,
     config: Config<L::Config>,
     /// The last checkpoint, and the records after it.
@@ -61,16 +62,12 @@ struct Write<L: Consensus> {
 }
 
 impl<L: Consensus> Host<L> {
-    pub(super) fn new(id: NodeId, founders: BTreeMap<NodeId, String>, (planted, planted_in_locks): Bugs) -> Self {
-        let mut limits = replicated::Limits::default();
-        // A node that was down for a moment needs a snapshot, in several parts.
-        (limits.keep_entries, limits.snapshot_part_bytes) = (8, 512);
-        let millis = Duration::from_millis;
-        let (election, heartbeat) = (Wait { least: millis(300), most: millis(600) }, Wait::of(millis(100)));
+    pub(super) fn new(id: NodeId, founders: BTreeMap<NodeId, String>, settings: &Settings, bugs: Bugs) -> Self {
+        let Settings { election, heartbeat, log: limits, snapshot_every, .. } = *settings;
         let log =
             L::configure(LogSettings { id, founders: founders.keys().copied().collect(), election, heartbeat, limits });
-        let server = replicated::Config { id, log, snapshot_every: u64::MAX };
-        let config = Config { server, founders, limits: LIMITS, planted, planted_in_locks };
+        let (server, (planted, planted_in_locks)) = (replicated::Config { id, log, snapshot_every }, bugs);
+        let config = Config { server, founders, limits: settings.store, planted, planted_in_locks };
         Self {
             paused_until: Duration::ZERO,
             is_retired: false,
@@ -106,7 +103,9 @@ impl<L: Consensus> World<L> {
     /// Fails the run unless a node would recover the same state from its disk as from its full log.
     pub(super) fn check_recovery(&mut self, id: NodeId) {
         let Host { config, disk, full_log, .. } = &self.hosts[id.index()];
-        if let Err(difference) = (self.compare_disks)(config, &config.server.log, full_log, disk) {
+        if let Some(Err(difference)) =
+            self.compare_disks.map(|compare| compare(config, &config.server.log, full_log, disk))
+        {
             let observed = format!("node {id} at {:.6}: {difference}", self.now.as_secs_f64());
             self.recording.failure.get_or_insert(violation(SAME_RECOVERY, observed));
         }
@@ -200,7 +199,7 @@ impl<L: Consensus> Process<L> {
     fn flush(&mut self, world: &mut World<L>) {
         loop {
             let writes = self.writing.is_none() && self.effects.writes() > 0;
-            let is_due = writes && world.rng.per_mille(80);
+            let is_due = writes && world.rng.per_mille(world.settings.checkpoints);
             let checkpoint = is_due.then(|| self.node.checkpoint(self.clock(world), &mut self.effects));
             let early = self.effects.take_early();
             self.carry_out(world, early);
@@ -261,11 +260,11 @@ mod tests {
     #[test]
     fn a_node_that_starts_without_a_vote_of_its_full_log_fails_the_run() {
         let mut world = World::<Raft<Entry>>::new(0, Load::Store, Bugs::default(), None);
-        world.hosts[1].full_log.push(Record::Vote { term: 0, voted_for: Some(NodeId(2)) });
+        world.hosts[0].full_log.push(Record::Vote { term: 0, voted_for: Some(NodeId(2)) });
         let failure = world.run().failure.unwrap();
         assert_eq!(failure.evidence, SAME_RECOVERY);
         assert!(
-            failure.event.as_ref().unwrap().starts_with("node 1 at 0.000000: `server.log.voted_for` is"),
+            failure.event.as_ref().unwrap().starts_with("node 0 at 0.000000: `server.log.voted_for` is"),
             "{failure:?}"
         );
     }

@@ -4,7 +4,7 @@
 use super::hosts::HostEvent;
 use super::world::{Caller, Event, World};
 use crate::locks::history::{CRASHED, PAUSED, RECOVERED, REFUSED};
-use crate::locks::{ABSENCE, GRACE, LEASE, LOCKS, Mishap, Turn};
+use crate::locks::{ABSENCE, LOCKS, Mishap, Mix, Turn};
 use crate::workload::pick;
 use proofmark_conform::sim::SimRng;
 use proofmark_core::{NodeId, Time};
@@ -15,9 +15,12 @@ use std::time::Duration;
 
 pub(super) struct Locker {
     rng: SimRng,
+    mix: Mix,
     /// The milliseconds that its clock counts in a second.
     rate: u32,
     session: Option<Session>,
+    /// The lease of that session.
+    lease: Duration,
     stage: Stage,
     /// The locks that it must still get after the faults.
     last_turns: Vec<&'static str>,
@@ -68,13 +71,16 @@ enum Stage {
 }
 
 impl Locker {
-    pub(super) fn new(seed: u64, number: usize) -> Self {
+    pub(super) fn new(seed: u64, number: usize, mix: Mix) -> Self {
         let mut rng = SimRng::of(seed, &format!("locker {number}"));
+        let any_rate = 810 + rng.below(400) as u32;
         Self {
-            rate: pick(&mut rng, &[1_000, 810, 1_200]),
-            stage: Stage::Thinking { turn: Turn::draw(&mut rng, false), until: Duration::ZERO },
+            rate: pick(&mut rng, &[1_000, 810, any_rate]),
+            stage: Stage::Thinking { turn: mix.turn(&mut rng), until: Duration::ZERO },
             rng,
+            mix,
             session: None,
+            lease: Duration::ZERO,
             last_turns: LOCKS.to_vec(),
             calls: Vec::new(),
             first_call: 0,
@@ -97,7 +103,7 @@ impl Locker {
         let turn = if faults_are_over {
             self.last_turns.last().map(|lock| Turn::last(lock))
         } else {
-            Some(Turn::draw(&mut self.rng, false))
+            Some(self.mix.turn(&mut self.rng))
         };
         turn.map_or(Stage::Finished, |turn| Stage::Thinking { turn, until: now + turn.think })
     }
@@ -136,7 +142,8 @@ impl<L: Consensus> World<L> {
             return self.write(turn, index);
         }
         let Some(session) = &mut locker.session else {
-            return self.repeat(number, 0, Request::Open { nonce: 0, lease_ms: LEASE.as_millis() as u64 });
+            let (nonce, lease) = (locker.rng.below(u64::MAX), locker.mix.lease(&mut locker.rng));
+            return self.repeat(number, 0, Request::Open { nonce, lease_ms: lease.as_millis() as u64 });
         };
         if session.status(clock) == Status::Lost {
             (locker.session, locker.first_call) = (None, locker.calls.len());
@@ -174,19 +181,25 @@ impl<L: Consensus> World<L> {
     fn hold(&mut self, number: usize, turn: Turn, ticket: Ticket, index: usize, until: Duration) {
         let (now, faults_are_over, locker) = (self.now, self.faults_are_over(), &mut self.lockers[number]);
         self.recording.locks.holdings[index].last_held = Some(now);
+        let back = now + locker.lease + ABSENCE;
         match turn.mishap.filter(|_| now >= until && !faults_are_over) {
             Some(Mishap::Pause) => {
-                (locker.stage, locker.paused_until) = (Stage::Paused { ticket, turn, index }, now + ABSENCE);
+                (locker.stage, locker.paused_until) = (Stage::Paused { ticket, turn, index }, back);
                 self.recording.locks.count(PAUSED);
             }
             Some(Mishap::Crash) => {
                 locker.session.as_mut().map(Session::close);
                 self.recording.locks.count(CRASHED);
             }
+            Some(Mishap::Close) => {
+                let Some(request) = locker.session.as_mut().map(Session::close) else { return };
+                locker.patience[1] = now;
+                self.recording.locks.holdings[index].has_released = true;
+                self.repeat(number, 1, request);
+            }
             Some(Mishap::Isolation) => {
-                locker.isolated_until = now + ABSENCE;
-                locker.stage =
-                    Stage::Holding { turn: Turn { mishap: None, ..turn }, ticket, index, until: now + ABSENCE };
+                locker.isolated_until = back;
+                locker.stage = Stage::Holding { turn: Turn { mishap: None, ..turn }, ticket, index, until: back };
             }
             None if now >= until => {
                 locker.session.iter_mut().for_each(|session| session.release(ticket));
@@ -243,14 +256,16 @@ impl<L: Consensus> World<L> {
     fn take_response(&mut self, number: usize, call: usize, response: &Response) {
         let (now, locker, history) = (self.now, &mut self.lockers[number], &mut self.recording.locks);
         let ((request, sent), clock) = (locker.calls[call].clone(), locker.clock(now));
-        let session = match (&mut locker.session, response) {
+        let session = match (&mut locker.session, &request, response) {
             _ if call < locker.first_call => return,
-            (Some(session), _) => session,
-            (None, Response::Opened(id)) => {
-                locker.session = Some(Session::new(*id, sent, LEASE, GRACE, self.planted_in_locks));
+            (Some(session), ..) => session,
+            (None, Request::Open { lease_ms, .. }, Response::Opened(id)) => {
+                let (lease, grace) = (Duration::from_millis(*lease_ms), locker.mix.grace(&mut locker.rng));
+                (locker.session, locker.lease) =
+                    (Some(Session::new(*id, sent, lease, grace, self.planted_in_locks)), lease);
                 return;
             }
-            (None, _) => return,
+            (None, ..) => return,
         };
         let before = session.status(clock);
         session.receive(clock, sent, &request, response);

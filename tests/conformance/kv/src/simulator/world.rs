@@ -4,8 +4,10 @@ use super::clients::{Client, ClientEvent};
 use super::faults::{self, FaultEvent};
 use super::hosts::{Host, HostEvent};
 use super::lockers::{Locker, LockerEvent};
+use super::settings::Settings;
 use crate::recording::Recording;
-use crate::{Load, locks, workload};
+use crate::specification::State;
+use crate::{Load, locks, mutants, workload};
 use proofmark_conform::outcome::FoundDivergence;
 use proofmark_conform::sim::{Faults, Network, SimRng};
 use proofmark_core::{Core, NodeId, Wait};
@@ -23,6 +25,7 @@ use std::time::Duration;
 pub(super) struct World<L: Consensus> {
     pub(super) now: Duration,
     pub(super) rng: SimRng,
+    pub(super) settings: Settings,
     pub(super) hosts: Vec<Host<L>>,
     pub(super) clients: Vec<Client>,
     pub(super) lockers: Vec<Locker>,
@@ -35,7 +38,8 @@ pub(super) struct World<L: Consensus> {
     pub(super) recording: Recording,
     pub(super) trace: (Sender<String>, Receiver<String>),
     pub(super) new_recorder: Option<NewRecorder<L>>,
-    pub(super) compare_disks: CompareDisks<L>,
+    /// It replays the log on a correct state machine, so it is left out if that has a planted bug.
+    pub(super) compare_disks: Option<CompareDisks<L>>,
     /// The future events, by their time and a serial number.
     queue: BTreeMap<(Duration, u64), Event<L>>,
     serial: u64,
@@ -76,29 +80,37 @@ impl<L: Consensus> World<L> {
         L: Inspect<Entry>,
     {
         let mut rng = SimRng::of(seed, "world");
-        let spare = NodeId(workload::pick(&mut rng, &[3, 3, 3, 5]));
-        let mut addresses: BTreeMap<_, _> = (0..=spare.0).map(|id| (NodeId(id), format!("node{id}:1"))).collect();
-        let clients = workload::clients(seed, load, &addresses, PACE).into_iter().map(Client::new).collect();
-        addresses.remove(&spare);
-        let mut hosts: Vec<_> = addresses.keys().map(|&id| Host::new(id, addresses.clone(), planted)).collect();
-        hosts.push(Host::new(spare, BTreeMap::new(), planted));
+        let settings = Settings::draw(seed, load);
+        let nodes = settings.nodes();
+        let clients = workload::clients(seed, load, &nodes, PACE).into_iter().map(Client::new).collect();
+        let host = |id, founders| Host::new(id, founders, &settings, planted);
+        let mut hosts: Vec<_> = nodes.founders.keys().map(|&id| host(id, nodes.founders.clone())).collect();
+        hosts.extend(nodes.spare.map(|(id, _)| host(id, BTreeMap::new())));
+        let mut mix = locks::Mix::draw(seed, false);
+        // This bug cuts lock-delays short too, which would be reported before any overlap of holders.
+        if planted.1.is(service::Bug::FailoverGivesNoLease) {
+            mix = mix.without_delays();
+        }
+        let initial = State::new(&nodes.founders, settings.store.quota_bytes);
         Self {
             now: Duration::ZERO,
             faults: faults::of_messages(&mut rng),
             rng,
+            settings,
             hosts,
             clients,
             lockers: (0..locks::CLIENTS)
                 .filter(|_| load == Load::Locks)
-                .map(|number| Locker::new(seed, number))
+                .map(|number| Locker::new(seed, number, mix.clone()))
                 .collect(),
             fences: locks::LOCKS.map(|lock| (lock, Mark::default().with_planted(planted.1))).into(),
             planted_in_locks: planted.1,
             network: Network::default(),
-            recording: Recording::default(),
+            recording: Recording { initial, log: format!("{settings:?}\n"), ..Recording::default() },
             trace: channel(),
             new_recorder,
-            compare_disks: compare_disks::<Node<L>, L, Sessions<Store>>,
+            compare_disks: (!mutants::is_in_state_machine(planted))
+                .then_some(compare_disks::<Node<L>, L, Sessions<Store>>),
             queue: BTreeMap::new(),
             serial: 0,
         }

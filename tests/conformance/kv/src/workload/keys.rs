@@ -1,6 +1,6 @@
 //! Clients that read, write and watch a few keys, so that their operations conflict.
 
-use super::{Workload, below, pick};
+use super::{Workload, below, millis, pick};
 use crate::recording::Operation;
 use proofmark_conform::sim::SimRng;
 use proofmark_impl::kv::{
@@ -19,6 +19,7 @@ pub(super) struct Writer {
     /// The keys of the last read, with which transactions compare.
     seen: Vec<Arc<KeyValue>>,
     is_finishing: bool,
+    timeout: Option<Duration>,
 }
 
 /// Follows the changes of a range. At times it goes back, also to compacted revisions.
@@ -29,15 +30,16 @@ pub(super) struct Watcher {
 }
 
 impl Writer {
-    pub(super) fn new(number: usize, rng: SimRng, pace: Duration) -> Self {
-        Self { number, rng, pace, values: 0, seen: Vec::new(), is_finishing: false }
+    pub(super) fn new(number: usize, mut rng: SimRng, pace: Duration) -> Self {
+        let timeout = (number == 0).then(|| millis(&mut rng, 200..=500));
+        Self { number, rng, pace, values: 0, seen: Vec::new(), is_finishing: false, timeout }
     }
 
     fn request(&mut self) -> Request {
         match self.rng.below(12) {
             0..4 => Request::Range(RangeRequest {
                 range: range(&mut self.rng),
-                limit: pick(&mut self.rng, &[0, 0, 1, 2]),
+                limit: pick(&mut self.rng, &[0, 0, 0, 1, 2, 3, u64::MAX]),
                 serializable: self.rng.per_mille(250),
                 count_only: self.rng.per_mille(100),
             }),
@@ -58,8 +60,11 @@ impl Writer {
 
     fn put(&mut self) -> PutRequest {
         self.values += 1;
-        let value = format!("{}.{}", self.number, self.values).into();
-        PutRequest { key: pick(&mut self.rng, &KEYS).into(), value, lease: 0 }
+        let width = if self.rng.per_mille(100) { self.rng.below(600) as usize } else { 0 };
+        let value = format!("{:width$}", format!("{}.{}", self.number, self.values)).into();
+        // The lease is another client's, and may have ended.
+        let lease = self.seen.iter().map(|kv| kv.lease).max().filter(|_| self.rng.per_mille(150)).unwrap_or(0);
+        PutRequest { key: pick(&mut self.rng, &KEYS).into(), value, lease }
     }
 
     fn part(&mut self) -> RequestOp {
@@ -72,7 +77,8 @@ impl Writer {
 
     fn compare(&mut self) -> Compare {
         let key = pick(&mut self.rng, &KEYS);
-        let kv = self.seen.iter().find(|kv| kv.key == key).cloned().unwrap_or_default();
+        let other = if self.rng.per_mille(200) { pick(&mut self.rng, &KEYS) } else { key };
+        let kv = self.seen.iter().find(|kv| kv.key == other).cloned().unwrap_or_default();
         let targets = [
             CompareTarget::Value(kv.value.clone()),
             CompareTarget::Version(kv.version),
@@ -87,20 +93,25 @@ impl Writer {
 
 impl Workload for Writer {
     fn next(&mut self, last: Option<&Operation>, faults_are_over: bool) -> Option<(Duration, Request)> {
-        match last.and_then(Operation::response) {
-            Some(_) if self.is_finishing => return None,
-            Some(Response::Range(response)) => self.seen.clone_from(&response.kvs),
+        let outcome = last.and_then(Operation::outcome);
+        match outcome {
+            Some(Ok(Response::Put { .. })) if self.is_finishing => return None,
             // A slow machine may never answer within the timeout.
-            _ if faults_are_over && self.timeout().is_some() => return None,
+            _ if faults_are_over && self.timeout.is_some() => return None,
+            Some(Ok(Response::Range(response))) => self.seen.clone_from(&response.kvs),
             _ => {}
         }
         self.is_finishing = faults_are_over;
-        let request = if faults_are_over { Request::Put(self.put()) } else { self.request() };
+        let request = match outcome {
+            _ if !faults_are_over => self.request(),
+            Some(Err(Rejection::QuotaExceeded(_))) => Request::DeleteRange(KeyRange::prefix("")),
+            _ => Request::Put(PutRequest { lease: 0, ..self.put() }),
+        };
         Some((below(&mut self.rng, self.pace), request))
     }
 
     fn timeout(&self) -> Option<Duration> {
-        (self.number == 0).then_some(Duration::from_millis(300))
+        self.timeout
     }
 }
 
@@ -120,19 +131,21 @@ impl Workload for Watcher {
             _ => {}
         }
         if rng.per_mille(100) {
-            let start_revision = (request.start_revision + 4).saturating_sub(rng.below(50)).max(1);
+            let start_revision = (request.start_revision + 4).saturating_sub(rng.below(50));
             *request = WatchRequest { range: range(rng), start_revision };
         }
         Some((below(rng, *pace), Request::Watch(request.clone())))
     }
 }
 
+/// Draws a range. It may be empty, or end before it begins.
 fn range(rng: &mut SimRng) -> KeyRange {
     match rng.below(4) {
         0..2 => KeyRange::key(pick(rng, &KEYS)),
-        2 => KeyRange::prefix(pick(rng, &["", "a", "b"])),
-        _ => KeyRange { key: pick(rng, &KEYS).into(), range_end: pick(rng, &["ab", "b", "c", "\0"]).into() },
+        2 => KeyRange::prefix(pick(rng, &[&b""[..], b"a", b"b", b"b\xff"])),
+        _ => KeyRange { key: pick(rng, &BOUNDS).into(), range_end: pick(rng, &BOUNDS[1..]).into() },
     }
 }
 
-const KEYS: [&str; 4] = ["a", "ab", "b", "c"];
+const KEYS: [&[u8]; 4] = [b"a", b"a\0", b"b\xff", b"c"];
+const BOUNDS: [&[u8]; 8] = [b"", b"\0", b"a", b"a\0", b"b", b"b\xff", b"c", b"\xff"];

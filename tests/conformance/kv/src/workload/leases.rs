@@ -3,7 +3,7 @@
 use super::{Workload, pick};
 use crate::recording::Operation;
 use proofmark_conform::sim::SimRng;
-use proofmark_impl::kv::{LeaseResponse, PutRequest, Request, RequestOp, Response, TxnRequest};
+use proofmark_impl::kv::{LeaseResponse, PutRequest, Rejection, Request, RequestOp, Response, TxnRequest};
 use std::time::Duration;
 
 /// Takes one lease after another, attaches keys to it and renews it. It then revokes the lease or waits for its end.
@@ -22,7 +22,7 @@ impl Holder {
     fn begin(&mut self, LeaseResponse { id, ttl_ms }: LeaseResponse) {
         let put = |key: &'static str, lease| PutRequest { key: key.into(), value: format!("lease {id}").into(), lease };
         // Other clients write `c` too, which detaches it. If the lease has ended, neither put may take effect.
-        let success = vec![RequestOp::Put(put("b", 0)), RequestOp::Put(put("c", id))];
+        let success = vec![RequestOp::Put(put("a", 0)), RequestOp::Put(put("c", id))];
         let mut script = vec![
             (0, Request::Put(put(pick(&mut self.rng, &["L1", "L2", "L3"]), id))),
             (self.rng.below(20), Request::Txn(TxnRequest { success, ..TxnRequest::default() })),
@@ -41,13 +41,16 @@ impl Workload for Holder {
     fn next(&mut self, last: Option<&Operation>, faults_are_over: bool) -> Option<(Duration, Request)> {
         match last.and_then(Operation::outcome) {
             Some(Ok(Response::Lease(lease))) if self.lease.is_none() => self.begin(*lease),
-            Some(Ok(Response::Done) | Err(_)) => self.lease = None,
+            Some(Ok(Response::Done) | Err(Rejection::LeaseNotFound(_))) => self.lease = None,
             _ => {}
         }
         let (pause, request) = match self.lease {
             Some(id) => self.script.next().unwrap_or((60, Request::LeaseTimeToLive(id))),
             None if faults_are_over => return None,
-            None => (10, Request::LeaseGrant { ttl_ms: 100 + self.rng.below(300) }),
+            None => {
+                let ttl_ms = if self.rng.per_mille(100) { 1 } else { 50 + self.rng.below(350) };
+                (self.rng.below(40), Request::LeaseGrant { ttl_ms })
+            }
         };
         Some((Duration::from_millis(pause), request))
     }

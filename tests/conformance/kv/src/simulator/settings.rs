@@ -1,0 +1,71 @@
+//! The settings of the nodes in a simulated run.
+
+use crate::Load;
+use crate::workload::{self, Nodes, millis, pick};
+use proofmark_conform::sim::SimRng;
+use proofmark_core::{NodeId, Wait};
+use proofmark_impl::{kv, replicated};
+
+/// The settings that all nodes of a run share.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Settings {
+    founders: u16,
+    pub(super) election: Wait,
+    pub(super) heartbeat: Wait,
+    pub(super) log: replicated::Limits,
+    pub(super) store: kv::Limits,
+    pub(super) snapshot_every: u64,
+    /// The share of writes, per mille, at which a checkpoint is due.
+    pub(super) checkpoints: u16,
+}
+
+impl Settings {
+    pub(super) fn draw(seed: u64, load: Load) -> Self {
+        let rng = &mut SimRng::of(seed, "settings");
+        let least = millis(rng, 150..=400);
+        let snapshot_every = 5 + rng.below(60);
+        // The recorder of lock commands would miss those that one step commits and compacts.
+        let takes_snapshots = load == Load::Store && rng.per_mille(300);
+        Self {
+            founders: pick(rng, &[1, 2, 3, 3, 3, 3, 3, 4, 5, 5]),
+            election: Wait { least, most: least + millis(rng, 100..=400) },
+            heartbeat: Wait::of(least / pick(rng, &[3, 3, 5])),
+            log: log_limits(rng),
+            store: workload::limits(seed),
+            snapshot_every: if takes_snapshots { snapshot_every } else { u64::MAX },
+            checkpoints: pick(rng, &[20, 80, 150]),
+        }
+    }
+
+    /// Returns the nodes. There are at most five, as in the model of Multi-Paxos.
+    pub(super) fn nodes(&self) -> Nodes {
+        let node = |id| (NodeId(id), format!("node{id}:1"));
+        let spare = (self.founders < 5).then(|| node(self.founders));
+        Nodes { founders: (0..self.founders).map(node).collect(), spare, may_shrink: true }
+    }
+}
+
+/// Draws the limits of the log. A few are so small that the run reaches them, and the others are large.
+fn log_limits(rng: &mut SimRng) -> replicated::Limits {
+    let mut limits = replicated::Limits::default();
+    // Otherwise the retries of clients would pile up behind a small window, and runs would be slow.
+    limits.uncommitted_entries = 40;
+    for (limit, least, most) in [
+        (&mut limits.message_entries, 1, 4),
+        (&mut limits.message_bytes, 1, 500),
+        (&mut limits.window_messages, 1, 4),
+        (&mut limits.window_entries, 1, 8),
+        (&mut limits.window_bytes, 200, 2_000),
+        (&mut limits.uncommitted_entries, 1, 4),
+        (&mut limits.uncommitted_bytes, 1, 500),
+        (&mut limits.keep_bytes, 0, 2_000),
+        (&mut limits.reads, 1, 3),
+    ] {
+        if rng.per_mille(200) {
+            *limit = least + rng.below(most - least + 1);
+        }
+    }
+    // A node that was down for a moment needs a snapshot, mostly in several parts.
+    (limits.keep_entries, limits.snapshot_part_bytes) = (rng.below(20), pick(rng, &[200, 512, 512, 8_000]));
+    limits
+}
