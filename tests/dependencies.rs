@@ -106,6 +106,7 @@ const RULE: &[Row] = &[
             "proofmark-registry",
             "proofmark-model-*",
             "proofmark-mapping-lock-service",
+            "proofmark-mapping-paxos",
             "proofmark-mapping-raft-traces",
             "proofmark-mapping-replicated-log",
         ],

@@ -50,7 +50,7 @@ fn options_that_do_not_apply_are_refused() {
 fn every_bug_has_its_evidence_in_the_list() {
     let service: Value = serde_json::from_str(&run(tempdir().unwrap().path(), "list kv --format json", 0)).unwrap();
     let mutants = service["suites"].as_array().unwrap().iter().flat_map(|suite| suite["mutants"].as_array().unwrap());
-    assert_eq!(mutants.filter(|mutant| mutant["expected"][0]["evidence"].is_string()).count(), 25);
+    assert_eq!(mutants.filter(|mutant| mutant["expected"][0]["evidence"].is_string()).count(), 31);
 }
 
 #[test]
@@ -67,10 +67,11 @@ fn a_seed_determines_the_recording_of_a_violation() {
 }
 
 #[test]
-fn paxos_is_judged_by_client_histories_only() {
-    let output = |options| run(tempdir().unwrap().path(), &format!("conform kv.simulator --seed 0 {options}"), 0);
-    assert_eq!(output("--format json").matches(r#""kv.simulator on paxos""#).count(), 1);
-    assert!(!output("--link L2").contains("paxos"));
+fn trace_validation_finds_a_bug_of_paxos_that_clients_do_not_see() {
+    let here = tempdir().unwrap();
+    let arguments = |link| format!("conform kv --mutant stale-round-counted-on-paxos --seed 0 --link {link}");
+    assert!(run(here.path(), &arguments("L5"), 0).contains("kv.simulator on paxos"));
+    assert!(run(here.path(), &arguments("L2"), 30).contains("quorum-confirmed"));
 }
 
 #[cfg(target_os = "linux")]

@@ -140,4 +140,8 @@ impl Consensus for Paxos<Entry> {
     fn continue_alone(config: &paxos::Config, records: &[Self::Record]) -> Vec<Self::Record> {
         paxos::replace_lost_quorum(records, paxos::Members::new([config.id], []))
     }
+
+    fn observer(options: &ServeOptions) -> Option<Arc<dyn Observer<Node<Self>>>> {
+        options.paxos_observer.clone()
+    }
 }

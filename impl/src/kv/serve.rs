@@ -6,6 +6,7 @@ use super::{
     members,
 };
 use crate::drive::{self, ClusterId, Driver, Hello, Identity, Observer, Opened, Storage, Tcp, TcpOptions};
+use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::replicated::{self, Sessions};
 use crate::{Planted, failure_detector, wal};
@@ -51,6 +52,8 @@ pub struct ServeOptions {
     pub driver: drive::Options,
     /// An observer of the node, if it runs Raft.
     pub raft_observer: Option<Arc<dyn Observer<RaftNode>>>,
+    /// An observer of the node, if it runs Multi-Paxos.
+    pub paxos_observer: Option<Arc<dyn Observer<Node<Paxos<Entry>>>>>,
     /// The settings of the write-ahead log.
     pub wal: wal::Options,
     /// The planted bug.
@@ -165,6 +168,7 @@ impl ServeOptions {
             network: TcpOptions::new(addresses),
             driver: drive::Options::default(),
             raft_observer: None,
+            paxos_observer: None,
             wal: wal::Options::default(),
             planted: Planted::none(),
         }

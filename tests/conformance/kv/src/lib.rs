@@ -1,8 +1,8 @@
 //! Tests of the key-value store with faults. `docs/internals/store-tests.md` is the manual.
 //!
 //! The `simulator` and the cluster of `processes` run the same `workload`, and produce a `recording`. L2 checks its
-//! `trace` against the rules of Raft, and L5 its `history` against the sequential `specification`. Both run on
-//! each protocol, but only Raft has a trace.
+//! `trace` against the rules of Raft, or its `paxos_trace` against the model of Multi-Paxos. L5 checks its `history`
+//! against the sequential `specification`.
 //!
 //! The same clusters and faults also test the lock service, with the clients and the checks in `locks`.
 
@@ -11,6 +11,7 @@
 mod history;
 mod locks;
 mod mutants;
+mod paxos_trace;
 #[cfg(unix)]
 mod processes;
 mod recording;

@@ -5,8 +5,10 @@ use crate::locks::history::{DELAY, EXCLUSION, FENCED};
 use crate::trace::RECOVERY;
 use crate::workload::{LEASES_END, PROGRESS};
 use proofmark_conform::links::Link;
+use proofmark_conform::steps::REFINES;
 use proofmark_impl::locks::service;
-use proofmark_impl::{Planted, drive, kv, wal};
+use proofmark_impl::{Planted, drive, kv, paxos, wal};
+use proofmark_mapping_paxos::running::{self, SYNCED};
 use proofmark_registry::MutantEntry;
 
 pub(crate) struct Mutant<B> {
@@ -30,6 +32,11 @@ pub(crate) fn rows<B>(mutants: &[Mutant<B>], bound: &'static str) -> Vec<MutantE
 /// Returns the bug of the mutant with this name.
 pub(crate) fn planted<B: Copy>(mutants: &[Mutant<B>], name: Option<&str>) -> Planted<B> {
     mutants.iter().find(|mutant| Some(mutant.name) == name).map_or(Planted::none(), |mutant| Planted::some(mutant.bug))
+}
+
+/// Returns the protocol on which a mutant runs.
+pub(crate) fn protocol(name: &str) -> kv::Protocol {
+    if name.ends_with("-on-paxos") { kv::Protocol::Paxos } else { kv::Protocol::Raft }
 }
 
 /// Returns whether the bug of a node or that of its lock service changes the results of commands.
@@ -171,12 +178,52 @@ pub(crate) const OF_STORE: &[Mutant<kv::Bug>] = &[
     },
 ];
 
+/// Bugs of Multi-Paxos that clients rarely or never see. `mutants paxos` plants all of them without the store.
+pub(crate) const OF_PAXOS: &[Mutant<paxos::Bug>] = &[
+    Mutant {
+        name: "acknowledges-before-sync-on-paxos",
+        bug: paxos::Bug::AcknowledgesBeforeSync,
+        expected: (Link::L2, SYNCED),
+        lesson: "A vote that is acknowledged before its sync can be lost after it was counted.",
+    },
+    Mutant {
+        name: "ballot-not-persisted-on-paxos",
+        bug: paxos::Bug::BallotNotPersisted,
+        expected: (Link::L2, SYNCED),
+        lesson: "A candidate that sends a ballot before it is durable can use that ballot twice.",
+    },
+    Mutant {
+        name: "promise-overwritten-on-paxos",
+        bug: paxos::Bug::PromiseOverwritten,
+        expected: (Link::L2, running::RECOVERY),
+        lesson: "The promise can be higher than the ballot of the last vote.",
+    },
+    Mutant {
+        name: "unsynced-counted-on-paxos",
+        bug: paxos::Bug::UnsyncedCounted,
+        expected: (Link::L2, REFINES),
+        lesson: "The leader's own vote counts only when it is durable.",
+    },
+    Mutant {
+        name: "stale-round-counted-on-paxos",
+        bug: paxos::Bug::StaleRoundCounted,
+        expected: (Link::L2, REFINES),
+        lesson: "A confirmation from before a read does not show that the leader still leads.",
+    },
+];
+
 pub(crate) const OF_DRIVER: &[Mutant<drive::Bug>] = &[
     Mutant {
         name: "late-sync",
         bug: drive::Bug::LateSync,
         expected: (Link::L2, "vote-synced"),
         lesson: "A message must wait for the sync of the records that it depends on.",
+    },
+    Mutant {
+        name: "late-sync-on-paxos",
+        bug: drive::Bug::LateSync,
+        expected: (Link::L2, SYNCED),
+        lesson: "Promises and acceptances must wait for the sync of their records.",
     },
     Mutant {
         name: "checkpoint-without-vote",

@@ -14,7 +14,7 @@ use std::time::Duration;
 /// The observations of one run.
 #[derive(Default)]
 pub(crate) struct Recording {
-    /// The Raft events or the lock commands of all nodes, as JSON lines. It is empty with other protocols.
+    /// The events of the protocol or the lock commands of all nodes, as JSON lines.
     pub(crate) trace: String,
     /// The specification at the start, with the founders and the quota.
     pub(crate) initial: State,

@@ -14,7 +14,7 @@ use crate::history::LAST_VOTER;
 use crate::recording::{PAUSE, POWER_LOSS, REMOVAL, Recording};
 use crate::tally::{Checked, Part, Tally};
 use crate::trace::Recorder;
-use crate::{Load, locks, mutants};
+use crate::{Load, locks, mutants, paxos_trace};
 use proofmark_conform::links::{Link, judge_seeds};
 use proofmark_conform::outcome::Conformance;
 use proofmark_conform::sim::Fault;
@@ -44,7 +44,10 @@ impl Suite for Simulator {
 
     fn mutants(&self) -> Vec<MutantEntry> {
         match self.0 {
-            Load::Store => mutants::rows(mutants::OF_STORE, SEEDS),
+            Load::Store => {
+                let of_node = mutants::rows(mutants::OF_STORE, SEEDS);
+                of_node.into_iter().chain(mutants::rows(mutants::OF_PAXOS, SEEDS)).collect()
+            }
             Load::Locks => {
                 let of_node = mutants::rows(mutants::OF_LOCK_HOST, SEEDS);
                 of_node.into_iter().chain(mutants::rows(mutants::OF_LOCKS, SEEDS)).collect()
@@ -89,16 +92,26 @@ fn run_part(part: &Part<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, Stri
 fn run_seed(seed: u64, Part { protocol, load, plan, .. }: &Part<'_>) -> Recording {
     let of_node = if *load == Load::Store { mutants::OF_STORE } else { mutants::OF_LOCK_HOST };
     let planted = (mutants::planted(of_node, plan.mutant), mutants::planted(mutants::OF_LOCKS, plan.mutant));
+    let needs_trace = plan.keeps_recordings || plan.links.contains(&Link::L2);
     match protocol {
         Protocol::Raft => {
             let new: NewRecorder<Raft<Entry>> = match load {
                 Load::Store => |id, trace| Box::new(Recorder::new(id, move |line| drop(trace.send(line)))),
                 Load::Locks => |_, trace| Box::new(locks::trace::Recorder::new(move |line| drop(trace.send(line)))),
             };
-            let needs_trace = plan.keeps_recordings || plan.links.contains(&Link::L2);
             World::new(seed, *load, planted, needs_trace.then_some(new)).run()
         }
-        Protocol::Paxos => World::<Paxos<Entry>>::new(seed, *load, planted, None).run(),
+        Protocol::Paxos => {
+            let new: NewRecorder<Paxos<Entry>> = match load {
+                Load::Store => |id, trace| Box::new(paxos_trace::Recorder::new(id, move |line| drop(trace.send(line)))),
+                Load::Locks => |_, trace| Box::new(locks::trace::Recorder::new(move |line| drop(trace.send(line)))),
+            };
+            let mut world = World::new(seed, *load, planted, needs_trace.then_some(new));
+            for host in &mut world.hosts {
+                host.config.server.log.planted = mutants::planted(mutants::OF_PAXOS, plan.mutant);
+            }
+            world.run()
+        }
     }
 }
 

@@ -1,12 +1,13 @@
 //! The verdicts of the links over many runs.
 
 use crate::recording::{Counts, Recording};
-use crate::{Load, history, locks, trace};
+use crate::{Load, history, locks, mutants, trace};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::sim::Fault;
 use proofmark_impl::kv::Protocol;
 use proofmark_mapping_lock_service::LogJudge;
+use proofmark_mapping_paxos::running;
 use proofmark_registry::service::Plan;
 use std::path::Path;
 use std::time::Instant;
@@ -35,23 +36,21 @@ pub(crate) struct Part<'a> {
 }
 
 impl<'a> Part<'a> {
-    /// Returns the parts of a plan. Only Raft has L2 and planted bugs.
+    /// Returns the parts of a plan. A bug is planted on only one protocol.
     pub(crate) fn all(suite: &str, load: Load, plan: &Plan<'a>) -> Vec<Self> {
         let part = |&protocol: &Protocol| {
-            let (mut name, mut plan) = (suite.to_owned(), plan.clone());
-            if protocol != Protocol::Raft {
-                name = format!("{suite} on {protocol}");
-                plan.links.retain(|&link| link == Link::L5 && plan.mutant.is_none());
-            }
-            Self { name, protocol, load, plan }
+            let name = if protocol == Protocol::Raft { suite.to_owned() } else { format!("{suite} on {protocol}") };
+            Self { name, protocol, load, plan: plan.clone() }
         };
-        Protocol::ALL.iter().map(part).filter(|part| !part.plan.links.is_empty()).collect()
+        let runs = |protocol: &&Protocol| plan.mutant.is_none_or(|mutant| mutants::protocol(mutant) == **protocol);
+        Protocol::ALL.iter().filter(runs).map(part).collect()
     }
 }
 
 impl Checked {
     pub(crate) fn new(seed: u64, recording: Recording, part: &Part<'_>) -> Result<Self, String> {
         let check = |link: &Link| match (link, part.load) {
+            (Link::L2, Load::Store) if part.protocol == Protocol::Paxos => running::check(&recording.trace),
             (Link::L2, Load::Store) => trace::check(&recording.trace),
             (Link::L2, Load::Locks) => locks::trace::check(&recording.trace),
             (_, Load::Store) => Ok(history::check(&recording)),
@@ -65,12 +64,13 @@ impl Checked {
 impl Tally {
     /// Returns an empty tally. It is vacuous until these faults and disruptions have occurred.
     pub(crate) fn new(
-        Part { name, load, plan, .. }: &Part<'_>,
+        Part { name, protocol, load, plan }: &Part<'_>,
         faults: &[Fault],
         disruptions: &[&'static str],
     ) -> Self {
         let begin = |&link: &Link| {
             let kinds = match (link, load) {
+                (Link::L2, Load::Store) if *protocol == Protocol::Paxos => running::KINDS,
                 (Link::L2, Load::Store) => trace::KINDS,
                 (Link::L2, Load::Locks) => LogJudge::KINDS,
                 (_, Load::Store) => history::KINDS,

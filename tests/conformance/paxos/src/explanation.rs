@@ -12,21 +12,23 @@ use proofmark_model_parts::Few;
 use proofmark_vocabulary::Model;
 
 /// Some actions of one server, and the state after them.
-struct Explanation<'a> {
+pub(super) struct Explanation<'a> {
     model: MultiPaxos,
-    state: State,
+    pub(super) state: State,
     i: usize,
-    steps: Vec<Step>,
+    pub(super) steps: Vec<Step>,
     /// The server after the step of the code.
     goal: &'a model::Server,
-    sent: &'a [Envelope<Message<u8>>],
+    /// The last round of reads that it has begun, if it has stepped down since.
+    last_round: u16,
 }
 
 /// Returns the actions. If the code has taken one that is not enabled, it is the last.
 pub(super) fn of(paxos: &Paxos, from: &State, event: &Event<Server>, sent: &[Envelope<Message<u8>>]) -> Vec<Action> {
     let i = event.node().index();
-    let mut found =
-        Explanation { model: paxos.model(), state: from.clone(), i, steps: Vec::new(), goal: &paxos.goal, sent };
+    let round = |sent: &Envelope<_>| if let Message::Accept { round, .. } = sent.message { round as u16 } else { 0 };
+    let last_round = sent.iter().map(round).max().unwrap_or(0);
+    let mut found = Explanation::new(paxos.model(), from.clone(), i, &paxos.goal, last_round);
     match event {
         Event::Crash(_) => return vec![Action(i, Step::Crash)],
         Event::Restart(_) => return vec![Action(i, Step::Restart)],
@@ -34,12 +36,8 @@ pub(super) fn of(paxos: &Paxos, from: &State, event: &Event<Server>, sent: &[Env
         Event::Receive(received) => found.receive(&received.message, paxos.window),
         _ => {}
     }
-    while let Some(step) = found.next_step() {
-        if !found.attempt(step) {
-            found.steps.push(step);
-            break;
-        }
-    }
+    let refused = found.reach_goal().err();
+    found.steps.extend(refused);
     let repeats = sent.iter().any(|sent| matches!(sent.message, Message::Accept { .. } | Message::Snapshot { .. }));
     let sends = |step: &Step| matches!(step, Step::BecomeLeader(_) | Step::Propose(_) | Step::Choose | Step::BeginRead);
     if repeats && !found.steps.iter().any(sends) {
@@ -48,7 +46,25 @@ pub(super) fn of(paxos: &Paxos, from: &State, event: &Event<Server>, sent: &[Env
     found.steps.into_iter().map(|step| Action(i, step)).collect()
 }
 
-impl Explanation<'_> {
+impl<'a> Explanation<'a> {
+    pub(super) fn new(model: MultiPaxos, state: State, i: usize, goal: &'a model::Server, last_round: u16) -> Self {
+        Self { model, state, i, steps: Vec::new(), goal, last_round }
+    }
+
+    /// Takes the steps towards the goal that need no new message, or returns the first that is not enabled.
+    pub(super) fn reach_goal(&mut self) -> Result<(), Step> {
+        while let Some(step) = self.next_step() {
+            // The model numbers commands as they are proposed.
+            if let Step::Propose(model::Value::Command(command)) = step {
+                self.state.spent.commands = command.saturating_sub(1);
+            }
+            if !self.attempt(step) {
+                return Err(step);
+            }
+        }
+        Ok(())
+    }
+
     fn server(&self) -> &model::Server {
         &self.state.servers[self.i]
     }
@@ -62,7 +78,7 @@ impl Explanation<'_> {
     }
 
     /// Takes the steps of an acceptor and a learner.
-    fn receive(&mut self, message: &Message<u8>, window: u64) {
+    pub(super) fn receive(&mut self, message: &Message<u8>, window: u64) {
         let promised = self.server().memory.promised;
         match *message {
             Message::Prepare { ballot, .. } => _ = self.attempt(Step::Promise(view::ballot(ballot))),
@@ -106,7 +122,8 @@ impl Explanation<'_> {
         let prepares = goal.memory.promised > ballot && usize::from(goal.memory.promised.proposer) == self.i;
         let (read_rounds, is_answered) = self.reads();
         Some(match server.role {
-            _ if server.memory.trimmed < goal.memory.trimmed => Step::Trim,
+            // A leader may choose a slot and trim it in one step.
+            _ if server.memory.trimmed < goal.memory.trimmed && !(server.leads() && learns) => Step::Trim,
             _ if server.saved < goal.saved.min(server.chosen) && server.disk.is_none() => Step::SaveChosen,
             Role::Candidate if goal.leads() || learns => Step::BecomeLeader(self.quorum()),
             Role::Follower | Role::Candidate if prepares => Step::Prepare,
@@ -124,9 +141,7 @@ impl Explanation<'_> {
         if let Role::Leader { rounds, reading, .. } = self.goal.role {
             return (rounds, !reading);
         }
-        let round =
-            |sent: &Envelope<_>| if let Message::Accept { round, .. } = sent.message { round as u16 } else { 0 };
-        (self.sent.iter().map(round).max().unwrap_or(0), false)
+        (self.last_round, false)
     }
 
     /// Returns the voters whose promises have arrived completely.

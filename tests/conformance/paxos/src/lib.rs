@@ -18,6 +18,7 @@ mod bounds;
 mod clients;
 mod explanation;
 mod mutants;
+pub mod running;
 mod view;
 
 use clients::Clients;

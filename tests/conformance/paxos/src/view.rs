@@ -17,17 +17,21 @@ pub(super) fn server(node: &Node<Server>, first: Configuration) -> model::Server
         base: log.snapshot().stop.as_ref().map_or(first, configuration),
         votes: log.after(0).iter().map(vote).collect(),
     });
-    let role = match node.core().map(Server::role) {
-        None | Some(Role::Follower | Role::PreCandidate(_)) => model::Role::Follower,
-        Some(Role::Candidate(_)) => model::Role::Candidate,
-        Some(Role::Leader(leader)) => model::Role::Leader {
+    let role = node.core().map_or(model::Role::Follower, |server| role(server.role()));
+    let (chosen, saved, disk) = (log.chosen() as Slot, durable.chosen() as Slot, (disk != memory).then_some(disk));
+    model::Server { down: node.core().is_none(), role, memory, disk, chosen, saved, unsent: Messages::default() }
+}
+
+pub(super) fn role<C>(role: &Role<C>) -> model::Role {
+    match role {
+        Role::Follower | Role::PreCandidate(_) => model::Role::Follower,
+        Role::Candidate(_) => model::Role::Candidate,
+        Role::Leader(leader) => model::Role::Leader {
             recovered: leader.recovered() as Slot,
             rounds: leader.reads().rounds() as u16,
             reading: leader.reads().round() > 0,
         },
-    };
-    let (chosen, saved, disk) = (log.chosen() as Slot, durable.chosen() as Slot, (disk != memory).then_some(disk));
-    model::Server { down: node.core().is_none(), role, memory, disk, chosen, saved, unsent: Messages::default() }
+    }
 }
 
 /// Lists the messages that a candidate or a leader has counted.
@@ -90,11 +94,11 @@ pub(super) fn value(value: &Value<u8>) -> model::Value {
     }
 }
 
-fn vote(vote: &Vote<u8>) -> model::Vote {
+pub(super) fn vote(vote: &Vote<u8>) -> model::Vote {
     model::Vote { ballot: ballot(vote.ballot), value: value(&vote.value) }
 }
 
-fn configuration(stop: &StopSign) -> Configuration {
+pub(super) fn configuration(stop: &StopSign) -> Configuration {
     let voters = stop.members.voters().iter().map(|id| id.index()).collect();
     Configuration { number: stop.number as u8, slot: stop.slot as Slot, voters }
 }

@@ -1,12 +1,13 @@
 //! L2: records the lock commands that each node commits, and checks them against the model `lock-service`.
 
+use crate::paxos_trace::PaxosNode;
 use crate::recording::violation;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_conform::steps::REFINES;
 use proofmark_impl::Planted;
 use proofmark_impl::drive::Observer;
-use proofmark_impl::kv::{self, Entry, RaftNode};
+use proofmark_impl::kv::{self, Entry, RaftNode, Store};
 use proofmark_impl::locks::service::{Command, Locks, Request};
 use proofmark_impl::replicated::SessionCommand;
 use proofmark_mapping_lock_service::LogJudge;
@@ -65,6 +66,19 @@ impl Recorder {
         Self { sink: Box::new(sink), commit: AtomicU64::new(0) }
     }
 
+    /// Records the entries after `known` up to `commit`, and the state after them. Entries that a snapshot has replaced
+    /// were recorded by the node that took it.
+    fn commit<'a>(&self, known: u64, entries: impl Iterator<Item = Option<&'a Entry>>, commit: u64, store: &Store) {
+        for (index, entry) in (known + 1..=commit).zip(entries) {
+            if let Some(command) = entry.and_then(lock_command) {
+                self.record(index, Seen::Command(command));
+            }
+        }
+        if commit > self.commit.swap(commit, Ordering::Relaxed) {
+            self.record(commit, Seen::State(hash(store.locks())));
+        }
+    }
+
     fn record(&self, index: u64, seen: Seen) {
         (self.sink)(serde_json::to_string(&Line(index, seen)).expect("a line is plain data"));
     }
@@ -75,18 +89,22 @@ impl Observer<RaftNode> for Recorder {
         self.stepped(node);
     }
 
-    /// Entries that a snapshot has replaced were recorded by the node that took it.
     fn stepped(&self, node: &RaftNode) {
         let (log, commit) = (node.log().log(), node.log().commit());
-        let last = self.commit.swap(commit, Ordering::Relaxed);
-        for index in last.max(log.start()) + 1..=commit {
-            if let Some(command) = log.get(index).and_then(|entry| lock_command(entry.command()?)) {
-                self.record(index, Seen::Command(command));
-            }
-        }
-        if commit > last {
-            self.record(commit, Seen::State(hash(node.store().locks())));
-        }
+        let known = self.commit.load(Ordering::Relaxed).max(log.start());
+        self.commit(known, (known + 1..=commit).map(|index| log.get(index)?.command()), commit, node.store());
+    }
+}
+
+impl Observer<PaxosNode> for Recorder {
+    fn started(&self, node: &PaxosNode) {
+        self.stepped(node);
+    }
+
+    fn stepped(&self, node: &PaxosNode) {
+        let log = node.log().log();
+        let known = self.commit.load(Ordering::Relaxed).max(log.start());
+        self.commit(known, log.after(known).iter().map(|vote| vote.value.command()), log.chosen(), node.store());
     }
 }
 

@@ -3,11 +3,11 @@
 use crate::recording::TRACE_FILE;
 use crate::trace::Recorder;
 use crate::workload::{self, millis, pick};
-use crate::{Load, locks, mutants};
+use crate::{Load, locks, mutants, paxos_trace};
 use proofmark_conform::sim::SimRng;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::ClusterId;
-use proofmark_impl::kv::{ServeOptions, Start, serve};
+use proofmark_impl::kv::{Protocol, ServeOptions, Start, serve};
 use proofmark_impl::wal::testing::VolatileDisk;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -79,10 +79,17 @@ impl Settings {
         options.wal.file_system = Arc::new(VolatileDisk::default());
         options.wal.segment_bytes = pick(rng, &[16 << 10, 20_000, 64 << 10]);
         options.driver.checkpoint_bytes = pick(rng, &[4 << 10, 4 << 10, 12_000]);
-        options.raft_observer = Some(match self.load {
-            Load::Store => Arc::new(Recorder::new(self.id, append)),
-            Load::Locks => Arc::new(locks::trace::Recorder::new(append)),
-        });
+        match (self.load, options.protocol) {
+            (Load::Store, Some(Protocol::Paxos)) => {
+                options.paxos_observer = Some(Arc::new(paxos_trace::Recorder::new(self.id, append)));
+            }
+            (Load::Store, _) => options.raft_observer = Some(Arc::new(Recorder::new(self.id, append))),
+            (Load::Locks, _) => {
+                let recorder = Arc::new(locks::trace::Recorder::new(append));
+                options.raft_observer = Some(recorder.clone());
+                options.paxos_observer = Some(recorder);
+            }
+        }
         options.driver.planted = mutants::planted(mutants::OF_DRIVER, self.mutant.as_deref());
         options.network.planted = options.driver.planted;
         Ok(options)

@@ -18,7 +18,7 @@ pub(super) struct Host<L: Consensus> {
     pub(super) paused_until: Duration,
     /// Whether it was removed, and never starts again.
     pub(super) is_retired: bool,
-    config: Config<L::Config>,
+    pub(super) config: Config<L::Config>,
     /// The last checkpoint, and the records after it.
     disk: Vec<L::Record>,
     /// The disk as it would be without checkpoints.
@@ -201,6 +201,9 @@ impl<L: Consensus> Process<L> {
             let writes = self.writing.is_none() && self.effects.writes() > 0;
             let is_due = writes && world.rng.per_mille(world.settings.checkpoints);
             let checkpoint = is_due.then(|| self.node.checkpoint(self.clock(world), &mut self.effects));
+            if is_due {
+                self.record(|recorder| recorder.stepped(&self.node));
+            }
             let early = self.effects.take_early();
             self.carry_out(world, early);
             if self.writing.is_some() || !writes && self.effects.outputs() == 0 {

@@ -1,0 +1,276 @@
+//! One server of the model that runs beside a node, from its start to its crash.
+//!
+//! The model's disk syncs all that was written. A driver takes further steps during a sync, so here a sync covers only
+//! the record and the messages from the time at which its write began.
+
+use super::{Event, Line, Observed, SYNCED, Stored};
+use crate::explanation::Explanation;
+use crate::view;
+use proofmark_conform::cluster::Envelope;
+use proofmark_conform::steps::REFINES;
+use proofmark_core::NodeId;
+use proofmark_impl::paxos::{Config, Message};
+use proofmark_model_multi_paxos::{
+    self as model, Action, Body, Budget, Configuration, Count, Messages, MultiPaxos, Record, Role, Server, Slot, State,
+    Step,
+};
+use proofmark_vocabulary::{Describe, Divergence, Model};
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+/// Compares the steps and messages of one node with the model. Its identifier must be below 5.
+pub struct Judge {
+    id: NodeId,
+    window: u64,
+    /// The configuration before any stop sign. A node that joins later does not know it.
+    first: Configuration,
+    /// The node as server `id`, and no messages.
+    state: State,
+    /// The promises and acknowledgements of its own ballot that it has received.
+    answers: Messages,
+    /// The messages that the model has sent.
+    sent: Messages,
+    /// The writes that are not synced, each with its number, its record and the messages that wait for it.
+    writes: VecDeque<(u64, Record, Messages)>,
+    /// The steps since the last line about them, and their actions by kind.
+    allowed: (u64, BTreeMap<&'static str, u64>),
+    has_stopped: bool,
+    sink: Arc<dyn Fn(String) + Send + Sync>,
+}
+
+impl Judge {
+    /// Begins with a node that has recovered, and has all of its votes in `server`. `sink` takes each line of the
+    /// trace, without a line break.
+    ///
+    /// # Panics
+    /// If the model has no server with the node's identifier.
+    pub fn new(config: &Config, server: &Observed, sink: Arc<dyn Fn(String) + Send + Sync>) -> Self {
+        let voters = config.members.voters().iter().map(|id| id.index()).collect();
+        let mut judge = Self {
+            id: config.id,
+            window: config.limits.window_entries,
+            first: Configuration { number: 0, slot: 0, voters },
+            state: MODEL.init_states().swap_remove(0),
+            answers: Messages::default(),
+            sent: Messages::default(),
+            writes: VecDeque::new(),
+            allowed: Default::default(),
+            has_stopped: false,
+            sink,
+        };
+        if judge.can_judge(server) {
+            *judge.server_mut() = judge.goal(server);
+            judge.record(Event::Start(judge.stored()));
+        }
+        judge
+    }
+
+    /// Returns the slot after which [`Self::stepped`] needs the node's votes.
+    pub fn chosen(&self) -> u64 {
+        self.server().chosen.into()
+    }
+
+    /// Takes a step of the node, with the message of another node that has caused it.
+    pub fn stepped(&mut self, received: Option<(NodeId, Message<u8>)>, server: &Observed) {
+        if !self.can_judge(server) {
+            return;
+        }
+        let (goal, received) =
+            (self.goal(server), received.map(|(from, message)| Envelope { from, to: self.id, message }));
+        if received.is_none() && is_same(self.server(), &goal) {
+            return;
+        }
+        let mut from = self.state.clone();
+        from.network = self.inbox(received.as_ref());
+        let explain =
+            |last_round| self.explain(from.clone(), received.as_ref().map(|it| &it.message), &goal, last_round);
+        // A leader may begin a round of reads in the step in which it steps down.
+        let explained = match self.server().role {
+            Role::Leader { rounds, .. } if !goal.leads() => explain(rounds + 1).or_else(|_| explain(0)),
+            _ => explain(0),
+        };
+        match explained {
+            Ok((state, steps)) => self.advance(state, &steps),
+            Err(reason) => {
+                let event = received
+                    .map_or("takes a step".to_owned(), |it| format!("receives {:?} from {}", it.message, it.from));
+                self.diverge(REFINES, event, reason);
+            }
+        }
+    }
+
+    /// Notes the hash of the node's state machine after the slots that are chosen.
+    pub fn applied(&self, hash: u64) {
+        if !self.has_stopped {
+            self.record(Event::Applied(self.chosen(), hash));
+        }
+    }
+
+    /// Notes that the records of all steps so far go to the disk.
+    pub fn writing(&mut self, write: u64) {
+        if !self.has_stopped {
+            let unsent = std::mem::take(&mut self.server_mut().unsent);
+            self.writes.push_back((write, self.server().memory.clone(), unsent));
+            self.record(Event::Write(write, self.stored()));
+        }
+    }
+
+    /// Notes that all writes up to this one are durable.
+    pub fn synced(&mut self, write: u64) {
+        while let Some((_, record, waiting)) = self.writes.pop_front_if(|(number, ..)| *number <= write) {
+            let server = self.server_mut();
+            server.disk = (record != server.memory).then_some(record);
+            // The messages of later steps that have changed nothing wait only for this write.
+            let later = if server.disk.is_none() { std::mem::take(&mut server.unsent) } else { Messages::default() };
+            waiting.iter().chain(later.iter()).for_each(|message| self.sent.insert(message));
+        }
+        self.record(Event::Sync(write));
+    }
+
+    /// Takes a message that is about to leave.
+    pub fn sending(&mut self, to: NodeId, message: Message<u8>) {
+        let envelope = Envelope { from: self.id, to, message };
+        let missing = view::messages(&envelope, self.first).into_iter().find(|part| !self.sent.contains(*part));
+        let Some(missing) = missing.filter(|_| !self.has_stopped) else { return };
+        let waits = |messages: &Messages| messages.contains(missing);
+        let (property, reason) = if waits(&self.server().unsent) || self.writes.iter().any(|(.., unsent)| waits(unsent))
+        {
+            (SYNCED, "still waits for the disk in the model")
+        } else {
+            (REFINES, "is not sent by the model")
+        };
+        self.diverge(property, format!("sends {:?} to {to}", envelope.message), format!("{missing:?} {reason}"));
+    }
+
+    /// Returns the messages that the next step may use: the received one, and the earlier answers to its ballot.
+    fn inbox(&mut self, received: Option<&Envelope<Message<u8>>>) -> Messages {
+        let parts = received.map(|received| view::messages(received, self.first)).unwrap_or_default();
+        let is_answer = |part: &&model::Message| {
+            matches!(part.body, Body::Promise(_) | Body::Report(..) | Body::UpTo(Count::Accepted | Count::Confirmed, _))
+        };
+        parts.iter().filter(is_answer).for_each(|part| self.answers.insert(*part));
+        let mut inbox = self.answers.clone();
+        for part in parts {
+            inbox.insert(part);
+        }
+        inbox
+    }
+
+    /// Returns the model's state after the actions that lead to the goal, and these actions.
+    fn explain(
+        &self,
+        from: State,
+        received: Option<&Message<u8>>,
+        goal: &Server,
+        last_round: u16,
+    ) -> Result<(State, Vec<Step>), String> {
+        let i = self.id.index();
+        let mut found = Explanation::new(MODEL, from, i, goal, last_round);
+        if let Some(message) = received {
+            found.receive(message, self.window);
+        }
+        if let Err(step) = found.reach_goal() {
+            let guard = match Divergence::not_enabled(&MODEL, &found.state, &Action(i, step)) {
+                Divergence::NotEnabled { guard: Some(guard), .. } => format!(": `{guard}` does not hold"),
+                _ => String::new(),
+            };
+            return Err(format!("the model does not allow “{}”{guard}", MODEL.action_in_words(&Action(i, step))));
+        }
+        if is_same(&found.state.servers[i], goal) {
+            return Ok((found.state, found.steps));
+        }
+        let [model, code] =
+            [&*found.state.servers[i], goal].map(|Server { role, chosen, memory, .. }| (role, chosen, memory));
+        Err(format!(
+            "after {:?}, the model has (role, chosen, record) = {model:?}, but the node has {code:?}",
+            found.steps
+        ))
+    }
+
+    fn advance(&mut self, mut state: State, steps: &[Step]) {
+        // Any server may pass on that a ballot has begun.
+        let is_own = |message: &model::Message| u16::from(message.from) == self.id.0 || message.body == Body::Prepare;
+        state.network.iter().filter(is_own).for_each(|message| self.sent.insert(message));
+        let server = state.servers.swap_remove(self.id.index());
+        if server.role == Role::Follower || steps.contains(&Step::Prepare) {
+            self.answers = Messages::default();
+        }
+        self.state.servers[self.id.index()] = server;
+        self.allowed.0 += 1;
+        for &step in steps {
+            *self.allowed.1.entry(MODEL.action_kinds()[MODEL.action_kind(&Action(0, step))]).or_default() += 1;
+        }
+        if self.allowed.0 == STEPS_IN_LINE {
+            let (steps, actions) = std::mem::take(&mut self.allowed);
+            self.record(Event::Allowed(steps, actions.into_iter().map(|(kind, times)| (kind.into(), times)).collect()));
+        }
+    }
+
+    /// Returns an observed server, with the votes that the model has for the earlier slots.
+    fn goal(&self, server: &Observed) -> Server {
+        let (trimmed, known) = (server.trimmed as Slot, (server.last - server.votes.len() as u64) as Slot);
+        let earlier = (trimmed + 1..=known).map(|slot| self.server().memory.vote(slot));
+        let votes = earlier.chain(server.votes.iter().copied()).collect();
+        let memory = Record { promised: server.promised, trimmed, base: server.base.unwrap_or(self.first), votes };
+        Server { role: server.role, chosen: server.chosen as Slot, memory, ..Server::default() }
+    }
+
+    fn stored(&self) -> Stored {
+        let server @ Server { memory, chosen, .. } = self.server();
+        let text = |model::Vote { ballot, value }| format!("{}.{} {value:?}", ballot.round, ballot.proposer);
+        Stored {
+            promised: (memory.promised.round, memory.promised.proposer),
+            chosen: *chosen,
+            accepted: server.accepted(),
+            votes: (chosen + 1..=memory.last()).map(|slot| text(memory.vote(slot))).collect(),
+        }
+    }
+
+    fn can_judge(&mut self, server: &Observed) -> bool {
+        if !self.has_stopped && server.last.max(server.rounds) > LARGEST {
+            self.record(Event::OutOfRange);
+            self.has_stopped = true;
+        }
+        !self.has_stopped
+    }
+
+    fn diverge(&mut self, property: &str, event: String, reason: String) {
+        self.record(Event::Diverged { property: property.to_owned(), event, reason });
+        self.has_stopped = true;
+    }
+
+    fn record(&self, event: Event) {
+        (self.sink)(serde_json::to_string(&Line { node: self.id.0, event }).expect("a line is plain data"));
+    }
+
+    fn server(&self) -> &Server {
+        &self.state.servers[self.id.index()]
+    }
+
+    fn server_mut(&mut self) -> &mut Server {
+        Arc::make_mut(&mut self.state.servers[self.id.index()])
+    }
+}
+
+/// Compares the variables that a node has in memory.
+fn is_same(one: &Server, other: &Server) -> bool {
+    (one.role, one.chosen, &one.memory) == (other.role, other.chosen, &other.memory)
+}
+
+/// Budgets count the events of one step here. A judge sets the voters of its server itself.
+const MODEL: MultiPaxos = MultiPaxos {
+    servers: 5,
+    voters: 0,
+    proposers: 5,
+    accept_quorum: None,
+    slots: Slot::MAX,
+    budget: Budget { ballots: u8::MAX, commands: u8::MAX, changes: u8::MAX, reads: u8::MAX, crashes: 0 },
+    async_disk: true,
+    trimming: true,
+    prunes: false,
+    bug: None,
+};
+/// The last slot and the last round of reads that are compared. The model's numbers have 16 bits.
+const LARGEST: u64 = 60_000;
+/// A crash loses the count of fewer steps than this.
+const STEPS_IN_LINE: u64 = 32;
