@@ -52,4 +52,8 @@ pub enum Bug {
     ReturnsLapsedLock,
     /// The async client stops renewing its lease when one renewal has timed out.
     RenewalsEndAtTimeout,
+    /// The lock-delay of a shared holder replaces a longer one that still runs.
+    LatestDelayWins,
+    /// A session is identified by its number alone.
+    NonceIgnored,
 }
