@@ -195,7 +195,12 @@ impl Judge {
         if server.role == Role::Follower || steps.contains(&Step::Prepare) {
             self.answers = Messages::default();
         }
+        // A checkpoint trims without a record, since the disk may keep more. So no message waits for that.
+        let stays_synced = self.server().disk.is_none() && steps.iter().all(|step| *step == Step::Trim);
         self.state.servers[self.id.index()] = server;
+        if stays_synced {
+            self.server_mut().disk = None;
+        }
         self.allowed.0 += 1;
         for &step in steps {
             *self.allowed.1.entry(MODEL.action_kinds()[MODEL.action_kind(&Action(0, step))]).or_default() += 1;
