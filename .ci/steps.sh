@@ -118,6 +118,7 @@ test_recorders() {
 # These features of openraft 0.9 change it for the whole build.
 readonly -a openraft_features=(-p proofmark-openraft --features "v0_10,storage-v2,single-term-leader")
 
+# shellcheck disable=SC2120 # .ci/deep passes options for cargo.
 simulated_services() {
     step "the store and the lock service in the simulator" test_recorders -p proofmark-simulation-tests "$@"
 }
