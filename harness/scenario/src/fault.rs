@@ -58,10 +58,14 @@ pub enum FaultKind {
     ClockJump,
     /// Clocks run 1 % fast.
     ClockDrift,
+    /// Processes take no steps, while their clocks run on. It is not among [`ALL`](Self::ALL).
+    Pause,
+    /// One datagram in three arrives twice. It is not among [`ALL`](Self::ALL).
+    Duplication,
 }
 
 impl FaultKind {
-    /// All kinds.
+    /// All kinds that the simulator for tokio programs can inject.
     pub const ALL: &[Self] = &[
         Self::Crash,
         Self::Kill,
@@ -83,7 +87,13 @@ impl FaultKind {
     pub fn is_of_network(self) -> bool {
         matches!(
             self,
-            Self::Partition | Self::OneWayPartition | Self::Delay | Self::Loss | Self::Reset | Self::ShortWrite
+            Self::Partition
+                | Self::OneWayPartition
+                | Self::Delay
+                | Self::Loss
+                | Self::Duplication
+                | Self::Reset
+                | Self::ShortWrite
         )
     }
 
@@ -114,6 +124,8 @@ impl fmt::Display for FaultKind {
             Self::FullDisk => "full disk",
             Self::ClockJump => "clock jump",
             Self::ClockDrift => "clock drift",
+            Self::Pause => "pause",
+            Self::Duplication => "datagram duplication",
         })
     }
 }

@@ -13,7 +13,7 @@ pub struct Nemesis {
     pub servers: Vec<String>,
     /// Names of the clients, which only faults of the network affect.
     pub clients: Vec<String>,
-    /// The kinds to choose from. The default has all.
+    /// The kinds to choose from. The default is [`FaultKind::ALL`].
     pub kinds: Vec<FaultKind>,
     /// The longest timeout of the program. Faults last from 1/32 of it to 4 times as long. The default is 1 s.
     pub timeout_ms: u64,
