@@ -2,7 +2,7 @@
 
 use super::args::Conform;
 use super::conform::{Shown, code_of, record_link};
-use super::output::{STRONG, note};
+use super::output::{FAINT, STRONG, note};
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt, list, mutants, panics};
 use proofmark_conform::links::Link;
@@ -74,7 +74,15 @@ pub(super) fn conform(session: &mut Session<'_>, planned: &[Planned<'_>]) -> Com
         }
         for found in attempt(session, suite.name(), |watch| suite.run(plan, watch)) {
             code = exit::worse(code, code_of(found.verdict));
+            let (link, seed) = (found.link, found.divergence.as_ref().and_then(|divergence| divergence.seed));
             record_link(session, found, Shown::Each)?;
+            // A seed does not determine a run in real time.
+            if let Some(seed) = seed.filter(|_| !suite.is_timed() && !session.json()) {
+                let mut words =
+                    vec![format!("{} conform {} --link {link} --seed {seed}", session.program, suite.name())];
+                words.extend(format::changes::<&str, &str>([], plan.mutant));
+                session.out.line(format_args!("{:12}{FAINT}reproduce: {}{FAINT:#}", "", words.join(" ")));
+            }
         }
     }
     Ok(session.with_failures(code))
