@@ -105,6 +105,7 @@ const RULE: &[Row] = &[
             "proofmark-vocabulary",
             "proofmark-conform",
             "proofmark-registry",
+            "proofmark-scenario",
             "proofmark-model-*",
             "proofmark-mapping-lock-service",
             "proofmark-mapping-paxos",

@@ -1,18 +1,21 @@
 //! A cluster in simulated time. A seed determines the whole run.
 //!
-//! The harness supplies the network. Its scheduler is not used, because it has no clients that react to answers, and
-//! its nodes never restart from checkpoints.
+//! The fault plan, its shrinker and the random numbers come from `proofmark_scenario`. The scheduler of
+//! `proofmark_conform` is not used, because it has no clients that react to answers, and its nodes never restart from
+//! checkpoints. Nor is `proofmark_sim`, since the shipped program cannot contain turmoil.
 
 mod clients;
 mod faults;
 mod hosts;
 mod lockers;
+mod random;
 mod settings;
+mod shrink;
 mod world;
 
 use crate::history::LAST_VOTER;
 use crate::recording::{PAUSE, POWER_LOSS, REMOVAL, Recording};
-use crate::tally::{Checked, Part, Tally};
+use crate::tally::{self, Checked, Part, Tally};
 use crate::trace::Recorder;
 use crate::{Load, locks, mutants, paxos_trace};
 use proofmark_conform::links::{Link, judge_seeds};
@@ -25,6 +28,7 @@ use proofmark_registry::service::{Plan, Suite, Watch};
 use proofmark_registry::{InputError, MutantEntry};
 use std::ops::ControlFlow;
 use std::panic::{catch_unwind, resume_unwind};
+use std::sync::atomic::{AtomicU64, Ordering};
 use world::{NewRecorder, World};
 
 pub(crate) struct Simulator(pub(crate) Load);
@@ -66,17 +70,26 @@ impl Suite for Simulator {
 
 fn run_part(part: &Part<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, String> {
     let Part { protocol, plan, .. } = part;
+    let first_failure = AtomicU64::new(u64::MAX);
     let simulate = |seed| {
-        let recording = catch_unwind(|| run_seed(seed, part)).unwrap_or_else(|panic| {
+        // Only the least seed that fails is reported, and a wrong history can take long to check.
+        if seed > first_failure.load(Ordering::Relaxed) {
+            return Ok(None);
+        }
+        let recording = catch_unwind(|| run(&faults::plan(seed, part.load), part)).unwrap_or_else(|panic| {
             let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
             resume_unwind(Box::new(format!("seed {seed} on {protocol}: {}", text.unwrap_or_default())))
         });
-        Checked::new(seed, recording, part).map_err(InputError::new)
+        let checked = Checked::new(seed, recording, part).map_err(InputError::new)?;
+        if checked.results.iter().any(tally::is_failure) {
+            first_failure.fetch_min(seed, Ordering::Relaxed);
+        }
+        Ok(Some(checked))
     };
     let mut tally = Tally::new(part, &FAULTS, &[PAUSE, POWER_LOSS, REMOVAL, LAST_VOTER]);
     let (seeds, mut done) = (plan.seeds.end - plan.seeds.start, 0);
-    let take = |runs: Vec<Checked>| {
-        for run in runs {
+    let take = |runs: Vec<Option<Checked>>| {
+        for run in runs.into_iter().flatten() {
             done += 1;
             tally.add(run);
             if tally.has_failed() {
@@ -86,10 +99,17 @@ fn run_part(part: &Part<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, Stri
         ControlFlow::Continue(tally.steps())
     };
     judge_seeds(&plan.seeds, watch, simulate, take).map_err(|error| error.to_string())?;
-    Ok(tally.finish(done < seeds, seeds > 1))
+    let mut results = tally.finish(done < seeds, seeds > 1);
+    // `mutants` keeps no recordings, and shows only the seed and the evidence.
+    if plan.keeps_recordings {
+        for result in &mut results {
+            shrink::shrink(result, part, watch);
+        }
+    }
+    Ok(results)
 }
 
-fn run_seed(seed: u64, Part { protocol, load, plan, .. }: &Part<'_>) -> Recording {
+fn run(faults: &proofmark_scenario::Plan, Part { protocol, load, plan, .. }: &Part<'_>) -> Recording {
     let of_node = if *load == Load::Store { mutants::OF_STORE } else { mutants::OF_LOCK_HOST };
     let planted = (mutants::planted(of_node, plan.mutant), mutants::planted(mutants::OF_LOCKS, plan.mutant));
     let needs_trace = plan.keeps_recordings || plan.links.contains(&Link::L2);
@@ -99,14 +119,14 @@ fn run_seed(seed: u64, Part { protocol, load, plan, .. }: &Part<'_>) -> Recordin
                 Load::Store => |id, trace| Box::new(Recorder::new(id, move |line| drop(trace.send(line)))),
                 Load::Locks => |_, trace| Box::new(locks::trace::Recorder::new(move |line| drop(trace.send(line)))),
             };
-            World::new(seed, *load, planted, needs_trace.then_some(new)).run()
+            World::new(faults, *load, planted, needs_trace.then_some(new)).run()
         }
         Protocol::Paxos => {
             let new: NewRecorder<Paxos<Entry>> = match load {
                 Load::Store => |id, trace| Box::new(paxos_trace::Recorder::new(id, move |line| drop(trace.send(line)))),
                 Load::Locks => |_, trace| Box::new(locks::trace::Recorder::new(move |line| drop(trace.send(line)))),
             };
-            let mut world = World::new(seed, *load, planted, needs_trace.then_some(new));
+            let mut world = World::new(faults, *load, planted, needs_trace.then_some(new));
             for host in &mut world.hosts {
                 host.config.server.log.planted = mutants::planted(mutants::OF_PAXOS, plan.mutant);
             }

@@ -9,7 +9,7 @@ use proofmark_impl::kv::Protocol;
 use proofmark_mapping_lock_service::LogJudge;
 use proofmark_mapping_paxos::running;
 use proofmark_registry::service::Plan;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 /// The results of a suite so far, one for each link.
@@ -22,11 +22,12 @@ pub(crate) struct Tally {
 /// A run with the result of each link.
 pub(crate) struct Checked {
     seed: u64,
-    recording: Recording,
-    results: Vec<Conformance>,
+    pub(crate) recording: Recording,
+    pub(crate) results: Vec<Conformance>,
 }
 
 /// The runs of a suite on one protocol. Each has its own tally, so that no protocol is vacuous unnoticed.
+#[derive(Clone)]
 pub(crate) struct Part<'a> {
     /// The name in results and recordings.
     pub(crate) name: String,
@@ -96,18 +97,15 @@ impl Tally {
             add_counts(&mut sum.left_out, &run.left_out);
             sum.fired.iter_mut().for_each(|(&fault, times)| *times += recording.fired.of(fault));
             if run.verdict != ConformVerdict::Ok {
-                let mut at = vec![format!("seed {seed}")];
-                at.extend(run.divergence.iter().map(|found| found.at.clone()).filter(|line| !line.is_empty()));
-                at.extend(self.keeps_recordings.then(|| keep(&recording, &sum.system, seed)));
+                let kept = self.keeps_recordings.then(|| keep(&recording, &directory(&sum.system, seed)));
                 sum.verdict = run.verdict;
-                sum.divergence =
-                    run.divergence.map(|found| FoundDivergence { at: at.join(", "), seed: Some(seed), ..found });
+                sum.divergence = run.divergence.map(|found| located(found, seed, kept));
             }
         }
     }
 
     pub(crate) fn has_failed(&self) -> bool {
-        self.results.iter().any(|sum| matches!(sum.verdict, ConformVerdict::Violated | ConformVerdict::Diverged))
+        self.results.iter().any(is_failure)
     }
 
     pub(crate) fn is_vacuous(&self) -> bool {
@@ -134,6 +132,10 @@ impl Tally {
     }
 }
 
+pub(crate) fn is_failure(sum: &Conformance) -> bool {
+    matches!(sum.verdict, ConformVerdict::Violated | ConformVerdict::Diverged)
+}
+
 fn is_vacuous(sum: &Conformance) -> bool {
     !unwitnessed(sum).is_empty() || sum.fired.values().any(|&times| times == 0)
 }
@@ -149,10 +151,22 @@ fn add_counts(sum: &mut Counts, counts: &Counts) {
     }
 }
 
+/// Adds the seed to the place of a failure, and the clause that says where its run is kept.
+pub(crate) fn located(found: FoundDivergence, seed: u64, kept: Option<String>) -> FoundDivergence {
+    let mut at = vec![format!("seed {seed}")];
+    at.extend((!found.at.is_empty()).then(|| found.at.clone()));
+    at.extend(kept);
+    FoundDivergence { at: at.join(", "), seed: Some(seed), ..found }
+}
+
+/// Returns the directory for the recording of a failed run.
+pub(crate) fn directory(suite: &str, seed: u64) -> PathBuf {
+    Path::new(".proofmark/recordings").join(format!("{suite}-{seed}").replace(' ', "-"))
+}
+
 /// Saves a recording, and returns a clause that says where.
-fn keep(recording: &Recording, suite: &str, seed: u64) -> String {
-    let directory = Path::new(".proofmark/recordings").join(format!("{suite}-{seed}").replace(' ', "-"));
-    match recording.save(&directory) {
+pub(crate) fn keep(recording: &Recording, directory: &Path) -> String {
+    match recording.save(directory) {
         Ok(()) => format!("recorded in {}", directory.display()),
         Err(error) => format!("not recorded ({error})"),
     }

@@ -1,5 +1,6 @@
 //! Simulated clients. Each has a session, and repeats a call at other nodes until it gets the answer.
 
+use super::faults::Endpoint;
 use super::hosts::HostEvent;
 use super::world::{Caller, Event, World};
 use crate::history::{LAST_VOTER, refuses_last_voter};
@@ -101,7 +102,8 @@ impl<L: Consensus> World<L> {
         let node = self.clients[index].node.take().unwrap_or_else(|| self.any_node());
         // A connection to a node that is down fails at once.
         let timeout = if self.hosts[node.index()].node().is_some() { ATTEMPT_TIMEOUT } else { BACKOFF };
-        self.transmit(&Event::Host(node, HostEvent::Call(Caller::Client(index), self.clients[index].number, call)));
+        let call = HostEvent::Call(Caller::Client(index), self.clients[index].number, call);
+        self.transmit(Caller::Client(index).into(), Endpoint::Node(node), &Event::Host(node, call));
         self.clients[index].retry = self.schedule(timeout, Event::Client(index, ClientEvent::Retry));
     }
 

@@ -1,104 +1,257 @@
-//! The faults of a simulated run. They overlap, and each run has only some kinds, since one kind can hide another.
+//! Carries out a fault plan.
+//!
+//! A plan names nodes by their roles at the start of each fault: `leader`, and the others from `follower-1` on. So a
+//! fault still hits the leader when the shrinker has deleted the faults that decided the election.
 
-use super::world::{Event, World};
+use super::random::{Draw, Stream};
+use super::settings::Settings;
+use super::world::{Caller, Event, World};
+use crate::Load;
 use crate::recording::{PAUSE, POWER_LOSS};
-use crate::workload::{below, pick};
-use proofmark_conform::sim::{Fault, Faults, SimRng};
-use proofmark_core::NodeId;
+use proofmark_conform::sim::Fault as Fired;
+use proofmark_core::{NodeId, Wait};
 use proofmark_impl::kv::Consensus;
+use proofmark_scenario::{Fault, FaultKind, Nemesis, Plan, Rng};
 use std::time::Duration;
 
-#[derive(Clone, Copy, Debug)]
+/// The start or the end of the fault with this index in the plan.
+#[derive(Clone, Copy)]
 pub(super) enum FaultEvent {
-    Crash,
-    PowerLoss,
-    Pause,
-    Partition {
-        one_way: bool,
-    },
-    Restart(NodeId),
-    Heal(u64),
-    /// The network becomes reliable.
-    End,
+    Start(usize),
+    End(usize),
 }
 
-/// Draws the rates at which messages are lost, duplicated and delayed.
-pub(super) fn of_messages(rng: &mut SimRng) -> Faults {
-    let [loss, duplication, delay] = [(); 3].map(|()| pick(rng, &[0, 10, 60]));
-    Faults { loss, duplication, delay, longest_delay: LONGEST, ..Faults::none() }
+/// A sender or a receiver of messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Endpoint {
+    Node(NodeId),
+    /// The group of clients with this index in [`CLIENTS`].
+    Clients(usize),
+}
+
+/// A fault that has started and not ended, with its roles resolved.
+pub(super) struct ActiveFault {
+    index: usize,
+    kind: FaultKind,
+    hosts: Vec<Endpoint>,
+    peers: Vec<Endpoint>,
+    amount: Duration,
+    rng: Rng,
+}
+
+/// Returns the fault plan of a seed.
+pub(super) fn plan(seed: u64, load: Load) -> Plan {
+    let mut nemesis = Nemesis::new(&ROLES[..Settings::draw(seed, load).node_count()], &CLIENTS);
+    (nemesis.kinds, nemesis.timeout_ms, nemesis.duration_ms) = (KINDS.to_vec(), TIMEOUT_MS, DURATION_MS);
+    let (mut plan, mut rng) = (nemesis.plan(seed), Stream::Targets.of(seed, 0));
+    // The nemesis treats all servers alike, but the faults of a leader matter most.
+    for fault in plan.faults.iter_mut().filter(|_| rng.one_in(2)) {
+        aim_at_leader(fault);
+    }
+    plan
+}
+
+/// Lets the leader change places with the first node on the smaller side of a fault.
+fn aim_at_leader(Fault { hosts, peers, .. }: &mut Fault) {
+    let has_node = |side: &&Vec<String>| side.first().is_some_and(|name| ROLES.contains(&name.as_str()));
+    let Some(side) = [&*hosts, &*peers].into_iter().filter(has_node).min_by_key(|side| side.len()) else { return };
+    let victim = side[0].clone();
+    for name in hosts.iter_mut().chain(peers) {
+        if *name == victim {
+            LEADER.clone_into(name);
+        } else if name == LEADER {
+            name.clone_from(&victim);
+        }
+    }
+}
+
+impl From<Caller> for Endpoint {
+    fn from((Caller::Client(number) | Caller::Locker(number)): Caller) -> Self {
+        Self::Clients(number % CLIENTS.len())
+    }
+}
+
+impl ActiveFault {
+    fn affects_node(&self, kind: FaultKind, id: NodeId) -> bool {
+        self.kind == kind && self.hosts.contains(&Endpoint::Node(id))
+    }
+
+    fn affects_link(&self, from: Endpoint, to: Endpoint) -> bool {
+        let leads = |from, to| self.hosts.contains(&from) && self.peers.contains(&to);
+        leads(from, to) || self.kind != FaultKind::OneWayPartition && leads(to, from)
+    }
 }
 
 impl<L: Consensus> World<L> {
-    pub(super) fn plan_faults(&mut self) {
-        let [both_ways, one_way] = [false, true].map(|one_way| FaultEvent::Partition { one_way });
-        for (fault, most) in
-            [(FaultEvent::Crash, 4), (FaultEvent::PowerLoss, 1), (FaultEvent::Pause, 2), (both_ways, 2), (one_way, 2)]
-        {
-            for _ in 0..self.rng.below(most + 1) {
-                let time = below(&mut self.rng, PERIOD);
-                self.schedule(time, Event::Fault(fault));
+    pub(super) fn schedule_faults(&mut self) {
+        for (index, fault) in self.plan.faults.clone().iter().enumerate() {
+            if fault.kind.has_duration() {
+                self.schedule(Duration::from_millis(fault.start_ms), Event::Fault(FaultEvent::Start(index)));
+                self.schedule(Duration::from_millis(fault.end_ms), Event::Fault(FaultEvent::End(index)));
             }
         }
-        self.schedule(PERIOD, Event::Fault(FaultEvent::End));
+    }
+
+    pub(super) fn end_of_faults(&self) -> Duration {
+        Duration::from_millis(self.plan.duration_ms)
     }
 
     pub(super) fn faults_are_over(&self) -> bool {
-        self.now >= PERIOD
+        self.now >= self.end_of_faults()
     }
 
     pub(super) fn fault_event(&mut self, event: FaultEvent) {
-        self.recording.note(self.now, format_args!("{event:?}"));
         match event {
-            FaultEvent::Crash => {
-                let id = self.victim();
-                self.crash_and_restart(id);
-            }
-            FaultEvent::PowerLoss => {
-                self.ids().for_each(|id| self.crash_and_restart(id));
-                self.recording.count(POWER_LOSS);
-            }
-            FaultEvent::Pause => {
-                let (id, length) = (self.victim(), self.length());
-                if self.hosts[id.index()].node().is_some() {
-                    self.hosts[id.index()].paused_until = self.now + length;
-                    self.recording.count(PAUSE);
-                    self.recording.note(self.now, format_args!("node {id} is paused for {length:?}"));
+            FaultEvent::Start(index) => self.start_fault(index),
+            FaultEvent::End(index) => {
+                self.active_faults.retain(|fault| fault.index != index);
+                for id in self.ids() {
+                    if !self.active_faults.iter().any(|fault| fault.affects_node(FaultKind::Crash, id)) {
+                        self.start(id);
+                    }
                 }
             }
-            FaultEvent::Partition { one_way } => {
-                if let Some(cut) = self.network.cut(self.hosts.len(), one_way, &mut self.rng) {
-                    let length = self.length();
-                    self.schedule(length, Event::Fault(FaultEvent::Heal(cut)));
-                    self.recording.note(self.now, format_args!("{:?}", self.network));
-                }
-            }
-            FaultEvent::Restart(id) => self.start(id),
-            FaultEvent::Heal(cut) => self.network.heal(cut),
-            FaultEvent::End => self.faults = Faults::none(),
         }
     }
 
-    fn crash_and_restart(&mut self, id: NodeId) {
-        if self.crash(id) {
-            let length = self.length() / 2;
-            self.schedule(length, Event::Fault(FaultEvent::Restart(id)));
-            self.recording.fired.count(Fault::Crash);
-            self.recording.note(self.now, format_args!("node {id} is down"));
+    /// Sends an event through the network, which may lose, duplicate or delay it.
+    pub(super) fn transmit(&mut self, from: Endpoint, to: Endpoint, event: &Event<L>) {
+        let mut latencies = vec![self.rng.wait(LATENCY)];
+        for fault in self.active_faults.iter_mut().filter(|fault| fault.affects_link(from, to)) {
+            let fired = match fault.kind {
+                FaultKind::Partition => Fired::Partition,
+                FaultKind::OneWayPartition => Fired::OneWayPartition,
+                FaultKind::Loss if fault.rng.one_in(3) => Fired::Loss,
+                FaultKind::Duplication if fault.rng.one_in(3) => Fired::Duplication,
+                // The other messages overtake a delayed one.
+                FaultKind::Delay if fault.rng.one_in(3) => Fired::Delay,
+                _ => continue,
+            };
+            self.recording.fired.count(fired);
+            match fired {
+                Fired::Duplication => latencies.push(fault.rng.wait(LATENCY)),
+                Fired::Delay => latencies[0] += fault.rng.time_below(fault.amount),
+                _ => return,
+            }
+        }
+        for latency in latencies {
+            self.schedule(latency, event.clone());
         }
     }
 
-    /// Returns a leader half of the time, and otherwise any node.
-    fn victim(&mut self) -> NodeId {
-        let leader = self.ids().find(|id| self.hosts[id.index()].node().is_some_and(|node| node.log().leads()));
-        leader.filter(|_| self.rng.per_mille(500)).unwrap_or_else(|| self.any_node())
+    /// Draws the time that a node's next sync takes.
+    pub(super) fn sync_time(&mut self, id: NodeId) -> Duration {
+        let slow = self.active_faults.iter_mut().find(|fault| fault.affects_node(FaultKind::SlowDisk, id));
+        self.rng.time_below(LONGEST_SYNC) + slow.map_or(Duration::ZERO, |fault| fault.rng.time_below(fault.amount))
     }
 
-    /// Draws the length of a fault.
-    fn length(&mut self) -> Duration {
-        below(&mut self.rng, LONGEST).min(PERIOD.saturating_sub(self.now))
+    /// Draws whether a write that a crash interrupts reaches the disk.
+    pub(super) fn unsynced_write_survives(&mut self) -> bool {
+        self.rng.per_mille(750) && self.plan.faults.iter().any(|fault| fault.kind == FaultKind::TornWrite)
+    }
+
+    fn start_fault(&mut self, index: usize) {
+        let fault = self.plan.faults[index].clone();
+        let mut rng = Stream::Fault.of(self.plan.seed, fault.start_ms);
+        let nodes = self.nodes_by_role(&mut rng);
+        let resolve = |name: &String| {
+            let node = ROLES.iter().position(|role| role == name).map(|role| Endpoint::Node(nodes[role]));
+            let clients = CLIENTS.iter().position(|group| group == name).map(Endpoint::Clients);
+            node.or(clients).expect("a plan names only roles and groups of clients")
+        };
+        let [hosts, peers] = [&fault.hosts, &fault.peers].map(|names| names.iter().map(resolve).collect::<Vec<_>>());
+        let roles: Vec<_> = ROLES.iter().zip(&nodes).map(|(role, id)| format!("{role} is node {id}")).collect();
+        self.recording.note(self.now, format_args!("{fault} ({})", roles.join(", ")));
+        for id in self.ids().filter(|&id| hosts.contains(&Endpoint::Node(id))) {
+            let host = &mut self.hosts[id.index()];
+            if fault.kind == FaultKind::Pause && host.node().is_some() {
+                host.paused_until = host.paused_until.max(Duration::from_millis(fault.end_ms));
+                self.recording.count(PAUSE);
+            } else if fault.kind == FaultKind::Crash && self.crash(id) {
+                self.recording.fired.count(Fired::Crash);
+                if self.hosts.iter().all(|host| host.node().is_none()) {
+                    self.recording.count(POWER_LOSS);
+                }
+            }
+        }
+        let amount = Duration::from_millis(fault.amount_ms);
+        self.active_faults.push(ActiveFault { index, kind: fault.kind, hosts, peers, amount, rng });
+    }
+
+    /// Returns the nodes in the order of [`ROLES`]. While no node leads, any one stands for the leader.
+    fn nodes_by_role(&self, rng: &mut Rng) -> Vec<NodeId> {
+        let leads = |id: &NodeId| self.hosts[id.index()].node().is_some_and(|node| node.log().leads());
+        let (mut nodes, leaders): (Vec<_>, Vec<_>) = (self.ids().collect(), self.ids().filter(leads).collect());
+        let leader = rng.one_of(if leaders.is_empty() { &nodes } else { &leaders });
+        nodes.rotate_left(leader.index());
+        nodes
     }
 }
 
-/// The time during which faults occur.
-pub(super) const PERIOD: Duration = Duration::from_secs(7);
-const LONGEST: Duration = Duration::from_millis(1_500);
+const LEADER: &str = "leader";
+const ROLES: [&str; 5] = [LEADER, "follower-1", "follower-2", "follower-3", "follower-4"];
+/// The clients with even and with odd numbers.
+const CLIENTS: [&str; 2] = ["even-clients", "odd-clients"];
+
+/// The kinds of fault. One that is listed twice occurs twice as often, and in three runs out of four.
+const KINDS: [FaultKind; 13] = [
+    FaultKind::Crash,
+    FaultKind::Crash,
+    FaultKind::TornWrite,
+    FaultKind::Pause,
+    FaultKind::Partition,
+    FaultKind::Partition,
+    FaultKind::OneWayPartition,
+    FaultKind::Loss,
+    FaultKind::Loss,
+    FaultKind::Duplication,
+    FaultKind::Delay,
+    FaultKind::Delay,
+    FaultKind::SlowDisk,
+];
+/// A long election timeout. Faults last up to four times as long.
+const TIMEOUT_MS: u64 = 640;
+const DURATION_MS: u64 = 5_500;
+pub(super) const LATENCY: Wait = Wait { least: Duration::from_micros(200), most: Duration::from_millis(5) };
+const LONGEST_SYNC: Duration = Duration::from_millis(12);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::recording::Recording;
+    use crate::simulator::world::Bugs;
+    use proofmark_impl::kv::Entry;
+    use proofmark_impl::raft::Raft;
+
+    /// Runs a cluster of three founders and a spare node for 3 s, with these faults.
+    fn run(faults: &str) -> Recording {
+        let seed = (0..100).find(|&seed| Settings::draw(seed, Load::Store).node_count() == 4).unwrap();
+        let text = format!(r#"{{"version":1,"seed":{seed},"duration_ms":3000,"faults":[{faults}]}}"#);
+        World::<Raft<Entry>>::new(&Plan::from_json(&text).unwrap(), Load::Store, Bugs::default(), None).run()
+    }
+
+    #[test]
+    fn plans_are_valid_and_most_faults_of_one_node_hit_the_leader() {
+        let (mut of_one_node, mut of_leader) = (0, 0);
+        for seed in 0..200 {
+            let (plan, nodes) = (plan(seed, Load::Store), Settings::draw(seed, Load::Store).node_count());
+            assert_eq!(plan.validate(&ROLES.map(String::from)[..nodes], &CLIENTS.map(String::from)), Ok(()));
+            assert!(plan.faults.iter().all(|fault| fault.hosts.iter().all(|name| !fault.peers.contains(name))));
+            for fault in plan.faults.iter().filter(|fault| fault.hosts.len() == 1 && fault.peers.is_empty()) {
+                (of_one_node, of_leader) = (of_one_node + 1, of_leader + u32::from(fault.hosts == [LEADER]));
+            }
+        }
+        assert!(of_one_node < 2 * of_leader && of_leader < of_one_node, "{of_leader} of {of_one_node}");
+    }
+
+    #[test]
+    fn a_run_has_only_the_faults_of_its_plan_and_roles_follow_the_leader() {
+        assert_eq!(run("").fired.never_fired(), Fired::ALL);
+        for (role, failovers) in [(LEADER, 1), ("follower-1", 0)] {
+            let recording = run(&format!(r#"{{"kind":"crash","start_ms":2500,"end_ms":2600,"hosts":["{role}"]}}"#));
+            let at_crash = recording.locks.failovers.iter().filter(|at| at.as_millis() == 2_500).count();
+            assert_eq!((recording.fired.of(Fired::Crash), at_crash), (1, failovers), "{}", recording.log);
+            assert!(recording.failure.is_none());
+        }
+    }
+}

@@ -1,11 +1,12 @@
 //! Simulated machines. As with the real driver, a node takes steps while its disk syncs, and they share the next write.
 
 use super::clients::ClientEvent;
+use super::faults::Endpoint;
 use super::lockers::LockerEvent;
+use super::random::Draw;
 use super::settings::Settings;
 use super::world::{Bugs, Caller, Event, World};
 use crate::recording::violation;
-use crate::workload::below;
 use proofmark_conform::sim::{Fault, SAME_RECOVERY};
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::drive::Observer;
@@ -113,14 +114,14 @@ impl<L: Consensus> World<L> {
 
     /// Stops a node, and returns whether it was running. A write that is not synced survives whole or not at all.
     pub(super) fn crash(&mut self, id: NodeId) -> bool {
-        let host = &mut self.hosts[id.index()];
-        let Some(process) = host.process.take() else { return false };
+        let Some(process) = self.hosts[id.index()].process.take() else { return false };
         if process.node.log().leads() {
             self.recording.locks.failovers.push(self.now);
         }
         if let Some(write) = process.writing {
             self.recording.fired.count(Fault::TornWrite);
-            if self.rng.per_mille(500) {
+            if self.unsynced_write_survives() {
+                let host = &mut self.hosts[id.index()];
                 host.full_log.extend_from_slice(&write.records);
                 host.disk.extend(write.records);
             }
@@ -150,10 +151,8 @@ impl<L: Consensus> Process<L> {
     fn handle(&mut self, world: &mut World<L>, serial: u64, event: HostEvent<L>) {
         match event {
             HostEvent::Message(from, message) => {
-                if world.network.lets_through(from, self.id, &mut world.recording.fired) {
-                    self.record(|recorder| recorder.receiving(from, &message));
-                    self.step(world, Input::Receive { from, message });
-                }
+                self.record(|recorder| recorder.receiving(from, &message));
+                self.step(world, Input::Receive { from, message });
             }
             HostEvent::Call(client, number, command) => {
                 self.callers.insert(serial, (client, number));
@@ -212,8 +211,7 @@ impl<L: Consensus> Process<L> {
             let mut log = MemoryLog::new();
             let outputs = std::mem::take(&mut self.effects).release(&mut log).expect("a log in memory does not fail");
             if writes {
-                let stalls = !world.faults_are_over() && world.rng.per_mille(10);
-                let time = below(&mut world.rng, Duration::from_millis(if stalls { 600 } else { 12 }));
+                let time = world.sync_time(self.id);
                 let serial = world.schedule(time, Event::Host(self.id, HostEvent::Synced));
                 self.record(|recorder| recorder.writing(serial));
                 self.writing = Some(Write { serial, records: log.durable().to_vec(), outputs, checkpoint });
@@ -229,7 +227,11 @@ impl<L: Consensus> Process<L> {
                 Output::Send { to, message } if to == self.id => self.step(world, Input::Receive { from: to, message }),
                 Output::Send { to, message } => {
                     self.record(|recorder| recorder.sending(to, &message));
-                    world.transmit(&Event::Host(to, HostEvent::Message(self.id, message)));
+                    // A planted bug can make a member of a node that does not exist.
+                    if to.index() < world.hosts.len() {
+                        let event = Event::Host(to, HostEvent::Message(self.id, message));
+                        world.transmit(Endpoint::Node(self.id), Endpoint::Node(to), &event);
+                    }
                 }
                 Output::Reply(reply) => {
                     let (Response::Done { id, .. }
@@ -237,13 +239,14 @@ impl<L: Consensus> Process<L> {
                     | Response::NotLeader { id, .. }
                     | Response::Unknown { id }) = reply;
                     let (client, number) = self.callers.remove(&id).expect("a node answers each call only once");
-                    world.transmit(&match client {
+                    let event = match client {
                         Caller::Client(client) => Event::Client(client, ClientEvent::Reply(number, reply)),
                         Caller::Locker(locker) => Event::Locker(locker, LockerEvent::Reply(self.id, number, reply)),
-                    });
+                    };
+                    world.transmit(Endpoint::Node(self.id), client.into(), &event);
                 }
                 Output::Arm { timer, wait } => {
-                    let time = Duration::from_nanos(world.rng.wait(wait));
+                    let time = world.rng.wait(wait);
                     let serial = world.schedule(time, Event::Host(self.id, HostEvent::Timer(timer.clone())));
                     self.timers.insert(timer, serial);
                 }
@@ -257,12 +260,13 @@ impl<L: Consensus> Process<L> {
 mod tests {
     use super::*;
     use crate::Load;
+    use crate::simulator::faults;
     use proofmark_impl::kv::Entry;
     use proofmark_impl::raft::{Raft, Record};
 
     #[test]
     fn a_node_that_starts_without_a_vote_of_its_full_log_fails_the_run() {
-        let mut world = World::<Raft<Entry>>::new(0, Load::Store, Bugs::default(), None);
+        let mut world = World::<Raft<Entry>>::new(&faults::plan(0, Load::Store), Load::Store, Bugs::default(), None);
         world.hosts[0].full_log.push(Record::Vote { term: 0, voted_for: Some(NodeId(2)) });
         let failure = world.run().failure.unwrap();
         assert_eq!(failure.evidence, SAME_RECOVERY);

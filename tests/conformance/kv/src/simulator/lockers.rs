@@ -1,6 +1,7 @@
 //! Simulated clients of the lock service. Each has a real [`Session`] and a clock that may be slow, and repeats its
 //! requests until they are answered.
 
+use super::faults::Endpoint;
 use super::hosts::HostEvent;
 use super::world::{Caller, Event, World};
 use crate::locks::history::{CRASHED, PAUSED, RECOVERED, REFUSED};
@@ -245,12 +246,12 @@ impl<L: Consensus> World<L> {
             return;
         }
         // A leader that does not answer renewals is given up.
-        let node = if kind == 0 { locker.leader.take() } else { locker.leader };
+        let node = if kind == 0 { locker.leader.take() } else { locker.leader }.unwrap_or(any);
         locker.patience[kind] = now + PATIENCE;
         locker.calls.push((request.clone(), locker.clock(now)));
         let call =
             HostEvent::Call(Caller::Locker(number), locker.calls.len() as u64 - 1, kv::Request::Lock(request).into());
-        self.transmit(&Event::Host(node.unwrap_or(any), call));
+        self.transmit(Caller::Locker(number).into(), Endpoint::Node(node), &Event::Host(node, call));
     }
 
     fn take_response(&mut self, number: usize, call: usize, response: &Response) {

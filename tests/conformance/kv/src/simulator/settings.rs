@@ -1,10 +1,12 @@
 //! The settings of the nodes in a simulated run.
 
+use super::random::{Draw, Stream};
 use crate::Load;
-use crate::workload::{self, Nodes, millis, pick};
-use proofmark_conform::sim::SimRng;
+use crate::workload::{self, Nodes};
 use proofmark_core::{NodeId, Wait};
 use proofmark_impl::{kv, replicated};
+use proofmark_scenario::Rng;
+use std::time::Duration;
 
 /// The settings that all nodes of a run share.
 #[derive(Clone, Copy, Debug)]
@@ -16,25 +18,31 @@ pub(super) struct Settings {
     pub(super) store: kv::Limits,
     pub(super) snapshot_every: u64,
     /// The share of writes, per mille, at which a checkpoint is due.
-    pub(super) checkpoints: u16,
+    pub(super) checkpoints: u64,
 }
 
 impl Settings {
     pub(super) fn draw(seed: u64, load: Load) -> Self {
-        let rng = &mut SimRng::of(seed, "settings");
-        let least = millis(rng, 150..=400);
+        let rng = &mut Stream::Settings.of(seed, 0);
+        let least = Duration::from_millis(150 + rng.below(251));
         let snapshot_every = 5 + rng.below(60);
         // The recorder of lock commands would miss those that one step commits and compacts.
         let takes_snapshots = load == Load::Store && rng.per_mille(300);
         Self {
-            founders: pick(rng, &[1, 2, 3, 3, 3, 3, 3, 4, 5, 5]),
-            election: Wait { least, most: least + millis(rng, 100..=400) },
-            heartbeat: Wait::of(least / pick(rng, &[3, 3, 5])),
+            founders: rng.one_of(&[1, 2, 3, 3, 3, 3, 3, 4, 5, 5]),
+            election: Wait { least, most: least + Duration::from_millis(100 + rng.below(301)) },
+            heartbeat: Wait::of(least / rng.one_of(&[3, 3, 5])),
             log: log_limits(rng),
             store: workload::limits(seed),
             snapshot_every: if takes_snapshots { snapshot_every } else { u64::MAX },
-            checkpoints: pick(rng, &[20, 80, 150]),
+            checkpoints: rng.one_of(&[20, 80, 150]),
         }
+    }
+
+    /// Returns the number of nodes, with the spare one.
+    pub(super) fn node_count(&self) -> usize {
+        let Nodes { founders, spare, .. } = self.nodes();
+        founders.len() + spare.iter().len()
     }
 
     /// Returns the nodes. There are at most five, as in the model of Multi-Paxos.
@@ -46,7 +54,7 @@ impl Settings {
 }
 
 /// Draws the limits of the log. A few are so small that the run reaches them, and the others are large.
-fn log_limits(rng: &mut SimRng) -> replicated::Limits {
+fn log_limits(rng: &mut Rng) -> replicated::Limits {
     let mut limits = replicated::Limits::default();
     // Otherwise the retries of clients would pile up behind a small window, and runs would be slow.
     limits.uncommitted_entries = 40;
@@ -66,6 +74,6 @@ fn log_limits(rng: &mut SimRng) -> replicated::Limits {
         }
     }
     // A node that was down for a moment needs a snapshot, mostly in several parts.
-    (limits.keep_entries, limits.snapshot_part_bytes) = (rng.below(20), pick(rng, &[200, 512, 512, 8_000]));
+    (limits.keep_entries, limits.snapshot_part_bytes) = (rng.below(20), rng.one_of(&[200, 512, 512, 8_000]));
     limits
 }

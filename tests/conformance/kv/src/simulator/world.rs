@@ -1,16 +1,16 @@
 //! The state of a simulated run, and its event loop.
 
 use super::clients::{Client, ClientEvent};
-use super::faults::{self, FaultEvent};
+use super::faults::{ActiveFault, FaultEvent, LATENCY};
 use super::hosts::{Host, HostEvent};
 use super::lockers::{Locker, LockerEvent};
+use super::random::{Draw, Stream};
 use super::settings::Settings;
 use crate::recording::Recording;
 use crate::specification::State;
 use crate::{Load, locks, mutants, workload};
 use proofmark_conform::outcome::FoundDivergence;
-use proofmark_conform::sim::{Faults, Network, SimRng};
-use proofmark_core::{Core, NodeId, Wait};
+use proofmark_core::{Core, NodeId};
 use proofmark_impl::Planted;
 use proofmark_impl::drive::Observer;
 use proofmark_impl::kv::{Bug, Config, Consensus, Entry, Node, Store};
@@ -18,13 +18,14 @@ use proofmark_impl::locks::fence::Mark;
 use proofmark_impl::locks::service;
 use proofmark_impl::replicated::Sessions;
 use proofmark_mapping_replicated_log::{Inspect, compare_disks};
+use proofmark_scenario::{Plan, Rng};
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
 pub(super) struct World<L: Consensus> {
     pub(super) now: Duration,
-    pub(super) rng: SimRng,
+    pub(super) rng: Rng,
     pub(super) settings: Settings,
     pub(super) hosts: Vec<Host<L>>,
     pub(super) clients: Vec<Client>,
@@ -32,9 +33,8 @@ pub(super) struct World<L: Consensus> {
     /// The fence of each lock's resource.
     pub(super) fences: BTreeMap<&'static str, Mark>,
     pub(super) planted_in_locks: Planted<service::Bug>,
-    pub(super) network: Network,
-    /// The rates at which messages are lost, duplicated and delayed.
-    pub(super) faults: Faults,
+    pub(super) plan: Plan,
+    pub(super) active_faults: Vec<ActiveFault>,
     pub(super) recording: Recording,
     pub(super) trace: (Sender<String>, Receiver<String>),
     pub(super) new_recorder: Option<NewRecorder<L>>,
@@ -75,11 +75,11 @@ pub(super) enum Caller {
 pub(super) type Bugs = (Planted<Bug>, Planted<service::Bug>);
 
 impl<L: Consensus> World<L> {
-    pub(super) fn new(seed: u64, load: Load, planted: Bugs, new_recorder: Option<NewRecorder<L>>) -> Self
+    pub(super) fn new(plan: &Plan, load: Load, planted: Bugs, new_recorder: Option<NewRecorder<L>>) -> Self
     where
         L: Inspect<Entry>,
     {
-        let mut rng = SimRng::of(seed, "world");
+        let seed = plan.seed;
         let settings = Settings::draw(seed, load);
         let nodes = settings.nodes();
         let clients = workload::clients(seed, load, &nodes, PACE).into_iter().map(Client::new).collect();
@@ -94,8 +94,7 @@ impl<L: Consensus> World<L> {
         let initial = State::new(&nodes.founders, settings.store.quota_bytes);
         Self {
             now: Duration::ZERO,
-            faults: faults::of_messages(&mut rng),
-            rng,
+            rng: Stream::Timing.of(seed, 0),
             settings,
             hosts,
             clients,
@@ -105,7 +104,8 @@ impl<L: Consensus> World<L> {
                 .collect(),
             fences: locks::LOCKS.map(|lock| (lock, Mark::default().with_planted(planted.1))).into(),
             planted_in_locks: planted.1,
-            network: Network::default(),
+            plan: plan.clone(),
+            active_faults: Vec::new(),
             recording: Recording { initial, log: format!("{settings:?}\n"), ..Recording::default() },
             trace: channel(),
             new_recorder,
@@ -120,9 +120,10 @@ impl<L: Consensus> World<L> {
         self.ids().for_each(|id| self.start(id));
         (0..self.clients.len()).for_each(|client| self.open_session(client));
         (0..self.lockers.len()).for_each(|locker| self.locker_event(locker, LockerEvent::Step));
-        self.plan_faults();
+        self.schedule_faults();
+        let deadline = self.end_of_faults() + RECOVERY_LIMIT;
         while !self.has_settled() {
-            let next = self.queue.pop_first().filter(|((at, _), _)| *at < faults::PERIOD + RECOVERY_LIMIT);
+            let next = self.queue.pop_first().filter(|((at, _), _)| *at < deadline);
             let Some(((at, serial), event)) = next else {
                 self.recording.failure = self.recording.failure.take().or_else(|| Some(self.stall()));
                 break;
@@ -130,7 +131,7 @@ impl<L: Consensus> World<L> {
             self.now = at;
             match event {
                 Event::Host(id, _) if self.hosts[id.index()].paused_until > at => {
-                    let jitter = workload::below(&mut self.rng, LATENCY.most);
+                    let jitter = self.rng.time_below(LATENCY.most);
                     self.queue.insert((self.hosts[id.index()].paused_until + jitter, serial), event);
                 }
                 Event::Host(id, event) => self.host_event(id, serial, event),
@@ -149,13 +150,6 @@ impl<L: Consensus> World<L> {
         self.serial += 1;
         self.queue.insert((self.now + after, self.serial), event);
         self.serial
-    }
-
-    /// Sends an event through the network, which may lose, duplicate or delay it.
-    pub(super) fn transmit(&mut self, event: &Event<L>) {
-        for nanos in Network::copies(LATENCY, &self.faults, &mut self.rng, &mut self.recording.fired) {
-            self.schedule(Duration::from_nanos(nanos), event.clone());
-        }
     }
 
     pub(super) fn ids(&self) -> impl Iterator<Item = NodeId> + use<L> {
@@ -186,7 +180,6 @@ impl<L: Consensus> World<L> {
     }
 }
 
-const LATENCY: Wait = Wait { least: Duration::from_micros(200), most: Duration::from_millis(5) };
 const PACE: Duration = Duration::from_millis(100);
 /// The time after the last fault within which a run must settle.
 const RECOVERY_LIMIT: Duration = Duration::from_secs(15);

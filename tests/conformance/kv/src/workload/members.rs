@@ -71,8 +71,8 @@ impl Workload for Operator {
     fn next(&mut self, last: Option<&Operation>, _: bool) -> Option<(Duration, Request)> {
         match last.and_then(|last| Some((&last.request, last.response()?))) {
             Some((Request::MemberAdd { id, .. }, _)) if self.nodes.contains_key(id) => self.members.push(*id),
-            // Only a faulty store removes its last member.
-            Some((Request::MemberRemove(id), _)) if self.members != [*id] => {
+            // Only a faulty store removes its last member, or a stranger.
+            Some((Request::MemberRemove(id), _)) if self.members != [*id] && self.nodes.contains_key(id) => {
                 self.members.retain(|member| member != id);
                 self.removed.push(*id);
             }
