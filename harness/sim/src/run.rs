@@ -7,7 +7,7 @@ use crate::guard::{self, Heartbeat};
 use crate::network::{Cause, Network};
 use crate::servers::Process;
 use crate::world::{self, World};
-use crate::{Plan, Simulation, net};
+use crate::{FaultKind, Plan, Simulation, net};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory};
 use std::backtrace::Backtrace;
 use std::mem::take;
@@ -92,7 +92,7 @@ impl Run {
     fn execute(simulation: &Simulation, plan: Plan, heartbeat: &Heartbeat) -> Self {
         let mut cluster = Cluster::new(plan.seed, &*simulation.setup);
         let mut run = Self::empty(plan, cluster.host_names());
-        World::install(&run.plan, &run.hosts);
+        World::install(&run.plan, &run.hosts, simulation.kinds.contains(&FaultKind::FailingDisk));
         let (workload, client) = cluster.clients.take().expect("a cluster has clients");
         let clients = Rc::new(Clients::new(workload, &cluster, simulation));
         let mut driver = None;

@@ -24,7 +24,7 @@ pub struct Simulation {
     quiet_ms: Option<u64>,
     seeds: u64,
     shrinks: bool,
-    kinds: Vec<FaultKind>,
+    pub(crate) kinds: Vec<FaultKind>,
     pinned: Vec<Plan>,
 }
 

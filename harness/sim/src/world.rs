@@ -29,6 +29,8 @@ pub(crate) struct World {
     pub(crate) violation: Option<Failure>,
     /// Whether the tasks of a process that has ended are being dropped. Their destructors must have no effect.
     pub(crate) is_dropping: bool,
+    /// Whether the program must survive a sync that fails.
+    syncs_may_fail: bool,
 }
 
 #[derive(Default)]
@@ -97,7 +99,7 @@ pub(crate) fn current_host() -> Option<usize> {
 
 impl World {
     /// Creates the world of this thread.
-    pub(crate) fn install(plan: &Plan, names: &[String]) {
+    pub(crate) fn install(plan: &Plan, names: &[String], syncs_may_fail: bool) {
         let indices = |hosts: &[String]| (0..names.len()).filter(|&host| hosts.contains(&names[host])).collect();
         let faults = plan.faults.iter().enumerate().map(|(index, fault)| Injection {
             index,
@@ -121,6 +123,7 @@ impl World {
             connections: Vec::new(),
             violation: None,
             is_dropping: false,
+            syncs_may_fail,
         }));
     }
 
@@ -156,6 +159,17 @@ impl World {
     /// Returns whether there is such a fault, and notes that it has changed the run.
     pub(crate) fn fires_on_link(&mut self, kind: FaultKind, from: usize, to: usize) -> bool {
         self.link_fault(kind, from, to).map(Injection::fire).is_some()
+    }
+
+    /// Decides whether a crash interrupts a blocking sync. It does so for half of those in the millisecond before it,
+    /// so that it can also fall between two of them.
+    ///
+    /// The caller gets an error. If the sync returned `Ok`, a correct program could tell the test's checks that lost
+    /// data is durable. If it unwound, a second panic in a destructor would abort the test.
+    pub(crate) fn interrupts_sync(&mut self, server: usize) -> bool {
+        let is_next = |it: &Injection| it.kind == FaultKind::Crash && it.start_ms == self.now_ms + 1;
+        let crashes = self.faults.iter().any(|fault| is_next(fault) && fault.hosts.contains(&server));
+        self.syncs_may_fail && crashes && self.rng(server).one_in(2)
     }
 
     pub(crate) fn host_at(&self, address: IpAddr) -> Option<usize> {

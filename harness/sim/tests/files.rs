@@ -1,12 +1,14 @@
 //! The simulated files, against real ones and after crashes.
 
 use crate::faults::{A, TORN, observe};
-use crate::{forever, plan, sleep};
-use proofmark_sim::Rng;
+use crate::{TIMEOUT, add_idle_client, forever, plan, sleep};
 use proofmark_sim::fs::{self, File, blocking};
+use proofmark_sim::{FaultKind, Rng, Simulation, Verdict};
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
+use std::rc::Rc;
 use tokio::io::{AsyncSeekExt, AsyncWriteExt};
 
 /// Defines a function that makes random calls of a module below a directory, and returns their results.
@@ -133,6 +135,47 @@ fn blocking_calls_share_the_files_and_lose_unsynced_writes() {
         Ok(())
     });
     assert_eq!(log.texts(), ["", "nlost", "synced", "nlost"]);
+}
+
+/// Returns a server that appends a byte each millisecond, and promises it before or after its blocking sync.
+fn blocking_log(promises_early: bool) -> Simulation {
+    let simulation = Simulation::new(move |cluster| {
+        let promised = Rc::new(Cell::new(0));
+        cluster.server("a", async move || -> io::Result<()> {
+            let mut file = blocking::File::options().create(true).append(true).open("log")?;
+            blocking::File::open(".")?.sync_all()?;
+            if file.metadata()?.len() < promised.get() {
+                proofmark_sim::violation("promises are kept", "a byte is lost");
+            }
+            loop {
+                sleep(1).await;
+                file.write_all(b"x")?;
+                if promises_early {
+                    promised.set(file.metadata()?.len());
+                }
+                file.sync_data()?;
+                promised.set(file.metadata()?.len());
+            }
+        });
+        add_idle_client(cluster);
+    });
+    simulation.timeout(TIMEOUT)
+}
+
+#[test]
+fn a_crash_falls_between_a_blocking_write_and_its_sync() {
+    let violations = |simulation: Simulation| {
+        let replay = |seed| simulation.replay(&plan(seed, &[("crash", 50, 60, A)])).unwrap();
+        let reports: Vec<_> = (0..12).map(replay).filter(|report| report.verdict() != Verdict::Ok).collect();
+        for report in &reports {
+            assert_eq!(report.rule(), Some("promises are kept"), "{report}");
+            assert!(report.to_string().contains("50 ms  a has unsynced writes to log"), "{report}");
+        }
+        reports.len()
+    };
+    assert!((1..12).contains(&violations(blocking_log(true))));
+    assert_eq!(violations(blocking_log(false)), 0);
+    assert_eq!(violations(blocking_log(true).without([FaultKind::FailingDisk])), 0);
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! Replaces `std::fs`, with the same files as the [async functions](super).
 //!
-//! These calls take no time. So no crash falls between two of them unless the task awaits something there, and a slow
-//! disk does not affect them.
+//! These calls take no time, so a slow disk does not affect them.
+//!
+//! A crash can fall between a write and its sync. Since a blocking call must return, the sync then fails, and the host
+//! crashes at the end of that millisecond. This happens only if the simulation allows [`FaultKind::FailingDisk`].
 
 #![expect(clippy::missing_errors_doc, reason = "the errors are those of the standard library")]
 
@@ -138,6 +140,13 @@ impl File {
 
     /// Makes the contents of a file durable, or the entries of a directory.
     pub fn sync_all(&self) -> io::Result<()> {
+        with_host(|world, host| {
+            if world.interrupts_sync(host) {
+                self.fail(world, host, "loses power during a sync of");
+                return Err(io::Error::other("input/output error"));
+            }
+            Ok(())
+        })??;
         self.sync_until(u64::MAX)
     }
 
