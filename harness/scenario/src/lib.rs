@@ -13,6 +13,7 @@
 //! assert_eq!(Plan::from_json(&plan.to_json()), Ok(plan));
 //! ```
 
+mod aim;
 mod fault;
 mod nemesis;
 mod plan;
@@ -20,6 +21,7 @@ mod rng;
 mod shrink;
 pub mod workload;
 
+pub use aim::Aim;
 pub use fault::{Fault, FaultKind};
 pub use nemesis::Nemesis;
 pub use plan::{Plan, PlanError};

@@ -63,9 +63,20 @@ impl Nemesis {
             _ => rng.below(self.duration_ms),
         };
         let start_ms = start_ms.min(self.duration_ms.checked_sub(1)?);
+        self.fault_at(kind, start_ms, |rng| self.victims(rng), rng)
+    }
+
+    /// Draws the rest of a fault that starts within the duration.
+    pub(crate) fn fault_at(
+        &self,
+        kind: FaultKind,
+        start_ms: u64,
+        victims: impl FnOnce(&mut Rng) -> Option<Vec<String>>,
+        rng: &mut Rng,
+    ) -> Option<Fault> {
         let length = if kind.has_duration() { self.length(rng) } else { 0 };
         let amount_ms = if kind.has_amount() { self.length(rng) } else { 0 };
-        let (mut hosts, mut peers) = (self.victims(rng)?, Vec::new());
+        let (mut hosts, mut peers) = (victims(rng)?, Vec::new());
         if kind.is_of_network() {
             peers = self.peers(&hosts, rng)?;
             if kind == FaultKind::OneWayPartition && rng.one_in(2) {
@@ -77,7 +88,7 @@ impl Nemesis {
     }
 
     /// Draws a length between 1/32 of the timeout and 4 timeouts. Each doubling is equally likely.
-    fn length(&self, rng: &mut Rng) -> u64 {
+    pub(crate) fn length(&self, rng: &mut Rng) -> u64 {
         let least = self.timeout_ms.saturating_mul(1 << rng.below(7)) / 32;
         (least + rng.below(least)).max(1)
     }

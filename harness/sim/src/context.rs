@@ -33,6 +33,9 @@ pub fn system_time() -> SystemTime {
 
 /// Returns the plan of the run, for a rule that depends on the faults.
 ///
+/// A fault that aims at a step is missing until that is [`reached`], except in a replay. So a program that names steps
+/// must use only the faults that have started.
+///
 /// # Panics
 /// Outside of the hosts and checks of a run.
 pub fn plan() -> Plan {
@@ -72,6 +75,16 @@ pub fn note(text: impl Display) {
     if let Some(host) = current_host() {
         let text = text.to_string();
         with(|world| world.record(host, EventKind::Note(text)));
+    }
+}
+
+/// Names a step that the current host has reached, such as `"becomes leader"`. Does nothing outside of a host.
+///
+/// Some seeds then add a fault of this host to their plan, which starts in the next millisecond or soon after. A saved
+/// plan has those faults with their times, and gets no others.
+pub fn reached(step: &'static str) {
+    if let Some(host) = current_host() {
+        with(|world| world.reach(host, step));
     }
 }
 

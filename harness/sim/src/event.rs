@@ -1,7 +1,7 @@
 //! The events of a run. Two runs of one plan must have equal events.
 
 use crate::run::Run;
-use crate::{Request, Value};
+use crate::{Fault, Request, Value};
 use bytes::Bytes;
 use proofmark_history::Outcome;
 use std::fmt::{self, Display};
@@ -51,6 +51,8 @@ pub(crate) enum EventKind {
         result: Result<Value, String>,
     },
     Note(String),
+    /// A step that the program has named.
+    Step(&'static str),
     /// A line of the program's trace.
     #[cfg_attr(not(feature = "trace"), expect(dead_code, reason = "only a recorder creates it"))]
     Record(String),
@@ -75,9 +77,16 @@ impl Event {
     pub(crate) fn is_notable(&self, run: &Run) -> bool {
         match self.kind {
             EventKind::Status(_) | EventKind::Exit(_) | EventKind::Unsynced(_) => self.host.is_some(),
+            EventKind::Step(_) => run.plan.faults.iter().any(|fault| self.precedes(fault, run)),
             EventKind::Invoke { operation, .. } | EventKind::Complete { operation, .. } => run.is_involved(operation),
             _ => false,
         }
+    }
+
+    /// Returns whether a fault of its host starts soon after it.
+    fn precedes(&self, fault: &Fault, run: &Run) -> bool {
+        let is_hit = |host: usize| fault.hosts.iter().chain(&fault.peers).any(|name| *name == run.hosts[host]);
+        (self.time_ms + 1..=self.time_ms + SOON_MS).contains(&fault.start_ms) && self.host.is_some_and(is_hit)
     }
 
     pub(crate) fn text(&self, run: &Run) -> String {
@@ -105,6 +114,7 @@ impl Event {
                 (_, Err(reason)) => format!("does not know the outcome of operation {}: {reason}", operation + 1),
             },
             EventKind::Note(text) => format!("notes: {text}"),
+            EventKind::Step(step) => format!("reaches the step `{step}`"),
             EventKind::Record(line) => format!("records {}", line.trim_end()),
         };
         self.host.map_or_else(|| text.clone(), |host| format!("{} {text}", run.hosts[host]))
@@ -133,3 +143,4 @@ impl Display for Message {
 }
 
 const SHOWN_BYTES: usize = 64;
+const SOON_MS: u64 = 10;

@@ -36,6 +36,7 @@
 //! assert_eq!(report.plan().unwrap().faults.len(), 1);
 //! ```
 
+mod aim;
 mod clients;
 mod cluster;
 mod context;
@@ -54,7 +55,7 @@ mod trace;
 mod world;
 
 pub use cluster::{Cluster, Error, Reply};
-pub use context::{disk_fault, note, now, plan, random, system_time, violation};
+pub use context::{disk_fault, note, now, plan, random, reached, system_time, violation};
 pub use proofmark_history::{self as history, Value};
 pub use proofmark_scenario::{Fault, FaultKind, Plan, PlanError, Request, Rng, Workload, workload};
 pub use report::{Report, Verdict};

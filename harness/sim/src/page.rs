@@ -80,7 +80,7 @@ impl Page<'_> {
                     if run.is_involved(*operation) { "involved" } else { "operation" }
                 }
                 EventKind::Send { .. } | EventKind::Receive { .. } => "message",
-                EventKind::Disk { .. } | EventKind::Note(_) | EventKind::Record(_) => "local",
+                EventKind::Disk { .. } | EventKind::Note(_) | EventKind::Step(_) | EventKind::Record(_) => "local",
                 _ => "fault",
             };
             self.rows.push(Row { index, time_ms: event.time_ms, host: event.host, text: event.text(run), class });

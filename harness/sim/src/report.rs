@@ -52,6 +52,8 @@ pub(crate) struct Tally {
     succeeded: usize,
     /// The number of faults of each enabled kind that changed their run.
     fired: BTreeMap<FaultKind, u64>,
+    /// The number of faults that were aimed at each step.
+    aimed: BTreeMap<&'static str, u64>,
     /// The lowest seed whose history or trace is undecided, which of them it is, and the reason.
     undecided: Option<(u64, &'static str, String)>,
 }
@@ -154,6 +156,9 @@ impl Tally {
         for (fault, &has_fired) in run.plan.faults.iter().zip(&run.fired) {
             *self.fired.entry(fault.kind).or_default() += u64::from(has_fired);
         }
+        for step in &run.aimed {
+            *self.aimed.entry(step).or_default() += 1;
+        }
         let undecided = [("history", &run.checked.undecided), ("trace", &run.trace.undecided)].into_iter();
         let undecided = undecided.filter_map(|(what, reason)| Some((run.plan.seed, what, reason.clone()?)));
         self.undecided = self.undecided.take().into_iter().chain(undecided).min();
@@ -175,7 +180,8 @@ impl Tally {
         let (fired, idle): (Vec<_>, Vec<_>) = self.fired.iter().partition(|(_, count)| **count > 0);
         let fired: Vec<_> = fired.iter().map(|(kind, count)| format!("{kind} {count}")).collect();
         let idle: Vec<_> = idle.iter().map(|(kind, _)| kind.to_string()).collect();
-        for (label, items) in [("faults that fired", fired), ("never fired", idle)] {
+        let aimed: Vec<_> = self.aimed.iter().map(|(step, count)| format!("`{step}` {count}")).collect();
+        for (label, items) in [("faults that fired", fired), ("never fired", idle), ("faults aimed at steps", aimed)] {
             if !items.is_empty() {
                 write!(f, "\n  {label}: {}", items.join(", "))?;
             }

@@ -1,5 +1,6 @@
 //! Runs one plan, and checks the result.
 
+use crate::aim::Aiming;
 use crate::clients::{Clients, Phase};
 use crate::cluster::{Check, Client, Cluster};
 use crate::event::{Event, EventKind};
@@ -9,10 +10,12 @@ use crate::servers::Process;
 use crate::world::{self, World};
 use crate::{FaultKind, Plan, Simulation, net};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory};
+use proofmark_scenario::{Aim, Nemesis};
 use std::backtrace::Backtrace;
 use std::mem::take;
 use std::num::NonZero;
 use std::rc::Rc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 use tokio::runtime::Handle;
 use turmoil::Sim;
@@ -27,6 +30,8 @@ pub(crate) struct Run {
     pub(crate) failure: Option<Failure>,
     /// Whether each fault of the plan has changed the run.
     pub(crate) fired: Vec<bool>,
+    /// The step of each fault that this run has added to its plan.
+    pub(crate) aimed: Vec<&'static str>,
     pub(crate) trace: CheckedTrace,
 }
 
@@ -65,13 +70,25 @@ struct Driver<'a> {
 impl Run {
     /// Runs a valid plan.
     pub(crate) fn of(simulation: &Simulation, plan: &Plan) -> Self {
-        let (copy, watchdog) = ((simulation.clone(), plan.clone()), simulation.watchdog);
-        guard::watch(watchdog, move |heartbeat| Self::execute(&copy.0, copy.1, heartbeat)).unwrap_or_else(|now_ms| {
+        Self::watch(simulation, plan.clone(), None)
+    }
+
+    /// Runs the plan of a seed, and adds the faults that aim at the steps of the program.
+    pub(crate) fn of_seed(simulation: &Simulation, nemesis: &Nemesis, seed: u64) -> Self {
+        Self::watch(simulation, nemesis.plan(seed), Some(nemesis.aim(seed)))
+    }
+
+    fn watch(simulation: &Simulation, plan: Plan, aim: Option<Aim>) -> Self {
+        let (copy, latest) = (simulation.clone(), Arc::new(Mutex::new(plan.clone())));
+        let aiming = aim.map(|aim| Aiming { aim, plan: Arc::clone(&latest) });
+        let execute = move |heartbeat: &Heartbeat| Self::execute(&copy, plan, aiming, heartbeat);
+        guard::watch(simulation.watchdog, execute).unwrap_or_else(|now_ms| {
+            let plan = latest.lock().unwrap_or_else(PoisonError::into_inner).clone();
             let text = format!(
                 "Simulated time stands still at {now_ms} ms. A task or a check blocks its thread, or loops without \
                  waiting for a timer or a message. If it only computes for long, raise `Simulation::watchdog`."
             );
-            Self { failure: Some(Failure::new("hang", text)), ..Self::empty(plan.clone(), Vec::new()) }
+            Self { failure: Some(Failure::new("hang", text)), ..Self::empty(plan, Vec::new()) }
         })
     }
 
@@ -85,14 +102,15 @@ impl Run {
             checked,
             failure: None,
             fired: Vec::new(),
+            aimed: Vec::new(),
             trace: CheckedTrace::default(),
         }
     }
 
-    fn execute(simulation: &Simulation, plan: Plan, heartbeat: &Heartbeat) -> Self {
+    fn execute(simulation: &Simulation, plan: Plan, aiming: Option<Aiming>, heartbeat: &Heartbeat) -> Self {
         let mut cluster = Cluster::new(plan.seed, &*simulation.setup);
         let mut run = Self::empty(plan, cluster.host_names());
-        World::install(&run.plan, &run.hosts, simulation.kinds.contains(&FaultKind::FailingDisk));
+        World::install(&run.plan, &run.hosts, simulation.kinds.contains(&FaultKind::FailingDisk), aiming);
         let (workload, client) = cluster.clients.take().expect("a cluster has clients");
         let clients = Rc::new(Clients::new(workload, &cluster, simulation));
         let mut driver = None;
@@ -103,7 +121,8 @@ impl Run {
         // A panic or an exit may have followed a reported violation in the same millisecond.
         let ended = check_all(&mut []).and(ended);
         world::with(|world| {
-            run.events = take(&mut world.events);
+            (run.events, run.aimed) = (take(&mut world.events), take(&mut world.aimed));
+            run.plan.clone_from(&world.plan);
             run.fired = world.faults.iter().map(|fault| fault.has_fired).collect();
         });
         heartbeat.start_checks();

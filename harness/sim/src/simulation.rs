@@ -191,7 +191,7 @@ impl Simulation {
             if seed >= lowest.load(Ordering::Relaxed) {
                 return None;
             }
-            let run = Run::of(self, &self.plan(seed));
+            let run = self.run_seed(seed);
             tally.lock().unwrap_or_else(PoisonError::into_inner).add(&run, false);
             if let Some(finding) = self.examine(run, seed < 3 || seed.is_multiple_of(32)) {
                 lowest.fetch_min(seed, Ordering::Relaxed);
@@ -237,7 +237,7 @@ impl Simulation {
             return replay().map_err(|error: crate::Error| format!("cannot replay {}: {error}", file.display()));
         }
         if let Some(seed) = number("PROOFMARK_SEED")? {
-            let (run, mut tally) = (Run::of(self, &self.plan(seed)), Tally::new(&[]));
+            let (run, mut tally) = (self.run_seed(seed), Tally::new(&[]));
             tally.add(&run, false);
             return Ok(Report::new(tally, Some(self.shrink(self.repeat(run)))));
         }
@@ -249,12 +249,12 @@ impl Simulation {
         plan.validate(&cluster.server_names, &cluster.client_names)
     }
 
-    fn plan(&self, seed: u64) -> Plan {
+    fn run_seed(&self, seed: u64) -> Run {
         let cluster = Cluster::new(seed, &*self.setup);
         let mut nemesis = Nemesis::new(&cluster.server_names, &cluster.client_names);
         nemesis.kinds.clone_from(&self.kinds);
         (nemesis.timeout_ms, nemesis.duration_ms) = (self.timeout_ms, self.duration_ms.unwrap_or(10 * self.timeout_ms));
-        nemesis.plan(seed)
+        Run::of_seed(self, &nemesis, seed)
     }
 
     /// Returns a finding if the run has failed, or if it is to be repeated and differs then.

@@ -1,10 +1,11 @@
 //! The state of a run that sockets and files can reach. Each run has a thread of its own.
 
+use crate::aim::Aiming;
 use crate::event::{Event, EventKind};
 use crate::fs::disk::Disk;
 use crate::net::Connection;
 use crate::run::Failure;
-use crate::{FaultKind, Plan, Rng, guard};
+use crate::{Fault, FaultKind, Plan, Rng, guard};
 use std::cell::RefCell;
 use std::net::IpAddr;
 use std::sync::Weak;
@@ -18,6 +19,7 @@ pub(crate) struct World {
     pub(crate) delayed_until_ms: u64,
     /// The servers, and then the clients.
     pub(crate) hosts: Vec<Host>,
+    pub(crate) names: Vec<String>,
     pub(crate) addresses: Vec<IpAddr>,
     pub(crate) events: Vec<Event>,
     /// The faults of the plan, in its order.
@@ -31,6 +33,10 @@ pub(crate) struct World {
     pub(crate) is_dropping: bool,
     /// Whether the program must survive a sync that fails.
     syncs_may_fail: bool,
+    /// `None` if the plan is complete.
+    pub(crate) aiming: Option<Aiming>,
+    /// The step of each fault that has been added to the plan.
+    pub(crate) aimed: Vec<&'static str>,
 }
 
 #[derive(Default)]
@@ -41,6 +47,8 @@ pub(crate) struct Host {
     pub(crate) disk: Disk,
     /// Whether the running process has got an error from its disk.
     pub(crate) has_disk_error: bool,
+    /// The time of its latest blocking sync.
+    pub(crate) blocking_sync_ms: Option<u64>,
     /// The reason why the process has exited.
     pub(crate) exit: Option<String>,
     /// The time that its clock has gained since the start of the run.
@@ -99,32 +107,36 @@ pub(crate) fn current_host() -> Option<usize> {
 
 impl World {
     /// Creates the world of this thread.
-    pub(crate) fn install(plan: &Plan, names: &[String], syncs_may_fail: bool) {
-        let indices = |hosts: &[String]| (0..names.len()).filter(|&host| hosts.contains(&names[host])).collect();
-        let faults = plan.faults.iter().enumerate().map(|(index, fault)| Injection {
-            index,
-            kind: fault.kind,
-            start_ms: fault.start_ms,
-            end_ms: fault.end_ms,
-            amount_ms: fault.amount_ms,
-            hosts: indices(&fault.hosts),
-            peers: indices(&fault.peers),
-            has_fired: false,
-        });
-        WORLD.set(Some(Self {
+    pub(crate) fn install(plan: &Plan, names: &[String], syncs_may_fail: bool, aiming: Option<Aiming>) {
+        let mut world = Self {
             plan: plan.clone(),
             now_ms: 0,
             delayed_until_ms: 0,
             hosts: names.iter().map(|_| Host::default()).collect(),
+            names: names.to_vec(),
             addresses: Vec::new(),
             events: Vec::new(),
-            faults: faults.collect(),
+            faults: Vec::new(),
             active: Vec::new(),
             connections: Vec::new(),
             violation: None,
             is_dropping: false,
             syncs_may_fail,
-        }));
+            aiming,
+            aimed: Vec::new(),
+        };
+        (0..plan.faults.len()).for_each(|index| world.inject(index));
+        WORLD.set(Some(world));
+    }
+
+    /// Prepares the fault that has been inserted into the plan at this index.
+    pub(crate) fn inject(&mut self, index: usize) {
+        let Fault { kind, start_ms, end_ms, amount_ms, ref hosts, ref peers, .. } = self.plan.faults[index];
+        let indices = |hosts: &[String]| (0..self.names.len()).filter(|&it| hosts.contains(&self.names[it])).collect();
+        let (hosts, peers) = (indices(hosts), indices(peers));
+        self.faults[index..].iter_mut().for_each(|later| later.index += 1);
+        self.faults
+            .insert(index, Injection { index, kind, start_ms, end_ms, amount_ms, hosts, peers, has_fired: false });
     }
 
     /// Starts and ends the faults of this millisecond. A fault without duration is active for that millisecond.
@@ -167,6 +179,7 @@ impl World {
     /// The caller gets an error. If the sync returned `Ok`, a correct program could tell the test's checks that lost
     /// data is durable. If it unwound, a second panic in a destructor would abort the test.
     pub(crate) fn interrupts_sync(&mut self, server: usize) -> bool {
+        self.hosts[server].blocking_sync_ms = Some(self.now_ms);
         let is_next = |it: &Injection| it.kind == FaultKind::Crash && it.start_ms == self.now_ms + 1;
         let crashes = self.faults.iter().any(|fault| is_next(fault) && fault.hosts.contains(&server));
         self.syncs_may_fail && crashes && self.rng(server).one_in(2)

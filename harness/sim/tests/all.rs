@@ -1,5 +1,6 @@
 //! The integration tests.
 
+mod aim;
 mod counter;
 mod determinism;
 mod faults;

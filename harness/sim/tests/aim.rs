@@ -1,0 +1,86 @@
+//! Faults that aim at named steps.
+
+use crate::{TIMEOUT, add_idle_client, forever, sleep};
+use proofmark_sim::fs::blocking::{self, File};
+use proofmark_sim::{FaultKind, Plan, Simulation, Verdict, now, reached, violation};
+use std::cell::Cell;
+use std::io;
+use std::rc::Rc;
+use std::time::Duration;
+
+/// Returns servers of which one makes a promise, once, and syncs it a millisecond later.
+fn late_sync(names_step: bool, on_loss: fn()) -> Simulation {
+    let simulation = Simulation::new(move |cluster| {
+        let has_promised = Rc::new(Cell::new(false));
+        cluster.server("a", forever);
+        cluster.server("b", async move || {
+            if has_promised.get() && !blocking::exists("promise")? {
+                on_loss();
+            }
+            sleep(300_u64.saturating_sub(now().as_millis() as u64)).await;
+            if !has_promised.replace(true) {
+                File::create("promise")?;
+                if names_step {
+                    reached("promises");
+                }
+                sleep(1).await;
+                File::open(".")?.sync_all()?;
+            }
+            forever().await
+        });
+        add_idle_client(cluster);
+    });
+    simulation.timeout(TIMEOUT).faults([FaultKind::Crash]).seeds(80)
+}
+
+#[test]
+fn an_aimed_fault_hits_a_narrow_window_and_its_plan_shrinks_and_replays() {
+    let simulation = |names_step| late_sync(names_step, || violation("promises are kept", "it is lost"));
+    let blind = simulation(false).run();
+    assert!(blind.verdict() == Verdict::Ok && !blind.to_string().contains("aimed"), "{blind}");
+    let report = simulation(true).run();
+    assert!(report.to_string().contains("300 ms  b reaches the step `promises`"), "{report}");
+    let plan = Plan::from_json(&report.plan().unwrap().to_json()).unwrap();
+    assert_eq!(plan.to_string(), "crash of b from 301 to 302 ms\nno faults from 302 ms on");
+    assert_eq!(simulation(false).replay(&plan).unwrap().rule(), Some("promises are kept"));
+}
+
+#[test]
+fn the_plan_of_a_hang_has_its_aimed_faults() {
+    let simulation = late_sync(true, || std::thread::sleep(Duration::from_secs(4)));
+    let report = simulation.watchdog(Duration::from_secs(2)).run();
+    assert_eq!(report.rule(), Some("hang"));
+    assert!(report.plan().unwrap().faults.iter().any(|fault| fault.start_ms == 301), "{report}");
+}
+
+#[test]
+fn a_plan_repeats_the_run_in_which_its_faults_were_aimed() {
+    // Each run fails at its end, so it is repeated from its plan and compared.
+    for seed in 0..30 {
+        let simulation = Simulation::new(move |cluster| {
+            for name in ["a", "b"] {
+                cluster.server(name, async || -> io::Result<()> {
+                    loop {
+                        reached("starts to sync");
+                        File::create("file")?.sync_all()?;
+                        reached("has synced");
+                        sleep(7).await;
+                    }
+                });
+            }
+            add_idle_client(cluster);
+            let fails = cluster.seed() == seed;
+            cluster.final_check("the end", move || if fails { Err(String::new()) } else { Ok(()) });
+        });
+        let report = simulation.timeout(TIMEOUT).duration(TIMEOUT).quiet_time(Duration::ZERO).shrinking(false).run();
+        assert!(report.rule() == Some("the end") && !report.to_string().contains("differs"), "{report}");
+    }
+}
+
+#[test]
+fn the_report_counts_the_aimed_faults_of_each_step() {
+    let report = late_sync(true, || ()).run();
+    assert!(report.to_string().contains("\n  faults aimed at steps: `promises` "), "{report}");
+    // Outside of a simulation, this does nothing.
+    reached("promises");
+}
