@@ -15,12 +15,16 @@ impl Plan {
             // This comes first since it makes the other attempts faster.
             shrinker.reduce(earlier_ends);
             shrinker.delete_faults();
+            if shrinker.plan.faults.len() > FEW_FAULTS {
+                // Making each fault milder would use up the attempts.
+                shrinker.delete_faults_with_shifts();
+            }
             shrinker.reduce(later_starts);
             for index in 0..shrinker.plan.faults.len() {
                 shrinker.reduce(|plan| with_milder_fault(plan, index));
             }
-            if *shrinker.plan == before {
-                shrinker.reduce(shifted_without_a_fault);
+            if *shrinker.plan == before && before.faults.len() <= FEW_FAULTS {
+                shrinker.delete_faults_with_shifts();
             }
             if *shrinker.plan == before {
                 return;
@@ -42,6 +46,18 @@ impl Shrinker<'_> {
             candidate.faults.drain(chunk);
             if self.accepts(candidate) { Attempt::Fails(self.plan.faults.len()) } else { Attempt::Passes }
         });
+    }
+
+    /// Deletes each fault without which the plan fails if the others come a little later. A fault often seems to be
+    /// needed only because it changes the timing, so that another one hits a narrow window.
+    fn delete_faults_with_shifts(&mut self) {
+        for index in (0..self.plan.faults.len()).rev() {
+            let mut without = self.plan.clone();
+            without.faults.remove(index);
+            if !without.faults.is_empty() {
+                (1..=LONGEST_SHIFT_MS).any(|shift| self.accepts(shifted(&without, |time| time + shift)));
+            }
+        }
     }
 
     /// Replaces the plan by the first of its candidates that fails, for as long as there is one.
@@ -83,18 +99,6 @@ fn later_starts(plan: &Plan) -> Vec<Plan> {
     (1..8).rev().map(|eighths| shifted(plan, |time| time - idle / 8 * eighths)).collect()
 }
 
-/// Returns plans that lack one fault, and have the others a little later. A fault often seems to be needed only because
-/// it changes the timing, so that another one hits a narrow window.
-fn shifted_without_a_fault(plan: &Plan) -> Vec<Plan> {
-    let without = |index, shift| {
-        let mut candidate = shifted(plan, |time| time + shift);
-        candidate.faults.remove(index);
-        candidate
-    };
-    let indices = 0..if plan.faults.len() > 1 { plan.faults.len() } else { 0 };
-    (1..=LONGEST_SHIFT_MS).flat_map(|shift| indices.clone().map(move |index| without(index, shift))).collect()
-}
-
 fn shifted(plan: &Plan, shift: impl Fn(u64) -> u64) -> Plan {
     let mut faults = plan.faults.clone();
     for fault in faults.iter_mut().filter(|fault| is_timed(fault)) {
@@ -130,6 +134,7 @@ fn with_milder_fault(plan: &Plan, index: usize) -> Vec<Plan> {
 }
 
 const MOST_ATTEMPTS: usize = 1_000;
+const FEW_FAULTS: usize = 5;
 const LONGEST_SHIFT_MS: u64 = 48;
 
 #[cfg(test)]
@@ -158,10 +163,12 @@ mod tests {
         let crash = |plan: &Plan| plan.faults.iter().find(|it| it.kind == FaultKind::Crash).map(|it| it.start_ms);
         let fails = |plan: &Plan| crash(plan).is_some_and(|at| (at + 7 * plan.faults.len() as u64).is_multiple_of(40));
         let nemesis = Nemesis::new(&["a"], &["client"]);
-        // Each deletion takes many attempts here, so those for a much longer plan would exceed the limit.
-        let mut plans = (0..10_000).map(|seed| nemesis.plan(seed));
-        let mut plan = plans.find(|plan| (6..10).contains(&plan.faults.len()) && fails(plan)).unwrap();
-        plan.shrink(fails);
-        assert_eq!(plan.faults.len(), 1, "{plan}");
+        for lengths in [2..6, 6..10, 20..25] {
+            let plans = (0..).map(|seed| nemesis.plan(seed));
+            for mut plan in plans.filter(|plan| lengths.contains(&plan.faults.len()) && fails(plan)).take(2) {
+                plan.shrink(fails);
+                assert_eq!(plan.faults.len(), 1, "{plan}");
+            }
+        }
     }
 }
