@@ -70,6 +70,7 @@ impl Network {
                     messages.push((held.len() - 1, message(&sent)));
                 }
                 match cause {
+                    Cause::Step if messages.is_empty() => continue,
                     Cause::Step => {}
                     Cause::Kill => keep_one_for_each_connection(held, &mut messages),
                     Cause::Crash(host) => {
@@ -88,8 +89,11 @@ impl Network {
 
     /// Lets the next step deliver the messages that are due.
     pub(crate) fn release(&mut self, sim: &Sim, world: &mut World) {
+        // In most milliseconds nothing is due, and turmoil's iterator is slow.
+        let is_due = |held: &Held| held.due_ms <= world.now_ms;
+        let Some(last) = self.links.iter().rposition(|held| held.iter().any(is_due)) else { return };
         sim.links(|links| {
-            for (mut link, held) in links.zip(&mut self.links) {
+            for (held, mut link) in self.links[..=last].iter_mut().zip(links).filter(|(held, _)| !held.is_empty()) {
                 // Their order in the link is random, so they arrive one at a time.
                 let closing = held.iter().filter(|it| it.state == State::Closing).map(|it| it.send).min();
                 held.retain_mut(|held| {

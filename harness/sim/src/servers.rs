@@ -54,6 +54,9 @@ impl Process {
 
     /// Applies the active faults.
     pub(crate) fn inject(&self, sim: &mut Sim, network: &mut Network) {
+        if self.status.get() == Status::Running && world::with(|world| world.is_calm()) {
+            return;
+        }
         let status = world::with(|world| self.next_status(world));
         if status != self.status.get() {
             self.change(status, sim, network);

@@ -189,6 +189,11 @@ impl World {
         self.addresses.iter().position(|&known| known == address)
     }
 
+    /// Returns whether no fault is active.
+    pub(crate) fn is_calm(&self) -> bool {
+        self.active.is_empty()
+    }
+
     pub(crate) fn is_active(&self, kind: FaultKind) -> bool {
         self.active.iter().any(|&index| self.faults[index].kind == kind)
     }
