@@ -139,7 +139,7 @@ impl Run {
             .trace
             .take()
             .and_then(|check| guard::catch(&self.hosts, || check(&self.events, &mut self.trace)).err());
-        let anomaly = self.check_history(clients);
+        let anomaly = self.check_history(clients, &cluster.client_names);
         let failures = match ended {
             Err(failure) if failure.is_out_of_ports() => {
                 self.checked.undecided = Some(OUT_OF_PORTS.to_owned());
@@ -160,7 +160,7 @@ impl Run {
         })
     }
 
-    fn check_history(&mut self, clients: &Clients) -> Option<Failure> {
+    fn check_history(&mut self, clients: &Clients, names: &[String]) -> Option<Failure> {
         let limits = Limits::default().with_threads(NonZero::<usize>::MIN).with_timeout(LONGEST_CHECK);
         match clients.state.borrow().workload.check(&self.history, &limits) {
             Ok(checked) => self.checked = checked,
@@ -170,7 +170,7 @@ impl Run {
         let reasons = anomaly.cycle.iter().map(|edge| &edge.reason);
         let explanation = anomaly.sentences.iter().map(|it| &it.text).chain(reasons).chain(&self.checked.notes);
         Some(Failure {
-            explanation: explanation.cloned().collect(),
+            explanation: explanation.map(|text| with_clients(text, names)).collect(),
             operations: anomaly.operations.clone(),
             ..Failure::new(&anomaly.name, String::new())
         })
@@ -322,6 +322,30 @@ fn check_all(checks: &mut [Check]) -> Result<(), Failure> {
     world::with(|world| world.violation.take()).map_or(Ok(()), Err)
 }
 
+/// Adds its client to each process in a text that does not have the client's number. A client becomes a new process
+/// after each unknown outcome.
+fn with_clients(text: &str, names: &[String]) -> String {
+    let with_client = |part: &str| {
+        let (digits, rest) = part.split_at(part.find(|it: char| !it.is_ascii_digit()).unwrap_or(part.len()));
+        match digits.parse::<usize>() {
+            Ok(process) if process >= names.len() => format!("{digits} ({}){rest}", names[process % names.len()]),
+            _ => part.to_owned(),
+        }
+    };
+    let mut parts = text.split(" process ");
+    let first = parts.next().map(str::to_owned);
+    first.into_iter().chain(parts.map(with_client)).collect::<Vec<_>>().join(" process ")
+}
+
 const LONGEST_CHECK: Duration = Duration::from_mins(1);
 const OUT_OF_PORTS: &str = "A host has used all its ports, since turmoil never frees those of refused and cancelled \
                             connections. Shorten the run, or connect less often.";
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_later_process_is_shown_with_its_client() {
+        let text = super::with_clients("of process 1, of process 35 and a process", &["c0".into(), "c1".into()]);
+        assert_eq!(text, "of process 1, of process 35 (c1) and a process");
+    }
+}

@@ -4,8 +4,9 @@ use crate::report::{Finding, Report, Tally};
 use crate::run::Run;
 use crate::{Cluster, FaultKind, Plan, PlanError, Verdict};
 use proofmark_scenario::Nemesis;
+use std::io::{self, Write};
 use std::num::NonZero;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -159,7 +160,9 @@ impl Simulation {
             // A run that passes after a fix must not replace the saved failure.
             let suffix = if report.rule().is_some() { "" } else { "-other" };
             let name = format!("{}-{}{suffix}", test.unwrap_or("run").replace("::", "-"), plan.seed);
-            let file = env::current_dir().unwrap_or_default().join(".proofmark/sim").join(name).with_extension("json");
+            let directory = env::current_dir().unwrap_or_default().join(".proofmark/sim");
+            let file = free_file(&directory, &name, plan);
+            _ = fs::create_dir_all(&directory).and_then(|()| fs::write(directory.join(".gitignore"), "*\n"));
             let steps = match report.save(&file) {
                 Ok(()) => next_steps(&file, test, report.rule() == Some("trace")),
                 Err(error) => format!("\ncannot save {}: {error}\nThe plan:\n{}", file.display(), plan.to_json()),
@@ -190,6 +193,10 @@ impl Simulation {
             let seed = next.fetch_add(1, Ordering::Relaxed);
             if seed >= lowest.load(Ordering::Relaxed) {
                 return None;
+            }
+            if seed > 0 && seed.is_multiple_of(1_000) {
+                // The test harness would hold back the output of `eprintln!`.
+                _ = writeln!(io::stderr(), "proofmark-sim: starting seed {seed} of {}", self.seeds);
             }
             let run = self.run_seed(seed);
             tally.lock().unwrap_or_else(PoisonError::into_inner).add(&run, false);
@@ -229,19 +236,33 @@ impl Simulation {
     fn run_as_requested(&self) -> Result<Report, String> {
         let variable = |name| env::var_os(name).filter(|value| !value.is_empty());
         let number = |name| {
-            let parse = |text: &str| text.trim().parse().map_err(|_| format!("{name} is `{text}`; set it to a number"));
+            let error = |text: &str| format!("{name} is `{text}`; set it to a whole number of at least 0");
+            let parse = |text: &str| text.trim().parse().map_err(|_| error(text));
             variable(name).map(|value| parse(&value.to_string_lossy())).transpose()
         };
         if let Some(file) = variable("PROOFMARK_PLAN") {
-            let replay = || Ok(self.replay(&Plan::from_json(&fs::read_to_string(&file)?)?)?);
+            if variable("PROOFMARK_SEED").is_some() {
+                return Err("PROOFMARK_PLAN and PROOFMARK_SEED are both set; unset one of them".to_owned());
+            }
+            let replay = || {
+                let text = String::from_utf8(fs::read(&file)?).map_err(|_| NOT_UTF_8)?;
+                Ok(self.replay(&Plan::from_json(&text)?)?)
+            };
             return replay().map_err(|error: crate::Error| format!("cannot replay {}: {error}", file.display()));
         }
         if let Some(seed) = number("PROOFMARK_SEED")? {
+            if !self.pinned.is_empty() {
+                _ = writeln!(io::stderr(), "proofmark-sim: PROOFMARK_SEED is set, so the pinned plans do not run");
+            }
             let (run, mut tally) = (self.run_seed(seed), Tally::new(&[]));
             tally.add(&run, false);
             return Ok(Report::new(tally, Some(self.shrink(self.repeat(run)))));
         }
-        Ok(self.clone().seeds(number("PROOFMARK_SEEDS")?.unwrap_or(self.seeds)).run())
+        let seeds = number("PROOFMARK_SEEDS")?;
+        if seeds == Some(0) && self.pinned.is_empty() {
+            return Err("PROOFMARK_SEEDS is 0 and no plan is pinned, so nothing would run".to_owned());
+        }
+        Ok(self.clone().seeds(seeds.unwrap_or(self.seeds)).run())
     }
 
     fn validate(&self, plan: &Plan) -> Result<(), PlanError> {
@@ -305,6 +326,16 @@ fn millis(setting: &str, time: Duration, least: u64, most: u64) -> u64 {
     millis
 }
 
+/// Returns the first file of this name that has no other plan, so that the commands of earlier reports stay right.
+fn free_file(directory: &Path, name: &str, plan: &Plan) -> PathBuf {
+    let (mut file, mut number) = (directory.join(format!("{name}.json")), 1);
+    while fs::read(&file).is_ok_and(|saved| saved != plan.to_json().as_bytes()) {
+        number += 1;
+        file = directory.join(format!("{name}-{number}.json"));
+    }
+    file
+}
+
 fn next_steps(file: &Path, test: Option<&str>, has_trace: bool) -> String {
     let (page, name) = (file.with_extension("html"), file.file_name().unwrap_or_default().display());
     let quote = |text: &str| format!("'{}'", text.replace('\'', r"'\''"));
@@ -322,4 +353,5 @@ fn next_steps(file: &Path, test: Option<&str>, has_trace: bool) -> String {
     )
 }
 
+const NOT_UTF_8: &str = "the file has another encoding, such as UTF-16; save it as UTF-8";
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;

@@ -172,8 +172,12 @@ fn a_failed_test_prints_the_command_that_repeats_it() {
     assert!(rest.starts_with(" cargo test -p mine -- --exact counter::as_a_user_would"), "{first}");
     let headline = first.lines().find(|line| line.starts_with("violated: ")).unwrap();
     assert!(run("PROOFMARK_PLAN", file).contains(headline));
+    assert_eq!(std::fs::read_to_string(directory.path().join(".proofmark/sim/.gitignore")).unwrap(), "*\n");
+    std::fs::write(file, b"\xff\xfe{\0").unwrap();
+    assert!(run("PROOFMARK_PLAN", file).contains("save it as UTF-8"));
+    assert!(run("PROOFMARK_SEEDS", "100").contains(&file.replace(".json", "-2.json")));
     assert!(run("PROOFMARK_SEED", headline.rsplit(' ').next().unwrap()).contains(headline));
-    assert!(run("PROOFMARK_SEEDS", "0").contains("vacuous: "));
+    assert!(run("PROOFMARK_SEEDS", "0").contains("PROOFMARK_SEEDS is 0"));
     assert!(run("PROOFMARK_SEED", "seven").contains("PROOFMARK_SEED is `seven`"));
     assert!(run("PROOFMARK_PLAN", "missing.json").contains("cannot replay missing.json"));
 }
