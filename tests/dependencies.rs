@@ -29,6 +29,11 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-history", ours: &["proofmark-shrink"], stateright: false },
     Row { name: "proofmark-scenario", ours: &["proofmark-history", "proofmark-shrink"], stateright: false },
     Row {
+        name: "proofmark-faults",
+        ours: &["proofmark-history", "proofmark-input", "proofmark-scenario"],
+        stateright: false,
+    },
+    Row {
         name: "proofmark-conform",
         ours: &["proofmark-core", "proofmark-vocabulary", "proofmark-input", "proofmark-check", "proofmark-history"],
         stateright: false,

@@ -1,0 +1,1 @@
+//! Fault tests of real processes, on one machine and without privileges.
