@@ -90,18 +90,20 @@ impl Node {
     async fn inject_faults(&self, disk: &SimulatedDisk) {
         let crashes: Vec<_> = self.crashes().collect();
         let soon = || disk.operations() + fastrand::u64(..4);
-        while disk.failed_operation().is_none() {
+        loop {
             disk.set_capacity(if disk_fault(FaultKind::FullDisk).is_some() { 0 } else { u64::MAX });
-            // No simulated time passes within a call of the log. To interrupt one, the disk stops before its host.
-            if crashes.iter().any(|crash| (now()..=now() + POLL).contains(crash)) && fastrand::bool() {
-                disk.inject(soon(), DiskFault::Crash);
-            } else {
-                let operation = disk_fault(FaultKind::FailingDisk).map_or(u64::MAX, |_| soon());
-                disk.inject(operation, DiskFault::Error(ErrorKind::Other));
+            // A process gets one failure. It survives that of deleting a temporary file, and then still needs space.
+            if disk.failed_operation().is_none() {
+                // No simulated time passes within a call of the log. To interrupt one, the disk stops before its host.
+                if crashes.iter().any(|crash| (now()..=now() + POLL).contains(crash)) && fastrand::bool() {
+                    disk.inject(soon(), DiskFault::Crash);
+                } else {
+                    let operation = disk_fault(FaultKind::FailingDisk).map_or(u64::MAX, |_| soon());
+                    disk.inject(operation, DiskFault::Error(ErrorKind::Other));
+                }
             }
             sleep(POLL).await;
         }
-        pending::<()>().await;
     }
 
     /// Returns the times at which the host loses power.
