@@ -58,7 +58,8 @@ impl Aim {
 fn kind(nemesis: &Nemesis, host: &str, rng: &mut Rng) -> Option<FaultKind> {
     let is_server = nemesis.servers.iter().any(|name| name == host);
     let mut kinds = nemesis.kinds.clone();
-    kinds.retain(|&kind| kind != FaultKind::TornWrite && (is_server || kind.is_of_network()));
+    kinds.retain(|kind| !matches!(kind, FaultKind::TornWrite | FaultKind::PauseClient | FaultKind::Command));
+    kinds.retain(|kind| is_server || kind.is_of_network());
     let is_severe = |kind: &FaultKind| matches!(kind, FaultKind::Crash | FaultKind::Partition);
     if rng.one_in(2) && kinds.iter().any(is_severe) {
         kinds.retain(is_severe);

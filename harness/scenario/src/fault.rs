@@ -10,6 +10,9 @@ use std::fmt;
 pub struct Fault {
     /// The kind.
     pub kind: FaultKind,
+    /// The name of a [`Command`](FaultKind::Command). It is empty for the other kinds.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub name: String,
     /// The first millisecond of the fault.
     pub start_ms: u64,
     /// The first millisecond after the fault. It equals `start_ms` if the kind has no duration.
@@ -62,6 +65,17 @@ pub enum FaultKind {
     Pause,
     /// One datagram in three arrives twice. It is not among [`ALL`](Self::ALL).
     Duplication,
+    /// Like a pause, but of clients. It is not among [`ALL`](Self::ALL).
+    PauseClient,
+    /// A fault that the user has defined and named. It is not among [`ALL`](Self::ALL).
+    Command,
+}
+
+impl Fault {
+    /// Returns a fault without hosts, name or amount.
+    pub fn new(kind: FaultKind, start_ms: u64, end_ms: u64) -> Self {
+        Self { kind, name: String::new(), start_ms, end_ms, hosts: Vec::new(), peers: Vec::new(), amount_ms: 0 }
+    }
 }
 
 impl FaultKind {
@@ -83,7 +97,7 @@ impl FaultKind {
         Self::ClockDrift,
     ];
 
-    /// Returns whether a fault of this kind lies between hosts and their peers. The others affect servers.
+    /// Returns whether a fault of this kind lies between hosts and their peers. The others have only hosts.
     pub fn is_of_network(self) -> bool {
         matches!(
             self,
@@ -126,6 +140,8 @@ impl fmt::Display for FaultKind {
             Self::ClockDrift => "clock drift",
             Self::Pause => "pause",
             Self::Duplication => "datagram duplication",
+            Self::PauseClient => "client pause",
+            Self::Command => "command",
         })
     }
 }
@@ -138,6 +154,8 @@ impl fmt::Display for Fault {
         match kind {
             FaultKind::TornWrite => return f.write_str("torn writes at each crash"),
             FaultKind::OneWayPartition => write!(f, "{kind} from {hosts} to {peers}")?,
+            FaultKind::PauseClient => write!(f, "pause of {hosts}")?,
+            FaultKind::Command => write!(f, "`{}` of {hosts}", self.name)?,
             _ if kind.is_of_network() => write!(f, "{kind} between {hosts} and {peers}")?,
             _ => write!(f, "{kind} of {hosts}")?,
         }

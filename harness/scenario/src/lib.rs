@@ -18,6 +18,7 @@ mod fault;
 mod nemesis;
 mod plan;
 mod rng;
+mod rounds;
 mod shrink;
 pub mod workload;
 

@@ -11,7 +11,7 @@ use crate::{Fault, FaultKind, Plan, Rng};
 pub struct Nemesis {
     /// Names of the servers.
     pub servers: Vec<String>,
-    /// Names of the clients, which only faults of the network affect.
+    /// Names of the clients, which only faults of the network and [`FaultKind::PauseClient`] affect.
     pub clients: Vec<String>,
     /// The kinds to choose from. The default is [`FaultKind::ALL`].
     pub kinds: Vec<FaultKind>,
@@ -19,6 +19,9 @@ pub struct Nemesis {
     pub timeout_ms: u64,
     /// The length of the phase with faults. The default is 10 s.
     pub duration_ms: u64,
+    /// The user's own faults, each with its name and the servers that it can affect. They are used if the kinds include
+    /// [`FaultKind::Command`].
+    pub commands: Vec<(String, Vec<String>)>,
 }
 
 impl Nemesis {
@@ -30,6 +33,7 @@ impl Nemesis {
             kinds: FaultKind::ALL.to_vec(),
             timeout_ms: 1_000,
             duration_ms: 10_000,
+            commands: Vec::new(),
         }
     }
 
@@ -43,7 +47,7 @@ impl Nemesis {
         let mut faults = Vec::new();
         for kind in kinds {
             if kind == FaultKind::TornWrite {
-                faults.push(Fault { kind, start_ms: 0, end_ms: 0, hosts: vec![], peers: vec![], amount_ms: 0 });
+                faults.push(Fault::new(kind, 0, 0));
                 continue;
             }
             for _ in 0..=rng.below(MOST_OF_A_KIND) {
@@ -63,7 +67,14 @@ impl Nemesis {
             _ => rng.below(self.duration_ms),
         };
         let start_ms = start_ms.min(self.duration_ms.checked_sub(1)?);
-        self.fault_at(kind, start_ms, |rng| self.victims(rng), rng)
+        match kind {
+            FaultKind::PauseClient => self.fault_at(kind, start_ms, |rng| one_of(&self.clients, rng), rng),
+            FaultKind::Command => {
+                let (name, servers) = rng.pick(&self.commands)?;
+                Some(Fault { name: name.clone(), ..self.fault_at(kind, start_ms, |rng| one_of(servers, rng), rng)? })
+            }
+            _ => self.fault_at(kind, start_ms, |rng| self.victims(rng), rng),
+        }
     }
 
     /// Draws the rest of a fault that starts within the duration.
@@ -84,7 +95,7 @@ impl Nemesis {
             }
         }
         let end_ms = start_ms.saturating_add(length).min(self.duration_ms);
-        Some(Fault { kind, start_ms, end_ms, hosts, peers, amount_ms })
+        Some(Fault { hosts, peers, amount_ms, ..Fault::new(kind, start_ms, end_ms) })
     }
 
     /// Draws a length between 1/32 of the timeout and 4 timeouts. Each doubling is equally likely.
@@ -94,7 +105,7 @@ impl Nemesis {
     }
 
     /// Draws one server half of the time, and otherwise several or all.
-    fn victims(&self, rng: &mut Rng) -> Option<Vec<String>> {
+    pub(crate) fn victims(&self, rng: &mut Rng) -> Option<Vec<String>> {
         let first = rng.pick(&self.servers)?;
         let quarters = *rng.pick(&[0, 0, 2, 4])?;
         Some(self.servers.iter().filter(|&name| name == first || rng.below(4) < quarters).cloned().collect())
@@ -109,6 +120,10 @@ impl Nemesis {
         let is_peer = |name: &&String| *name == first || self.servers.contains(name) && !is_partial || rng.one_in(2);
         Some(others.into_iter().filter(is_peer).cloned().collect())
     }
+}
+
+pub(crate) fn one_of(hosts: &[String], rng: &mut Rng) -> Option<Vec<String>> {
+    rng.pick(hosts).map(|host| vec![host.clone()])
 }
 
 const MOST_OF_A_KIND: u64 = 4;

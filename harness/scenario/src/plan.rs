@@ -23,7 +23,8 @@ pub struct Plan {
 pub struct PlanError(String);
 
 impl Plan {
-    pub(crate) fn new(seed: u64, duration_ms: u64, faults: Vec<Fault>) -> Self {
+    /// Returns a plan with these faults. [`validate`](Self::validate) tells whether it can be run.
+    pub fn new(seed: u64, duration_ms: u64, faults: Vec<Fault>) -> Self {
         Self { version: VERSION, seed, duration_ms, faults }
     }
 
@@ -69,13 +70,19 @@ impl Plan {
     }
 
     fn problem(&self, fault: &Fault, servers: &[String], clients: &[String]) -> Option<String> {
-        let Fault { kind, start_ms, end_ms, hosts, peers, amount_ms } = fault;
-        let is_known = |name: &String| servers.contains(name) || kind.is_of_network() && clients.contains(name);
+        let Fault { kind, name, start_ms, end_ms, hosts, peers, amount_ms } = fault;
+        let (what, known) = match kind {
+            FaultKind::PauseClient => ("client", [clients, &[]]),
+            _ if kind.is_of_network() => ("host", [servers, clients]),
+            _ => ("server", [servers, &[]]),
+        };
+        let is_known = |name: &String| known.iter().any(|names| names.contains(name));
         if let Some(name) = hosts.iter().chain(peers).find(|name| !is_known(name)) {
-            let what = if kind.is_of_network() { "host" } else { "server" };
             return Some(format!("names `{name}`, but the test has no such {what}"));
         }
         let problem = match kind {
+            FaultKind::Command if name.is_empty() => "must have a name",
+            _ if *kind != FaultKind::Command && !name.is_empty() => "must have no name",
             FaultKind::TornWrite if hosts.is_empty() && peers.is_empty() && (*start_ms, *end_ms) == (0, 0) => {
                 return None;
             }
@@ -153,6 +160,9 @@ mod tests {
             (",\"peers\":[\"c\"]", "", "must have peers"),
             ("\"end_ms\":30", "\"end_ms\":10", "must end after its start"),
             ("\"end_ms\":500", "\"end_ms\":501", "within the plan's duration"),
+            ("\"crash\"", "\"command\"", "must have a name"),
+            ("\"crash\"", "\"crash\",\"name\":\"x\"", "must have no name"),
+            ("\"crash\"", "\"pause-client\"", "names `a`, but the test has no such client"),
             (",\"amount_ms\":7", "", "must have an amount"),
             ("\"duration_ms\":500", "\"duration_ms\":99999999999", "more than a day"),
         ] {

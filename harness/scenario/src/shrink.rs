@@ -31,6 +31,21 @@ impl Plan {
             }
         }
     }
+
+    /// Like [`shrink`](Self::shrink), for runs that are slow and do not repeat their timing. It makes one pass, begins
+    /// with the deletion of faults, and tries no shifts by a few milliseconds.
+    pub fn shrink_coarsely(&mut self, mut fails: impl FnMut(&Self) -> bool) {
+        let mut shrinker = Shrinker { plan: self, fails: &mut fails, attempts: 0 };
+        shrinker.delete_faults();
+        shrinker.accepts(earlier_ends(shrinker.plan).swap_remove(0));
+        later_starts(shrinker.plan).into_iter().step_by(3).any(|candidate| shrinker.accepts(candidate));
+        for index in 0..shrinker.plan.faults.len() {
+            let count = |plan: &Plan| plan.faults[index].hosts.len() + plan.faults[index].peers.len();
+            shrinker.reduce(|plan| {
+                with_milder_fault(plan, index).into_iter().filter(|candidate| count(candidate) < count(plan)).collect()
+            });
+        }
+    }
 }
 
 struct Shrinker<'a> {
@@ -155,6 +170,22 @@ mod tests {
             plan.shrink(fails);
             assert!(fails(&plan) && plan.faults.len() == 2 && plan.duration_ms < 130, "{plan}");
             assert_eq!(plan.faults[1].hosts, ["b"]);
+        }
+    }
+
+    #[test]
+    fn coarse_shrinking_needs_few_runs() {
+        let nemesis = Nemesis { duration_ms: 45_000, ..Nemesis::new(&["a", "b", "c"], &["client"]) };
+        for seed in 0..30 {
+            let (mut plan, mut runs) = (nemesis.rounds(seed), 0);
+            plan.shrink_coarsely(|plan| {
+                assert_eq!(plan.validate(&nemesis.servers, &nemesis.clients), Ok(()));
+                runs += 1;
+                plan.faults.iter().any(|fault| fault.kind == FaultKind::Partition)
+            });
+            let [fault] = &plan.faults[..] else { panic!("{plan}") };
+            assert_eq!((fault.hosts.len(), fault.peers.len(), fault.end_ms), (1, 1, plan.duration_ms));
+            assert!(runs <= 20, "{runs}");
         }
     }
 
