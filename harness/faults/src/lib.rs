@@ -1,1 +1,17 @@
 //! Fault tests of real processes, on one machine and without privileges.
+
+mod helper;
+#[cfg(target_os = "linux")]
+mod namespace;
+#[cfg(unix)]
+pub mod network;
+#[cfg(unix)]
+pub mod process;
+
+pub use helper::run_if_helper;
+
+/// Locks a mutex even after a panic, so that processes can still be killed.
+#[cfg(unix)]
+fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+}

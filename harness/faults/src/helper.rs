@@ -1,0 +1,63 @@
+//! Helper processes: the supervisor of each process tree, and the switch of a network of namespaces.
+//!
+//! They must outlive a killed test or change their namespaces, so they cannot be threads. Each is this program again,
+//! with a hidden command.
+
+use std::process::ExitCode;
+
+/// Runs a helper and returns its exit code, if this crate has started the process as one.
+///
+/// Call it first in `main`, before any thread exists. A program that cannot, such as a `#[test]`, needs this crate's
+/// program `proofmark-faults-helper` in its own directory, in the one above, or on the `PATH`.
+pub fn run_if_helper() -> Option<ExitCode> {
+    #[cfg(unix)]
+    return unix::run();
+    #[cfg(not(unix))]
+    None
+}
+
+#[cfg(target_os = "linux")]
+pub(crate) use unix::SWITCH;
+#[cfg(unix)]
+pub(crate) use unix::{SUPERVISOR, program};
+
+#[cfg(unix)]
+mod unix {
+    use std::path::PathBuf;
+    use std::process::ExitCode;
+    use std::sync::atomic::{AtomicBool, Ordering};
+    use std::{env, io};
+
+    pub(super) fn run() -> Option<ExitCode> {
+        CAN_BE_HELPER.store(true, Ordering::Relaxed);
+        let result = match env::args_os().nth(1)?.to_str()? {
+            SUPERVISOR => crate::process::supervise(),
+            #[cfg(target_os = "linux")]
+            SWITCH => crate::network::run_switch(),
+            _ => return None,
+        };
+        let Err(error) = result else { return Some(ExitCode::SUCCESS) };
+        eprintln!("error: {error}");
+        Some(ExitCode::FAILURE)
+    }
+
+    /// Returns the program that runs helpers.
+    pub(crate) fn program() -> io::Result<PathBuf> {
+        if CAN_BE_HELPER.load(Ordering::Relaxed) {
+            // This link still works if the program is rebuilt during a long run.
+            return if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { env::current_exe() };
+        }
+        let (own, path) = (env::current_exe()?, env::var_os("PATH").unwrap_or_default());
+        let directories = own.ancestors().skip(1).take(2).map(PathBuf::from).chain(env::split_paths(&path));
+        directories.map(|directory| directory.join(PROGRAM)).find(|file| file.is_file()).ok_or_else(|| {
+            io::Error::other(format!("call `proofmark_faults::run_if_helper` first in `main`, or install `{PROGRAM}`"))
+        })
+    }
+
+    static CAN_BE_HELPER: AtomicBool = AtomicBool::new(false);
+
+    pub(crate) const SUPERVISOR: &str = "__faults-supervisor";
+    #[cfg(target_os = "linux")]
+    pub(crate) const SWITCH: &str = "__faults-switch";
+    const PROGRAM: &str = "proofmark-faults-helper";
+}
