@@ -1,5 +1,7 @@
 //! Fault tests of real processes, on one machine and without privileges.
 
+#[cfg(unix)]
+mod cluster;
 mod helper;
 #[cfg(target_os = "linux")]
 mod namespace;
@@ -8,6 +10,8 @@ pub mod network;
 #[cfg(unix)]
 pub mod process;
 
+#[cfg(unix)]
+pub use cluster::{ActiveFault, Cluster, Impact, Schedule, Step};
 pub use helper::run_if_helper;
 
 /// Locks a mutex even after a panic, so that processes can still be killed.
