@@ -51,7 +51,7 @@ fn simulation(protocol: Protocol, mutant: Option<(Bug, &'static str)>) -> Simula
         EVIDENCE.set(mutant.map(|(_, property)| property));
         // A slow disk would leave no time to renew the shortest lease.
         host::install(cluster.seed(), &[FAST_DISK]);
-        let addresses = nodes::add(cluster, protocol, Planted::none());
+        let addresses = nodes::add(cluster, protocol, Planted::none(), mutant.is_some());
         let (sessions, holders) = Default::default();
         let lockers = Rc::new(Lockers { addresses, planted, locks: pick(&[1, 4]), sessions, holders });
         let observer = Rc::clone(&lockers);
@@ -127,7 +127,12 @@ impl Lockers {
         options.planted = self.planted;
         let mut addresses = self.addresses.clone();
         fastrand::shuffle(&mut addresses);
+        let (called, lease) = (now(), options.lease);
         let session = Client::connect(addresses, options).await?;
+        // The session has not been renewed yet, and the leader may have opened it right after the call.
+        if session.status() == Status::Held && now() > called + lease {
+            violation(FIRST_LEASE, format_args!("A session that client-{index} asked for at {called:?} is held."));
+        }
         self.sessions.borrow_mut()[index] = Some((session.clone(), session.status()));
         Ok(session)
     }
@@ -187,6 +192,7 @@ fn is_calm() -> bool {
         })
 }
 
+const FIRST_LEASE: &str = "the first lease counts from the request";
 const NO_NEEDLESS_LOSS: &str = "no session is lost needlessly";
 
 const CLIENTS: usize = 3;

@@ -1,6 +1,6 @@
 //! The servers of a run. Each runs `kv::serve` on the log's simulated disk, which gets the plan's faults of disks.
 
-use crate::{EVIDENCE, pick};
+use crate::pick;
 use proofmark_core::NodeId;
 use proofmark_impl::Planted;
 use proofmark_impl::drive::{self, Bug};
@@ -18,12 +18,11 @@ use tokio::time::sleep;
 /// The kinds of fault that cannot affect a node. It sends no datagrams, and its disk tears writes at any crash.
 pub(crate) const IRRELEVANT_FAULTS: [FaultKind; 2] = [FaultKind::Loss, FaultKind::TornWrite];
 
-/// Adds one to five nodes with random settings, and returns their addresses. To be killed in few and fast runs, a
-/// mutant gets one node, which replays its whole log at each start.
-pub(crate) fn add(cluster: &mut Cluster, protocol: Protocol, planted: Planted<Bug>) -> Vec<String> {
+/// Adds one to five nodes with random settings, and returns their addresses. A node that is alone replays its whole log
+/// at each start. Its runs are fast, and no other node can hide its mistakes.
+pub(crate) fn add(cluster: &mut Cluster, protocol: Protocol, planted: Planted<Bug>, is_alone: bool) -> Vec<String> {
     let name = |id: NodeId| format!("node-{id}");
-    let has_mutant = EVIDENCE.get().is_some();
-    let count = if has_mutant { 1 } else { pick(&[1, 2, 3, 3, 3, 3, 4, 5]) };
+    let count = if is_alone { 1 } else { pick(&[1, 2, 3, 3, 3, 3, 4, 5]) };
     let ids = (1..=count).map(NodeId);
     let addresses: BTreeMap<_, _> = ids.map(|id| (id, format!("{}:{PORT}", name(id)))).collect();
     let mut options = ServeOptions::new(NodeId(1), addresses.clone(), "/data");
@@ -34,7 +33,7 @@ pub(crate) fn add(cluster: &mut Cluster, protocol: Protocol, planted: Planted<Bu
     // Small sizes force new segments, checkpoints and transfers of snapshots. With large ones, a restart replays much.
     options.limits = Limits { quota_bytes: 4 << 10, history_bytes: pick(&[0, 2 << 10, 32 << 10]) };
     options.wal.segment_bytes = pick(&[1 << 10, 16 << 10]);
-    options.driver.checkpoint_bytes = if has_mutant { 1 << 20 } else { pick(&[1 << 10, 8 << 10, 1 << 20]) };
+    options.driver.checkpoint_bytes = if is_alone { 1 << 20 } else { pick(&[1 << 10, 8 << 10, 1 << 20]) };
     // The smaller queue has room for only a few commands, so the node is often busy.
     options.driver.queue_bytes = pick(&[64 << 10, options.driver.queue_bytes]);
     (options.driver.planted, options.network.planted) = (planted, planted);

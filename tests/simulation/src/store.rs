@@ -18,12 +18,19 @@ use tokio::time::sleep;
 
 #[test]
 fn on_raft() {
-    simulation(Protocol::Raft, None).seeds(SEEDS).assert_ok();
+    simulation(Protocol::Raft, None, false).seeds(SEEDS).assert_ok();
 }
 
 #[test]
 fn on_paxos() {
-    simulation(Protocol::Paxos, None).seeds(SEEDS).assert_ok();
+    simulation(Protocol::Paxos, None, false).seeds(SEEDS).assert_ok();
+}
+
+/// A leader whose disk stalls steps down with commands in its log. So many writes take effect after their clients have
+/// given up, which is rare in a few seeds with all kinds of fault.
+#[test]
+fn on_one_node_with_a_slow_disk() {
+    simulation(Protocol::Raft, None, true).faults([FaultKind::SlowDisk, FaultKind::Kill]).seeds(4 * SEEDS).assert_ok();
 }
 
 #[test]
@@ -39,15 +46,15 @@ fn mutant_late_sync() {
 /// Checks that a kind of fault makes a bug violate a property.
 #[track_caller]
 fn kill(bug: Bug, fault: FaultKind, property: &'static str) {
-    assert_killed(simulation(Protocol::Raft, Some((bug, property))).faults([fault]), property);
+    assert_killed(simulation(Protocol::Raft, Some((bug, property)), true).faults([fault]), property);
 }
 
-fn simulation(protocol: Protocol, mutant: Option<(Bug, &'static str)>) -> Simulation {
+fn simulation(protocol: Protocol, mutant: Option<(Bug, &'static str)>, is_alone: bool) -> Simulation {
     let planted = mutant.map_or(Planted::none(), |(bug, _)| Planted::some(bug));
     let simulation = Simulation::new(move |cluster| {
         EVIDENCE.set(mutant.map(|(_, property)| property));
         host::install(cluster.seed(), if mutant.is_some() { &[SLOW_DISK] } else { &[FAST_DISK, FAST_DISK, SLOW_DISK] });
-        let addresses = nodes::add(cluster, protocol, planted);
+        let addresses = nodes::add(cluster, protocol, planted, is_alone);
         let (clients, revisions) = (RefCell::new(BTreeMap::new()), Rc::new(Revisions::default()));
         let shared = Rc::clone(&revisions);
         // A client outlasts an operation with an unknown outcome, so that it uses the session of that one again.
