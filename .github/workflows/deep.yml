@@ -23,6 +23,7 @@ jobs:
           - tests
           - services
           - recorders
+          - unreached
           - install
           - bounds consensus voting single-decree-paxos replicated-log register
           - bounds paxos
