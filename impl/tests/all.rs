@@ -3,6 +3,9 @@
 mod checkpoints;
 #[cfg(feature = "drive")]
 mod clusters;
+mod deadlocks;
+#[cfg(all(feature = "drive", feature = "mutants"))]
+mod driver;
 #[cfg(feature = "fence")]
 mod lock_service;
 mod lock_table;

@@ -141,6 +141,29 @@ fn a_partition_heals_after_both_sides_have_removed_each_other() {
     assert!((0..6).all(|id| cluster.core(id).members().all(|(_, member)| member.status == Status::Alive)));
 }
 
+/// Each node must detect a crash by itself, whatever it has been through. That includes a time without any live peer.
+#[test]
+fn detection_still_works_after_any_outage() {
+    let outages: [fn(NodeId, NodeId) -> bool; 4] =
+        [|_, _| false, |from, to| from.0 != 1 && to.0 != 1, |from, _| from.0 != 1, |_, to| to.0 != 1];
+    for (seed, reaches) in (0..).zip(outages) {
+        for seconds in [3, 30, 400] {
+            let mut cluster = cluster(seed, 3, |_| {});
+            cluster.reaches = reaches;
+            cluster.run_for(seconds * SECOND);
+            cluster.reaches = |_, _| true;
+            cluster.run_for(200 * SECOND);
+            let live =
+                |cluster: &Cluster<Detector>| cluster.core(1).members().filter(|it| it.1.status.is_live()).count();
+            assert_eq!(live(&cluster), 3, "outage {seed} of {seconds} s");
+            cluster.crash(NodeId(0));
+            cluster.crash(NodeId(2));
+            cluster.run_for(200 * SECOND);
+            assert_eq!(live(&cluster), 1, "outage {seed} of {seconds} s");
+        }
+    }
+}
+
 /// hashicorp/memberlist#311.
 #[test]
 fn a_restarted_node_passes_the_incarnation_of_its_death() {

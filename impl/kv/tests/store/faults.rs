@@ -7,6 +7,7 @@ use proofmark_impl::drive::{Connection, Refusal};
 use proofmark_impl::kv::*;
 use proofmark_impl::wal::testing::{Fault, SimulatedDisk};
 use std::io::ErrorKind;
+use std::net::TcpListener;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -137,6 +138,18 @@ async fn a_removal_never_costs_the_quorum_and_stale_reads_need_none(protocol: Pr
     assert!(matches!(last.put("a", "2").await, Err(ClientError::Unavailable(_))));
     assert!(matches!(last.watch(KeyRange::key("b"), 3).next().await, Err(ClientError::Unavailable(_))));
     wait_until(reads_stale).await;
+}
+
+with_each_protocol!(members_that_never_started_cannot_replace_the_last_voter);
+async fn members_that_never_started_cannot_replace_the_last_voter(protocol: Protocol) {
+    let cluster = Cluster::start(protocol, 1, |_| {});
+    cluster.leader().await;
+    let silent = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
+    for (id, listener, is_learner) in [(2, &silent[0], true), (3, &silent[1], false)] {
+        cluster.client.member_add(NodeId(id), listener.local_addr().unwrap().to_string(), is_learner).await.unwrap();
+        assert_has(&cluster.client.member_remove(NodeId(1)).await.unwrap_err(), "node 1 is the last voter");
+        cluster.client.put("a", "1").await.unwrap();
+    }
 }
 
 with_each_protocol!(checkpoints_bound_the_log_and_a_late_node_gets_a_snapshot);
