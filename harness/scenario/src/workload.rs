@@ -1,17 +1,37 @@
 //! Workloads: generators of requests, each with the checker of its histories.
 //!
-//! The functions and values are those of Jepsen. Keys and values are integers.
+//! The functions and values are those of Jepsen, except for locks. docs/reference/workloads.md lists them.
+
+mod lock;
+mod selection;
+mod simple;
+#[cfg(test)]
+mod tests;
+
+pub use lock::{fenced_lock, lock};
+pub use selection::Selection;
+pub use simple::{bank, kv, long_fork, queue, unique_ids};
 
 use crate::Rng;
 use proofmark_history::invariants::{self, Invariant};
 use proofmark_history::objects::{self, Model};
 use proofmark_history::transactions::{self, Consistency};
-use proofmark_history::{CheckResult, HistoryError, Limits, RecordedHistory, Value};
+use proofmark_history::{CheckResult, HistoryError, Limits, Outcome, RecordedHistory, Value};
 
 /// The requests of one run, and the checker of its history.
 pub trait Workload {
     /// Returns the next request of a client. All randomness must come from `rng`.
     fn generate(&mut self, client: usize, rng: &mut Rng) -> Request;
+
+    /// Takes the outcome and the result of a client's latest request. When a client is replaced, it is also called with
+    /// [`Outcome::Info`], even if no request is open.
+    fn observe(&mut self, _client: usize, _outcome: Outcome, _result: &Value) {}
+
+    /// Returns whether a client holds a lock and will be asked about it again, so that pausing it now tests the lock.
+    /// Returns `None` if the workload has no locks.
+    fn holds_lock(&self, _client: usize) -> Option<bool> {
+        None
+    }
 
     /// Returns the requests that each client makes at the end, after the system has recovered and all other operations
     /// have completed. They should read everything, so that a lost write is noticed.
@@ -59,19 +79,29 @@ pub fn cas_register() -> impl Workload {
 /// Returns a workload of one set that loses no element. `add` inserts a new element, and `read` returns a list of all.
 /// Reads may be stale until the system has recovered.
 pub fn set() -> impl Workload {
-    Accumulator { invariant: Invariant::SetFull, added: 0 }
+    Accumulator::new(Invariant::SetFull)
 }
 
 /// Returns a workload of one counter, which starts at 0. `add` increases it, and `read` returns it. No read may miss a
 /// completed `add`, or count one twice.
 pub fn counter() -> impl Workload {
-    Accumulator { invariant: Invariant::Counter, added: 0 }
+    Accumulator::new(Invariant::Counter)
 }
 
 /// Returns a workload of transactions on lists, which must have a level of consistency. The value of `txn` is a list of
 /// steps, each `[append KEY VALUE]` or `[r KEY nil]`. It returns the steps with the lists that were read.
 pub fn list_append(level: Consistency) -> impl Workload {
-    ListAppend { level, appended: 0 }
+    Transactions { objects: Objects::Lists(level), written: 0 }
+}
+
+/// Like [`list_append`], with registers and the step `[w KEY VALUE]`.
+pub fn rw_register(level: Consistency) -> impl Workload {
+    Transactions { objects: Objects::Registers(level), written: 0 }
+}
+
+/// Like [`rw_register`], with the keys 0 to 3. The transactions must be linearizable.
+pub fn multi_register() -> impl Workload {
+    Transactions { objects: Objects::MultiRegister, written: 0 }
 }
 
 struct Registers {
@@ -109,12 +139,21 @@ impl Workload for Registers {
 /// A set or a counter.
 struct Accumulator {
     invariant: Invariant,
+    options: invariants::Options,
+    /// Whether reads get rarer as the set grows, so that the history's size stays linear.
+    thins_reads: bool,
     added: i64,
+}
+
+impl Accumulator {
+    fn new(invariant: Invariant) -> Self {
+        Self { invariant, options: invariants::Options::default(), thins_reads: false, added: 0 }
+    }
 }
 
 impl Workload for Accumulator {
     fn generate(&mut self, _: usize, rng: &mut Rng) -> Request {
-        if rng.one_in(4) {
+        if rng.one_in(4 + if self.thins_reads { self.added.cast_unsigned() / 32 } else { 0 }) {
             return Request::new("read", Value::NIL, Value::NIL);
         }
         self.added += 1;
@@ -127,31 +166,38 @@ impl Workload for Accumulator {
     }
 
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
-        invariants::check(history, self.invariant, &invariants::Options::default(), limits)
+        invariants::check(history, self.invariant, &self.options, limits)
     }
 }
 
-struct ListAppend {
-    level: Consistency,
-    appended: i64,
+struct Transactions {
+    objects: Objects,
+    written: i64,
 }
 
-impl ListAppend {
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Objects {
+    Lists(Consistency),
+    Registers(Consistency),
+    MultiRegister,
+}
+
+impl Transactions {
     /// Returns the lowest key in use. It rises, so that the lists stay short.
     fn first_key(&self) -> i64 {
-        self.appended / 16
+        if self.objects == Objects::MultiRegister { 0 } else { self.written / 16 }
     }
 }
 
-impl Workload for ListAppend {
+impl Workload for Transactions {
     fn generate(&mut self, _: usize, rng: &mut Rng) -> Request {
         let steps = (0..=rng.below(4)).map(|_| {
             let key = self.first_key() + integer(rng.below(KEYS as u64));
             if rng.one_in(2) {
                 return step("r", key, Value::NIL);
             }
-            self.appended += 1;
-            step("append", key, self.appended.into())
+            self.written += 1;
+            step(if matches!(self.objects, Objects::Lists(_)) { "append" } else { "w" }, key, self.written.into())
         });
         Request::new("txn", Value::NIL, Value::list(steps))
     }
@@ -162,7 +208,15 @@ impl Workload for ListAppend {
     }
 
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
-        transactions::check(history, transactions::Workload::ListAppend, self.level, limits)
+        match self.objects {
+            Objects::Lists(level) => transactions::check(history, transactions::Workload::ListAppend, level, limits),
+            Objects::Registers(level) => {
+                transactions::check(history, transactions::Workload::RwRegister, level, limits)
+            }
+            Objects::MultiRegister => {
+                objects::check(history, Model::MultiRegister, &objects::Options::default(), limits)
+            }
+        }
     }
 }
 
@@ -175,63 +229,3 @@ fn integer(small: u64) -> i64 {
 }
 
 const KEYS: usize = 4;
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use proofmark_history::{HistoryBuilder, Outcome, Place, Validity};
-    use std::collections::BTreeMap;
-
-    /// Lists by key, which can serve each workload.
-    #[derive(Default)]
-    struct Database(BTreeMap<Value, Vec<Value>>);
-
-    impl Database {
-        fn execute(&mut self, name: &str, Request { function, key, value }: &Request) -> Option<Value> {
-            let list = self.0.entry(key.clone()).or_default();
-            match (*function, name) {
-                ("read", "set") | ("r", _) => return Some(Value::list(list.clone())),
-                ("read", "counter") => return Some(list.iter().filter_map(Value::as_int).sum::<i64>().into()),
-                ("read", _) => return Some(list.last().cloned().into()),
-                ("cas", _) => list.push(value.as_tuple().filter(|[old, _]| list.last() == Some(old))?[1].clone()),
-                ("txn", _) => {
-                    let steps = value.items()?.filter_map(|step| step.as_tuple()).map(|[function, key, value]| {
-                        let request = Request::new(if value.is_nil() { "r" } else { "append" }, key.clone(), value);
-                        Value::list([function, key, self.execute(name, &request).into()])
-                    });
-                    return Some(Value::list(steps));
-                }
-                _ => list.push(value.clone()),
-            }
-            Some(value.clone())
-        }
-    }
-
-    /// Runs a workload on a database that may lose everything before the final requests.
-    fn validity(name: &str, mut workload: impl Workload, is_lossy: bool) -> Validity {
-        let (mut history, mut database) = (HistoryBuilder::new(), Database::default());
-        let requests: Vec<_> = (0..200).map(|turn| workload.generate(0, &mut Rng::of(1, &[turn]))).collect();
-        for (index, request) in requests.into_iter().chain(workload.final_requests()).enumerate() {
-            if is_lossy && index == 200 {
-                database.0.clear();
-            }
-            let operation = history.invoke(0, request.function, request.value.clone(), Place::UNKNOWN);
-            history.set_key(operation, request.key.clone());
-            let result = database.execute(name, &request);
-            let outcome = if result.is_some() { Outcome::Ok } else { Outcome::Fail };
-            history.complete(operation, outcome, result, Place::UNKNOWN);
-        }
-        workload.check(&history.finish(), &Limits::default()).unwrap().validity()
-    }
-
-    #[test]
-    fn each_workload_accepts_a_serial_database_and_notices_lost_writes() {
-        for (is_lossy, expected) in [(false, Validity::Valid), (true, Validity::Violated)] {
-            assert_eq!(validity("register", register(), is_lossy), expected);
-            assert_eq!(validity("register", cas_register(), is_lossy), expected);
-            assert_eq!(validity("set", set(), is_lossy), expected);
-            assert_eq!(validity("counter", counter(), is_lossy), expected);
-            assert_eq!(validity("lists", list_append(Consistency::StrictSerializable), is_lossy), expected);
-        }
-    }
-}

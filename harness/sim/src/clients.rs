@@ -155,7 +155,9 @@ impl Clients {
             Ok(Reply(Err(reason))) => (Outcome::Fail, Err(reason)),
             Err(error) => (Outcome::Info, Err(error)),
         };
-        state.history.complete(operation, outcome, result.clone().unwrap_or(Value::NIL), now());
+        let value = result.clone().unwrap_or(Value::NIL);
+        state.workload.observe(index, outcome, &value);
+        state.history.complete(operation, outcome, value, now());
         let count = state.clients.len();
         let client = &mut state.clients[index];
         client.is_busy = false;
