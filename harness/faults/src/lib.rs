@@ -7,12 +7,18 @@ mod helper;
 mod namespace;
 #[cfg(unix)]
 pub mod network;
+mod page;
 #[cfg(unix)]
 pub mod process;
+mod record;
+mod report;
+mod verdict;
 
 #[cfg(unix)]
 pub use cluster::{ActiveFault, Cluster, Impact, Schedule, Step};
 pub use helper::run_if_helper;
+pub use report::Report;
+pub use verdict::Verdict;
 
 /// Locks a mutex even after a panic, so that processes can still be killed.
 #[cfg(unix)]

@@ -1,0 +1,62 @@
+//! The plain data of a finished run. All times count from one instant, as do those of the history and the logs.
+
+use proofmark_history::{CheckResult, HistoryError, RecordedHistory};
+use proofmark_scenario::Fault;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Everything that the verdict, the report and the page need.
+pub(crate) struct Record {
+    /// The name of the test, such as the path of its file.
+    pub(crate) name: String,
+    pub(crate) workload: String,
+    pub(crate) seed: u64,
+    /// The clients' operations, with their times in nanoseconds.
+    pub(crate) history: RecordedHistory,
+    /// The result of the workload's checker.
+    pub(crate) checked: Result<CheckResult, HistoryError>,
+    /// The error of each operation that has one, by its index in the history.
+    pub(crate) errors: BTreeMap<usize, String>,
+    /// The faults that began, in that order.
+    pub(crate) faults: Vec<InjectedFault>,
+    /// The end of the phase with faults.
+    pub(crate) faults_end: Duration,
+    /// Whether the plan separates nodes, but no node ever reached another through the test's links.
+    pub(crate) bypasses_links: bool,
+    /// A sentence that says what did not succeed within the time limit after the last fault.
+    pub(crate) unrecovered: Option<String>,
+    pub(crate) deaths: Vec<Death>,
+    pub(crate) logs: Vec<HostLog>,
+    pub(crate) is_interrupted: bool,
+    /// A sentence that says why else the run ended early, such as the bound of the history.
+    pub(crate) truncated: Option<String>,
+    /// Sentences that qualify the verdict, such as the kinds of fault that were left out.
+    pub(crate) notes: Vec<String>,
+}
+
+/// A fault of the plan, as it happened.
+pub(crate) struct InjectedFault {
+    /// The fault, with the hosts that it really had. Its own times are ignored.
+    pub(crate) fault: Fault,
+    pub(crate) start: Duration,
+    pub(crate) end: Duration,
+    /// Whether it stopped a running process, ran a command, or affected any traffic.
+    pub(crate) had_effect: bool,
+}
+
+/// The end of a node that no fault killed.
+pub(crate) struct Death {
+    pub(crate) node: String,
+    pub(crate) at: Duration,
+    /// The exit status, as it is printed.
+    pub(crate) status: String,
+}
+
+/// The output of a node or a client.
+pub(crate) struct HostLog {
+    pub(crate) host: String,
+    /// The lines, in the order of their times.
+    pub(crate) lines: Vec<(Duration, String)>,
+    /// Number of lines that the bound of the log has dropped.
+    pub(crate) omitted: u64,
+}

@@ -1,0 +1,223 @@
+//! The result of a run, as text and JSON.
+
+#[cfg(test)]
+mod tests;
+
+use crate::page;
+use crate::record::{InjectedFault, Record};
+use crate::verdict::{self, Availability, Finding, Verdict, seconds, span};
+use proofmark_history::{RecordedHistory, Validity};
+use serde_json::json;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::{self, Formatter};
+use std::time::Duration;
+
+/// The result of a run. It prints the broken rule, the events before it and the command that repeats the run.
+#[must_use = "check its verdict"]
+pub struct Report {
+    pub(crate) record: Record,
+    /// The worst comes first.
+    pub(crate) findings: Vec<Finding>,
+    pub(crate) availability: Availability,
+    repeat: Option<String>,
+    trace: Option<Validity>,
+}
+
+impl Report {
+    pub(crate) fn new(record: Record) -> Self {
+        let (findings, availability) = (verdict::findings(&record), Availability::of(&record));
+        Self { record, findings, availability, repeat: None, trace: None }
+    }
+
+    /// Returns the verdict.
+    pub fn verdict(&self) -> Verdict {
+        self.findings.first().map_or(Verdict::Ok, |finding| finding.verdict)
+    }
+
+    /// Returns the broken rule: the name of an anomaly, or one of `exit`, `recovery` and `trace`.
+    pub fn rule(&self) -> Option<&str> {
+        self.findings.first()?.rule.as_deref()
+    }
+
+    /// Returns the clients' history.
+    pub fn history(&self) -> &RecordedHistory {
+        &self.record.history
+    }
+
+    /// Sets the command that repeats the plan.
+    pub fn set_repeat(&mut self, command: String) {
+        self.repeat = Some(command);
+    }
+
+    /// Adds the result of checking the nodes' trace against a model.
+    pub fn add_trace(&mut self, validity: Validity, explanation: &str) {
+        self.trace = Some(validity);
+        self.findings.extend(Finding::of_trace(validity, explanation));
+        self.findings.sort_by_key(|finding| finding.verdict);
+    }
+
+    /// Returns one HTML page, which needs neither a server nor the network.
+    pub fn page(&self) -> String {
+        page::html(self)
+    }
+
+    /// Returns the report as JSON. docs/reference/fault-reports.md describes its fields.
+    pub fn json(&self) -> serde_json::Value {
+        let Self { record, availability, .. } = self;
+        let ms = |time: Duration| time.as_millis() as u64;
+        let findings = self.findings.iter().map(|Finding { verdict, rule, sentences, operations, at }| {
+            let operations: Vec<_> = operations.iter().map(|&index| self.operation(index)).collect();
+            json!({"verdict": verdict.name(), "rule": rule, "explanation": sentences, "operations": operations, "at_ms": at.map(ms)})
+        });
+        let faults = record.faults.iter().map(|it| {
+            json!({
+                "kind": verdict::kind(it), "hosts": it.fault.hosts, "peers": it.fault.peers,
+                "start_ms": ms(it.start), "end_ms": ms(it.end), "had_effect": it.had_effect,
+                "outage_ms": availability.outage(it.start, it.end).map(ms),
+                "recovery_ms": availability.recovery(it.end).map(ms),
+            })
+        });
+        let counts = verdict::counts(record).into_iter();
+        let functions = counts.map(|(name, [ok, fail, info])| (name, json!({"ok": ok, "fail": fail, "info": info})));
+        let errors = self.errors().into_iter().take(LISTED_ERRORS);
+        let anomalies = self.findings.iter().filter(|it| !it.operations.is_empty());
+        json!({
+            "test": record.name, "workload": record.workload, "seed": record.seed,
+            "verdict": self.verdict().name(), "rule": self.rule(),
+            "findings": findings.collect::<Vec<_>>(),
+            "anomalies": anomalies.map(|it| json!({"name": it.rule})).collect::<Vec<_>>(),
+            "operations": record.history.operations().len(),
+            "functions": functions.collect::<BTreeMap<_, _>>(),
+            "errors": errors.map(|(error, count)| json!({"error": error, "count": count})).collect::<Vec<_>>(),
+            "faults": faults.collect::<Vec<_>>(),
+            "recovery_ms": self.recovery().map(ms), "longest_outage_ms": self.longest_outage().map(ms),
+            "trace": self.trace.map(Validity::name), "notes": self.notes(), "repeat": self.repeat,
+        })
+    }
+
+    /// Returns each error with its count, the most frequent first.
+    pub(crate) fn errors(&self) -> Vec<(&str, usize)> {
+        let mut counts = BTreeMap::<&str, usize>::new();
+        self.record.errors.values().for_each(|error| *counts.entry(error).or_default() += 1);
+        let mut counts = Vec::from_iter(counts);
+        counts.sort_by_key(|&(_, count)| Reverse(count));
+        counts
+    }
+
+    /// Returns a phrase such as `operation 7 of process 2, ok: read 3`.
+    pub(crate) fn operation(&self, index: usize) -> String {
+        let (history, operation) = (self.history(), &self.history().operations()[index]);
+        let (label, process) = (history.label(index), &history.processes()[operation.process()]);
+        format!("{label} of process {process}, {}: {operation}", operation.outcome().name())
+    }
+
+    fn recovery(&self) -> Option<Duration> {
+        self.availability.recovery(self.record.faults.iter().map(|fault| fault.end).max()?)
+    }
+
+    fn longest_outage(&self) -> Option<Duration> {
+        self.availability.outage(Duration::ZERO, Duration::MAX)
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let Record { faults, checked, notes, .. } = &self.record;
+        let effective: BTreeSet<_> = faults.iter().filter(|it| it.had_effect).map(verdict::kind).collect();
+        let idle: BTreeSet<_> = faults.iter().map(verdict::kind).filter(|kind| !effective.contains(kind)).collect();
+        let idle = idle.iter().map(|kind| format!("No `{kind}` had an effect."));
+        notes.iter().chain(checked.iter().flat_map(|it| &it.notes)).cloned().chain(idle).collect()
+    }
+
+    fn write_events(&self, f: &mut Formatter<'_>, finding: &Finding, at: Duration) -> fmt::Result {
+        let before: Vec<_> = self.record.faults.iter().filter(|it| it.start <= at).collect();
+        let faults = before.iter().rev().take(SHOWN_EVENTS).map(|it| {
+            let until =
+                if it.fault.kind.has_duration() { format!(", until {}", seconds(it.end)) } else { String::new() };
+            (it.start, format!("{}{until}", describe(it)))
+        });
+        let operations = finding.operations.iter().take(SHOWN_EVENTS);
+        let operations = operations.map(|&index| (span(&self.history().operations()[index]).0, self.operation(index)));
+        let mut events: Vec<_> = faults.chain(operations).collect();
+        events.sort();
+        if !events.is_empty() {
+            f.write_str("\nThe main events before it:")?;
+        }
+        write_lines(f, events.iter().map(|(at, text)| format!("{:>9}  {text}", seconds(*at))))
+    }
+
+    fn summary(&self) -> Vec<String> {
+        let Record { history, faults, .. } = &self.record;
+        let counts = verdict::counts(&self.record);
+        let [ok, fail, info] = [0, 1, 2].map(|outcome| counts.values().map(|it| it[outcome]).sum::<usize>());
+        let mut lines = vec![format!("operations: {} ({ok} ok, {fail} fail, {info} info)", history.operations().len())];
+        let errors = self.errors().into_iter().take(SHOWN_ERRORS);
+        lines.extend(errors.map(|(error, count)| format!("error of {count}: {error}")));
+        let effective = faults.iter().filter(|it| it.had_effect).count();
+        lines.push(format!("faults: {}, of which {effective} had an effect", faults.len()));
+        lines.extend(self.longest_outage().map(|it| format!("longest time without an update: {}", seconds(it))));
+        lines.extend(self.recovery().map(|it| format!("first update after the last fault: {} later", seconds(it))));
+        lines.extend(self.trace.map(|validity| format!("trace: {}", validity.name())));
+        lines.extend(self.notes().iter().map(|note| format!("note: {note}")));
+        lines
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let (Record { name, workload, seed, .. }, verdict) = (&self.record, self.verdict().name());
+        let rule = self.rule().map(|rule| format!("{rule}, in ")).unwrap_or_default();
+        write!(f, "{verdict}: {rule}{} with the workload {workload} and the seed {seed}", printable(name))?;
+        for (number, finding) in self.findings.iter().take(SHOWN_FINDINGS).enumerate() {
+            if number > 0 {
+                write!(f, "\nAlso {}:", finding.rule.as_deref().unwrap_or(finding.verdict.name()))?;
+            }
+            write_lines(f, &finding.sentences)?;
+            finding.at.filter(|_| number == 0).map_or(Ok(()), |at| self.write_events(f, finding, at))?;
+        }
+        if self.findings.len() > SHOWN_FINDINGS {
+            write!(f, "\nFurther findings, which the JSON has: {}", self.findings.len() - SHOWN_FINDINGS)?;
+        }
+        if !self.findings.is_empty() {
+            f.write_str("\nThe run:")?;
+        }
+        write_lines(f, self.summary())?;
+        if let Some(command) = self.repeat.as_ref().filter(|_| !self.findings.is_empty()) {
+            write!(f, "\nThis repeats the plan, but not the timing, so it may take several tries:\n  {command}")?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Debug for Report {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+/// Returns a phrase such as `partition between n1 and n2, n3`.
+pub(crate) fn describe(injected: &InjectedFault) -> String {
+    let (kind, fault) = (verdict::kind(injected), &injected.fault);
+    let (hosts, peers) = (fault.hosts.join(", "), fault.peers.join(", "));
+    match fault.kind {
+        proofmark_scenario::FaultKind::OneWayPartition => format!("{kind} from {hosts} to {peers}"),
+        _ if fault.kind.is_of_network() => format!("{kind} between {hosts} and {peers}"),
+        _ => format!("{kind} of {hosts}"),
+    }
+}
+
+/// Returns a program's text as one line of bounded length that cannot control a terminal.
+pub(crate) fn printable(text: &str) -> String {
+    let mut characters = text.chars().map(|it| if it.is_control() { ' ' } else { it });
+    let line: String = characters.by_ref().take(LONGEST_LINE).collect();
+    if characters.next().is_some() { line + "…" } else { line }
+}
+
+fn write_lines(f: &mut Formatter<'_>, lines: impl IntoIterator<Item = impl AsRef<str>>) -> fmt::Result {
+    lines.into_iter().try_for_each(|line| write!(f, "\n  {}", printable(line.as_ref())))
+}
+
+pub(crate) const LISTED_ERRORS: usize = 20;
+const SHOWN_ERRORS: usize = 3;
+const SHOWN_EVENTS: usize = 8;
+const SHOWN_FINDINGS: usize = 5;
+const LONGEST_LINE: usize = 500;

@@ -1,0 +1,142 @@
+//! Judges records that are written by hand.
+
+use super::Report;
+use crate::Verdict;
+use crate::record::{Death, HostLog, InjectedFault, Record};
+use proofmark_history::{Anomaly, CheckResult, HistoryBuilder, Limits, Outcome, Place, Validity, Value};
+use proofmark_scenario::{Fault, FaultKind, Workload, workload};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+fn fault(kind: FaultKind, start_ms: u64, end_ms: u64, had_effect: bool) -> InjectedFault {
+    let mut fault = Fault::new(kind, start_ms, end_ms);
+    fault.hosts = vec!["n1".to_owned()];
+    InjectedFault { fault, start: Duration::from_millis(start_ms), end: Duration::from_millis(end_ms), had_effect }
+}
+
+/// Returns a run with a kill from 100 to 200 ms. Each operation has a client, a function, a time and an outcome.
+fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)>) -> Record {
+    let mut history = HistoryBuilder::new();
+    for (client, function, ms, outcome) in operations {
+        let at = |ms| Place::new(None, Some(ms * 1_000_000));
+        let operation = history.invoke(client, function, Value::map([("client", client)]), at(ms));
+        history.complete(operation, outcome, Value::NIL, at(ms + 1 + ms % 7 * (ms % 11)));
+    }
+    Record {
+        name: "test.toml".to_owned(),
+        workload: "lock".to_owned(),
+        seed: 7,
+        history: history.finish(),
+        checked: Ok(CheckResult::valid()),
+        errors: BTreeMap::new(),
+        faults: vec![fault(FaultKind::Kill, 100, 200, true)],
+        faults_end: Duration::from_millis(200),
+        bypasses_links: false,
+        unrecovered: None,
+        deaths: Vec::new(),
+        logs: Vec::new(),
+        is_interrupted: false,
+        truncated: None,
+        notes: Vec::new(),
+    }
+}
+
+/// Returns a run with a read and a write every 77 ms, in which the writes from 100 to 300 ms are lost.
+fn healthy() -> Record {
+    let write = |ms| (0, "write", ms, if (100..300).contains(&ms) { Outcome::Info } else { Outcome::Ok });
+    record((0..40).flat_map(|turn| [write(77 * turn), (1, "read", 77 * turn, Outcome::Ok)]))
+}
+
+fn exit_code(change: impl FnOnce(&mut Record)) -> u8 {
+    let mut record = healthy();
+    change(&mut record);
+    Report::new(record).verdict().exit_code()
+}
+
+#[test]
+fn the_worst_finding_is_the_verdict() {
+    let anomaly = |name| Ok(CheckResult::of(vec![Anomaly::new(name).sentence("It is wrong.", &[3])]));
+    let death = || vec![Death { node: "n1".to_owned(), at: Duration::ZERO, status: "exit status: 1".to_owned() }];
+    assert_eq!(exit_code(|_| ()), 0);
+    assert_eq!(exit_code(|it| it.deaths = death()), 12);
+    assert_eq!(exit_code(|it| it.unrecovered = Some(String::new())), 13);
+    assert_eq!(exit_code(|it| it.truncated = Some(String::new())), 20);
+    assert_eq!(exit_code(|it| it.checked = Ok(CheckResult::undecided(""))), 20);
+    assert_eq!(exit_code(|it| (it.is_interrupted, it.unrecovered) = (true, Some(String::new()))), 130);
+    assert_eq!(exit_code(|it| (it.is_interrupted, it.checked) = (true, anomaly("not-linearizable"))), 12);
+    assert_eq!(exit_code(|it| (it.is_interrupted, it.checked) = (true, anomaly("lost-element"))), 130);
+    assert_eq!(exit_code(|it| it.checked = anomaly("lost-element")), 12);
+    for (validity, verdict) in [(Validity::Violated, Verdict::Diverged), (Validity::Undecided, Verdict::Incomplete)] {
+        let mut report = Report::new(Record { bypasses_links: true, ..healthy() });
+        report.add_trace(validity, "");
+        assert_eq!(report.verdict(), verdict);
+    }
+}
+
+#[test]
+fn a_run_is_vacuous_only_if_it_tested_nothing() {
+    let idle = |end_ms| fault(FaultKind::Partition, 100, end_ms, false);
+    assert_eq!(exit_code(|it| it.faults.push(idle(9_000))), 0);
+    assert_eq!(exit_code(|it| it.faults.extend([idle(300), idle(400)])), 0);
+    assert_eq!(exit_code(|it| it.faults.extend([idle(2_000), idle(2_000)])), 21);
+    assert_eq!(exit_code(|it| it.faults = vec![idle(300)]), 21);
+    assert_eq!(exit_code(|it| it.faults.clear()), 21);
+    assert_eq!(exit_code(|it| it.bypasses_links = true), 21);
+    let with_acquires = |granted: i64| {
+        let acquire = |ms| (0, "acquire", ms, if ms < granted { Outcome::Ok } else { Outcome::Fail });
+        record((100..900).flat_map(|ms| [acquire(ms), (1, "read", ms, Outcome::Ok)]))
+    };
+    assert_eq!(Report::new(with_acquires(101)).verdict(), Verdict::Ok);
+    assert!(Report::new(with_acquires(0)).to_string().contains("\n  None of 800 `acquire` succeeded."));
+    let never_worked = Record { unrecovered: Some(String::new()), ..record([(0, "read", 0, Outcome::Info)]) };
+    assert_eq!(Report::new(never_worked).verdict(), Verdict::Vacuous);
+    assert!(Report::new(record([])).page().contains("vacuous"));
+}
+
+#[test]
+fn reads_do_not_count_as_recovery() {
+    let json = Report::new(healthy()).json();
+    assert_eq!([&json["recovery_ms"], &json["faults"][0]["recovery_ms"]], [309 - 200; 2]);
+    assert_eq!([&json["longest_outage_ms"], &json["faults"][0]["outage_ms"]], [309 - 78; 2]);
+    assert_eq!(json["functions"]["write"]["info"], 2);
+}
+
+#[test]
+fn two_holders_are_explained_and_drawn() {
+    let operations = [(0, "acquire", 77), (1, "acquire", 154), (1, "hold", 231), (0, "hold", 308), (0, "release", 385)];
+    let operations = operations.into_iter().chain([(1, "release", 462)]);
+    let mut record = record(operations.map(|(client, function, ms)| (client, function, ms, Outcome::Ok)));
+    record.checked = workload::lock().check(&record.history, &Limits::default());
+    let mut report = Report::new(record);
+    report.set_repeat("again".to_owned());
+    let expected = "\
+violated: two-holders, in test.toml with the workload lock and the seed 7
+  Client 0 acquired the lock at operation 1, and still believed that it held it at operation 4.
+  Client 1 acquired the lock at operation 2, and still believed that it held it at operation 3.
+  Neither can have stopped before the other began, so clients 0 and 1 held the lock at the same time.
+The main events before it:
+    0.077 s  operation 1 of process 0, ok: acquire {client 0}
+    0.100 s  kill of n1, until 0.200 s
+";
+    let (text, page) = (report.to_string(), report.page());
+    assert!(text.starts_with(expected) && text.ends_with("tries:\n  again"), "{text}");
+    assert_eq!(page.matches(r#"<path class="holder""#).count(), 2);
+    assert!(page.contains("<title>for at least 0.076 s</title>") && page.contains("srcdoc="));
+}
+
+#[test]
+fn text_of_programs_stays_text_and_a_long_run_has_a_small_page() {
+    let markup = "</pre><script>\u{1b}[2J\n".to_owned();
+    let mut record =
+        record((0..100_000).map(|ms| (ms % 5, "write", ms, crate::verdict::OUTCOMES[usize::from(ms % 3 == 0)])));
+    record.errors = (0..100_000).map(|index| (index, format!("{markup}{index}"))).collect();
+    record.checked = Ok(CheckResult::of(vec![Anomaly::new("stale").sentence(&markup, &[7, 50_000])]));
+    let lines = (0..10_000).map(|ms| (Duration::from_millis(10 * ms), format!("{markup}line {ms}."))).collect();
+    record.logs = vec![HostLog { host: markup.clone(), lines, omitted: 0 }];
+    (record.name, record.faults[0].fault.hosts) = (markup.clone(), vec![markup]);
+    let report = Report::new(record);
+    let page = report.page();
+    assert!(!page.contains("<script") && !report.to_string().contains('\u{1b}'));
+    assert!(page.contains("line 5000.") && page.contains("line 5010.") && !page.contains("line 9000."));
+    assert!(page.len() < 500_000, "{}", page.len());
+}

@@ -1,0 +1,254 @@
+//! Decides the verdict on a run, and measures how long its faults kept the system from working.
+
+use crate::record::{InjectedFault, Record};
+use proofmark_history::{Anomaly, Operation, Outcome, Place, Validity, Value};
+use proofmark_scenario::FaultKind;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The verdict on a run. Of several, the first in this order counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Verdict {
+    /// The history has an anomaly, or a node ended by itself.
+    Violated,
+    /// The system worked at some time, but not after the last fault.
+    NotRecovered,
+    /// The nodes' trace is no behaviour of its model.
+    Diverged,
+    /// The run was interrupted, and had broken no rule until then.
+    Interrupted,
+    /// The run ended early, or a check is undecided.
+    Incomplete,
+    /// The faults had no effect, or almost nothing succeeded.
+    Vacuous,
+    /// The run broke no rule.
+    Ok,
+}
+
+impl Verdict {
+    /// Returns the name in reports, such as `violated`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Violated | Self::NotRecovered => "violated",
+            Self::Diverged => "diverged",
+            Self::Interrupted => "interrupted",
+            Self::Incomplete => "incomplete",
+            Self::Vacuous => "vacuous",
+            Self::Ok => "ok",
+        }
+    }
+
+    /// Returns the exit code of `proofmark faults`.
+    pub fn exit_code(self) -> u8 {
+        match self {
+            Self::Violated => 12,
+            Self::NotRecovered => 13,
+            Self::Diverged => 30,
+            Self::Interrupted => 130,
+            Self::Incomplete => 20,
+            Self::Vacuous => 21,
+            Self::Ok => 0,
+        }
+    }
+}
+
+/// A reason why a run is not ok.
+pub(crate) struct Finding {
+    pub(crate) verdict: Verdict,
+    /// The broken rule, if there is one.
+    pub(crate) rule: Option<String>,
+    pub(crate) sentences: Vec<String>,
+    /// The operations that show it.
+    pub(crate) operations: Vec<usize>,
+    /// The time by which it had happened.
+    pub(crate) at: Option<Duration>,
+}
+
+impl Finding {
+    fn new(verdict: Verdict, sentence: impl Into<String>) -> Self {
+        Self { verdict, rule: None, sentences: vec![sentence.into()], operations: Vec::new(), at: None }
+    }
+
+    fn broken(verdict: Verdict, rule: &str, sentences: Vec<String>, at: Option<Duration>) -> Self {
+        Self { verdict, rule: Some(rule.to_owned()), sentences, operations: Vec::new(), at }
+    }
+
+    pub(crate) fn of_trace(validity: Validity, explanation: &str) -> Option<Self> {
+        let lines = explanation.lines().map(str::to_owned).collect();
+        match validity {
+            Validity::Valid => None,
+            Validity::Violated => Some(Self::broken(Verdict::Diverged, "trace", lines, None)),
+            Validity::Undecided => {
+                Some(Self::new(Verdict::Incomplete, format!("The trace is undecided. {explanation}")))
+            }
+        }
+    }
+
+    fn of_anomaly(record: &Record, anomaly: &Anomaly) -> Self {
+        let sentences = anomaly.sentences.iter().map(|it| &it.text).chain(anomaly.cycle.iter().map(|it| &it.reason));
+        let spans = anomaly.operations.iter().map(|&index| span(&record.history.operations()[index]));
+        let at = spans.map(|(start, end)| end.unwrap_or(start)).max();
+        let finding = Self::broken(Verdict::Violated, &anomaly.name, sentences.cloned().collect(), at);
+        Self { operations: anomaly.operations.clone(), ..finding }
+    }
+}
+
+/// Returns all findings, the worst first.
+pub(crate) fn findings(record: &Record) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    let has_worked = record.history.operations().iter().any(|it| it.outcome() == Outcome::Ok);
+    match &record.checked {
+        Ok(checked) => {
+            let is_cut_off = record.is_interrupted || record.truncated.is_some() || record.unrecovered.is_some();
+            for anomaly in &checked.anomalies {
+                // A stale read looks like a loss unless the final reads follow it.
+                findings.push(if is_cut_off && anomaly.name == "lost-element" {
+                    Finding::new(Verdict::Incomplete, "The last read lacks elements, but it may only be stale.")
+                } else {
+                    Finding::of_anomaly(record, anomaly)
+                });
+            }
+            let undecided = checked.undecided.iter().filter(|_| has_worked);
+            findings.extend(
+                undecided.map(|it| Finding::new(Verdict::Incomplete, format!("The history is undecided. {it}"))),
+            );
+        }
+        Err(error) => findings.push(Finding::new(Verdict::Incomplete, format!("The history has an error: {error}"))),
+    }
+    // Ctrl-C in a terminal also ends the nodes that get it.
+    for death in record.deaths.iter().filter(|_| !record.is_interrupted) {
+        let mut sentences = vec![format!("{} ended by itself at {}: {}.", death.node, seconds(death.at), death.status)];
+        let lines = record.logs.iter().filter(|log| log.host == death.node).flat_map(|log| &log.lines);
+        let last: Vec<_> = lines.filter(|(at, _)| *at <= death.at).rev().take(LAST_LINES).collect();
+        sentences.extend(last.iter().rev().map(|(_, text)| format!("{}: {text}", death.node)));
+        findings.push(Finding::broken(Verdict::Violated, "exit", sentences, Some(death.at)));
+    }
+    if let Some(sentence) = record.unrecovered.as_ref().filter(|_| has_worked && !record.is_interrupted) {
+        findings.push(Finding::broken(
+            Verdict::NotRecovered,
+            "recovery",
+            vec![sentence.clone()],
+            Some(record.faults_end),
+        ));
+    }
+    findings.extend(record.is_interrupted.then(|| Finding::new(Verdict::Interrupted, "The run was interrupted.")));
+    findings.extend(record.truncated.iter().map(|sentence| Finding::new(Verdict::Incomplete, sentence)));
+    if !record.is_interrupted {
+        let reasons = [too_few_successes(record), idle_faults(record)];
+        findings.extend(reasons.into_iter().flatten().map(|sentence| Finding::new(Verdict::Vacuous, sentence)));
+    }
+    findings.sort_by_key(|finding| finding.verdict);
+    findings
+}
+
+/// Returns the reason why the history shows too little. A low share of successes is none: most `acquire` are refused.
+fn too_few_successes(record: &Record) -> Option<String> {
+    let operations = record.history.operations();
+    let first_fault = record.faults.first().map_or(Duration::ZERO, |fault| fault.start);
+    let succeeded = operations.iter().filter(|it| it.outcome() == Outcome::Ok && span(it).0 >= first_fault).count();
+    if succeeded < FEWEST_SUCCESSES {
+        return Some(format!("Too few operations succeeded from the first fault on: {succeeded}."));
+    }
+    let (function, counts) = counts(record).into_iter().find(|(_, it)| it[0] == 0 && it[1] + it[2] >= FAIR_TRIES)?;
+    Some(format!("None of {} `{function}` succeeded.", counts[1] + counts[2]))
+}
+
+/// Returns the reason why the faults tested nothing. One fault may well meet an idle link or a dead node, and so may
+/// all of one kind on a slow machine, so that is only a note.
+fn idle_faults(record: &Record) -> Option<String> {
+    let of_links: Vec<_> = record.faults.iter().filter(|it| it.fault.kind.is_of_network()).collect();
+    let lasting: Duration = of_links.iter().map(|it| it.end.saturating_sub(it.start)).sum();
+    let reason = if record.faults.is_empty() {
+        "No fault was injected."
+    } else if record.bypasses_links {
+        "No node reached another through the test's links, so no fault separated them. If the nodes tell each other \
+         their addresses or use UDP, set `network = \"namespaces\"`."
+    } else if record.faults.iter().all(|it| !it.had_effect) {
+        "No fault had an effect."
+    } else if of_links.len() > 1 && lasting >= LONG_SILENCE && of_links.iter().all(|it| !it.had_effect) {
+        "No fault of the network affected any traffic. Nodes and clients must use the addresses that they are given."
+    } else {
+        return None;
+    };
+    Some(reason.to_owned())
+}
+
+/// Returns the numbers of `ok`, `fail` and `info` for each function.
+pub(crate) fn counts(record: &Record) -> BTreeMap<&str, [usize; 3]> {
+    let mut counts = BTreeMap::<_, [usize; 3]>::new();
+    for operation in record.history.operations() {
+        counts.entry(operation.function()).or_default()[outcome_index(operation)] += 1;
+    }
+    counts
+}
+
+/// Returns the position of an operation's outcome in [`OUTCOMES`].
+pub(crate) fn outcome_index(operation: &Operation) -> usize {
+    OUTCOMES.iter().position(|&outcome| outcome == operation.outcome()).unwrap_or_default()
+}
+
+/// The successful updates of a run. A read or a `hold` can succeed while the system is down, so it proves little.
+pub(crate) struct Availability {
+    /// The times of each update's invocation and completion, in the order of the completions.
+    updates: Vec<(Duration, Duration)>,
+    /// The time of the last invocation of any update.
+    last_attempt: Duration,
+}
+
+impl Availability {
+    pub(crate) fn of(record: &Record) -> Self {
+        let attempts = || record.history.operations().iter().filter(|it| is_update(it));
+        let succeeded = attempts().filter(|it| it.outcome() == Outcome::Ok).map(span);
+        let mut updates: Vec<_> = succeeded.filter_map(|(start, end)| Some((start, end?))).collect();
+        updates.sort_unstable_by_key(|&(_, end)| end);
+        Self { updates, last_attempt: attempts().map(|it| span(it).0).max().unwrap_or_default() }
+    }
+
+    /// Returns how long after an instant the first update succeeded that was invoked after it.
+    pub(crate) fn recovery(&self, since: Duration) -> Option<Duration> {
+        let later = &self.updates[self.updates.partition_point(|&(_, end)| end < since)..];
+        later.iter().find(|&&(start, _)| start >= since).map(|&(_, end)| end.saturating_sub(since))
+    }
+
+    /// Returns the longest time without a successful update that overlaps an interval.
+    pub(crate) fn outage(&self, start: Duration, end: Duration) -> Option<Duration> {
+        let first = self.updates.partition_point(|&(_, end)| end <= start).saturating_sub(1);
+        let times = || self.updates[first..].iter().map(|&(_, end)| end);
+        let gaps = times().zip(times().skip(1).chain([self.last_attempt]));
+        gaps.take_while(|&(from, _)| from <= end).map(|(from, to)| to.saturating_sub(from)).max()
+    }
+}
+
+fn is_update(operation: &Operation) -> bool {
+    let is_read = |step: &Value| step.as_tuple().is_some_and(|[function, _, _]| function.as_text() == Some("r"));
+    !matches!(operation.function(), "read" | "get" | "hold" | "release")
+        && !operation.input().as_mixed_list().is_some_and(|steps| steps.iter().all(is_read))
+}
+
+/// Returns the times of an operation's invocation and completion.
+pub(crate) fn span(operation: &Operation) -> (Duration, Option<Duration>) {
+    let time = |place: Place| Some(Duration::from_nanos(place.time()?.try_into().ok()?));
+    (time(operation.invocation()).unwrap_or_default(), time(operation.completion()))
+}
+
+/// Returns the name of a fault's kind, as the file has it.
+pub(crate) fn kind(InjectedFault { fault, .. }: &InjectedFault) -> String {
+    if fault.kind == FaultKind::Command {
+        return fault.name.clone();
+    }
+    serde_json::json!(fault.kind).as_str().unwrap_or_default().to_owned()
+}
+
+pub(crate) fn seconds(time: Duration) -> String {
+    format!("{:.3} s", time.as_secs_f64())
+}
+
+pub(crate) const OUTCOMES: [Outcome; 3] = [Outcome::Ok, Outcome::Fail, Outcome::Info];
+const FEWEST_SUCCESSES: usize = 5;
+/// Number of attempts after which a function without any success cannot be bad luck.
+const FAIR_TRIES: usize = 30;
+/// The total length of the faults of the network from which they must have met some traffic.
+const LONG_SILENCE: Duration = Duration::from_secs(3);
+/// Number of lines from the log of a node that ended by itself.
+const LAST_LINES: usize = 5;
