@@ -100,7 +100,8 @@ pub(crate) fn findings(record: &Record) -> Vec<Finding> {
     let has_worked = record.history.operations().iter().any(|it| it.outcome() == Outcome::Ok);
     match &record.checked {
         Ok(checked) => {
-            let is_cut_off = record.is_interrupted || record.truncated.is_some() || record.unrecovered.is_some();
+            let has_failed = record.unrecovered.is_some() || !record.deaths.is_empty();
+            let is_cut_off = record.is_interrupted || record.truncated.is_some() || has_failed;
             for anomaly in &checked.anomalies {
                 // A stale read looks like a loss unless the final reads follow it.
                 findings.push(if is_cut_off && anomaly.name == "lost-element" {
