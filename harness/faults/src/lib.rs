@@ -1,7 +1,21 @@
 //! Fault tests of real processes, on one machine and without privileges.
+//!
+//! A [`Test`] is read from the file of `proofmark faults`, and runs a [`Plan`] with clients in any language. A program
+//! with its own clients and checks can use the parts instead: a [`Cluster`] of [`process`]es on a [`network`], and the
+//! [`Schedule`] of a plan. All of them need Unix.
 
 #[cfg(unix)]
+mod campaign;
+#[cfg(unix)]
+mod client;
+#[cfg(unix)]
+mod clients;
+#[cfg(unix)]
 mod cluster;
+#[cfg(unix)]
+mod config;
+#[cfg(unix)]
+mod error;
 mod helper;
 #[cfg(target_os = "linux")]
 mod namespace;
@@ -12,13 +26,22 @@ mod page;
 pub mod process;
 mod record;
 mod report;
+#[cfg(unix)]
+mod run;
+#[cfg(unix)]
+mod site;
+#[cfg(unix)]
+mod template;
 mod verdict;
 
 #[cfg(unix)]
 pub use cluster::{ActiveFault, Cluster, Impact, Schedule, Step};
 pub use helper::run_if_helper;
+pub use proofmark_scenario::Plan;
 pub use report::Report;
 pub use verdict::Verdict;
+#[cfg(unix)]
+pub use {campaign::Run, campaign::Watch, config::Test, error::Error};
 
 /// Locks a mutex even after a panic, so that processes can still be killed.
 #[cfg(unix)]

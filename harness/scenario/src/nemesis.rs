@@ -19,8 +19,8 @@ pub struct Nemesis {
     pub timeout_ms: u64,
     /// The length of the phase with faults. The default is 10 s.
     pub duration_ms: u64,
-    /// The user's own faults, each with its name and the servers that it can affect. They are used if the kinds include
-    /// [`FaultKind::Command`].
+    /// The user's own faults, each with its name and the servers that it can affect. Only [`rounds`](Self::rounds)
+    /// use them, if the kinds include [`FaultKind::Command`].
     pub commands: Vec<(String, Vec<String>)>,
 }
 
@@ -69,10 +69,8 @@ impl Nemesis {
         let start_ms = start_ms.min(self.duration_ms.checked_sub(1)?);
         match kind {
             FaultKind::PauseClient => self.fault_at(kind, start_ms, |rng| one_of(&self.clients, rng), rng),
-            FaultKind::Command => {
-                let (name, servers) = rng.pick(&self.commands)?;
-                Some(Fault { name: name.clone(), ..self.fault_at(kind, start_ms, |rng| one_of(servers, rng), rng)? })
-            }
+            // A command may need the other hosts, so it overlaps with no other fault.
+            FaultKind::Command => None,
             _ => self.fault_at(kind, start_ms, |rng| self.victims(rng), rng),
         }
     }

@@ -8,7 +8,7 @@ impl Nemesis {
     ///
     /// A round first has each of them once, alone and in random order. Such a fault lasts 1.5 to 2.25 timeouts, and a
     /// fault of the network lies between one server and all others. A [`plan`](Self::plan) of five timeouts follows,
-    /// whose faults overlap. Rounds repeat until the duration is used up. If it is too short for each fault to occur
+    /// whose faults overlap and include no commands. Rounds repeat until the duration is used up. If it is too short for each fault to occur
     /// alone, these faults become shorter.
     pub fn rounds(&self, seed: u64) -> Plan {
         let timeout_ms = self.timeout_ms.min(self.duration_ms / self.timeouts_alone().max(1)).max(1);
@@ -55,7 +55,7 @@ impl Nemesis {
             match kind {
                 FaultKind::TornWrite => {}
                 FaultKind::Command => {
-                    turns.extend(self.commands.iter().map(|(name, hosts)| Turn { kind, name, hosts }))
+                    turns.extend(self.commands.iter().map(|(name, hosts)| Turn { kind, name, hosts }));
                 }
                 FaultKind::PauseClient => turns.push(Turn { kind, name: "", hosts: &self.clients }),
                 _ => turns.push(Turn { kind, name: "", hosts: &self.servers }),

@@ -1,0 +1,137 @@
+//! Runs a test: once, several times, or to shrink its plan. Saves the files of a run.
+
+use crate::client::to_json;
+use crate::{Error, Report, Test};
+use proofmark_history::{Limits, Place, Value};
+use proofmark_scenario::Plan;
+use serde_json::json;
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use tempfile::TempDir;
+
+/// A finished run. Dropping it deletes the nodes' directories.
+#[non_exhaustive]
+pub struct Run {
+    /// The verdict with its reasons.
+    pub report: Report,
+    /// The plan that was run.
+    pub plan: Plan,
+    /// The files of the nodes' traces, if the test names any.
+    pub traces: Vec<PathBuf>,
+    pub(crate) _directory: TempDir,
+}
+
+/// An observer of a run, which can end it early. `()` does neither.
+pub trait Watch {
+    /// Returns whether the run must end. It is called every few milliseconds.
+    fn is_interrupted(&self) -> bool {
+        false
+    }
+
+    /// Takes a text that says what the run is doing. It may quote logs.
+    fn progress(&self, _text: &str) {}
+
+    /// Takes the limits of the history's check, for example to stop it if memory runs short. It is called every few
+    /// milliseconds during the check.
+    fn checking(&self, _limits: &Limits) {}
+}
+
+impl Watch for () {}
+
+impl Test {
+    /// Runs a plan on a new cluster. No process is left when this returns.
+    ///
+    /// The program's `main` must begin with [`run_if_helper`](crate::run_if_helper).
+    ///
+    /// # Errors
+    /// If the plan does not fit the test, the cluster does not start, a command fails, or a client breaks the protocol.
+    pub fn run(&self, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
+        self.validate(plan)?;
+        crate::run::run(self, plan, watch)
+    }
+}
+
+impl Run {
+    /// Returns the run with the smallest plan that was seen to break the same rule, which may be this one.
+    ///
+    /// `run` runs a candidate. Timing is not repeated, so each candidate gets up to `attempts` runs. Shrinking ends at
+    /// the first interruption.
+    #[must_use]
+    pub fn shrink(
+        mut self,
+        attempts: u64,
+        watch: &dyn Watch,
+        mut run: impl FnMut(&Plan) -> Result<Self, Error>,
+    ) -> Self {
+        let Some(rule) = self.report.rule().map(str::to_owned) else { return self };
+        self.plan.clone().shrink_coarsely(|candidate| {
+            let mut runs = (0..attempts).take_while(|_| !watch.is_interrupted()).filter_map(|_| {
+                watch.progress(&format!(
+                    "shrinking: trying {} of {} faults",
+                    candidate.faults.len(),
+                    self.plan.faults.len()
+                ));
+                // A candidate with which a user's command fails does not show the violation.
+                run(candidate).ok()
+            });
+            let failed = runs.find(|run| run.report.rule() == Some(&rule));
+            failed.map(|run| self = run).is_some()
+        });
+        self
+    }
+
+    /// Writes `plan.json`, `history.jsonl` and copies of the traces into a new directory below `parent`, and returns
+    /// it. Its name is `name`, with a number if that is taken.
+    ///
+    /// # Errors
+    /// If a file cannot be written.
+    pub fn save(&self, parent: &Path, name: &str) -> io::Result<PathBuf> {
+        fs::create_dir_all(parent)?;
+        let (mut directory, mut number) = (parent.join(name), 1);
+        while let Err(error) = fs::create_dir(&directory) {
+            if error.kind() != ErrorKind::AlreadyExists {
+                return Err(error);
+            }
+            number += 1;
+            directory = parent.join(format!("{name}.{number}"));
+        }
+        fs::write(directory.join("plan.json"), self.plan.to_json())?;
+        fs::write(directory.join("history.jsonl"), self.history_lines())?;
+        for (trace, number) in self.traces.iter().zip(1..).filter(|(trace, _)| trace.is_file()) {
+            fs::copy(trace, directory.join(format!("trace-{number}.jsonl")))?;
+        }
+        Ok(directory)
+    }
+
+    /// Returns the history in the format that `proofmark history` reads, with the numbers that the report uses.
+    fn history_lines(&self) -> String {
+        let (history, mut events) = (self.report.history(), BTreeMap::new());
+        for (index, operation) in history.operations().iter().enumerate() {
+            let event = |kind: &str, value: &Value, place: Place| {
+                json!({
+                    "operation": index + 1,
+                    "process": to_json(&history.processes()[operation.process()]),
+                    "type": kind,
+                    "f": operation.function(),
+                    "key": to_json(operation.key()),
+                    "value": to_json(value),
+                    "time": place.time(),
+                })
+            };
+            events.insert(
+                operation.invoked(),
+                format!("{}\n", event("invoke", operation.input(), operation.invocation())),
+            );
+            if let Some(position) = operation.completed() {
+                let mut event = event(operation.outcome().name(), operation.value(), operation.completion());
+                if let Some(error) = self.report.record.errors.get(&index) {
+                    event["error"] = error.as_str().into();
+                }
+                events.insert(position, format!("{event}\n"));
+            }
+        }
+        events.into_values().collect()
+    }
+}

@@ -1,0 +1,182 @@
+//! A client's process, and the JSON lines that it reads and writes.
+
+use crate::process::{Launch, Process};
+use proofmark_history::{Outcome, Value};
+use proofmark_scenario::Request;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::{ioctl_fionbio, ioctl_fionread};
+use serde_json::{Value as Json, json};
+use std::io::{self, ErrorKind, Read, Write};
+use std::process::{ChildStdin, ChildStdout};
+use std::time::Duration;
+
+/// One process of a client. Its pipes never block, so a client that hangs cannot hold up the test.
+pub(crate) struct Connection {
+    pub(crate) process: Process,
+    stdin: ChildStdin,
+    stdout: ChildStdout,
+    unsent: Vec<u8>,
+    received: Vec<u8>,
+}
+
+/// The result of waiting for a line.
+pub(crate) enum Received {
+    Line(String),
+    Nothing,
+    /// The client has closed its output.
+    End,
+}
+
+#[derive(Debug, PartialEq)]
+pub(crate) struct Answer {
+    pub(crate) outcome: Outcome,
+    pub(crate) value: Value,
+    pub(crate) error: Option<String>,
+}
+
+impl Connection {
+    pub(crate) fn open(launch: &Launch) -> io::Result<Self> {
+        let mut process = launch.clone().piped_stdin().piped_stdout().spawn()?;
+        let (stdin, stdout) = process.stdin.take().zip(process.stdout.take()).ok_or(ErrorKind::BrokenPipe)?;
+        ioctl_fionbio(&stdin, true)?;
+        ioctl_fionbio(&stdout, true)?;
+        Ok(Self { process, stdin, stdout, unsent: Vec::new(), received: Vec::new() })
+    }
+
+    /// Starts to send a request. [`receive`](Self::receive) sends what does not fit into the pipe.
+    pub(crate) fn send(&mut self, Request { function, key, value, .. }: &Request) {
+        let line = format!("{{\"f\":{},\"key\":{},\"value\":{}}}\n", json!(function), to_json(key), to_json(value));
+        self.unsent = line.into_bytes();
+        self.flush();
+    }
+
+    /// Returns whether the client has certainly not read all of its request. Only Linux tells what a pipe holds.
+    pub(crate) fn has_unread(&self) -> bool {
+        // A client may act on a request without having read the line break.
+        let in_pipe = if cfg!(target_os = "linux") { ioctl_fionread(&self.stdin).unwrap_or(0) } else { 0 };
+        self.unsent.len() as u64 + in_pipe > 1
+    }
+
+    /// Returns the next line that is not blank, after waiting for at most `time`. The error says what is wrong.
+    pub(crate) fn receive(&mut self, time: Duration) -> Result<Received, String> {
+        self.flush();
+        if !self.received.contains(&b'\n') {
+            // An interrupted wait is only shorter.
+            let _ = poll(&mut [PollFd::new(&self.stdout, PollFlags::IN)], Timespec::try_from(time).ok().as_ref());
+            let room = (LONGEST_LINE + 1).saturating_sub(self.received.len());
+            let is_closed = (&mut self.stdout).take(room as u64).read_to_end(&mut self.received).is_ok();
+            if !self.received.contains(&b'\n') {
+                return match (self.received.len() > LONGEST_LINE, is_closed) {
+                    (true, _) => Err(format!("has written a line of more than {} MiB", LONGEST_LINE >> 20)),
+                    (_, true) => Ok(Received::End),
+                    _ => Ok(Received::Nothing),
+                };
+            }
+        }
+        let end = self.received.iter().position(|&byte| byte == b'\n').unwrap_or_default();
+        let line = String::from_utf8_lossy(self.received.drain(..=end).as_slice()).into_owned();
+        let line = line.trim_start_matches('\u{feff}').trim();
+        Ok(if line.is_empty() { Received::Nothing } else { Received::Line(line.to_owned()) })
+    }
+
+    fn flush(&mut self) {
+        if let Ok(written) = self.stdin.write(&self.unsent) {
+            self.unsent.drain(..written);
+        }
+    }
+}
+
+impl Answer {
+    /// Returns the answer for a request that the client has not answered.
+    pub(crate) fn missing(outcome: Outcome, request: &Request, reason: &str) -> Self {
+        Self { outcome, value: request.value.clone(), error: Some(reason.to_owned()) }
+    }
+
+    /// Reads a client's line. The error says why it is no answer to the request.
+    pub(crate) fn parse(line: &str, request: &Request) -> Result<Self, String> {
+        let Ok(Json::Object(fields)) = serde_json::from_str(line) else {
+            return Err("it is no JSON object in UTF-8; write other output to standard error".to_owned());
+        };
+        if let Some(name) = fields.keys().find(|name| !["type", "value", "error", "f", "key"].contains(&name.as_str()))
+        {
+            return Err(format!("it has the field `{name}`, but an answer has `type`, `value` and `error`"));
+        }
+        if fields.get("f").is_some_and(|function| function != request.function) {
+            return Err("its `f` is not that of the request".to_owned());
+        }
+        let name = fields.get("type").and_then(Json::as_str).unwrap_or_default();
+        let outcome =
+            [Outcome::Ok, Outcome::Fail, Outcome::Info].into_iter().find(|it| it.name().eq_ignore_ascii_case(name));
+        let outcome = outcome.ok_or(r#"its `type` must be "ok", "fail" or "info""#)?;
+        let value = match fields.get("value").filter(|_| outcome == Outcome::Ok) {
+            Some(value) => from_json(value),
+            None if outcome == Outcome::Ok
+                && matches!(request.function, "read" | "get" | "dequeue" | "generate" | "txn") =>
+            {
+                return Err(format!("a `{}` that is ok needs a `value`, which may be null", request.function));
+            }
+            None => request.value.clone(),
+        };
+        let text = |error: &Json| brief(&error.as_str().map_or_else(|| error.to_string(), str::to_owned));
+        Ok(Self { outcome, value, error: fields.get("error").filter(|error| !error.is_null()).map(text) })
+    }
+}
+
+/// Returns the start of a client's text.
+pub(crate) fn brief(text: &str) -> String {
+    let end = text.floor_char_boundary(LONGEST_ERROR);
+    format!("{}{}", &text[..end], if end < text.len() { "…" } else { "" })
+}
+
+pub(crate) fn to_json(value: &Value) -> Json {
+    if let Some(items) = value.items() {
+        return items.map(|item| to_json(&item)).collect();
+    }
+    if let Some(entries) = value.entries() {
+        let name = |key: &Value| key.as_text().map_or_else(|| key.to_string(), str::to_owned);
+        return entries.iter().map(|(key, value)| (name(key), to_json(value))).collect();
+    }
+    // EDN writes numbers and Booleans as JSON does, and `nil` is no JSON.
+    value.as_text().map_or_else(|| serde_json::from_str(&value.to_string()).unwrap_or(Json::Null), Json::from)
+}
+
+fn from_json(json: &Json) -> Value {
+    match json {
+        Json::Null => Value::NIL,
+        Json::Bool(value) => (*value).into(),
+        Json::Number(number) => Value::number(&number.to_string()),
+        Json::String(text) => text.as_str().into(),
+        Json::Array(items) => Value::list(items.iter().map(from_json)),
+        Json::Object(fields) => Value::map(fields.iter().map(|(name, value)| (name.as_str(), from_json(value)))),
+    }
+}
+
+const LONGEST_LINE: usize = 1 << 20;
+const LONGEST_ERROR: usize = 200;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_survive_json() {
+        let json = json!([null, true, -7, 1.5, "nil", "7", [["r", 1, []]], {"a": [1, 2]}]);
+        assert_eq!(to_json(&from_json(&json)), json);
+    }
+
+    #[test]
+    fn a_line_that_could_be_misunderstood_is_refused() {
+        let read = Request::new("read", 1, Value::NIL);
+        assert_eq!(Answer::parse(r#"{"f":"read","type":"OK","value":3}"#, &read).unwrap().value, 3.into());
+        for (line, cause) in [
+            ("connected", "no JSON object"),
+            (r#"{"type":"ok"}"#, "needs a `value`"),
+            (r#"{"type":"ok","val":3}"#, "the field `val`"),
+            (r#"{"type":"error"}"#, "its `type` must be"),
+            (r#"{"type":"ok","f":"write","value":3}"#, "not that of the request"),
+        ] {
+            let error = Answer::parse(line, &read).unwrap_err();
+            assert!(error.contains(cause), "{error}");
+        }
+    }
+}

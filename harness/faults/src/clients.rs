@@ -1,0 +1,276 @@
+//! The clients of a run, each with a thread, and the history that they share.
+
+use crate::client::{Answer, Connection, Received, brief};
+use crate::site::Site;
+use crate::{Error, lock};
+use proofmark_history::{HistoryBuilder, Outcome, Place};
+use proofmark_scenario::{Fault, Request, Rng, Workload};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard};
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+/// The state that the clients' threads share with the run. Events enter the history while it is locked, an invocation
+/// before its request is sent and a completion after its answer has arrived. So their order is that of real time.
+pub(crate) struct Clients {
+    pub(crate) phase: Phase,
+    pub(crate) workload: Box<dyn Workload + Send>,
+    pub(crate) history: HistoryBuilder,
+    pub(crate) errors: BTreeMap<usize, String>,
+    /// The first reason why the test cannot go on.
+    pub(crate) failure: Option<Error>,
+    /// The clients and the functions that have succeeded with an operation that was invoked since `successes_since`.
+    pub(crate) succeeded: (BTreeSet<usize>, BTreeSet<&'static str>),
+    /// The index of an operation.
+    successes_since: usize,
+    /// The clients that have completed an operation, whatever its outcome.
+    pub(crate) tried: BTreeSet<usize>,
+    /// The clients that have nothing left to do in this phase.
+    pub(crate) idle: BTreeSet<usize>,
+    /// Pauses of clients that have not begun.
+    pub(crate) waiting_pauses: Vec<Fault>,
+    /// Pauses that have begun, with their starts and ends.
+    pub(crate) pauses: Vec<(Fault, Duration, Option<Duration>)>,
+    answered_bytes: usize,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Phase {
+    Working,
+    Quiet,
+    FinalRequests,
+    Over,
+}
+
+/// The thread of one client.
+struct Worker<'a> {
+    site: &'a Site<'a>,
+    shared: &'a Mutex<Clients>,
+    index: usize,
+    /// The process in the history. As in Jepsen, it changes after each operation whose outcome is unknown.
+    process: i64,
+    connection: Option<Connection>,
+}
+
+impl Clients {
+    pub(crate) fn new(workload: Box<dyn Workload + Send>) -> Self {
+        Self {
+            phase: Phase::Working,
+            workload,
+            history: HistoryBuilder::new(),
+            errors: BTreeMap::new(),
+            failure: None,
+            succeeded: Default::default(),
+            successes_since: 0,
+            tried: BTreeSet::new(),
+            idle: BTreeSet::new(),
+            waiting_pauses: Vec::new(),
+            pauses: Vec::new(),
+            answered_bytes: 0,
+        }
+    }
+
+    pub(crate) fn enter(&mut self, phase: Phase) {
+        self.phase = phase;
+        self.idle.clear();
+    }
+
+    /// Counts only later operations as successes, and returns the functions that have succeeded so far.
+    pub(crate) fn forget_successes(&mut self) -> BTreeSet<&'static str> {
+        self.successes_since = self.history.operations().len();
+        std::mem::take(&mut self.succeeded).1
+    }
+
+    pub(crate) fn has_locks(&self) -> bool {
+        self.workload.holds_lock(0).is_some()
+    }
+
+    /// Returns a sentence if the history has reached its bound.
+    pub(crate) fn overflow(&self) -> Option<String> {
+        (self.history.operations().len() >= MOST_OPERATIONS || self.answered_bytes >= MOST_BYTES).then(|| {
+            let bound = format!("{MOST_OPERATIONS} operations or {} MiB of answers", MOST_BYTES >> 20);
+            format!("The history reached its bound of {bound}. Shorten the run, or raise the clients' `interval`.")
+        })
+    }
+
+    /// Returns a clause with the latest error of an operation.
+    pub(crate) fn latest_error(&self) -> String {
+        self.errors.last_key_value().map(|(_, error)| format!("; the latest error is: {error}")).unwrap_or_default()
+    }
+}
+
+/// Runs a client until the run is over.
+pub(crate) fn work(site: &Site<'_>, shared: &Mutex<Clients>, index: usize, seed: u64) {
+    let mut worker = Worker { site, shared, index, process: (index as u64).cast_signed(), connection: None };
+    if let Err(error) = worker.work(seed) {
+        worker.shared().failure.get_or_insert(error);
+    }
+}
+
+impl<'a> Worker<'a> {
+    fn work(&mut self, seed: u64) -> Result<(), Error> {
+        let [mut requests, mut pace] = [0, 1].map(|stream| Rng::of(seed, &[stream, self.index as u64]));
+        let (mut final_requests, mut unknown) = (None, 0);
+        loop {
+            let mut shared = self.shared();
+            let request = match shared.phase {
+                Phase::Over => return Ok(()),
+                Phase::Working if shared.overflow().is_none() => {
+                    Some(shared.workload.generate(self.index, &mut requests))
+                }
+                Phase::Working | Phase::Quiet => None,
+                Phase::FinalRequests => {
+                    final_requests.get_or_insert_with(|| shared.workload.final_requests()).first().cloned()
+                }
+            };
+            let Some(request) = request else {
+                shared.idle.insert(self.index);
+                drop(shared);
+                sleep(TICK);
+                continue;
+            };
+            drop(shared);
+            let (outcome, has_answered) = self.perform(&request)?;
+            if let (Some(requests), Outcome::Ok) = (&mut final_requests, outcome) {
+                requests.remove(0);
+            }
+            // Each unknown outcome makes the check harder, and each new process costs time.
+            unknown = if outcome == Outcome::Info || !has_answered { (unknown + 1).min(4) } else { 0 };
+            let backoff = if unknown == 0 { Duration::ZERO } else { BACKOFF * (1 << (unknown - 1)) };
+            self.rest(backoff + self.site.test.client.interval * pace.below(2_001) as u32 / 1_000);
+        }
+    }
+
+    /// Performs and records an operation. Returns its outcome, and whether the client has answered.
+    fn perform(&mut self, request: &Request) -> Result<(Outcome, bool), Error> {
+        if self.connection.is_none() {
+            self.connection = Some(Connection::open(&self.site.of_client(self.index))?);
+        }
+        let operation = {
+            let history = &mut self.shared().history;
+            let operation = history.invoke(self.process, request.function, request.value.clone(), self.now());
+            history.set_key(operation, request.key.clone());
+            operation
+        };
+        let Some((Answer { outcome, value, error }, has_answered)) = self.exchange(request)? else {
+            return Ok((Outcome::Info, false));
+        };
+        let mut shared = self.shared();
+        shared.history.complete(operation, outcome, value.clone(), self.now());
+        shared.errors.extend(error.map(|error| (operation, error)));
+        shared.tried.insert(self.index);
+        if outcome == Outcome::Ok && operation >= shared.successes_since {
+            shared.succeeded.0.insert(self.index);
+            shared.succeeded.1.insert(request.function);
+        }
+        // A new process knows nothing of the old one's locks, as after an unknown outcome.
+        let is_unknown = outcome == Outcome::Info || !has_answered;
+        shared.workload.observe(self.index, if is_unknown { Outcome::Info } else { outcome }, &value);
+        let is_replaced = !has_answered || is_unknown && shared.has_locks();
+        drop(shared);
+        if is_unknown {
+            self.process += (self.site.test.nemesis.clients.len() as u64).cast_signed();
+        }
+        if is_replaced {
+            self.connection = None;
+        }
+        Ok((outcome, has_answered))
+    }
+
+    /// Sends a request. Returns its answer and whether that is the client's own, or `None` if the run ends first.
+    fn exchange(&mut self, request: &Request) -> Result<Option<(Answer, bool)>, Error> {
+        let (site, index) = (self.site, self.index);
+        let refuse = |problem: String| {
+            let name = site.test.nemesis.clients[index].as_str();
+            site.error(format!("{name} {problem}"), &[name])
+        };
+        let Some(connection) = &mut self.connection else { return Ok(None) };
+        if let Received::Line(line) = connection.receive(Duration::ZERO).map_err(refuse)? {
+            let rule = "write one line for each request, and other output to standard error";
+            return Err(refuse(format!("has written `{}` without a request; {rule}", brief(&line))));
+        }
+        connection.send(request);
+        let (mut deadline, mut is_unread) = (Instant::now() + site.test.nodes.startup, true);
+        while self.shared().phase != Phase::Over {
+            deadline += self.pause_if_due(false);
+            let Some(connection) = &mut self.connection else { break };
+            if is_unread && !connection.has_unread() {
+                (deadline, is_unread) = (Instant::now() + site.test.client.timeout, false);
+            }
+            let reason = match connection.receive(TICK).map_err(refuse)? {
+                Received::Line(line) => {
+                    let answer = Answer::parse(&line, request);
+                    let answer = answer.map_err(|why| refuse(format!("has written `{}`, but {why}", brief(&line))))?;
+                    self.shared().answered_bytes += line.len();
+                    return Ok(Some((answer, true)));
+                }
+                Received::Nothing if Instant::now() < deadline => continue,
+                Received::Nothing => "the client did not answer in time",
+                Received::End => "the client ended",
+            };
+            // Once it is stopped, it can no longer read a request that is still in the pipe.
+            connection.process.pause();
+            let (outcome, more) = if connection.has_unread() {
+                (Outcome::Fail, ", and had not read the request")
+            } else {
+                (Outcome::Info, "")
+            };
+            return Ok(Some((Answer::missing(outcome, request, &format!("{reason}{more}")), false)));
+        }
+        Ok(None)
+    }
+
+    /// Waits between two operations.
+    fn rest(&self, time: Duration) {
+        let end = Instant::now() + time;
+        loop {
+            self.pause_if_due(true);
+            let left = end.saturating_duration_since(Instant::now());
+            if left.is_zero() || self.shared().phase == Phase::Over {
+                return;
+            }
+            sleep(left.min(TICK));
+        }
+    }
+
+    /// Pauses the client's processes if a fault is waiting for that, and returns for how long.
+    ///
+    /// The holder of a lock is paused between two operations, so that its next one begins after the pause.
+    fn pause_if_due(&self, is_resting: bool) -> Duration {
+        let (name, mut shared) = (&self.site.test.nemesis.clients[self.index], self.shared());
+        let holds_lock = shared.workload.holds_lock(self.index);
+        let is_due = |fault: &Fault| holds_lock.map_or_else(|| fault.hosts.contains(name), |holds| holds && is_resting);
+        let (Some(connection), Some(at)) = (&self.connection, shared.waiting_pauses.iter().position(is_due)) else {
+            return Duration::ZERO;
+        };
+        let mut fault = shared.waiting_pauses.remove(at);
+        fault.hosts = vec![name.clone()];
+        let (length, number) = (Duration::from_millis(fault.end_ms - fault.start_ms), shared.pauses.len());
+        shared.pauses.push((fault, self.site.started.elapsed(), None));
+        drop(shared);
+        let start = Instant::now();
+        connection.process.pause();
+        let end = Instant::now() + length;
+        while Instant::now() < end && self.shared().phase != Phase::Over {
+            sleep(TICK);
+        }
+        connection.process.resume();
+        self.shared().pauses[number].2 = Some(self.site.started.elapsed());
+        start.elapsed()
+    }
+
+    fn shared(&self) -> MutexGuard<'a, Clients> {
+        lock(self.shared)
+    }
+
+    fn now(&self) -> Place {
+        Place::new(None, self.site.started.elapsed().as_nanos().try_into().ok())
+    }
+}
+
+/// The time after which a thread that waits looks for changes.
+pub(crate) const TICK: Duration = Duration::from_millis(10);
+/// The rest after an unknown outcome. It doubles up to three times.
+const BACKOFF: Duration = Duration::from_millis(50);
+const MOST_OPERATIONS: usize = 1_000_000;
+const MOST_BYTES: usize = 256 << 20;

@@ -1,0 +1,406 @@
+//! The file that describes a test. `docs/reference/faults.md` defines it.
+
+mod item;
+
+use crate::Error;
+use crate::template::{Argument, List, Names, Template};
+use item::{Item, Table};
+use proofmark_input::excerpt::Wrong;
+use proofmark_input::names::InputError;
+use proofmark_scenario::workload::Selection;
+use proofmark_scenario::{FaultKind, Nemesis, Plan};
+use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use toml::de::DeTable;
+
+/// A fault test, as its file describes it.
+#[derive(Debug)]
+pub struct Test {
+    pub(crate) name: String,
+    /// The absolute path of the file's directory.
+    pub(crate) here: PathBuf,
+    pub(crate) nodes: Nodes,
+    pub(crate) client: Client,
+    pub(crate) workload: Selection,
+    pub(crate) workload_name: &'static str,
+    /// The generator of plans, which also has the names of the nodes and the clients.
+    pub(crate) nemesis: Nemesis,
+    fixed_plan: Option<Plan>,
+    pub(crate) own_faults: Vec<OwnFault>,
+    pub(crate) recovery: Duration,
+    pub(crate) quiet: Duration,
+    /// The model of the nodes' traces, and the file of each node.
+    pub(crate) trace: Option<(String, Template)>,
+}
+
+pub(crate) type Command = Vec<Argument>;
+pub(crate) type Environment = Vec<(String, Template)>;
+
+#[derive(Debug)]
+pub(crate) struct Nodes {
+    pub(crate) each: Vec<Node>,
+    pub(crate) ports: Vec<String>,
+    pub(crate) has_namespaces: bool,
+    pub(crate) init: Vec<Command>,
+    pub(crate) startup: Duration,
+    pub(crate) drops_root: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Node {
+    pub(crate) start: Command,
+    pub(crate) setup: Vec<Command>,
+    pub(crate) env: Environment,
+    pub(crate) files: Vec<(PathBuf, Template)>,
+    /// The command that tells whether it is ready. Without one, it is ready when it listens on `ready_port`.
+    pub(crate) ready: Option<Command>,
+    pub(crate) ready_port: usize,
+}
+
+#[derive(Debug)]
+pub(crate) struct Client {
+    pub(crate) command: Command,
+    pub(crate) env: Environment,
+    pub(crate) timeout: Duration,
+    pub(crate) interval: Duration,
+}
+
+#[derive(Debug)]
+pub(crate) struct OwnFault {
+    pub(crate) name: String,
+    pub(crate) begin: Vec<Command>,
+    pub(crate) end: Vec<Command>,
+}
+
+impl Test {
+    /// Reads a test. `variables` replace the values of the file's table `[variables]`.
+    ///
+    /// # Errors
+    /// If the file cannot be read or has a mistake, which the error shows with its line.
+    pub fn read(path: &Path, variables: &[(String, String)]) -> Result<Self, Error> {
+        Self::parse(&proofmark_input::read(path).map_err(Error::of_file)?, path, variables)
+    }
+
+    /// Like [`read`](Self::read), for the text of a file at this path.
+    ///
+    /// # Errors
+    /// If the text has a mistake.
+    pub fn parse(text: &str, path: &Path, variables: &[(String, String)]) -> Result<Self, Error> {
+        let show = |wrong: Wrong| Error::of_file(wrong.show(&path.display().to_string(), text));
+        let document = DeTable::parse(text).map_err(|error| {
+            let place = error.span().unwrap_or_default();
+            let place = text.floor_char_boundary(place.start)..text.ceil_char_boundary(place.end);
+            show(Wrong::new("this is not TOML", error.message(), place))
+        })?;
+        let root = Table::root(document.get_ref(), text, SECTIONS).map_err(show)?;
+        let mut names = read_variables(&root).map_err(show)?;
+        for (name, value) in variables {
+            if names.variables.insert(name.clone(), value.clone()).is_none() {
+                let known = names.variables.keys().map(String::as_str).filter(|known| known != name);
+                return Err(Error::new(InputError::unknown(&format!("variable of {}", path.display()), name, known)));
+            }
+        }
+        let here = std::path::absolute(path)?.parent().map(Path::to_owned).unwrap_or_default();
+        let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+        Self::of(&root, names, name, here).map_err(show)
+    }
+
+    /// Returns the name of the file without its extension.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns the model against which the nodes' traces are to be checked, if they record any.
+    pub fn trace_model(&self) -> Option<&str> {
+        self.trace.as_ref().map(|(model, _)| model.as_str())
+    }
+
+    /// Changes the length of the phase with faults.
+    ///
+    /// # Errors
+    /// If the file names a plan, or the time is too short for the faults or longer than a day.
+    pub fn set_duration(&mut self, duration: Duration) -> Result<(), Error> {
+        if self.fixed_plan.is_some() {
+            return Err(Error::new("the file names a plan, which has its own duration"));
+        }
+        if !(SHORTEST_DURATION..=Duration::from_hours(24)).contains(&duration) {
+            return Err(Error::new(format!("the duration must lie between {SHORTEST_DURATION:?} and a day")));
+        }
+        self.nemesis.duration_ms = duration.as_millis() as u64;
+        Ok(())
+    }
+
+    /// Returns the plan of a seed. If the file names a plan, the seed decides only the requests.
+    pub fn plan(&self, seed: u64) -> Plan {
+        match &self.fixed_plan {
+            Some(plan) => Plan::new(seed, plan.duration_ms, plan.faults.clone()),
+            None => self.nemesis.rounds(seed),
+        }
+    }
+
+    /// Reads a saved plan.
+    ///
+    /// # Errors
+    /// If the file is no plan, or the plan does not fit this test.
+    pub fn read_plan(&self, path: &Path) -> Result<Plan, Error> {
+        let text = proofmark_input::read(path).map_err(Error::of_file)?;
+        let plan = Plan::from_json(&text).map_err(Error::new).and_then(|plan| self.validate(&plan).map(|()| plan));
+        plan.map_err(|error| Error::new(format!("{}: {error}", path.display())))
+    }
+
+    pub(crate) fn validate(&self, plan: &Plan) -> Result<(), Error> {
+        plan.validate(&self.nemesis.servers, &self.nemesis.clients).map_err(Error::new)?;
+        for (fault, number) in plan.faults.iter().zip(1..) {
+            let problem = match fault.kind {
+                FaultKind::Command if self.own_faults.iter().any(|own| own.name == fault.name) => continue,
+                FaultKind::Command => format!("needs a table [fault.{}] in the test", fault.name),
+                kind if KINDS.iter().any(|&(_, known)| known == kind) => continue,
+                _ => "has a kind that only simulators can inject".to_owned(),
+            };
+            return Err(Error::new(format!("fault {number} of the plan ({fault}) {problem}")));
+        }
+        Ok(())
+    }
+
+    fn of(root: &Table<'_>, mut names: Names, name: String, here: PathBuf) -> Result<Self, Wrong> {
+        let nodes = Nodes::read(root, &mut names)?;
+        let names = &names;
+        let (client, clients) = Client::read(root, names)?;
+        let (workload_name, workload) = read_workload(root, names)?;
+        let trace = |item: &Item<'_>| {
+            let table = item.table(&["model", "file"])?;
+            let model = table.require("model", r#"model = "raft""#)?.text(names)?;
+            Ok((model, table.require("file", r#"file = "{dir}/trace.jsonl""#)?.template(names)?))
+        };
+        let mut test = Self {
+            name,
+            here,
+            nodes,
+            client,
+            workload,
+            workload_name,
+            nemesis: Nemesis::new(&names.nodes, &clients),
+            fixed_plan: None,
+            own_faults: Vec::new(),
+            recovery: Duration::from_mins(1),
+            quiet: Duration::from_secs(1),
+            trace: root.read("trace", trace)?,
+        };
+        test.nemesis.kinds = KINDS.map(|(_, kind)| kind).into();
+        for item in root.entries("fault")? {
+            test.add_own_fault(&item, names)?;
+        }
+        test.nemesis.kinds.extend((!test.own_faults.is_empty()).then_some(FaultKind::Command));
+        test.nemesis.duration_ms = test.nemesis.round_ms();
+        root.read("faults", |item| test.read_faults(item, names))?;
+        Ok(test)
+    }
+
+    fn add_own_fault(&mut self, item: &Item<'_>, names: &Names) -> Result<(), Wrong> {
+        let (name, table) = (item.key_name()?, item.table(&["nodes", "begin", "end"])?);
+        let node = |item: &Item<'_>| Ok(names.nodes[item.choice(names, "node", &names.nodes)?].clone());
+        let nodes = table.read("nodes", |item| {
+            item.names(names, MOST_NODES)?;
+            item.list("a list")?.iter().map(node).collect()
+        })?;
+        self.nemesis.commands.push((name.clone(), nodes.unwrap_or_else(|| names.nodes.clone())));
+        let begin = table.require("begin", r#"begin = [["program", "{address}"]]"#)?.commands(names)?;
+        let end = table.read("end", |item| item.commands(names))?.unwrap_or_default();
+        self.own_faults.push(OwnFault { name, begin, end });
+        Ok(())
+    }
+
+    fn read_faults(&mut self, item: &Item<'_>, names: &Names) -> Result<(), Wrong> {
+        let table = item.table(&["kinds", "timeout", "duration", "plan", "recovery", "quiet"])?;
+        let time = |key, least| table.read(key, |item| item.time(names, least));
+        if let Some(item) = table.get("kinds") {
+            let known = KINDS.map(|(name, _)| name);
+            let kind = |item: &Item<'_>| Ok(KINDS[item.choice(names, "kind of fault", &known)?].1);
+            let wanted: Vec<_> =
+                item.list(r#"a list, such as ["kill"]"#)?.iter().map(kind).collect::<Result<_, _>>()?;
+            self.nemesis.kinds.retain(|kind| *kind == FaultKind::Command || wanted.contains(kind));
+        }
+        let timeout = time("timeout", Duration::from_millis(10))?.unwrap_or(Duration::from_secs(1));
+        self.nemesis.timeout_ms = timeout.as_millis() as u64;
+        let round = Duration::from_millis(self.nemesis.round_ms()).min(Duration::from_hours(24));
+        self.nemesis.duration_ms = time("duration", SHORTEST_DURATION)?.unwrap_or(round).as_millis() as u64;
+        self.recovery = time("recovery", Duration::from_millis(1))?.unwrap_or(self.recovery);
+        self.quiet = time("quiet", Duration::ZERO)?.unwrap_or(timeout);
+        let Some(item) = table.get("plan") else { return Ok(()) };
+        let file = item.text(names)?;
+        // An empty name lets a variable choose between a plan and random faults.
+        if !file.is_empty() {
+            let plan = self.read_plan(&self.here.join(file));
+            self.fixed_plan = Some(plan.map_err(|error| item.wrong("this plan cannot be used", error.to_string()))?);
+        }
+        Ok(())
+    }
+}
+
+impl Nodes {
+    /// Reads the nodes, and adds their names, their ports and the lists to the placeholders.
+    fn read(root: &Table<'_>, names: &mut Names) -> Result<Self, Wrong> {
+        let keys = [&["count", "names", "ports", "network", "init", "startup", "drop_root"], NODE_KEYS].concat();
+        let table = root.require("nodes", "a table [nodes]")?.table(&keys)?;
+        names.nodes = match (table.get("names"), table.get("count")) {
+            (Some(_), Some(count)) => return Err(count.wrong_key("`nodes` has both `count` and `names`", "remove one")),
+            (Some(item), None) => item.names(names, MOST_NODES)?,
+            (None, _) => {
+                let count = table.require("count", "count = 3")?.number(names, 1..=MOST_NODES)?;
+                (1..=count).map(|id| format!("n{id}")).collect()
+            }
+        };
+        if let (Some(item), Some(name)) = (table.get("names"), names.nodes.iter().find(|name| is_reserved(name))) {
+            return Err(item.wrong(format!("no node can be named `{name}`"), "clients and placeholders use this name"));
+        }
+        names.ports = table.read("ports", |item| item.names(names, MOST_PORTS))?.unwrap_or(vec!["client".to_owned()]);
+        read_lists(root, names)?;
+        let mut each = vec![Node::default().with(&table, names)?; names.nodes.len()];
+        for item in root.entries("node")? {
+            let index = item.key_choice("node", &names.nodes)?;
+            each[index] = each[index].clone().with(&item.table(NODE_KEYS)?, names)?;
+        }
+        if each.iter().any(|node| node.start.is_empty()) {
+            table.require("start", r#"start = ["server", "--listen", "{address}"]"#)?;
+        }
+        let network = table.read("network", |item| item.choice(names, "network", &["proxies", "namespaces"]))?;
+        let startup = table.read("startup", |item| item.time(names, Duration::from_millis(1)))?;
+        Ok(Self {
+            each,
+            ports: names.ports.clone(),
+            has_namespaces: network == Some(1),
+            init: table.read("init", |item| item.commands(names))?.unwrap_or_default(),
+            startup: startup.unwrap_or(Duration::from_mins(1)),
+            drops_root: table.read("drop_root", |item| item.flag(names))?.unwrap_or(false),
+        })
+    }
+}
+
+impl Node {
+    /// Applies the settings of a table.
+    fn with(mut self, table: &Table<'_>, names: &Names) -> Result<Self, Wrong> {
+        self.start = table.read("start", |item| item.command(names))?.unwrap_or(self.start);
+        self.setup = table.read("setup", |item| item.commands(names))?.unwrap_or(self.setup);
+        self.env.extend(read_environment(table, names)?);
+        for item in table.entries("files")? {
+            let path = PathBuf::from(item.key);
+            if item.key.is_empty() || !path.components().all(|part| matches!(part, Component::Normal(_))) {
+                return Err(
+                    item.wrong_key("a file must lie in the node's directory", "write a relative path without `..`")
+                );
+            }
+            if item.is_table() {
+                return Err(item.wrong_key("a file needs a text", r#"put a name with a dot in quotes: "a.conf" = "…""#));
+            }
+            self.files.push((path, item.template(names)?));
+        }
+        match table.get("ready") {
+            Some(item) if item.is_list() => self.ready = Some(item.command(names)?),
+            Some(item) => (self.ready, self.ready_port) = (None, item.choice(names, "port", &names.ports)?),
+            None => {}
+        }
+        Ok(self)
+    }
+}
+
+impl Client {
+    /// Returns the settings and the names of the clients.
+    fn read(root: &Table<'_>, names: &Names) -> Result<(Self, Vec<String>), Wrong> {
+        let names = &Names { has_client: true, ..names.clone() };
+        let keys = ["command", "count", "env", "timeout", "interval"];
+        let table = root.require("client", "a table [client]")?.table(&keys)?;
+        let time = |key, least| table.read(key, |item| item.time(names, least));
+        let client = Self {
+            command: table.require("command", r#"command = ["python3", "client.py", "{address}"]"#)?.command(names)?,
+            env: read_environment(&table, names)?,
+            timeout: time("timeout", Duration::from_millis(1))?.unwrap_or(Duration::from_secs(2)),
+            interval: time("interval", Duration::ZERO)?.unwrap_or(Duration::from_millis(20)),
+        };
+        let count = table.read("count", |item| item.number(names, 1..=MOST_CLIENTS))?.unwrap_or(5);
+        Ok((client, (0..count).map(|index| format!("client-{index}")).collect()))
+    }
+}
+
+fn read_workload(root: &Table<'_>, names: &Names) -> Result<(&'static str, Selection), Wrong> {
+    let item = root.require("workload", "a table [workload]")?;
+    let entries = item.entries()?;
+    let table = item.table(&entries.iter().map(|entry| entry.key).collect::<Vec<_>>())?;
+    let name =
+        Selection::NAMES[table.require("name", r#"name = "register""#)?.choice(names, "workload", Selection::NAMES)?];
+    let mut selection = Selection::new(name).ok_or_else(|| item.wrong_key("this workload is unknown", ""))?;
+    item.table(&[&["name"], selection.options()].concat())?;
+    for entry in entries.iter().filter(|entry| entry.key != "name") {
+        let refuse = |reason| entry.wrong(format!("`{}` cannot have this value", entry.key), reason);
+        selection.set(entry.key, &entry.text(names)?).map_err(refuse)?;
+    }
+    Ok((name, selection))
+}
+
+fn read_variables(root: &Table<'_>) -> Result<Names, Wrong> {
+    let mut names = Names::default();
+    for item in root.entries("variables")? {
+        names.variables.insert(new_name(&item, &names)?, item.raw()?.to_owned());
+    }
+    Ok(names)
+}
+
+fn read_lists(root: &Table<'_>, names: &mut Names) -> Result<(), Wrong> {
+    // Lists within lists would grow exponentially.
+    let inner = &names.clone();
+    for item in root.entries("lists")? {
+        let list = if item.is_table() {
+            let table = item.table(&["each", "separator", "others"])?;
+            List {
+                each: table.require("each", r#"each = "{address}""#)?.template(inner)?,
+                separator: table.read("separator", |item| item.text(inner))?.unwrap_or(",".to_owned()),
+                only_others: table.read("others", |item| item.flag(inner))?.unwrap_or(false),
+            }
+        } else {
+            List { each: item.template(inner)?, separator: ",".to_owned(), only_others: false }
+        };
+        names.lists.insert(new_name(&item, names)?, Arc::new(list));
+    }
+    Ok(())
+}
+
+fn read_environment(table: &Table<'_>, names: &Names) -> Result<Environment, Wrong> {
+    let variable = |item: &Item<'_>| {
+        if item.key.is_empty() || item.key.contains(['=', '\0']) {
+            return Err(item.wrong_key("this cannot name an environment variable", "write NAME = \"value\""));
+        }
+        Ok((item.key.to_owned(), item.template(names)?))
+    };
+    table.entries("env")?.iter().map(variable).collect()
+}
+
+/// Returns the key of an item as the name of a new placeholder.
+fn new_name(item: &Item<'_>, names: &Names) -> Result<String, Wrong> {
+    if names.is_taken(item.key) {
+        return Err(item.wrong_key(format!("the placeholder `{{{}}}` exists already", item.key), "choose another name"));
+    }
+    item.key_name()
+}
+
+fn is_reserved(node: &str) -> bool {
+    node.starts_with("client-") || ["port", "address", CONTROL].contains(&node)
+}
+
+/// The host of `init` and of the user's faults, which no fault affects.
+pub(crate) const CONTROL: &str = "commands";
+
+const SECTIONS: &[&str] = &["nodes", "node", "lists", "client", "workload", "faults", "fault", "trace", "variables"];
+const NODE_KEYS: &[&str] = &["start", "setup", "env", "files", "ready"];
+const KINDS: [(&str, FaultKind); 7] = [
+    ("kill", FaultKind::Kill),
+    ("pause", FaultKind::Pause),
+    ("pause-client", FaultKind::PauseClient),
+    ("partition", FaultKind::Partition),
+    ("one-way-partition", FaultKind::OneWayPartition),
+    ("delay", FaultKind::Delay),
+    ("reset", FaultKind::Reset),
+];
+const SHORTEST_DURATION: Duration = Duration::from_millis(100);
+const MOST_NODES: usize = 16;
+const MOST_PORTS: usize = 8;
+const MOST_CLIENTS: usize = 64;

@@ -1,0 +1,475 @@
+//! One run of a test: the start, the faults, the recovery and the final requests.
+
+use crate::clients::{self, Clients, Phase, TICK};
+use crate::config::{CONTROL, Command, Test};
+use crate::network::LinkFault;
+use crate::process::Launch;
+use crate::record::{Death, HostLog, InjectedFault, Record};
+use crate::site::Site;
+use crate::{ActiveFault, Cluster, Error, Report, Run, Schedule, Step, Watch, lock};
+use proofmark_history::Limits;
+use proofmark_scenario::{Fault, FaultKind, Plan};
+use std::collections::{BTreeMap, BTreeSet};
+use std::process::ExitStatus;
+use std::sync::Mutex;
+use std::thread::{self, sleep};
+use std::time::{Duration, Instant};
+
+struct Runner<'a> {
+    site: &'a Site<'a>,
+    test: &'a Test,
+    watch: &'a dyn Watch,
+    clients: &'a Mutex<Clients>,
+    cluster: Cluster,
+    faults: Vec<InjectedFault>,
+    /// The faults that have not ended, by their indices in the plan, each with its index in `faults`.
+    active: BTreeMap<usize, (usize, Option<ActiveFault>)>,
+    faults_end: Option<Duration>,
+    has_started: bool,
+    bypasses_links: bool,
+    deaths: Vec<Death>,
+}
+
+/// The reason why a run ends early.
+enum Stop {
+    Interrupted,
+    Death,
+    /// The sentence says what has not succeeded.
+    Unrecovered(String),
+    /// The sentence says which bound was reached.
+    Truncated(String),
+    Failed(Error),
+}
+
+/// Ends the clients' threads when it is dropped, also by a panic.
+struct Ending<'a>(&'a Mutex<Clients>);
+
+pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
+    let site = Site::new(test)?;
+    let clients = Mutex::new(Clients::new(test.workload.build()));
+    let mut runner = Runner {
+        site: &site,
+        test,
+        watch,
+        clients: &clients,
+        cluster: Cluster::new(site.network.clone()),
+        faults: Vec::new(),
+        active: BTreeMap::new(),
+        faults_end: None,
+        has_started: false,
+        bypasses_links: false,
+        deaths: Vec::new(),
+    };
+    let ended = runner.start().and_then(|()| {
+        thread::scope(|scope| {
+            let (_ending, site, clients) = (Ending(&clients), &site, &clients);
+            for index in 0..test.nemesis.clients.len() {
+                scope.spawn(move || clients::work(site, clients, index, plan.seed));
+            }
+            runner.exercise(plan)
+        })
+    });
+    let record = runner.finish(plan, ended.err())?;
+    let traces = test.trace.iter().flat_map(|(_, file)| site.paths(file)).collect();
+    Ok(Run { report: Report::new(record), plan: plan.clone(), traces, _directory: site.directory })
+}
+
+impl Runner<'_> {
+    fn start(&mut self) -> Result<(), Stop> {
+        let (site, nodes) = (self.site, &self.test.nodes);
+        self.watch.progress("starting the nodes");
+        for (index, node) in nodes.each.iter().enumerate() {
+            site.write_files(index)?;
+            for command in &node.setup {
+                let status = self.execute(&site.of_node(index, command), Instant::now() + nodes.startup)?;
+                if let Some(problem) = problem_of(status) {
+                    let name = site.name(index);
+                    return Err(site.error(format!("a command of {name}'s `setup` {problem}"), &[name]).into());
+                }
+            }
+        }
+        for (index, node) in nodes.each.iter().enumerate() {
+            self.cluster.start(site.name(index), site.of_node(index, &node.start)).map_err(Error::from)?;
+        }
+        for (index, node) in nodes.each.iter().enumerate() {
+            let name = site.name(index);
+            if let Some(command) = &node.ready {
+                self.repeat(&site.of_node(index, command), &format!("the command `ready` of {name}"), name)?;
+            } else if !self.wait(nodes.startup, |_| site.network.is_listening(name, node.ready_port))? {
+                let (address, limit) = (site.network.listen_address(name, node.ready_port), nodes.startup);
+                let text =
+                    format!("{name} does not listen on {address} after {limit:?}; give it {{host}} and {{port}}");
+                return Err(site.error(text, &[name]).into());
+            }
+        }
+        self.run_commands(&nodes.init, 0, "a command of `init`")
+    }
+
+    fn exercise(&mut self, plan: &Plan) -> Result<(), Stop> {
+        let Test { nemesis, nodes, recovery, quiet, .. } = self.test;
+        let (count, network) = (nemesis.clients.len(), &self.site.network);
+        self.await_first_success()?;
+        self.has_started = true;
+        // A delay of nothing counts the traffic between nodes. They can bypass proxies, but not namespaces.
+        let is_counted = !nodes.has_namespaces && plan.faults.iter().any(|fault| self.separates_nodes(fault));
+        let counter =
+            is_counted.then(|| network.begin(LinkFault::Delay(Duration::ZERO), &nemesis.servers, &nemesis.servers));
+        self.inject(plan)?;
+        if let Some(counter) = counter {
+            self.bypasses_links = counter.and_then(|counter| network.end(counter)).map_err(Error::from)?.is_empty();
+        }
+        self.recover()?;
+        lock(self.clients).enter(Phase::Quiet);
+        if lock(self.clients).workload.final_requests().is_empty() {
+            return self.wait(*recovery, |clients| lock(clients).idle.len() == count).map(drop);
+        }
+        self.wait(*recovery, |clients| lock(clients).idle.len() == count)?;
+        self.wait(*quiet, |_| false)?;
+        lock(self.clients).enter(Phase::FinalRequests);
+        if self.wait(*recovery, |clients| lock(clients).idle.len() == count)? {
+            return Ok(());
+        }
+        let clients = lock(self.clients);
+        let (late, error) = (self.clients_outside(&clients.idle), clients.latest_error());
+        Err(Stop::Unrecovered(format!("The final requests of {late} did not succeed within {recovery:?}{error}.")))
+    }
+
+    fn await_first_success(&mut self) -> Result<(), Stop> {
+        let (limit, names) = (self.test.nodes.startup, &self.test.nemesis.clients);
+        let has_succeeded = |clients: &Mutex<Clients>| !lock(clients).succeeded.0.is_empty();
+        let failure = |this: &Self, time: Duration| {
+            let clients = lock(this.clients);
+            let hint = if clients.errors.values().any(|error| error.contains("in time")) { FLUSH } else { "" };
+            let text =
+                format!("no operation has succeeded after {time:?} without faults{}{hint}", clients.latest_error());
+            this.site.error(text, &[&names[0], this.site.name(0)])
+        };
+        if !self.wait(limit.min(PATIENCE), has_succeeded)? {
+            if limit > PATIENCE {
+                self.watch.progress(&failure(self, PATIENCE).to_string());
+            }
+            if !self.wait(limit.saturating_sub(PATIENCE), has_succeeded)? {
+                return Err(failure(self, limit).into());
+            }
+        }
+        // The other clients may still be starting, or may be waiting for a lock.
+        self.wait(PATIENCE, |clients| lock(clients).tried.len() == names.len()).map(drop)
+    }
+
+    /// Executes the plan. Its clock stands still during a step, so a slow restart does not shorten the next fault.
+    fn inject(&mut self, plan: &Plan) -> Result<(), Stop> {
+        let (mut schedule, mut start) = (Schedule::new(plan), Instant::now());
+        while !schedule.is_over() || start.elapsed() < Duration::from_millis(plan.duration_ms) {
+            self.supervise()?;
+            let before = Instant::now();
+            match schedule.due(start.elapsed()) {
+                Some(Step::Begin(index)) => self.begin(index, &plan.faults[index])?,
+                Some(Step::End(index)) => self.end(index)?,
+                None => {
+                    sleep(TICK);
+                    continue;
+                }
+            }
+            start += before.elapsed();
+        }
+        self.drop_waiting_pauses();
+        self.wait(Duration::MAX, |clients| lock(clients).pauses.iter().all(|(.., end)| end.is_some()))?;
+        self.faults_end = Some(self.site.started.elapsed());
+        Ok(())
+    }
+
+    fn begin(&mut self, index: usize, fault: &Fault) -> Result<(), Stop> {
+        if self.is_left_out(fault) {
+            return Ok(());
+        }
+        let is_of_holder = fault.kind == FaultKind::PauseClient && lock(self.clients).has_locks();
+        self.watch.progress(&if is_of_holder {
+            "pause of the lock's next holder".to_owned()
+        } else {
+            fault.to_string()
+        });
+        if fault.kind == FaultKind::PauseClient {
+            let clients = &mut lock(self.clients);
+            let hosts = if is_of_holder { &fault.hosts[..1] } else { &fault.hosts };
+            for host in hosts {
+                let mut pause = fault.clone();
+                pause.hosts = vec![host.clone()];
+                clients.waiting_pauses.push(pause);
+            }
+            return Ok(());
+        }
+        let (start, number) = (self.site.started.elapsed(), self.faults.len());
+        self.faults.push(InjectedFault { fault: fault.clone(), start, end: start, had_effect: false });
+        match fault.kind {
+            FaultKind::Command => {
+                self.active.insert(index, (number, None));
+                self.run_own(fault, true)?;
+                self.faults[number].had_effect = true;
+            }
+            FaultKind::Reset => {
+                // Clients that connect for each request have no connection most of the time.
+                let network = &self.site.network;
+                let has_hit = |_: &_| network.reset(&fault.hosts, &fault.peers).is_ok_and(|effect| !effect.is_empty());
+                let had_effect = self.wait(RESET_PATIENCE, has_hit)?;
+                let now = self.site.started.elapsed();
+                self.faults[number] = InjectedFault { fault: fault.clone(), start: now, end: now, had_effect };
+            }
+            _ => drop(self.active.insert(index, (number, Some(self.cluster.begin(fault).map_err(Error::from)?)))),
+        }
+        Ok(())
+    }
+
+    fn end(&mut self, index: usize) -> Result<(), Stop> {
+        let Some((number, active)) = self.active.remove(&index) else { return Ok(()) };
+        self.faults[number].end = self.site.started.elapsed();
+        match active {
+            Some(active) => self.faults[number].had_effect = !self.cluster.end(active).map_err(Error::from)?.is_empty(),
+            None => self.run_own(&self.faults[number].fault.clone(), false)?,
+        }
+        Ok(())
+    }
+
+    fn run_own(&mut self, fault: &Fault, is_begin: bool) -> Result<(), Stop> {
+        let test = self.test;
+        let nodes = (0..test.nodes.each.len()).filter(|&node| fault.hosts.contains(&test.nemesis.servers[node]));
+        for (own, node) in test.own_faults.iter().filter(|own| own.name == fault.name).cycle().zip(nodes) {
+            let commands = if is_begin { &own.begin } else { &own.end };
+            self.run_commands(commands, node, &format!("a command of the fault `{}`", own.name))?;
+        }
+        Ok(())
+    }
+
+    /// Waits until each client has succeeded again, and each function that ever has. A lock need not be fair, so it is
+    /// enough that any client gets it.
+    fn recover(&mut self) -> Result<(), Stop> {
+        self.watch.progress("waiting for the recovery");
+        let (count, limit) = (self.test.nemesis.clients.len(), self.test.recovery);
+        let functions = lock(self.clients).forget_successes();
+        let has_each_client = |clients: &Clients| clients.has_locks() || clients.succeeded.0.len() == count;
+        let has_recovered = |clients: &Mutex<Clients>| {
+            let clients = lock(clients);
+            has_each_client(&clients) && clients.succeeded.1.is_superset(&functions)
+        };
+        if self.wait(limit, has_recovered)? {
+            return Ok(());
+        }
+        let clients = lock(self.clients);
+        let what = if has_each_client(&clients) {
+            let missing: Vec<_> = functions.difference(&clients.succeeded.1).map(|name| format!("`{name}`")).collect();
+            missing.join(" or ")
+        } else {
+            format!("operation of {}", self.clients_outside(&clients.succeeded.0))
+        };
+        Err(Stop::Unrecovered(format!(
+            "No {what} succeeded within {limit:?} of the last fault{}.",
+            clients.latest_error()
+        )))
+    }
+
+    fn run_commands(&mut self, commands: &[Command], node: usize, what: &str) -> Result<(), Stop> {
+        commands.iter().try_for_each(|command| self.repeat(&self.site.of_user(node, command), what, CONTROL))
+    }
+
+    /// Runs a command until it succeeds, within the time limit of a start.
+    fn repeat(&mut self, launch: &Launch, what: &str, host: &str) -> Result<(), Stop> {
+        let (start, limit, mut has_told) = (Instant::now(), self.test.nodes.startup, false);
+        while let Some(problem) = problem_of(self.execute(launch, start + limit)?) {
+            let error = |time: Duration| self.site.error(format!("after {time:?}, {what} still {problem}"), &[host]);
+            if start.elapsed() + RETRY >= limit {
+                return Err(error(limit).into());
+            }
+            if start.elapsed() > PATIENCE && !std::mem::replace(&mut has_told, true) {
+                self.watch.progress(&error(PATIENCE).to_string());
+            }
+            self.wait(RETRY, |_| false)?;
+        }
+        Ok(())
+    }
+
+    /// Runs a command once, and returns its status unless the deadline comes first.
+    fn execute(&mut self, launch: &Launch, deadline: Instant) -> Result<Option<ExitStatus>, Stop> {
+        let process = launch.spawn().map_err(Error::from)?;
+        self.wait(deadline.saturating_duration_since(Instant::now()), |_| process.wait(TICK).is_some())?;
+        Ok(process.wait(Duration::ZERO))
+    }
+
+    /// Waits for a condition, and returns whether it has come to hold within the limit.
+    fn wait(&mut self, limit: Duration, condition: impl Fn(&Mutex<Clients>) -> bool) -> Result<bool, Stop> {
+        let start = Instant::now();
+        loop {
+            self.supervise()?;
+            if condition(self.clients) {
+                return Ok(true);
+            }
+            if start.elapsed() >= limit {
+                return Ok(false);
+            }
+            sleep(TICK);
+        }
+    }
+
+    /// Returns an error if the run must end.
+    fn supervise(&mut self) -> Result<(), Stop> {
+        if self.watch.is_interrupted() {
+            return Err(Stop::Interrupted);
+        }
+        self.note_deaths();
+        match self.deaths.first() {
+            Some(_) if self.has_started => return Err(Stop::Death),
+            Some(Death { node, status, .. }) => {
+                return Err(self
+                    .site
+                    .error(format!("{node} has ended before the first fault ({status})"), &[node])
+                    .into());
+            }
+            None => {}
+        }
+        let mut clients = lock(self.clients);
+        clients.failure.take().map(Stop::Failed).or_else(|| clients.overflow().map(Stop::Truncated)).map_or(Ok(()), Err)
+    }
+
+    fn note_deaths(&mut self) {
+        let at = self.site.started.elapsed();
+        let death = |(node, status): (String, ExitStatus)| Death { node, at, status: status.to_string() };
+        self.deaths.extend(self.cluster.exits().into_iter().map(death));
+    }
+
+    /// Records the pauses for which no client was ready as faults without effect.
+    fn drop_waiting_pauses(&mut self) {
+        let now = self.site.started.elapsed();
+        let missed = |fault| InjectedFault { fault, start: now, end: now, had_effect: false };
+        self.faults.extend(lock(self.clients).waiting_pauses.drain(..).map(missed));
+    }
+
+    /// Kills the nodes, and checks the history.
+    fn finish(mut self, plan: &Plan, stop: Option<Stop>) -> Result<Record, Error> {
+        let (site, now) = (self.site, self.site.started.elapsed());
+        self.cluster.kill(&self.test.nemesis.servers);
+        self.note_deaths();
+        let (mut unrecovered, mut truncated, mut is_interrupted) = (None, None, false);
+        match stop {
+            Some(Stop::Failed(error)) => return Err(error),
+            Some(Stop::Unrecovered(sentence)) => unrecovered = Some(sentence),
+            Some(Stop::Truncated(sentence)) => truncated = Some(sentence),
+            Some(Stop::Interrupted) => is_interrupted = true,
+            Some(Stop::Death) | None => {}
+        }
+        // Retired nodes are not restarted at the end of their faults.
+        self.test.nemesis.servers.iter().for_each(|name| self.cluster.retire(name));
+        for (number, active) in std::mem::take(&mut self.active).into_values() {
+            let impact = active.and_then(|active| self.cluster.end(active).ok());
+            self.faults[number].had_effect |= impact.is_some_and(|impact| !impact.is_empty());
+            self.faults[number].end = now;
+        }
+        let mut clients = lock(self.clients);
+        let paused = |(fault, start, end): (_, _, Option<_>)| InjectedFault {
+            fault,
+            start,
+            end: end.unwrap_or(now),
+            had_effect: true,
+        };
+        self.faults.extend(clients.pauses.drain(..).map(paused));
+        self.faults.sort_by_key(|fault| fault.start);
+        let history = std::mem::take(&mut clients.history).finish();
+        self.watch.progress("checking the history");
+        let (workload, operations) = (&mut clients.workload, &history);
+        let checked = self.within_limits(move |limits| workload.check(operations, limits));
+        if let (Err(error), true) = (&checked, self.deaths.is_empty()) {
+            return Err(Error::new(format!(
+                "a client has answered with a value that the workload does not allow: {error}"
+            )));
+        }
+        let log = |(host, log): &(String, crate::process::Log)| HostLog {
+            host: host.clone(),
+            lines: log.lines().into_iter().map(|line| (line.at, line.text)).collect(),
+            omitted: log.omitted(),
+        };
+        Ok(Record {
+            name: self.test.name.clone(),
+            workload: self.test.workload_name.to_owned(),
+            seed: plan.seed,
+            history,
+            checked,
+            errors: std::mem::take(&mut clients.errors),
+            notes: self.left_out(plan).into_iter().collect(),
+            faults: self.faults,
+            faults_end: self.faults_end.unwrap_or(now),
+            bypasses_links: self.bypasses_links,
+            unrecovered,
+            deaths: self.deaths,
+            logs: site.logs.iter().map(log).collect(),
+            is_interrupted: is_interrupted || self.watch.is_interrupted(),
+            truncated,
+        })
+    }
+
+    /// Runs a check that the watch can stop. After an interruption, it gets a moment to check what there is.
+    fn within_limits<T: Send>(&self, check: impl FnOnce(&Limits) -> T + Send) -> T {
+        let (limits, start) = (&Limits::default().with_timeout(LONGEST_CHECK), Instant::now());
+        thread::scope(|scope| {
+            let checker = scope.spawn(move || check(limits));
+            while !checker.is_finished() {
+                if self.watch.is_interrupted() && start.elapsed() > Duration::from_secs(2) {
+                    limits.stop("The check was interrupted.");
+                }
+                self.watch.checking(limits);
+                sleep(TICK);
+            }
+            checker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        })
+    }
+
+    fn is_left_out(&self, fault: &Fault) -> bool {
+        fault.kind.is_of_network() && self.site.unavailable.is_some()
+    }
+
+    /// Returns a sentence that names the kinds of fault that the network cannot inject.
+    fn left_out(&self, plan: &Plan) -> Option<String> {
+        let faults = plan.faults.iter().filter(|fault| self.is_left_out(fault));
+        let kinds = Vec::from_iter(faults.map(|fault| fault.kind.to_string()).collect::<BTreeSet<_>>());
+        let reason = self.site.unavailable.as_ref().filter(|_| !kinds.is_empty())?;
+        Some(format!(
+            "These faults were left out, since namespaces are not available ({reason}): {}.",
+            kinds.join(", ")
+        ))
+    }
+
+    fn separates_nodes(&self, fault: &Fault) -> bool {
+        let has_node = |hosts: &[String]| hosts.iter().any(|host| self.test.nemesis.servers.contains(host));
+        has_node(&fault.hosts) && has_node(&fault.peers)
+    }
+
+    fn clients_outside(&self, indices: &BTreeSet<usize>) -> String {
+        let names = self.test.nemesis.clients.iter().enumerate().filter(|(index, _)| !indices.contains(index));
+        names.map(|(_, name)| name.as_str()).collect::<Vec<_>>().join(", ")
+    }
+}
+
+impl From<Error> for Stop {
+    fn from(error: Error) -> Self {
+        Self::Failed(error)
+    }
+}
+
+impl Drop for Ending<'_> {
+    fn drop(&mut self) {
+        lock(self.0).enter(Phase::Over);
+    }
+}
+
+/// Returns how a command has failed, if it has.
+fn problem_of(status: Option<ExitStatus>) -> Option<String> {
+    match status {
+        Some(status) => (!status.success()).then(|| format!("fails ({status})")),
+        None => Some("does not end".to_owned()),
+    }
+}
+
+const FLUSH: &str = " (does it flush its output?)";
+/// The time after which the user is told why the start takes long.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// The time between two attempts of a command.
+const RETRY: Duration = Duration::from_millis(200);
+/// The time for which a reset waits for a connection.
+const RESET_PATIENCE: Duration = Duration::from_millis(500);
+const LONGEST_CHECK: Duration = Duration::from_mins(5);

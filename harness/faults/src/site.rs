@@ -1,0 +1,117 @@
+//! The surroundings of one run: its directory, its network and its logs, and the commands that run in them.
+
+use crate::Error;
+use crate::config::{CONTROL, Command, Environment, Test};
+use crate::network::{Host, Network};
+use crate::process::{Launch, Log};
+use crate::template::{Scope, Template};
+use std::collections::BTreeSet;
+use std::fmt::Write;
+use std::io::ErrorKind;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Instant;
+use std::{fs, iter};
+use tempfile::TempDir;
+
+pub(crate) struct Site<'a> {
+    pub(crate) test: &'a Test,
+    pub(crate) started: Instant,
+    pub(crate) network: Arc<Network>,
+    /// The reason why the network has no faults.
+    pub(crate) unavailable: Option<String>,
+    /// The logs of the nodes, the clients and the user's commands.
+    pub(crate) logs: Vec<(String, Log)>,
+    pub(crate) directory: TempDir,
+}
+
+impl<'a> Site<'a> {
+    pub(crate) fn new(test: &'a Test) -> Result<Self, Error> {
+        let nodes = test.nemesis.servers.iter().map(|name| (name.as_str(), test.nodes.ports.len()));
+        let others = test.nemesis.clients.iter().map(String::as_str).chain(iter::once(CONTROL));
+        let names: Vec<_> = nodes.chain(others.map(|name| (name, 0))).collect();
+        let hosts: Vec<_> = names.iter().map(|&(name, ports)| Host::new(name, ports)).collect();
+        let wanted = if test.nodes.has_namespaces { Network::namespaces(&hosts) } else { Network::proxies(&hosts) };
+        let (network, unavailable) = match wanted {
+            Err(error) if error.kind() == ErrorKind::Unsupported => (Network::direct(&hosts), Some(error.to_string())),
+            network => (network, None),
+        };
+        let network = Arc::new(network.map_err(|error| Error::new(format!("cannot set up the network: {error}")))?);
+        let directory = TempDir::with_prefix("proofmark-faults-")?;
+        let started = Instant::now();
+        let logs = names.iter().map(|&(name, _)| (name.to_owned(), Log::new(started, LOG_BYTES))).collect();
+        Ok(Self { test, started, network, unavailable, logs, directory })
+    }
+
+    /// Creates the directory of a node with its files.
+    pub(crate) fn write_files(&self, node: usize) -> Result<(), Error> {
+        self.with_scope(self.name(node), node, 0, |scope| {
+            fs::create_dir_all(scope.shared())?;
+            fs::create_dir_all(scope.dir())?;
+            for (name, text) in &self.test.nodes.each[node].files {
+                let path = scope.dir().join(name);
+                let parent = path.parent().map_or(Ok(()), fs::create_dir_all);
+                let written = parent.and_then(|()| fs::write(&path, scope.expand(text).as_encoded_bytes()));
+                written.map_err(|error| Error::new(format!("cannot write {}: {error}", path.display())))?;
+            }
+            Ok(())
+        })
+    }
+
+    /// Returns a command that runs as a part of a node.
+    pub(crate) fn of_node(&self, node: usize, command: &Command) -> Launch {
+        let launch = self.launch(self.name(node), [node, 0], command, &self.test.nodes.each[node].env);
+        launch.unprivileged(self.test.nodes.drops_root)
+    }
+
+    pub(crate) fn of_client(&self, client: usize) -> Launch {
+        let Test { nemesis, client: settings, .. } = self.test;
+        let node = client % nemesis.servers.len();
+        self.launch(&nemesis.clients[client], [node, client], &settings.command, &settings.env)
+    }
+
+    /// Returns a command that is about a node, and that no fault affects.
+    pub(crate) fn of_user(&self, node: usize, command: &Command) -> Launch {
+        self.launch(CONTROL, [node, 0], command, &Environment::new())
+    }
+
+    /// Returns the different paths that a template has for the nodes.
+    pub(crate) fn paths(&self, template: &Template) -> BTreeSet<PathBuf> {
+        let path = |node| self.with_scope(self.name(node), node, 0, |scope| scope.here.join(scope.expand(template)));
+        (0..self.test.nodes.each.len()).map(path).collect()
+    }
+
+    /// Returns an error that ends with the last lines of some hosts' logs.
+    pub(crate) fn error(&self, mut text: String, hosts: &[&str]) -> Error {
+        for (host, log) in self.logs.iter().filter(|(name, _)| hosts.contains(&name.as_str())) {
+            let lines = log.lines();
+            for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
+                let _ = write!(text, "\n  {host}: {}", line.text);
+            }
+        }
+        Error::new(text)
+    }
+
+    pub(crate) fn name(&self, node: usize) -> &'a str {
+        &self.test.nemesis.servers[node]
+    }
+
+    fn launch(&self, host: &str, [node, client]: [usize; 2], command: &Command, env: &Environment) -> Launch {
+        self.with_scope(host, node, client, |scope| {
+            let launch = Launch::new(scope.arguments(command)).directory(scope.here).on(&self.network, host);
+            let logs = self.logs.iter().filter(|(name, _)| name == host);
+            let launch = logs.fold(launch, |launch, (_, log)| launch.log(log));
+            env.iter().fold(launch, |launch, (name, value)| launch.env(name, scope.expand(value)))
+        })
+    }
+
+    fn with_scope<T>(&self, host: &str, node: usize, client: usize, work: impl FnOnce(Scope<'_>) -> T) -> T {
+        let address = &|to: &str, port| self.network.address(host, to, port);
+        let (nodes, root, here) = (&self.test.nemesis.servers, self.directory.path(), &self.test.here);
+        work(Scope { nodes, node, client, root, here, address })
+    }
+}
+
+/// The limit of each host's log.
+const LOG_BYTES: usize = 1 << 20;
+const SHOWN_LINES: usize = 12;

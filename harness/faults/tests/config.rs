@@ -1,0 +1,79 @@
+//! The file of a test, and the errors for its mistakes.
+
+use proofmark_faults::Test;
+use proofmark_scenario::Rng;
+use std::fs;
+use std::path::Path;
+
+const FILE: &str = include_str!("system/set.toml");
+
+fn parse(text: &str) -> Result<Test, String> {
+    Test::parse(text, Path::new("set.toml"), &[]).map_err(|error| error.to_string())
+}
+
+#[test]
+fn a_mistake_is_shown_with_its_line_and_its_cause() {
+    for (old, new, cause) in [
+        ("count = 1", "count = 0", "from 1 to 16"),
+        ("count = 1", "count = ", "this is not TOML"),
+        ("count = 1", "Count = 1", "did you mean `count`?"),
+        ("count = 1", r#"names = ["a", "A"]"#, "has `A` twice"),
+        ("count = 1", r#"names = ["../a"]"#, "cannot be a name"),
+        ("count = 1", r#"names = ["client-0"]"#, "no node can be named"),
+        ("[client]", "[clients]", "did you mean `client`?"),
+        (r#"["touch", "{dir}/poison"]"#, r#""touch poison""#, "needs a list of commands"),
+        ("{dir}/poison", "{directory}/poison", "did you mean `dir`?"),
+        ("{dir}/poison", "{client}", "no placeholder is named `client`"),
+        (r#""conf/name" ="#, r#""../name" ="#, "must lie in the node's directory"),
+        (r#""conf/name" ="#, "a.conf =", "in quotes"),
+        (r#""100ms""#, "100", "with its unit"),
+        (r#"name = "set""#, r#"name = "registers""#, "did you mean `register`?"),
+        (r#"timeout = "100ms""#, r#"kinds = ["partitions"]"#, "did you mean `partition`?"),
+        (r#"timeout = "100ms""#, r#"plan = "missing.json""#, "cannot read"),
+        (r#"flaw = "none""#, r#"port = "none""#, "exists already"),
+    ] {
+        let line = FILE[..FILE.find(old).unwrap()].matches('\n').count() + 1;
+        let error = parse(&FILE.replacen(old, new, 1)).unwrap_err();
+        assert!(error.contains(cause) && error.contains(&format!("set.toml:{line}:")), "{new}: {error}");
+    }
+    let error = Test::parse(FILE, Path::new("set.toml"), &[("flow".into(), String::new())]).unwrap_err();
+    assert!(error.to_string().contains("did you mean `flaw`?"), "{error}");
+}
+
+#[test]
+fn other_encodings_and_line_endings_give_the_same_test() {
+    let directory = tempfile::tempdir().unwrap();
+    let read = |bytes: Vec<u8>| {
+        fs::write(directory.path().join("set.toml"), bytes).unwrap();
+        Test::read(&directory.path().join("set.toml"), &[]).map(|test| format!("{test:?}"))
+    };
+    let (plain, windows) = (read(FILE.into()).unwrap(), format!("\u{feff}{}", FILE.replace('\n', "\r\n")));
+    assert_eq!(read(windows.encode_utf16().flat_map(u16::to_le_bytes).collect()).unwrap(), plain);
+    assert_eq!(read(windows.into()).unwrap(), plain);
+    let error = read([b"# caf\xe9\n", FILE.as_bytes()].concat()).unwrap_err();
+    assert!(error.to_string().contains("UTF-8"), "{error}");
+}
+
+#[test]
+fn a_damaged_file_is_refused_with_a_line_or_has_a_plan() {
+    let alphabet: Vec<_> = FILE.chars().chain("é\0\t'\\".chars()).collect();
+    for seed in 0..1_000 {
+        let (mut rng, mut text) = (Rng::of(seed, &[]), FILE.chars().collect::<Vec<_>>());
+        for _ in 0..=rng.below(2) {
+            let at = rng.below(text.len() as u64 - 2) as usize;
+            text.splice(at..at + rng.below(3) as usize, rng.pick(&alphabet).copied());
+        }
+        match parse(&String::from_iter(text)) {
+            Ok(parsed) => assert!(!parsed.plan(seed).faults.is_empty()),
+            Err(error) => assert!(error.contains("set.toml:"), "{error}"),
+        }
+    }
+}
+
+#[test]
+fn the_complete_files_of_the_manual_are_accepted() {
+    for page in [include_str!("../../../docs/reference/faults.md"), include_str!("../../../docs/how-to/faults.md")] {
+        let text = page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap();
+        assert!(!parse(text).unwrap().plan(1).faults.is_empty());
+    }
+}

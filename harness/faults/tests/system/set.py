@@ -1,0 +1,46 @@
+"""A server of one set, and its client. The variable FLAW plants a flaw in one of them."""
+
+import json, os, socket, socketserver, sys, time
+
+role, address, directory = sys.argv[1:]
+host, port = address.split(":")
+flaw = os.environ["FLAW"]
+path = os.path.join(directory, "set")
+
+
+class Handler(socketserver.StreamRequestHandler):
+    def handle(self):
+        for line in self.rfile:
+            request = json.loads(line)
+            if os.path.exists(os.path.join(directory, "poison")):
+                print("poisoned", flush=True)
+                os._exit(3)
+            if request["f"] == "add":
+                os.write(log, b"%d\n" % request["value"])
+                answer = {"type": "ok"}
+            else:
+                with open(path) as file:
+                    answer = {"type": "ok", "value": [int(line) for line in file if line.endswith("\n")]}
+            if is_restart and flaw == "read-only" and request["f"] == "add":
+                answer = {"type": "info", "error": "read-only"}
+            self.wfile.write(json.dumps(answer).encode() + b"\n")
+
+
+if role == "server":
+    is_restart = os.path.exists(path)
+    log = os.open(path, os.O_CREAT | os.O_WRONLY | os.O_APPEND | (os.O_TRUNC if flaw == "forgets" else 0))
+    socketserver.ThreadingTCPServer.allow_reuse_address = True
+    socketserver.ThreadingTCPServer((host, int(port)), Handler).serve_forever()
+
+server = socket.create_connection((host, int(port))).makefile("rw")
+for line in sys.stdin:
+    server.write(line)
+    server.flush()
+    answer = server.readline()
+    if not answer:
+        sys.exit("the server has closed the connection")
+    if flaw in ("hangs", "crashes") and not os.path.exists(path):
+        open(path, "w").close()
+        time.sleep(600 if flaw == "hangs" else 0)
+        sys.exit(1)
+    print({"chatters": "connected\n", "floods": "x" * 2_000_000}.get(flaw, ""), answer, sep="", end="", flush=True)
