@@ -81,6 +81,7 @@ const RULE: &[Row] = &[
             "proofmark-report",
             "proofmark-export",
             "proofmark-explore",
+            "proofmark-faults",
         ],
         stateright: true,
     },

@@ -11,6 +11,8 @@ mod depth;
 mod diagram;
 mod exit;
 mod explore;
+#[cfg(all(feature = "faults", unix))]
+mod faults;
 mod history;
 pub(crate) mod human;
 mod interrupt;
@@ -78,6 +80,11 @@ pub fn main_with(
     commands: &[clap::Command],
     run_command: impl FnOnce() -> ExitCode,
 ) -> ExitCode {
+    // A helper of `faults` is started for each process of a test, and needs no registry.
+    #[cfg(feature = "faults")]
+    if let Some(code) = proofmark_faults::run_if_helper() {
+        return code;
+    }
     if std::env::args_os().nth(1).is_some_and(|first| added::is_named(commands, first)) {
         return run_command();
     }
@@ -85,6 +92,10 @@ pub fn main_with(
 }
 
 fn run_process(registry: Registry, added: &[clap::Command], arguments: &[OsString]) -> ExitCode {
+    #[cfg(feature = "faults")]
+    if let Some(code) = proofmark_faults::run_if_helper() {
+        return code;
+    }
     interrupt::install();
     panics::install();
     let registry = Arc::new(registry);
@@ -144,6 +155,8 @@ fn execute(session: &mut Session<'_>, command: Option<Command>, added: &[clap::C
         Some(Command::Check(options)) => check::run(session, &options),
         Some(Command::Trace(options)) => trace::run(session, &options),
         Some(Command::History(options)) => history::run(session, &options),
+        #[cfg(all(feature = "faults", unix))]
+        Some(Command::Faults(options)) => faults::run(session, &options),
         Some(Command::Conform(options)) => conform::run(session, &options),
         Some(Command::Mutants { targets }) => mutants::run(session, &targets),
         Some(Command::Replay { counterexample }) => replay::run(session, &counterexample),

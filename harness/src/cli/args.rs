@@ -59,6 +59,9 @@ pub(super) enum Command {
     Trace(Trace),
     /// Check recorded histories for linearizability, transaction isolation or an invariant
     History(super::history::History),
+    /// Test a cluster of real processes under kills, pauses and partitions
+    #[cfg(all(feature = "faults", unix))]
+    Faults(super::faults::Faults),
     /// Plant bugs and show which property or link catches each
     Mutants {
         /// Models, systems and services whose mutants are planted (default: all models and systems)
