@@ -7,6 +7,7 @@ use crate::page;
 use crate::record::{InjectedFault, Record};
 use crate::verdict::{self, Availability, Finding, Verdict, seconds, span};
 use proofmark_history::{RecordedHistory, Validity};
+use proofmark_scenario::FaultKind;
 use serde_json::json;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -113,7 +114,7 @@ impl Report {
     }
 
     fn recovery(&self) -> Option<Duration> {
-        self.availability.recovery(self.record.faults.iter().map(|fault| fault.end).max()?)
+        self.availability.recovery(self.record.faults.iter().filter(|it| it.had_effect).map(|it| it.end).max()?)
     }
 
     fn longest_outage(&self) -> Option<Duration> {
@@ -135,7 +136,7 @@ impl Report {
                 if it.fault.kind.has_duration() { format!(", until {}", seconds(it.end)) } else { String::new() };
             (it.start, format!("{}{until}", describe(it)))
         });
-        let operations = finding.operations.iter().take(SHOWN_EVENTS);
+        let operations = finding.operations.iter().rev().take(SHOWN_EVENTS);
         let operations = operations.map(|&index| (span(&self.history().operations()[index]).0, self.operation(index)));
         let mut events: Vec<_> = faults.chain(operations).collect();
         events.sort();
@@ -151,7 +152,7 @@ impl Report {
         let [ok, fail, info] = [0, 1, 2].map(|outcome| counts.values().map(|it| it[outcome]).sum::<usize>());
         let mut lines = vec![format!("operations: {} ({ok} ok, {fail} fail, {info} info)", history.operations().len())];
         let errors = self.errors().into_iter().take(SHOWN_ERRORS);
-        lines.extend(errors.map(|(error, count)| format!("error of {count}: {error}")));
+        lines.extend(errors.map(|(error, count)| format!("error ({count}): {error}")));
         let effective = faults.iter().filter(|it| it.had_effect).count();
         lines.push(format!("faults: {}, of which {effective} had an effect", faults.len()));
         lines.extend(self.longest_outage().map(|it| format!("longest time without an update: {}", seconds(it))));
@@ -199,7 +200,7 @@ pub(crate) fn describe(injected: &InjectedFault) -> String {
     let (kind, fault) = (verdict::kind(injected), &injected.fault);
     let (hosts, peers) = (fault.hosts.join(", "), fault.peers.join(", "));
     match fault.kind {
-        proofmark_scenario::FaultKind::OneWayPartition => format!("{kind} from {hosts} to {peers}"),
+        FaultKind::OneWayPartition => format!("{kind} from {hosts} to {peers}"),
         _ if fault.kind.is_of_network() => format!("{kind} between {hosts} and {peers}"),
         _ => format!("{kind} of {hosts}"),
     }
