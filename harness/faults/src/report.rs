@@ -69,7 +69,10 @@ impl Report {
         let ms = |time: Duration| time.as_millis() as u64;
         let findings = self.findings.iter().map(|Finding { verdict, rule, sentences, operations, at }| {
             let operations: Vec<_> = operations.iter().map(|&index| self.operation(index)).collect();
-            json!({"verdict": verdict.name(), "rule": rule, "explanation": sentences, "operations": operations, "at_ms": at.map(ms)})
+            json!({
+                "verdict": verdict.name(), "rule": rule, "explanation": sentences, "operations": operations,
+                "at_ms": at.map(ms),
+            })
         });
         let faults = record.faults.iter().map(|it| {
             json!({
