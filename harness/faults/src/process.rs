@@ -204,7 +204,9 @@ impl Process {
         Tree::signal_all(&processes.iter().map(|process| process.tree).collect::<Vec<_>>(), Signal::KILL);
         let finish = |(mut process, before): (Self, Option<ExitStatus>)| {
             process.finish();
-            before.or(process.ended().filter(|status| status.signal() != Some(Signal::KILL.as_raw())))
+            // A command that has succeeded may have left the daemon that was killed here.
+            let has_failed = |status: &ExitStatus| !status.success() && status.signal() != Some(Signal::KILL.as_raw());
+            before.or(process.ended().filter(has_failed))
         };
         processes.into_iter().zip(before).map(finish).collect()
     }

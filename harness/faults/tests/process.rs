@@ -87,6 +87,7 @@ mod trees {
         assert!(process.wait(PATIENCE).unwrap().success());
         assert_eq!(process.ended(), None);
         assert!(process.pause());
+        assert_eq!(process.kill(), None);
     }
 
     #[test]
