@@ -112,6 +112,7 @@ const RULE: &[Row] = &[
             "proofmark-conform",
             "proofmark-registry",
             "proofmark-scenario",
+            "proofmark-faults",
             "proofmark-model-*",
             "proofmark-mapping-lock-service",
             "proofmark-mapping-paxos",

@@ -2,9 +2,8 @@
 
 mod child;
 mod cluster;
+mod faults;
 mod lockers;
-mod nemesis;
-mod proxy;
 mod round;
 
 pub use child::run_if_child;
@@ -68,7 +67,7 @@ fn run_part(part: &Part<'_>, watch: &dyn Watch, has_failed: &AtomicBool) -> Resu
     let Part { protocol, plan, .. } = part;
     let duration = plan.duration.unwrap_or(if plan.mutant.is_some() { MUTANT_DURATION } else { DURATION });
     let faults = [Fault::Crash, Fault::Partition, Fault::OneWayPartition];
-    let disruptions = [PAUSE, POWER_LOSS, REMOVAL, nemesis::RESET, nemesis::SHUTDOWN];
+    let disruptions = [PAUSE, POWER_LOSS, REMOVAL, faults::RESET, faults::SHUTDOWN];
     let (started, mut tally) = (Instant::now(), Tally::new(part, &faults, &disruptions));
     let (mut seed, needs_coverage) = (plan.seeds.start, plan.mutant.is_none());
     loop {

@@ -6,6 +6,7 @@ use crate::workload::{self, millis, pick};
 use crate::{Load, locks, mutants, paxos_trace};
 use proofmark_conform::sim::SimRng;
 use proofmark_core::NodeId;
+use proofmark_faults::process::Launch;
 use proofmark_impl::drive::ClusterId;
 use proofmark_impl::kv::{Protocol, ServeOptions, Start, serve};
 use proofmark_impl::wal::testing::VolatileDisk;
@@ -15,9 +16,7 @@ use std::error::Error;
 use std::fs::File;
 use std::io::{self, Write};
 use std::net::SocketAddr;
-use std::os::unix::process::CommandExt;
-use std::path::Path;
-use std::process::{Child, Command, ExitCode, Stdio};
+use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -37,8 +36,12 @@ pub(super) struct Settings {
     pub(super) mutant: Option<String>,
 }
 
-/// Runs a node and returns its exit code, if `conform kv` or `mutants kv` has started this process as one.
+/// Runs a node or its supervisor and returns its exit code, if `conform kv` or `mutants kv` has started this process as
+/// one.
 pub fn run_if_child() -> Option<ExitCode> {
+    if let Some(code) = proofmark_faults::run_if_helper() {
+        return Some(code);
+    }
     let mut arguments = std::env::args_os().skip(1);
     arguments.next().filter(|first| first == COMMAND)?;
     let Err(error) = run(&arguments.next()?.to_string_lossy()) else { return Some(ExitCode::SUCCESS) };
@@ -47,20 +50,11 @@ pub fn run_if_child() -> Option<ExitCode> {
 }
 
 impl Settings {
-    /// Starts the child in the directory of its cluster. It shuts down when its standard input is closed.
-    pub(super) fn spawn(&self, directory: &Path) -> io::Result<Child> {
+    /// Returns the command of the child, which shuts down when its standard input is closed.
+    pub(super) fn launch(&self) -> io::Result<Launch> {
         // This link still works if the program is rebuilt during a long run.
         let program = if cfg!(target_os = "linux") { "/proc/self/exe".into() } else { std::env::current_exe()? };
-        Command::new(program)
-            .arg0(std::env::args_os().next().unwrap_or_default())
-            .args([COMMAND, &serde_json::to_string(self)?])
-            .current_dir(directory)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .stderr(File::options().append(true).open(directory.join(LOG_FILE))?)
-            // Ctrl-C must reach only the parent, or it would look like the failure of a node.
-            .process_group(0)
-            .spawn()
+        Ok(Launch::new([program, COMMAND.into(), serde_json::to_string(self)?.into()]).piped_stdin())
     }
 
     fn options(self) -> io::Result<ServeOptions> {
@@ -97,9 +91,6 @@ impl Settings {
 }
 
 fn run(settings: &str) -> Result<(), Box<dyn Error>> {
-    // A paused process does not notice the end of its input.
-    #[cfg(target_os = "linux")]
-    rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL))?;
     // tokio would hide the panic of a connection's task.
     std::panic::set_hook(Box::new(|panic| {
         eprintln!("error: {panic}");
@@ -113,6 +104,4 @@ fn run(settings: &str) -> Result<(), Box<dyn Error>> {
     Ok(runtime.block_on(serve(options, async { drop(closed.await) }))?)
 }
 
-/// The file with the standard error of all nodes.
-pub(super) const LOG_FILE: &str = "nodes.log";
 const COMMAND: &str = "__kv-node";

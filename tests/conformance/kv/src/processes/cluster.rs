@@ -1,39 +1,37 @@
-//! The processes, ports and files of a cluster.
+//! The members, addresses and files of a cluster.
 
-use super::child::{LOG_FILE, Settings};
-use super::proxy::Network;
+use super::child::Settings;
 use crate::Load;
 use crate::recording::{Recording, TRACE_FILE};
 use crate::tally::Part;
 use crate::workload::Nodes;
 use proofmark_core::NodeId;
-use proofmark_impl::drive::ClusterId;
+use proofmark_faults::network::{Host, Network};
+use proofmark_faults::process::Log;
+use proofmark_impl::drive::{ClusterId, Hello};
 use proofmark_impl::kv::Protocol;
-use rustix::process::{Pid, Signal, kill_process};
 use serde::de::IgnoredAny;
-use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, SocketAddr};
-use std::os::unix::process::ExitStatusExt;
-use std::process::{Child, ExitStatus};
-use std::rc::Rc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::process::ExitStatus;
+use std::sync::Arc;
+use std::time::Instant;
 use std::{fs, io};
 use tempfile::TempDir;
-use tokio::net::{TcpListener, TcpSocket};
 
 /// Three founders and a spare node. Dropping it kills them and deletes their files.
 pub(super) struct Cluster {
+    /// The processes, which are named by the identifiers of their nodes.
+    pub(super) processes: proofmark_faults::Cluster,
+    pub(super) network: Arc<Network>,
     /// The addresses of the proxies, which nodes and clients use.
     pub(super) addresses: BTreeMap<NodeId, String>,
-    /// The identifier, once the founders run.
-    pub(super) id: Option<ClusterId>,
     /// The nodes that are not removed.
     pub(super) nodes: Vec<NodeId>,
-    /// Sockets that are bound but do not listen. A node can listen on the same port, and the kernel assigns it to no
-    /// other program while the node is down.
-    ports: BTreeMap<NodeId, TcpSocket>,
-    running: BTreeMap<NodeId, Child>,
+    /// The nodes that were asked to shut down.
+    stopping: BTreeSet<String>,
     /// The first node that has ended by itself.
-    failed: Option<(NodeId, ExitStatus)>,
+    failed: Option<(String, ExitStatus)>,
+    log: Log,
     seed: u64,
     protocol: Protocol,
     load: Load,
@@ -42,28 +40,27 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    /// Reserves the ports and starts the proxies.
-    pub(super) async fn new(
-        network: &Rc<Network>,
-        Part { protocol, load, plan, .. }: &Part<'_>,
-        seed: u64,
-    ) -> io::Result<Self> {
-        let any_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
-        let nodes: Vec<_> = FOUNDERS.into_iter().chain([SPARE]).collect();
-        let (mut addresses, mut ports) = (BTreeMap::new(), BTreeMap::new());
-        for &id in &nodes {
-            let (proxy, port) = (TcpListener::bind(any_port).await?, TcpSocket::new_v4()?);
-            port.set_reuseaddr(true)?;
-            port.bind(any_port)?;
-            addresses.insert(id, proxy.local_addr()?.to_string());
-            tokio::task::spawn_local(network.clone().serve(proxy, port.local_addr()?));
-            ports.insert(id, port);
-        }
+    /// Creates the network. Members tell each other their addresses, so each must have the same one for all.
+    pub(super) fn new(Part { protocol, load, plan, .. }: &Part<'_>, seed: u64) -> io::Result<Self> {
+        let servers = nodes().into_iter().map(|name| Host::new(name, 1));
+        let hosts: Vec<_> = servers.chain([Host::new(CLIENTS, 0)]).collect();
+        let network = Arc::new(Network::shared_proxies(&hosts, sender)?);
         let directory = TempDir::with_prefix("proofmark-kv-")?;
-        [TRACE_FILE, LOG_FILE].into_iter().try_for_each(|file| fs::write(directory.path().join(file), ""))?;
-        let (running, mutant) = (BTreeMap::new(), plan.mutant.map(ToOwned::to_owned));
-        let (protocol, load) = (*protocol, *load);
-        Ok(Self { addresses, id: None, nodes, ports, running, failed: None, seed, protocol, load, mutant, directory })
+        fs::write(directory.path().join(TRACE_FILE), "")?;
+        Ok(Self {
+            processes: proofmark_faults::Cluster::new(network.clone()),
+            addresses: NODES.map(|id| (id, network.address(CLIENTS, &id.to_string(), 0).to_string())).into(),
+            network,
+            nodes: NODES.to_vec(),
+            stopping: BTreeSet::new(),
+            failed: None,
+            log: Log::new(Instant::now(), LOG_BYTES),
+            seed,
+            protocol: *protocol,
+            load: *load,
+            mutant: plan.mutant.map(ToOwned::to_owned),
+            directory,
+        })
     }
 
     /// Returns the nodes for the workload. Faults would matter little in a cluster that has shrunk to one node.
@@ -73,82 +70,79 @@ impl Cluster {
         Nodes { founders, spare, may_shrink: false }
     }
 
-    /// Starts the nodes that are down. The spare one needs the identifier of the cluster.
-    pub(super) fn start(&mut self) -> io::Result<()> {
-        for &id in &self.nodes {
-            if self.running.contains_key(&id) || id == SPARE && self.id.is_none() {
-                continue;
-            }
-            let (mut addresses, join) = (self.addresses.clone(), self.id.filter(|_| id == SPARE));
+    /// Starts the founders, or the spare node if it has a cluster to join.
+    pub(super) fn start(&mut self, join: Option<ClusterId>) -> io::Result<()> {
+        for id in NODES.into_iter().filter(|&id| (id == SPARE) == join.is_some()) {
+            let (name, mut addresses) = (id.to_string(), self.addresses.clone());
             addresses.retain(|&peer, _| peer != SPARE || id == SPARE);
             let (protocol, load, mutant) = (self.protocol.to_string(), self.load, self.mutant.clone());
-            let (listen, seed) = (self.ports[&id].local_addr()?, self.seed);
-            let settings = Settings { id, listen, addresses, join, seed, protocol, load, mutant };
-            self.running.insert(id, settings.spawn(self.directory.path())?);
+            let (listen, seed) = (self.network.listen_address(&name, 0), self.seed);
+            let launch = Settings { id, listen, addresses, join, seed, protocol, load, mutant }.launch()?;
+            self.processes.start(&name, launch.directory(self.directory.path()).log(&self.log))?;
         }
         Ok(())
     }
 
-    /// Sends a signal, and returns whether the node runs.
-    pub(super) fn signal(&self, id: NodeId, signal: Signal) -> bool {
-        self.running.get(&id).is_some_and(|child| kill_process(Pid::from_child(child), signal).is_ok())
-    }
-
-    /// Kills nodes at the same moment, and returns whether any was running.
-    pub(super) fn kill(&mut self, ids: &[NodeId]) -> bool {
-        let killed = ids.iter().filter(|&&id| self.signal(id, Signal::KILL)).count();
-        for (id, mut child) in self.running.extract_if(.., |id, _| ids.contains(id)) {
-            let status = child.wait().ok().filter(|status| !status.success());
-            let failure = status.filter(|status| status.signal() != Some(Signal::KILL.as_raw()));
-            self.failed = self.failed.or(failure.map(|status| (id, status)));
-        }
-        killed > 0
-    }
-
-    pub(super) fn kill_all(&mut self) -> bool {
-        self.kill(&self.nodes.clone())
-    }
-
     /// Asks a node to shut down, and returns whether it runs.
-    pub(super) fn shut_down(&mut self, id: NodeId) -> bool {
-        self.running.get_mut(&id).and_then(|child| child.stdin.take()).is_some()
+    pub(super) fn shut_down(&mut self, name: &str) -> bool {
+        self.stopping.insert(name.to_owned());
+        self.processes.process(name).and_then(|process| process.stdin.take()).is_some()
+    }
+
+    /// Restarts a node that was asked to shut down. If it has taken too long, it is killed first.
+    pub(super) fn end_shutdown(&mut self, name: &str) -> io::Result<()> {
+        self.processes.kill(&[name.to_owned()]);
+        self.reap();
+        self.stopping.remove(name);
+        self.processes.restart(name)
     }
 
     /// Kills a node for good.
     pub(super) fn retire(&mut self, id: NodeId) {
-        self.kill(&[id]);
+        self.processes.retire(&id.to_string());
         self.nodes.retain(|&other| other != id);
     }
 
-    /// Forgets the processes that have ended, and returns the first that has failed.
-    pub(super) fn reap(&mut self) -> Option<(NodeId, ExitStatus)> {
-        self.running.retain(|&id, child| {
-            let Ok(Some(status)) = child.try_wait() else { return true };
-            if !status.success() || child.stdin.is_some() {
-                self.failed.get_or_insert((id, status));
-            }
-            false
-        });
-        self.failed
+    /// Returns the first node that has failed, or has ended without being asked to.
+    pub(super) fn reap(&mut self) -> Option<&(String, ExitStatus)> {
+        let mut exits = self.processes.exits().into_iter();
+        let failed = exits.find(|(name, status)| !status.success() || !self.stopping.contains(name));
+        self.failed = self.failed.take().or(failed);
+        self.failed.as_ref()
     }
 
     /// Kills all nodes, and adds their trace and their output to a recording.
     pub(super) fn collect(&mut self, recording: &mut Recording) -> io::Result<()> {
-        self.kill_all();
+        self.processes.kill(&nodes());
         let trace = fs::read_to_string(self.directory.path().join(TRACE_FILE))?;
         // A node that was killed while it wrote a line has not acted on it.
         let whole = trace.lines().filter(|line| serde_json::from_str::<IgnoredAny>(line).is_ok());
         recording.trace = whole.flat_map(|line| [line, "\n"]).collect();
-        recording.log += &String::from_utf8_lossy(&fs::read(self.directory.path().join(LOG_FILE))?);
+        recording.log.extend(self.log.lines().into_iter().map(|line| line.text + "\n"));
         Ok(())
     }
 }
 
-impl Drop for Cluster {
-    fn drop(&mut self) {
-        self.kill_all();
-    }
+/// Returns the names of the nodes' hosts.
+pub(super) fn nodes() -> Vec<String> {
+    NODES.iter().map(ToString::to_string).collect()
 }
 
-const FOUNDERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
+/// Returns the names of all hosts.
+pub(super) fn hosts() -> Vec<String> {
+    nodes().into_iter().chain([CLIENTS.to_owned()]).collect()
+}
+
+/// Returns the host that has opened a connection, once its first frame is complete.
+fn sender(bytes: &[u8]) -> Option<usize> {
+    let (length, rest) = bytes.split_first_chunk()?;
+    let hello = postcard::from_bytes::<Hello>(rest.get(..u32::from_be_bytes(*length) as usize)?);
+    let node = hello.ok().and_then(|hello| hello.peer).and_then(|peer| NODES.iter().position(|&id| id == peer.from));
+    Some(node.unwrap_or(NODES.len()))
+}
+
+const NODES: [NodeId; 4] = [NodeId(1), NodeId(2), NodeId(3), SPARE];
 const SPARE: NodeId = NodeId(4);
+/// The host of all clients.
+const CLIENTS: &str = "clients";
+const LOG_BYTES: usize = 16 << 20;

@@ -1,9 +1,8 @@
 //! One round: a new cluster starts, serves clients during faults, and must then recover.
 
 use super::cluster::Cluster;
+use super::faults;
 use super::lockers::Lockers;
-use super::nemesis;
-use super::proxy::Network;
 use crate::recording::{Completion, REMOVAL, Recording, violation};
 use crate::specification::State;
 use crate::tally::Part;
@@ -23,10 +22,9 @@ use std::time::{Duration, Instant};
 use tokio::task::{JoinSet, LocalSet};
 use tokio::time::sleep;
 
-/// The state that the clients and the nemesis share. All run on one thread.
+/// The state that the clients and the faults share. All run on one thread.
 pub(super) struct Round {
     pub(super) cluster: RefCell<Cluster>,
-    pub(super) network: Rc<Network>,
     pub(super) recording: RefCell<Recording>,
     /// The clients that have not finished.
     workloads: RefCell<BTreeMap<usize, Box<dyn Workload>>>,
@@ -40,14 +38,12 @@ pub(super) struct Round {
 pub(super) fn run(seed: u64, part: &Part<'_>, watch: &dyn Watch) -> io::Result<Recording> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     LocalSet::new().block_on(&runtime, async {
-        let network = Rc::default();
-        let cluster = Cluster::new(&network, part, seed).await?;
+        let cluster = Cluster::new(part, seed)?;
         let nodes = cluster.first_nodes();
         let initial = State::new(&nodes.founders, workload::limits(seed).quota_bytes);
         let round = Rc::new(Round {
             workloads: RefCell::new((0..).zip(workload::clients(seed, part.load, &nodes, PACE)).collect()),
             cluster: RefCell::new(cluster),
-            network,
             recording: RefCell::new(Recording { initial, ..Recording::default() }),
             faults_are_over: Cell::new(false),
             lockers: RefCell::default(),
@@ -100,13 +96,12 @@ impl Round {
         seed: u64,
         Part { load, plan, .. }: &Part<'_>,
     ) -> io::Result<Option<FoundDivergence>> {
-        self.cluster.borrow_mut().start()?;
+        self.cluster.borrow_mut().start(None)?;
         let monitor = self.client(Duration::MAX);
         if !in_time(converge(&monitor)).await {
             return Ok(Some(violation(PROGRESS, format_args!("the cluster has not started in {RECOVERY_LIMIT:?}"))));
         }
-        self.cluster.borrow_mut().id = monitor.cluster_id();
-        self.cluster.borrow_mut().start()?;
+        self.cluster.borrow_mut().start(Some(monitor.cluster_id().expect("a member has answered")))?;
         let mut clients = JoinSet::new();
         for (&number, workload) in self.workloads.borrow().iter() {
             clients.spawn_local(self.clone().work(number, self.client(workload.timeout().unwrap_or(Duration::MAX))));
@@ -114,7 +109,7 @@ impl Round {
         if *load == Load::Locks {
             self.start_lockers(seed, plan.mutant);
         }
-        nemesis::run(self, seed, plan.mutant).await?;
+        faults::run(self, seed, plan.mutant).await?;
         self.lockers.borrow().iter().for_each(Lockers::end_faults);
         self.faults_are_over.set(true);
         self.note("the faults are over");
@@ -208,7 +203,7 @@ async fn in_time(work: impl Future<Output = ()>) -> bool {
 const NO_EXIT: &str = "nodes do not fail by themselves";
 
 const PACE: Duration = Duration::from_millis(8);
-const POLL: Duration = Duration::from_millis(20);
+pub(super) const POLL: Duration = Duration::from_millis(20);
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(400);
 /// The time after the last fault within which a round must settle.
 const RECOVERY_LIMIT: Duration = Duration::from_secs(25);
