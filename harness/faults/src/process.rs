@@ -152,7 +152,8 @@ impl Launch {
         let tree = Tree { supervisor: Pid::from_child(&supervisor), first };
         let mut process = Process { stdin, stdout, supervisor, control, tree, progress: Arc::default(), reader: None };
         let (progress, log) = (process.progress.clone(), self.log.clone());
-        process.reader = Some(std::thread::Builder::new().spawn(move || follow(messages, &progress, log.as_ref()))?);
+        process.reader =
+            Some(std::thread::Builder::new().spawn(move || follow(messages, first, &progress, log.as_ref()))?);
         Ok(process)
     }
 
@@ -228,7 +229,12 @@ impl Drop for Process {
 }
 
 /// Reads the messages of a supervisor until it ends.
-fn follow(mut messages: BufReader<UnixStream>, (progress, changed): &(Mutex<Progress>, Condvar), log: Option<&Log>) {
+fn follow(
+    mut messages: BufReader<UnixStream>,
+    first: Pid,
+    (progress, changed): &(Mutex<Progress>, Condvar),
+    log: Option<&Log>,
+) {
     while let Some(message) = Message::read(&mut messages) {
         match (message, log) {
             (Message::Output(text), Some(log)) => log.push(text),
@@ -240,8 +246,11 @@ fn follow(mut messages: BufReader<UnixStream>, (progress, changed): &(Mutex<Prog
         }
     }
     let mut progress = lock(progress);
-    // Only a supervisor that was killed ends without a status.
-    progress.status.get_or_insert(ExitStatus::from_raw(Signal::KILL.as_raw()));
+    // Only a supervisor that was killed ends without a status. Of its tree, only the first group can still be found.
+    if progress.status.is_none() {
+        let _ = rustix::process::kill_process_group(first, Signal::KILL);
+        progress.status = Some(ExitStatus::from_raw(Signal::KILL.as_raw()));
+    }
     progress.is_over = true;
     changed.notify_all();
 }

@@ -91,6 +91,16 @@ mod trees {
     }
 
     #[test]
+    fn a_command_does_not_outlive_a_killed_supervisor() {
+        let directory = tempfile::tempdir().unwrap();
+        let launch = Launch::new(["sh", "-c", "read line; kill -9 $PPID; sleep 600"]).directory(directory.path());
+        let mut process = launch.piped_stdin().spawn().unwrap();
+        process.stdin = None;
+        assert!(!process.wait(PATIENCE).unwrap().success());
+        wait_until(|| states(directory.path(), "").is_empty());
+    }
+
+    #[test]
     fn a_tree_that_keeps_growing_is_killed() {
         let directory = tempfile::tempdir().unwrap();
         let script = "for i in $(seq 300); do (setsid sleep 600 &); done; sleep 600";
