@@ -13,6 +13,7 @@ mod exit;
 mod explore;
 #[cfg(all(feature = "faults", unix))]
 mod faults;
+mod guided;
 mod history;
 pub(crate) mod human;
 mod interrupt;
@@ -158,7 +159,8 @@ fn execute(session: &mut Session<'_>, command: Option<Command>, added: &[clap::C
         #[cfg(all(feature = "faults", unix))]
         Some(Command::Faults(options)) => faults::run(session, &options),
         Some(Command::Conform(options)) => conform::run(session, &options),
-        Some(Command::Mutants { targets }) => mutants::run(session, &targets),
+        Some(Command::Mutants { targets, guided: true }) => guided::run(session, &targets),
+        Some(Command::Mutants { targets, guided: false }) => mutants::run(session, &targets),
         Some(Command::Replay { counterexample }) => replay::run(session, &counterexample),
         Some(Command::Pin { counterexample, corpus }) => pin::run(session, &counterexample, corpus.as_deref()),
         Some(Command::Explore(options)) => explore::run(session, &options),

@@ -6,11 +6,15 @@
 
 mod alignment;
 mod drive;
+mod guide;
 mod runs;
 mod seeds;
 mod shrink;
 mod tally;
 
+#[doc(hidden)]
+pub use guide::steps_to_kill;
+pub(crate) use guide::{Features, feature, variants};
 pub use proofmark_vocabulary::Link;
 pub use runs::links_of;
 pub(crate) use runs::options;

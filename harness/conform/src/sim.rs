@@ -11,6 +11,7 @@
 //! progress without faults.
 
 mod clock;
+mod course;
 mod disk;
 mod faults;
 mod network;
@@ -19,6 +20,7 @@ mod recovery;
 mod rng;
 mod schedule;
 
+pub(crate) use course::{Course, Fork};
 pub use faults::{Fault, FaultCounts, Faults, RecurringFault};
 pub use network::Network;
 pub(crate) use recovery::RecoveryCheck;
@@ -135,11 +137,27 @@ pub(crate) fn simulate<S: System>(
     options: &Options,
     see: &mut dyn FnMut(&SimEvent<'_, S::Core>) -> ControlFlow<()>,
 ) -> Summary {
+    follow(cluster, options, &Course::of(options.seed), &mut |sim_event, _| see(sim_event))
+}
+
+/// Runs a cluster as [`simulate`] does, with the forks of a course. `see` also learns whether faults have ended.
+pub(crate) fn follow<S: System>(
+    cluster: &Cluster<S>,
+    options: &Options,
+    course: &Course,
+    see: &mut See<'_, S::Core>,
+) -> Summary {
     let mut schedule = Schedule::new(cluster, options);
+    let mut forks = course.forks.iter().peekable();
     let mut events = BTreeMap::new();
     let (mut duration, mut count) = (Duration::ZERO, 0);
     let end = loop {
-        if count >= options.most_events || schedule.next_at().is_some_and(|at| at > options.most_time) {
+        if let Some(fork) = forks.next_if(|fork| fork.events == count) {
+            schedule.fork(fork.seed);
+        }
+        let early_end = schedule.faults_ended().filter(|_| course.ends_early);
+        let most_time = early_end.map_or(options.most_time, |ended| ended + EARLY_END);
+        if count >= options.most_events || schedule.next_at().is_some_and(|at| at > most_time) {
             break End::Limit;
         }
         let Some(due) = schedule.next() else { break End::Quiet };
@@ -148,12 +166,14 @@ pub(crate) fn simulate<S: System>(
         count += 1;
         duration = sim_event.at;
         *events.entry(done.event.name()).or_default() += 1;
-        if see(&sim_event).is_break() {
+        if see(&sim_event, schedule.faults_ended().is_some()).is_break() {
             break End::Stopped;
         }
     };
     Summary { events, fired: schedule.fired().clone(), end, duration, fingerprint: String::new() }
 }
+
+type See<'a, C> = dyn FnMut(&SimEvent<'_, C>, bool) -> ControlFlow<()> + 'a;
 
 /// Returns the transcript's line for an event. It omits the node's state, which follows from its inputs.
 fn line<C: Core>(sim_event: &SimEvent<'_, C>) -> String {
@@ -179,6 +199,9 @@ fn words<C: Core>(event: &Event<C>) -> String {
 fn json(part: &(impl Serialize + Debug + ?Sized)) -> String {
     serde_json::to_string(part).unwrap_or_else(|_| format!("{part:?}"))
 }
+
+/// Time from the end of faults to the end of a run that ends early.
+const EARLY_END: Duration = Duration::from_millis(500);
 
 // Former names, which released programs use.
 #[doc(hidden)]

@@ -200,6 +200,7 @@ impl Report {
         words.extend(format::changes::<&str, &str>([], mutant.as_deref()));
         if matches!(link, Link::L2 | Link::L5) {
             words.push(match divergence {
+                Some(divergence) if divergence.at.starts_with("guided run") => format!("--guided --seeds {runs}"),
                 Some(divergence) => format!("--seed {}", divergence.seed?),
                 None if *runs > 1 => format!("--seeds {runs}"),
                 None => return None,

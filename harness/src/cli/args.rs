@@ -67,6 +67,9 @@ pub(super) enum Command {
         /// Models, systems and services whose mutants are planted (default: all models and systems)
         #[arg(value_name = "MODEL|SYSTEM")]
         targets: Vec<String>,
+        /// Instead, compare the median number of simulated steps to kill each mutant with and without guidance
+        #[arg(long, conflicts_with_all = ["report", "junit", "itf", "github"])]
+        guided: bool,
     },
     /// Replay a counterexample, a recorded trace or a script step by step
     Replay {
@@ -144,6 +147,9 @@ pub(super) struct Conform {
     /// Number of simulated runs for L2 and L5
     #[arg(long, value_name = "N", default_value_t = 200, conflicts_with = "seed", value_parser = clap::value_parser!(u64).range(1..=1_000_000_000))]
     pub(super) seeds: u64,
+    /// Choose the simulated runs by coverage; systems that are linked by whole states keep their seeds
+    #[arg(long, conflicts_with_all = ["seed", "trace"])]
+    pub(super) guided: bool,
     /// Run this seed only; it may lack actions and faults without being vacuous
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u64).range(..u64::MAX))]
     pub(super) seed: Option<u64>,

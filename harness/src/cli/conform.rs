@@ -8,7 +8,7 @@ use super::{CommandResult, Failure, cases, exit, interrupt, panics, services};
 use anstyle::Style;
 use proofmark_check::judgement::{Judgement, Verdict};
 use proofmark_check::{Options, saved};
-use proofmark_conform::links::{Link, Plan};
+use proofmark_conform::links::{Link, Links, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::trace;
 use proofmark_input as input;
@@ -54,6 +54,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
     let (mutant, set) = (args.mutant.as_deref(), args.set.as_slice());
     let plan = Plan { mutant, set, seeds, shrink: true, ..Plan::default() };
     let planned = systems.iter().map(|system| Planned::new(system, Depth::Ci, &links, plan.clone()));
+    let planned = planned.map(|planned| Ok(Planned { is_guided: args.guided, ..planned? }));
     let planned = planned.collect::<Result<Vec<_>, InputError>>()?;
     session.refuse_unwritable()?;
     if let (Some(file), Some(seed)) = (&args.record, args.seed) {
@@ -114,6 +115,8 @@ pub(super) struct Planned<'a> {
     links: Vec<Link>,
     pub(super) plan: Plan<'a>,
     pub(super) depth: Depth,
+    /// Whether coverage guides the simulated runs.
+    is_guided: bool,
     /// The cases that L1 explores.
     cases: Vec<Case>,
 }
@@ -134,7 +137,7 @@ impl<'a> Planned<'a> {
             bounds.map(|bound| cluster.case(Some(bound.name), plan.set, None)).collect::<Result<_, _>>()?
         };
         let links = system.own_links().into_iter().filter(|link| links.contains(link)).collect();
-        Ok(Self { system, links, plan, depth, cases })
+        Ok(Self { system, links, plan, depth, is_guided: false, cases })
     }
 }
 
@@ -157,7 +160,8 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
     let of_runs: Vec<_> = planned.links.iter().copied().filter(|link| matches!(link, Link::L2 | Link::L5)).collect();
     if !of_runs.is_empty() && !interrupt::requested() {
         let watcher = session.watcher(planned.system.name.to_owned());
-        let found = caught(planned.system, || planned.system.links.simulate(&planned.plan, &of_runs, &watcher))?;
+        let simulate = if planned.is_guided { Links::simulate_guided } else { Links::simulate };
+        let found = caught(planned.system, || simulate(&*planned.system.links, &planned.plan, &of_runs, &watcher))?;
         drop(watcher);
         for (mut found, kept) in found {
             excuse_coverage(planned.depth, &mut found);
@@ -187,10 +191,14 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
 fn failed_run(session: &Session<'_>, planned: &Planned<'_>, found: &Conformance) -> Result<Vec<String>, Failure> {
     let Planned { system, plan, .. } = planned;
     let unstored = found.divergence.as_ref().filter(|divergence| divergence.id.is_empty());
-    let Some(seed) = unstored.and_then(|divergence| divergence.seed) else { return Ok(Vec::new()) };
+    let runs = match unstored.map(|divergence| divergence.seed) {
+        Some(Some(seed)) => format!("--seed {seed}"),
+        Some(None) if planned.is_guided => format!("--guided --seeds {}", found.runs),
+        _ => return Ok(Vec::new()),
+    };
     let mut lines =
         if session.global.quiet { Vec::new() } else { caught(system, || system.links.failed_run(plan, found))? };
-    let command = format!("reproduce: {} conform {} --link {} --seed {seed}", session.program, system.name, found.link);
+    let command = format!("reproduce: {} conform {} --link {} {runs}", session.program, system.name, found.link);
     let changes = format::changes(plan.set.iter().cloned(), plan.mutant);
     lines.push(std::iter::once(command).chain(changes).collect::<Vec<_>>().join(" "));
     Ok(lines)

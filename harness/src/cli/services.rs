@@ -37,6 +37,9 @@ pub(super) fn plan<'a>(registry: &'a Registry, args: &'a Conform) -> Result<Vec<
         if !args.set.is_empty() || args.record.is_some() {
             return Err(InputError::new("a service takes neither --set nor --record"));
         }
+        if args.guided {
+            return Err(InputError::new("a service does not take --guided"));
+        }
         if let Some(name) = &args.mutant {
             let known: Vec<_> = suites.iter().flat_map(|suite| suite.mutants()).map(|mutant| mutant.name).collect();
             suites.retain(|suite| suite.mutants().iter().any(|mutant| mutant.name == name));

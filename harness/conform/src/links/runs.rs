@@ -73,6 +73,20 @@ pub trait Links: Send + Sync {
     /// If the mutant is unknown.
     fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<LinkResult>, InputError>;
 
+    /// Checks as many runs as the plan has seeds, and chooses them by coverage. The first seed determines the search.
+    /// A divergence has no seed: the same search repeats it. By default, this is [`Self::simulate`].
+    ///
+    /// # Errors
+    /// If the mutant is unknown.
+    fn simulate_guided(
+        &self,
+        plan: &Plan<'_>,
+        links: &[Link],
+        watch: &dyn Watch,
+    ) -> Result<Vec<LinkResult>, InputError> {
+        self.simulate(plan, links, watch)
+    }
+
     /// The name of the model.
     fn model(&self) -> &'static str;
 
@@ -274,8 +288,8 @@ impl<S: Linked> Links for LinksOf<S> {
             system: S::NAME,
             kinds: kinds::<S>(plan)?,
             faults: sim::Fault::of::<S::Core>().collect(),
-            judge: &|seed, links| judged::<S>(plan, seed, links),
-            shrink: &|seed, link, found| Ok(shrink::shrink::<S>(plan, seed, TargetFailure { link, found })),
+            judge: &|course, links| judged::<S>(plan, course.seed, links),
+            shrink: &|course, link, found| Ok(shrink::shrink::<S>(plan, course.seed, TargetFailure { link, found })),
         };
         seeds.judge(plan, links, watch)
     }

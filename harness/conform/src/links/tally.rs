@@ -1,12 +1,13 @@
 //! Combines the verdicts on simulated runs (L2 and L5).
 
+use super::guide::{Features, Guide};
 use super::{Link, LinkResult, Plan, judge_seeds};
 use crate::history::Drawing;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use crate::sim::{Fault, FaultCounts, RecoveryCheck, SAME_RECOVERY};
+use crate::sim::{Course, Fault, FaultCounts, RecoveryCheck, SAME_RECOVERY};
 use crate::trace::TraceCoverage;
-use proofmark_check::Watch;
 use proofmark_check::saved::Saved;
+use proofmark_check::{Progress, Watch, memory};
 use proofmark_core::Core;
 use proofmark_input::names::InputError;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,11 +25,11 @@ pub(crate) struct Seeds<'a> {
     pub(crate) shrink: &'a ShrinkRun<'a>,
 }
 
-/// Judges the run of a seed by some links.
-type JudgeRun<'a> = dyn Fn(u64, &[Link]) -> Result<Tally, InputError> + Sync + 'a;
+/// Judges a run by some links.
+type JudgeRun<'a> = dyn Fn(&Course, &[Link]) -> Result<Tally, InputError> + Sync + 'a;
 
-/// Shortens the run of a seed in which a link found a divergence, if it can be shown as a counterexample.
-type ShrinkRun<'a> = dyn Fn(u64, Link, &FoundDivergence) -> Result<Option<Shrunk>, InputError> + 'a;
+/// Shortens a run in which a link found a divergence, if it can be shown as a counterexample.
+type ShrinkRun<'a> = dyn Fn(&Course, Link, &FoundDivergence) -> Result<Option<Shrunk>, InputError> + 'a;
 
 /// A shortened run.
 pub(crate) struct Shrunk {
@@ -51,6 +52,12 @@ pub(crate) struct Tally {
     pub(crate) divergences: BTreeMap<Link, FoundDivergence>,
     /// The links that reached a limit.
     pub(crate) incomplete: BTreeSet<Link>,
+    /// Number of runs that ended early, which L5 does not check.
+    pub(crate) ended_early: u64,
+    /// The features of one run, if it is guided.
+    pub(crate) features: Features,
+    /// The run in which one link diverged.
+    pub(crate) diverging: Option<Course>,
 }
 
 impl Seeds<'_> {
@@ -67,7 +74,7 @@ impl Seeds<'_> {
         let judge = |seed| {
             let open = last_seeds.iter().filter(|(_, last)| seed <= last.load(Relaxed));
             let open: Vec<_> = open.map(|(link, _)| *link).collect();
-            let run = if open.is_empty() { Tally::default() } else { (self.judge)(seed, &open)? };
+            let run = if open.is_empty() { Tally::default() } else { (self.judge)(&Course::of(seed), &open)? };
             for (_, last) in last_seeds.iter().filter(|(link, _)| run.has_diverged(*link)) {
                 last.fetch_min(seed, Relaxed);
             }
@@ -76,7 +83,7 @@ impl Seeds<'_> {
         let stopped = judge_seeds(&plan.seeds, watch, judge, |batch| {
             for (seed, run) in &batch {
                 for (link, tally) in tallies.iter_mut().filter(|(link, tally)| !tally.has_diverged(**link)) {
-                    tally.add(*link, *seed, run);
+                    tally.add(*link, &Course::of(*seed), run);
                 }
             }
             if tallies.iter().all(|(link, tally)| tally.has_diverged(*link)) {
@@ -84,6 +91,49 @@ impl Seeds<'_> {
             }
             ControlFlow::Continue(tallies.values().map(|tally| tally.steps).max().unwrap_or_default())
         })?;
+        let seconds = started.elapsed().as_secs_f64();
+        tallies.into_iter().map(|(link, tally)| self.conclude(plan, link, tally, stopped, seconds)).collect()
+    }
+
+    /// Judges runs that a [`Guide`] chooses. The choice depends neither on the links nor on the number of runs, so a
+    /// shorter search by one link finds the same divergence.
+    pub(crate) fn judge_guided(
+        &self,
+        plan: &Plan<'_>,
+        links: &[Link],
+        watch: &dyn Watch,
+    ) -> Result<Vec<LinkResult>, InputError> {
+        let (started, mut guide, judge) = (Instant::now(), Guide::new(plan.seeds.start), self.judge);
+        let mut tallies: BTreeMap<_, _> = links.iter().map(|&link| (link, Tally::default())).collect();
+        let (mut open, mut stopped) = (links.to_vec(), false);
+        let (mut done, all) = (0, plan.seeds.end.saturating_sub(plan.seeds.start));
+        while done < all && !open.is_empty() && !stopped {
+            let courses = guide.batch();
+            let batch = 0..(all - done).min(courses.len() as u64);
+            let judge = |index| Ok((&courses[index as usize], judge(&courses[index as usize], &open)?));
+            judge_seeds(&batch, &(), judge, |runs| {
+                for (course, run) in runs {
+                    guide.learn(course, &run.features);
+                    for (link, tally) in tallies.iter_mut().filter(|(link, tally)| !tally.has_diverged(**link)) {
+                        tally.add(*link, course, &run);
+                    }
+                }
+                let is_done = tallies.iter().all(|(link, tally)| tally.has_diverged(*link));
+                if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(0) }
+            })?;
+            open.retain(|link| !tallies[link].has_diverged(*link));
+            done += batch.end;
+            stopped = done < all && watch.interrupted();
+            watch.progress(&Progress {
+                phase: "runs",
+                generated: tallies.values().map(|tally| tally.steps).max().unwrap_or_default(),
+                distinct: done,
+                queue: Some(all - done),
+                depth: 0,
+                memory: memory::resident(),
+                elapsed: started.elapsed(),
+            });
+        }
         let seconds = started.elapsed().as_secs_f64();
         tallies.into_iter().map(|(link, tally)| self.conclude(plan, link, tally, stopped, seconds)).collect()
     }
@@ -108,6 +158,9 @@ impl Seeds<'_> {
                 found.count_actions(&self.kinds, tally.validated.witnessed, plan.expects_coverage());
             }
         }
+        if link == Link::L5 && tally.ended_early > 0 {
+            found.left_out.insert("guided runs that ended too early for this link", tally.ended_early);
+        }
         found.verdict = match found.divergence {
             Some(_) if link == Link::L2 => ConformVerdict::Diverged,
             Some(_) => ConformVerdict::Violated,
@@ -115,10 +168,10 @@ impl Seeds<'_> {
             None if plan.expects_coverage() && found.lacks_coverage() => ConformVerdict::Vacuous,
             None => ConformVerdict::Ok,
         };
-        let kept = match found.divergence.as_mut() {
+        let kept = match found.divergence.as_mut().zip(tally.diverging) {
             // Checkpoints are no events of a cluster, so only the seed reproduces them.
-            Some(divergence) if plan.shrink && divergence.evidence != SAME_RECOVERY => {
-                self.shorten(link, divergence)?
+            Some((divergence, course)) if plan.shrink && divergence.evidence != SAME_RECOVERY => {
+                self.shorten(link, &course, divergence)?
             }
             _ => None,
         };
@@ -126,9 +179,13 @@ impl Seeds<'_> {
     }
 
     /// Makes a divergence describe its shortened run, and returns that as a counterexample.
-    fn shorten(&self, link: Link, divergence: &mut FoundDivergence) -> Result<Option<(String, Saved)>, InputError> {
-        let Some(seed) = divergence.seed else { return Ok(None) };
-        let Some(Shrunk { kept, drawing }) = (self.shrink)(seed, link, divergence)? else { return Ok(None) };
+    fn shorten(
+        &self,
+        link: Link,
+        course: &Course,
+        divergence: &mut FoundDivergence,
+    ) -> Result<Option<(String, Saved)>, InputError> {
+        let Some(Shrunk { kept, drawing }) = (self.shrink)(course, link, divergence)? else { return Ok(None) };
         let (id, saved) = &kept;
         divergence.id.clone_from(id);
         divergence.event = saved.steps.last().and_then(|step| step.action.clone());
@@ -160,17 +217,20 @@ impl Tally {
         self.divergences.contains_key(&link)
     }
 
-    /// Adds what a link says of the run of a seed.
-    fn add(&mut self, link: Link, seed: u64, run: &Self) {
+    /// Adds what a link says of a run.
+    fn add(&mut self, link: Link, course: &Course, run: &Self) {
         self.runs += run.runs;
         self.steps += run.steps;
         self.undecided += run.undecided;
+        self.ended_early += u64::from(course.ends_early);
         self.validated.add(&run.validated);
         self.fired.add(&run.fired);
         self.incomplete.extend(run.incomplete.get(&link));
         if let Some(found) = run.divergences.get(&link) {
-            let found = FoundDivergence { at: format!("seed {seed}"), seed: Some(seed), ..found.clone() };
-            self.divergences.insert(link, found);
+            let seed = course.forks.is_empty().then_some(course.seed);
+            let at = seed.map_or_else(|| format!("guided run {}", self.runs), |seed| format!("seed {seed}"));
+            self.divergences.insert(link, FoundDivergence { at, seed, ..found.clone() });
+            self.diverging = Some(course.clone());
         }
     }
 }
@@ -183,12 +243,12 @@ mod tests {
     /// Judges 100 seeds on one thread. Returns the verdicts, and the links that were asked about each seed.
     fn judge(run: impl Fn(u64) -> Result<Tally, InputError> + Sync) -> (Vec<Conformance>, Vec<Vec<Link>>) {
         let asked = Mutex::new(Vec::new());
-        let judge = |seed, links: &[Link]| {
+        let judge = |course: &Course, links: &[Link]| {
             asked.lock().unwrap().push(links.to_vec());
-            run(seed)
+            run(course.seed)
         };
         let found = rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap().install(|| {
-            let shrink = &|_, _, _: &_| Ok(None);
+            let shrink = &|_: &_, _, _: &_| Ok(None);
             let seeds = Seeds { system: "test", kinds: Vec::new(), faults: Vec::new(), judge: &judge, shrink };
             seeds.judge(&Plan { seeds: 0..100, ..Plan::default() }, &[Link::L2, Link::L5], &())
         });
@@ -208,6 +268,27 @@ mod tests {
         let ends: Vec<_> =
             found.iter().map(|found| (found.verdict, found.runs, found.divergence.as_ref().unwrap().seed)).collect();
         assert_eq!(ends, [(ConformVerdict::Diverged, 2, Some(1)), (ConformVerdict::Violated, 4, Some(3))]);
+    }
+
+    #[test]
+    fn a_guided_search_depends_neither_on_threads_nor_on_links_nor_on_its_length() {
+        let judge = |course: &Course, _: &[Link]| {
+            let fork = course.forks[course.forks.len() - 1];
+            let found = diverging(&[(Link::L2, fork.seed.is_multiple_of(5)), (Link::L5, course.forks.len() > 4)]);
+            Ok(Tally { steps: fork.seed % 100, features: [(fork.seed % 50, fork.events + 1)].into(), ..found })
+        };
+        let search = |threads, links: &[Link], runs| {
+            rayon::ThreadPoolBuilder::new().num_threads(threads).build().unwrap().install(|| {
+                let shrink = &|_: &_, _, _: &_| Ok(None);
+                let seeds = Seeds { system: "test", kinds: Vec::new(), faults: Vec::new(), judge: &judge, shrink };
+                let mut found = seeds.judge_guided(&Plan { seeds: 0..runs, ..Plan::default() }, links, &()).unwrap();
+                let (found, _) = found.pop().unwrap();
+                (found.runs as u64, found.steps, found.divergence.unwrap().at)
+            })
+        };
+        let found = search(1, &[Link::L2, Link::L5], 10_000);
+        assert_eq!(found.2, format!("guided run {}", found.0));
+        assert_eq!(search(4, &[Link::L5], found.0), found);
     }
 
     #[test]

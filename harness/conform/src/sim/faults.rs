@@ -207,6 +207,18 @@ impl Faults {
         Fault::ALL.into_iter().filter(left_out).fold(self, Self::without)
     }
 
+    /// Makes each fault once, twice or four times as frequent.
+    pub(super) fn intensified(mut self, rng: &mut SimRng) -> Self {
+        for rate in [&mut self.loss, &mut self.duplication, &mut self.delay, &mut self.torn_write] {
+            *rate = rate.saturating_mul(1 << rng.below(3));
+        }
+        let Self { partition, one_way_partition, jump, crash, full_disk, failing_disk, .. } = &mut self;
+        for recurring in [partition, one_way_partition, jump, crash, full_disk, failing_disk] {
+            recurring.every /= 1 << rng.below(3);
+        }
+        self
+    }
+
     /// Returns the faults that recur at random times.
     pub(super) fn recurring_faults(&self) -> [(Fault, RecurringFault); 6] {
         [

@@ -22,6 +22,7 @@ pub(super) struct Schedule<'a, S: System> {
     network: Network,
     queue: EventQueue<Pending<S::Core>>,
     crashes: u32,
+    faults_ended: Option<Duration>,
 }
 
 /// A node with its clock, disk and timers.
@@ -82,20 +83,39 @@ impl<'a, S: System> Schedule<'a, S> {
             network: Network::default(),
             queue: EventQueue::new(),
             crashes: 0,
+            faults_ended: None,
         };
         for node in (0..).map(NodeId).take(cluster.configs.len()) {
             // What is sent is on its way, and no happening.
             schedule.input(Event::Restart(node));
         }
-        schedule.faults = faults;
-        for (fault, recurring) in faults.recurring_faults() {
-            if !recurring.every.is_zero() {
-                let first = schedule.rng.about(recurring.every);
-                schedule.after(first, Pending::RecurringFault(fault, recurring.every, recurring.length));
-            }
-        }
+        schedule.enable(faults);
         schedule.client(0);
         schedule
+    }
+
+    /// Goes on with other random choices and other faults. Faults must not have ended.
+    pub(super) fn fork(&mut self, seed: u64) {
+        self.rng = SimRng::of(seed, "fork");
+        self.queue.cancel(|due| matches!(due, Pending::RecurringFault(..)));
+        let faults = self.options.faults.drawn::<S::Core>(&mut self.rng).intensified(&mut self.rng);
+        self.enable(faults);
+    }
+
+    /// Enables these faults, and schedules the first occurrence of those that recur.
+    fn enable(&mut self, faults: Faults) {
+        self.faults = faults;
+        for (fault, recurring) in faults.recurring_faults() {
+            if !recurring.every.is_zero() {
+                let first = self.rng.about(recurring.every);
+                self.after(first, Pending::RecurringFault(fault, recurring.every, recurring.length));
+            }
+        }
+    }
+
+    /// Returns the time at which faults ended, if they have.
+    pub(super) fn faults_ended(&self) -> Option<Duration> {
+        self.faults_ended
     }
 
     /// Returns the time of the next entry in the queue.
@@ -290,6 +310,7 @@ impl<'a, S: System> Schedule<'a, S> {
     /// Ends all faults. Clocks keep drifting, and nodes that are down restart as scheduled.
     fn end_faults(&mut self) {
         self.faults = Faults { down: self.faults.down, ..Faults::none() };
+        self.faults_ended = Some(Duration::from_nanos(self.now));
         self.network.heal_all();
         self.machines.iter_mut().for_each(|machine| machine.disk.repair());
         self.queue.cancel(|due| matches!(due, Pending::RecurringFault(..) | Pending::Heal(_)));

@@ -9,7 +9,7 @@ use super::{Cluster, Event, Protocol, REFINES, Recorder, TAKES_ALL, trace};
 use crate::alignment::AlignedRun;
 use crate::links::{GuardMutation, Link, LinkResult, Links, Plan, Seeds, Shrunk, planted};
 use crate::outcome::Conformance;
-use crate::sim;
+use crate::sim::{self, Course};
 use proofmark_check::judgement::Judgement;
 use proofmark_check::saved::{self, Saved};
 use proofmark_check::{Counterexample, Step, Watch};
@@ -48,14 +48,14 @@ pub(super) fn build<P: Protocol>(
     Ok((Cluster::judged_by(protocol, model), constants))
 }
 
-/// Shortens the run of a seed, and keeps it as a counterexample of the cluster. `None` if it needs a clock or
+/// Shortens a run, and keeps it as a counterexample of the cluster. `None` if it needs a clock or
 /// numbered requests, which clusters do not have.
-fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Option<Shrunk>, InputError> {
-    let (cluster, constants) = build::<P>(plan, P::simulated(seed))?;
+fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, course: &Course) -> Result<Option<Shrunk>, InputError> {
+    let (cluster, constants) = build::<P>(plan, P::simulated(course.seed))?;
     let mut state = cluster.init_states().swap_remove(0);
     let mut steps = vec![Step { action: None, kind: None, state: cluster.value(&state) }];
     let mut why = None;
-    for event in shortest(&cluster, seed) {
+    for event in shortest(&cluster, course) {
         if matches!(&event, Event::Receive(message) if state.network().all(|sent| sent != message)) {
             return Ok(None);
         }
@@ -76,6 +76,21 @@ fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Opti
     Ok(kept.map(|kept| Shrunk { kept, drawing: None }))
 }
 
+type LinkResults = Result<Vec<LinkResult>, InputError>;
+
+/// Gives the simulated runs of a protocol to a search.
+fn with_runs<P: Protocol>(plan: &Plan<'_>, search: &dyn Fn(&Seeds<'_>) -> LinkResults) -> LinkResults {
+    search(&Seeds {
+        system: P::NAME,
+        kinds: cluster::<P>(plan, plan.seeds.start)?.judge().kinds().collect(),
+        faults: sim::Fault::of::<P::Core>().collect(),
+        judge: &|course, links| {
+            Ok(judge(&cluster::<P>(plan, course.seed)?, course, links, plan.checks_recovery(links, P::MUTANTS)))
+        },
+        shrink: &|course, link, _| if link == Link::L2 { shrunk_counterexample::<P>(plan, course) } else { Ok(None) },
+    })
+}
+
 /// Returns a title and the numbered events, or the last ones if there are many.
 fn listing(title: &str, events: &[(usize, String)]) -> Vec<String> {
     const MAX_LINES: usize = 60;
@@ -92,16 +107,11 @@ impl<P: Protocol> Links for StepLinks<P> {
     }
 
     fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<LinkResult>, InputError> {
-        let seeds = Seeds {
-            system: P::NAME,
-            kinds: cluster::<P>(plan, plan.seeds.start)?.judge().kinds().collect(),
-            faults: sim::Fault::of::<P::Core>().collect(),
-            judge: &|seed, links| {
-                Ok(judge(&cluster::<P>(plan, seed)?, seed, links, plan.checks_recovery(links, P::MUTANTS)))
-            },
-            shrink: &|seed, link, _| if link == Link::L2 { shrunk_counterexample::<P>(plan, seed) } else { Ok(None) },
-        };
-        seeds.judge(plan, links, watch)
+        with_runs::<P>(plan, &|runs| runs.judge(plan, links, watch))
+    }
+
+    fn simulate_guided(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> LinkResults {
+        with_runs::<P>(plan, &|runs| runs.judge_guided(plan, links, watch))
     }
 
     fn model(&self) -> &'static str {
@@ -142,7 +152,7 @@ impl<P: Protocol> Links for StepLinks<P> {
             // `judge_run` may rely on the end of a run, without faults, so a shortened run would prove nothing.
             listing("the requests, replies, crashes and restarts of the run", &client_events(&cluster, seed))
         } else if divergence.evidence == REFINES {
-            let events: Vec<_> = (1..).zip(shortest(&cluster, seed).iter().map(Event::in_words)).collect();
+            let events: Vec<_> = (1..).zip(shortest(&cluster, &Course::of(seed)).iter().map(Event::in_words)).collect();
             listing("a shortened run that diverges at its last event", &events)
         } else {
             Vec::new()
@@ -167,7 +177,7 @@ impl<P: Protocol> Links for StepLinks<P> {
     fn record(&self, plan: &Plan<'_>, seed: u64) -> Result<String, InputError> {
         let (cluster, constants) = build::<P>(plan, P::simulated(seed))?;
         let mut recorder = Recorder::new();
-        run(&cluster, seed, &mut |(clock, _, event, step)| {
+        run(&cluster, &Course::of(seed), &mut |(clock, _, event, step)| {
             let sent = sent(event.node(), &step.outputs).collect();
             recorder.record(clock, event, sent);
             ControlFlow::Continue(())
@@ -196,7 +206,7 @@ impl<P: Protocol> Links for StepLinks<P> {
     fn beside_run(&self, plan: &Plan<'_>, seed: u64) -> Result<AlignedRun, InputError> {
         let cluster = cluster::<P>(plan, seed)?;
         let mut shown = Aligner::new(cluster.judge());
-        run(&cluster, seed, &mut |(_, before, event, step)| {
+        run(&cluster, &Course::of(seed), &mut |(_, before, event, step)| {
             if shown.add(before, &event, step) { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
         Ok(shown.finish())

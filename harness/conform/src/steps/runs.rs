@@ -6,9 +6,9 @@ use super::node::{Step, sent};
 use super::nodes::Nodes;
 use super::{Cluster, Event, ModelAction, Node, ObservedEvent, Protocol, REFINES, Run};
 use crate::cluster::{Cluster as SimulatedCluster, Envelope, Event as ClusterEvent};
-use crate::links::{Link, Tally, options};
+use crate::links::{Features, Link, Tally, feature, options, variants};
 use crate::outcome::FoundDivergence;
-use crate::sim::{self, RecoveryCheck, Summary};
+use crate::sim::{self, Course, RecoveryCheck, Summary};
 use proofmark_core::{Core, Output, Time};
 use proofmark_vocabulary::Divergence;
 use std::ops::ControlFlow;
@@ -126,20 +126,26 @@ fn events<C: Core>(event: &ClusterEvent<Framed<C>>) -> Vec<Event<C>> {
 /// A step of a run: the time on the node's clock, the node before the step, the event, and its effects.
 pub(super) type RunStep<'a, C> = (Time, &'a Node<C>, Event<C>, &'a Step<C>);
 
-/// Runs the simulator. `see` gets each step, and says whether the run goes on. Returns the nodes at the end.
+/// Runs the simulator. `see` gets each step, and says whether the run goes on. Returns the nodes at the end
+/// and, if the run has forks, its features until faults end.
 pub(super) fn run<P: Protocol>(
     cluster: &Cluster<P>,
-    seed: u64,
+    course: &Course,
     see: &mut dyn FnMut(RunStep<'_, P::Core>) -> ControlFlow<()>,
-) -> (Vec<Node<P::Core>>, Summary) {
+) -> (Vec<Node<P::Core>>, Summary, Features) {
+    let (seed, mut features, mut count) = (course.seed, Features::new(), 0);
     let mut nodes = Nodes::down(cluster.scenario());
     let starts = nodes.starts();
-    let mut take = |clock: Time, event: Event<P::Core>| match nodes.take(clock, &event) {
-        Some((before, step)) => see((clock, &before, event, &step)),
-        None => ControlFlow::Continue(()),
+    let mut take = |clock: Time, event: Event<P::Core>, fork_at: Option<u64>| {
+        let Some((before, step)) = nodes.take(clock, &event) else { return ControlFlow::Continue(()) };
+        if let Some(events) = fork_at {
+            let outputs = step.outputs.iter().map(variants).collect();
+            features.entry(feature(variants(&event), outputs, !step.synced.is_empty())).or_insert(events);
+        }
+        see((clock, &before, event, &step))
     };
     // The nodes have started before the first event of the simulator.
-    let _ = starts.map(|start| take(Time::default(), start)).try_for_each(|flow| flow);
+    let _ = starts.map(|start| take(Time::default(), start, None)).try_for_each(|flow| flow);
     let numbered = cluster.scenario().numbered_requests(seed);
     let simulated = SimulatedCluster::of(Simulated { protocol: cluster.protocol().clone(), numbered });
     let requests = cluster.scenario().requests_per_run;
@@ -153,19 +159,26 @@ pub(super) fn run<P: Protocol>(
     }
     // More requests do not take longer.
     options.pause.most = options.pause.most * REQUESTS as u32 / requests.max(REQUESTS) as u32;
-    let summary = sim::simulate(&simulated, &options, &mut |sim_event| {
-        events(sim_event.event).into_iter().try_for_each(|event| take(sim_event.clock, event))
+    let summary = sim::follow(&simulated, &options, course, &mut |sim_event, faults_ended| {
+        count += 1;
+        let mut fork_at = (!course.forks.is_empty() && !faults_ended).then_some(count);
+        events(sim_event.event).into_iter().try_for_each(|event| take(sim_event.clock, event, fork_at.take()))
     });
-    (nodes.into_all(), summary)
+    (nodes.into_all(), summary, features)
 }
 
-/// Judges the run of a seed by some links. If `checks_recovery`, that includes a [`RecoveryCheck`].
-pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link], checks_recovery: bool) -> Tally {
-    let (compares, watches_clients) = (links.contains(&Link::L2), links.contains(&Link::L5));
+/// Judges a run by some links. If `checks_recovery`, that includes a [`RecoveryCheck`].
+pub(super) fn judge<P: Protocol>(
+    cluster: &Cluster<P>,
+    course: &Course,
+    links: &[Link],
+    checks_recovery: bool,
+) -> Tally {
+    let (compares, watches_clients) = (links.contains(&Link::L2), links.contains(&Link::L5) && !course.ends_early);
     let (mut found, mut steps) = (Tally { runs: 1, ..Tally::default() }, Vec::new());
     let mut idle: Vec<_> = cluster.scenario().configs.iter().map(|_| Idle(Vec::new())).collect();
-    let mut recovery = checks_recovery.then(|| RecoveryCheck::<P::Core>::new(&cluster.scenario().configs, seed));
-    let (nodes, summary) = run(cluster, seed, &mut |(_, before, event, step)| {
+    let mut recovery = checks_recovery.then(|| RecoveryCheck::<P::Core>::new(&cluster.scenario().configs, course.seed));
+    let (nodes, summary, features) = run(cluster, course, &mut |(_, before, event, step)| {
         if let Some(recovery) = &mut recovery {
             let checkpoint =
                 || cluster.protocol().checkpoint_of(step.after.core().filter(|_| !step.after.is_unsynced())?);
@@ -202,13 +215,13 @@ pub(super) fn judge<P: Protocol>(cluster: &Cluster<P>, seed: u64, links: &[Link]
         let events = found.steps;
         found.offer(Link::L5, &|| fault(evidence, events, "the whole run".to_owned(), why.clone()));
     }
-    Tally { fired: summary.fired, ..found }
+    Tally { fired: summary.fired, features, ..found }
 }
 
 /// Describes the requests, crashes, restarts and events with replies in the run of a seed, each with its number.
 pub(super) fn client_events<P: Protocol>(cluster: &Cluster<P>, seed: u64) -> Vec<(usize, String)> {
     let (mut shown, mut number) = (Vec::new(), 0);
-    run(cluster, seed, &mut |(_, _, event, step)| {
+    run(cluster, &Course::of(seed), &mut |(_, _, event, step)| {
         number += 1;
         let reply = |output: &Output<P::Core>| {
             if let Output::Reply(reply) = output { Some(format!("; it replies {reply:?}")) } else { None }
@@ -224,11 +237,11 @@ pub(super) fn client_events<P: Protocol>(cluster: &Cluster<P>, seed: u64) -> Vec
     shown
 }
 
-/// The events of the run of a seed up to the first step that the model does not have, without those that are not needed
-/// for it. The starts of the nodes are not among them.
-pub(super) fn shortest<P: Protocol>(cluster: &Cluster<P>, seed: u64) -> Vec<Event<P::Core>> {
+/// The events of a run up to the first step that the model does not have, without those that are not needed for it.
+/// The starts of the nodes are not among them.
+pub(super) fn shortest<P: Protocol>(cluster: &Cluster<P>, course: &Course) -> Vec<Event<P::Core>> {
     let mut events = Vec::new();
-    run(cluster, seed, &mut |(clock, before, event, step)| {
+    run(cluster, course, &mut |(clock, before, event, step)| {
         let diverges = matches!(cluster.judge().decide(before, &event, step), Some(Err(_)));
         events.push((clock, event));
         if diverges { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
