@@ -39,6 +39,8 @@ jobs:
             !target/**/debug/deps/libproofmark*
           key: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml', 'rust-toolchain.toml', '.ci/steps.sh') }}
           restore-keys: ci-${{ matrix.job }}-${{ runner.os }}-
+      # Ubuntu denies user namespaces to most programs, and the fault tests need them for partitions.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run "$JOB"
         env:
           JOB: ${{ matrix.job }}

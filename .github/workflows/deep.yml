@@ -22,6 +22,7 @@ jobs:
           - verify
           - tests
           - services
+          - systems
           - recorders
           - unreached
           - install
@@ -39,6 +40,8 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
+      # Ubuntu denies user namespaces to most programs, and the fault tests need them for partitions.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: |
           read -ra arguments <<<"$JOB"
           .ci/deep "${arguments[@]}"

@@ -33,7 +33,7 @@ for line in sys.stdin:
     except psycopg2.Error as error:
         # Nothing is committed without COMMIT. After it, only a serialization failure (40001) proves a rollback.
         had_no_effect = not is_committing or error.pgcode == "40001"
-        answer = {"type": "fail" if had_no_effect else "info", "error": str(error).splitlines()[0]}
+        answer = {"type": "fail" if had_no_effect else "info", "error": str(error).partition("\n")[0]}
         if connection is not None:
             try:
                 connection.rollback()
