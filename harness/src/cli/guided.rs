@@ -15,8 +15,8 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String]) -> CommandResult 
     let mut code = exit::VACUOUS;
     for system in systems {
         for mutant in &system.cluster.mutants {
-            let named = [Link::L2, Link::L5].into_iter().find(|&link| !mutant.evidence(link).is_empty());
-            let Some(link) = named else { continue };
+            let killing = [Link::L2, Link::L5].into_iter().find(|&link| !mutant.evidence(link).is_empty());
+            let Some(link) = killing else { continue };
             let steps = measure(session, system, mutant.name, link)?;
             if interrupt::requested() {
                 return Ok(exit::stopped());
