@@ -69,12 +69,12 @@ fn a_seed_determines_the_recording_of_a_violation() {
 #[test]
 fn a_simulated_failure_has_its_rule_a_shrunk_plan_and_a_command_that_repeats_it() {
     let here = tempdir().unwrap();
-    let output = run(here.path(), "conform lock-cluster --mutant lock-async-failover-loses-lock --link L5", 12);
+    let output = run(here.path(), "conform lock-cluster --mutant no-drift-margin --link L5", 12);
     let (_, report) = output.split_once("violated: conflicting holders").unwrap();
     let (_, plan) = report.split_once("shrunk to ").unwrap();
     let counts: Vec<u32> = plan.lines().next().unwrap().split(' ').filter_map(|word| word.parse().ok()).collect();
-    // This bug needs a fault.
-    assert!((1..=3).contains(&counts[0]) && counts[0] < counts[1], "{output}");
+    // This bug needs a fault that keeps a holder from renewing its lease.
+    assert!((1..counts[1] / 2).contains(&counts[0]), "{output}");
     assert!(plan.contains("leader") && plan.contains("/shrunk-L5"), "{output}");
     let (_, command) = plan.trim_end().split_once("reproduce: proofmark ").unwrap();
     assert!(run(here.path(), command, 12).ends_with(report));
