@@ -93,7 +93,8 @@ async fn nodes_restart_one_at_a_time(protocol: Protocol) {
 with_each_protocol!(all_members_are_replaced);
 async fn all_members_are_replaced(protocol: Protocol) {
     let ((old, commands), (new, _)) = (plan(protocol), plan(protocol));
-    let (shell, load) = (Shell::new(&[&old[..], &new].concat()), Load::start(&old));
+    // A client learns of new members when it connects, so the watcher must not stay at the node that is removed last.
+    let (shell, load) = (Shell::new(&[&old[..], &new].concat()), Load::start(&old[..1]));
     let mut nodes: Vec<Process> = commands.iter().map(|command| shell.start(command)).collect();
     // A member that never starts holds nothing up.
     shell.kv(&format!("member add 9 {}", address())).await;
