@@ -69,6 +69,19 @@ impl Plan {
         problems.next().map_or(Ok(()), |problem| Err(PlanError(problem)))
     }
 
+    /// Checks that the plan has only the kinds of fault that a tool can inject.
+    ///
+    /// # Errors
+    /// If it has another kind.
+    pub fn validate_kinds(&self, supported: &[FaultKind]) -> Result<(), PlanError> {
+        match self.faults.iter().zip(1..).find(|(fault, _)| !supported.contains(&fault.kind)) {
+            Some((fault, number)) => Err(PlanError(format!(
+                "fault {number} of the plan ({fault}) is of a kind that this tool cannot inject"
+            ))),
+            None => Ok(()),
+        }
+    }
+
     fn problem(&self, fault: &Fault, servers: &[String], clients: &[String]) -> Option<String> {
         let Fault { kind, name, start_ms, end_ms, hosts, peers, amount_ms } = fault;
         let (what, known) = match kind {

@@ -115,8 +115,14 @@ impl Simulation {
     }
 
     /// Allows only these kinds of fault. The default allows all.
+    ///
+    /// # Panics
+    /// If a kind is not among [`FaultKind::ALL`].
     pub fn faults(self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
         let wanted: Vec<_> = kinds.into_iter().collect();
+        for kind in &wanted {
+            assert!(FaultKind::ALL.contains(kind), "the simulator cannot inject a {kind}");
+        }
         Self { kinds: FaultKind::ALL.iter().copied().filter(|kind| wanted.contains(kind)).collect(), ..self }
     }
 
@@ -267,6 +273,7 @@ impl Simulation {
 
     fn validate(&self, plan: &Plan) -> Result<(), PlanError> {
         let cluster = Cluster::new(plan.seed, &*self.setup);
+        plan.validate_kinds(FaultKind::ALL)?;
         plan.validate(&cluster.server_names, &cluster.client_names)
     }
 

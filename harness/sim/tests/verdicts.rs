@@ -249,3 +249,13 @@ fn a_plan_of_another_cluster_cannot_be_pinned() {
     });
     _ = simulation.pin(&plan(0, &[("crash", 1, 2, r#""hosts":["b"]"#)]).to_json());
 }
+
+#[test]
+#[should_panic(expected = "is of a kind that this tool cannot inject")]
+fn a_plan_with_a_pause_cannot_be_pinned() {
+    let simulation = simulation(|cluster| {
+        cluster.server("a", forever);
+        add_idle_client(cluster);
+    });
+    _ = simulation.pin(&plan(0, &[("pause", 1, 2, r#""hosts":["a"]"#)]).to_json());
+}
