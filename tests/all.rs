@@ -4,6 +4,8 @@ mod allocator;
 mod behaviours;
 mod cli;
 mod cli_explore;
+#[cfg(target_os = "linux")]
+mod cli_faults;
 mod cli_hostile;
 mod cli_large;
 mod cli_replay;

@@ -1,0 +1,152 @@
+//! `faults` with a real server: its traces, a machine without namespaces, and signals.
+
+use rustix::process::{Pid, Signal, kill_process_group};
+use serde_json::Value;
+use std::io::{self, BufRead, BufReader, Write};
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+use std::{env, fs, thread};
+use tempfile::TempDir;
+
+/// Both nodes record that they have prepared. When one restarts, it records its crash and the action `restart`.
+const FILE: &str = r#"
+[variables]
+restart = "RMRestart"
+
+[nodes]
+names = ["server", "replica"]
+network = "namespaces"
+env = { FLAW = "none" }
+start = ["sh", "{dir}/start"]
+
+[nodes.files]
+start = """
+record() { echo '{"node":"{name}","action":"'$1'","state":{"rm_state[{index}]":"prepared"}}' >> '{dir}/trace'; }
+if [ -e '{dir}/set' ]; then record RMCrash; record {restart}; else record RMPrepare; fi
+exec python3 -S set.py server {address} '{dir}'
+"""
+
+[client]
+count = 3
+env = { FLAW = "none" }
+command = ["python3", "-S", "set.py", "client", "{server.address}", "{shared}"]
+timeout = "60s"
+
+[workload]
+name = "set"
+
+[faults]
+quiet = "10ms"
+plan = "plan.json"
+
+[trace]
+model = "two-phase-commit"
+file = "{dir}/trace"
+"#;
+
+const KILL: &str = r#"{"kind":"kill","start_ms":100,"end_ms":200,"hosts":["server"]}"#;
+
+#[test]
+fn the_traces_of_the_nodes_are_checked_and_saved() {
+    let Some(here) = directory(300, KILL) else { return };
+    let json = result(&mut faults(&[], here.path()), 0);
+    assert_eq!(json["trace"], "valid");
+    let json = result(faults(&[], here.path()).args(["--set", "restart=RMChooseToAbort"]), 30);
+    assert_eq!([&json["verdict"], &json["rule"]], ["diverged", "trace"]);
+    let saved = here.path().join(json["directory"].as_str().unwrap());
+    let mut trace = Command::new(env!("CARGO_BIN_EXE_proofmark"));
+    trace.args(["trace", "two-phase-commit", "trace-1.jsonl", "trace-2.jsonl"]).current_dir(saved);
+    assert_eq!(trace.output().unwrap().status.code(), Some(30));
+    let json = result(faults(&[], here.path()).args(["--set", "restart=Unknown"]), 20);
+    assert_eq!(json["trace"], "undecided");
+}
+
+#[test]
+fn without_namespaces_the_faults_that_are_left_out_are_named() {
+    let partition = r#"{"kind":"partition","start_ms":0,"end_ms":50,"hosts":["server"],"peers":["replica"]}"#;
+    let Some(here) = directory(300, &format!("{partition},{KILL}")) else { return };
+    // This limit belongs to the new user namespace. Where that cannot be created, no limit is needed.
+    let wrapper = ["unshare", "-Ur", "sh", "-c", r#"echo 0 > /proc/sys/user/max_user_namespaces && exec "$@""#, "sh"];
+    let wrapper = if succeeds(&["unshare", "-Ur", "true"]) { &wrapper[..] } else { &[] };
+    let json = result(&mut faults(wrapper, here.path()), 0);
+    assert_eq!(json["faults"].as_array().unwrap().len(), 1);
+    let note = json["notes"][0].as_str().unwrap();
+    assert!(note.contains("namespaces are not available") && note.ends_with(": partition."), "{note}");
+}
+
+#[test]
+fn no_process_is_left_after_ctrl_c_or_sigkill() {
+    for signal in [Signal::INT, Signal::KILL] {
+        let pause = r#"{"kind":"pause","start_ms":0,"end_ms":600000,"hosts":["server"]}"#;
+        let Some(here) = directory(600_000, pause) else { return };
+        let mut command = faults(&[], here.path());
+        let mut tool = command.process_group(0).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+        let mut progress = BufReader::new(tool.stderr.take().unwrap()).lines();
+        assert!(progress.any(|line| line.unwrap().contains("pause of server")));
+        wait_until(|| states(here.path()).contains('T'));
+        kill_process_group(Pid::from_child(&tool), signal).unwrap();
+        let status = tool.wait().unwrap();
+        if signal == Signal::INT {
+            assert_eq!((status.code(), states(here.path())), (Some(130), String::new()));
+            assert_eq!(fs::read_dir(here.path().join("tmp")).unwrap().count(), 0);
+        }
+        wait_until(|| states(here.path()).is_empty());
+    }
+}
+
+/// Returns a directory with the test and a plan, unless Python is missing.
+fn directory(duration_ms: u64, faults: &str) -> Option<TempDir> {
+    if !succeeds(&["python3", "-S", "-c", ""]) {
+        assert!(env::var_os("CI").is_none(), "python3 is missing");
+        // Tests that pass do not show what they print.
+        let _ = writeln!(io::stderr(), "not tested: python3 is missing");
+        return None;
+    }
+    let here = tempfile::tempdir().unwrap();
+    let plan = format!(r#"{{"version":1,"seed":8,"duration_ms":{duration_ms},"faults":[{faults}]}}"#);
+    let server = include_str!("../harness/faults/tests/system/set.py");
+    for (name, text) in [("test.toml", FILE), ("plan.json", &plan), ("set.py", server)] {
+        fs::write(here.path().join(name), text).unwrap();
+    }
+    fs::create_dir(here.path().join("tmp")).unwrap();
+    Some(here)
+}
+
+fn faults(wrapper: &[&str], here: &Path) -> Command {
+    let mut command = Command::new("env");
+    command.args(wrapper).args([env!("CARGO_BIN_EXE_proofmark"), "faults", "test.toml"]);
+    command.current_dir(here).env("TMPDIR", here.join("tmp"));
+    command
+}
+
+#[track_caller]
+fn result(command: &mut Command, code: i32) -> Value {
+    let output = command.args(["--format", "json"]).output().unwrap();
+    assert_eq!(output.status.code(), Some(code), "{output:?}");
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+fn succeeds(command: &[&str]) -> bool {
+    Command::new(command[0]).args(&command[1..]).output().is_ok_and(|output| output.status.success())
+}
+
+/// Returns the states of the processes that work in a directory.
+fn states(directory: &Path) -> String {
+    let directory = directory.canonicalize().unwrap();
+    let state = |entry: fs::DirEntry| {
+        entry.path().join("cwd").read_link().ok().filter(|cwd| *cwd == directory)?;
+        fs::read_to_string(entry.path().join("stat")).ok()?.rsplit_once(") ")?.1.chars().next()
+    };
+    fs::read_dir("/proc").unwrap().flatten().filter_map(state).collect()
+}
+
+#[track_caller]
+fn wait_until(holds: impl Fn() -> bool) {
+    let started = Instant::now();
+    while !holds() {
+        assert!(started.elapsed() < Duration::from_mins(1), "the condition has not come true");
+        thread::sleep(Duration::from_millis(10));
+    }
+}
