@@ -1,6 +1,7 @@
 //! Runs a test: once, several times, or to shrink its plan. Saves the files of a run.
 
 use crate::client::to_json;
+use crate::verdict::seconds;
 use crate::{Error, Report, Test};
 use proofmark_history::{Limits, Place, Value};
 use proofmark_scenario::Plan;
@@ -9,6 +10,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use tempfile::TempDir;
 
 /// A finished run. Dropping it deletes the nodes' directories.
@@ -67,14 +69,17 @@ impl Run {
     ) -> Self {
         let Some(rule) = self.report.rule().map(str::to_owned) else { return self };
         self.plan.clone().shrink_coarsely(|candidate| {
-            let mut runs = (0..attempts).take_while(|_| !watch.is_interrupted()).filter_map(|_| {
+            let mut runs = (0..attempts).take_while(|_| !watch.is_interrupted()).filter_map(|number| {
+                let (faults, length) = (candidate.faults.len(), seconds(Duration::from_millis(candidate.duration_ms)));
+                let (before, number) = (self.plan.faults.len(), number + 1);
                 watch.progress(&format!(
-                    "shrinking: trying {} of {} faults",
-                    candidate.faults.len(),
-                    self.plan.faults.len()
+                    "shrinking: {faults} of {before} faults in {length}, run {number} of {attempts}"
                 ));
                 // A candidate with which a user's command fails does not show the violation.
-                run(candidate).ok()
+                let run = run(candidate).ok();
+                let result = run.as_ref().map_or("error", |it| it.report.rule().unwrap_or(it.report.verdict().name()));
+                watch.progress(&format!("shrinking: the result is `{result}`"));
+                run
             });
             let failed = runs.find(|run| run.report.rule() == Some(&rule));
             failed.map(|run| self = run).is_some()

@@ -17,6 +17,8 @@ pub(crate) struct Connection {
     stdout: ChildStdout,
     unsent: Vec<u8>,
     received: Vec<u8>,
+    /// The number of received bytes that are known to have no line break.
+    searched: usize,
 }
 
 /// The result of waiting for a line.
@@ -40,7 +42,7 @@ impl Connection {
         let (stdin, stdout) = process.stdin.take().zip(process.stdout.take()).ok_or(ErrorKind::BrokenPipe)?;
         ioctl_fionbio(&stdin, true)?;
         ioctl_fionbio(&stdout, true)?;
-        Ok(Self { process, stdin, stdout, unsent: Vec::new(), received: Vec::new() })
+        Ok(Self { process, stdin, stdout, unsent: Vec::new(), received: Vec::new(), searched: 0 })
     }
 
     /// Starts to send a request. [`receive`](Self::receive) sends what does not fit into the pipe.
@@ -60,12 +62,12 @@ impl Connection {
     /// Returns the next line that is not blank, after waiting for at most `time`. The error says what is wrong.
     pub(crate) fn receive(&mut self, time: Duration) -> Result<Received, String> {
         self.flush();
-        if !self.received.contains(&b'\n') {
+        if self.line_end().is_none() {
             // An interrupted wait is only shorter.
             let _ = poll(&mut [PollFd::new(&self.stdout, PollFlags::IN)], Timespec::try_from(time).ok().as_ref());
             let room = (LONGEST_LINE + 1).saturating_sub(self.received.len());
             let is_closed = (&mut self.stdout).take(room as u64).read_to_end(&mut self.received).is_ok();
-            if !self.received.contains(&b'\n') {
+            if self.line_end().is_none() {
                 return match (self.received.len() > LONGEST_LINE, is_closed) {
                     (true, _) => Err(format!("has written a line of more than {} MiB", LONGEST_LINE >> 20)),
                     (_, true) => Ok(Received::End),
@@ -73,10 +75,15 @@ impl Connection {
                 };
             }
         }
-        let end = self.received.iter().position(|&byte| byte == b'\n').unwrap_or_default();
+        let end = std::mem::take(&mut self.searched);
         let line = String::from_utf8_lossy(self.received.drain(..=end).as_slice()).into_owned();
         let line = line.trim_start_matches('\u{feff}').trim();
         Ok(if line.is_empty() { Received::Nothing } else { Received::Line(line.to_owned()) })
+    }
+
+    fn line_end(&mut self) -> Option<usize> {
+        self.searched += self.received[self.searched..].iter().take_while(|&&byte| byte != b'\n').count();
+        (self.searched < self.received.len()).then_some(self.searched)
     }
 
     fn flush(&mut self) {
@@ -99,7 +106,7 @@ impl Answer {
         };
         if let Some(name) = fields.keys().find(|name| !["type", "value", "error", "f", "key"].contains(&name.as_str()))
         {
-            return Err(format!("it has the field `{name}`, but an answer has `type`, `value` and `error`"));
+            return Err(format!("it has the field `{name}`; an answer has only `type`, `value` and `error`"));
         }
         if fields.get("f").is_some_and(|function| function != request.function) {
             return Err("its `f` is not that of the request".to_owned());
@@ -108,17 +115,37 @@ impl Answer {
         let outcome =
             [Outcome::Ok, Outcome::Fail, Outcome::Info].into_iter().find(|it| it.name().eq_ignore_ascii_case(name));
         let outcome = outcome.ok_or(r#"its `type` must be "ok", "fail" or "info""#)?;
-        let value = match fields.get("value").filter(|_| outcome == Outcome::Ok) {
-            Some(value) => from_json(value),
-            None if outcome == Outcome::Ok
-                && matches!(request.function, "read" | "get" | "dequeue" | "generate" | "txn") =>
-            {
+        let has_integers = matches!(request.function, "read" | "dequeue" | "txn");
+        let has_result = has_integers || matches!(request.function, "get" | "generate");
+        let value = match fields.get("value") {
+            _ if outcome != Outcome::Ok => request.value.clone(),
+            Some(value) if has_integers => {
+                // The checker would blame the system for a value that nobody has written.
+                if let Some(number) = disguised_integer(value) {
+                    return Err(format!("{number} must be an integer, without quotes or a decimal point"));
+                }
+                from_json(value)
+            }
+            Some(value) if has_result || !value.is_null() => from_json(value),
+            None if has_result => {
                 return Err(format!("a `{}` that is ok needs a `value`, which may be null", request.function));
             }
-            None => request.value.clone(),
+            _ => request.value.clone(),
         };
         let text = |error: &Json| brief(&error.as_str().map_or_else(|| error.to_string(), str::to_owned));
-        Ok(Self { outcome, value, error: fields.get("error").filter(|error| !error.is_null()).map(text) })
+        let error = fields.get("error").filter(|error| !error.is_null()).map(text);
+        Ok(Self { outcome, value, error: error.filter(|error| !error.is_empty()) })
+    }
+}
+
+/// Returns a part of a value that is an integer in another form, such as `"7"` or `7.0`.
+fn disguised_integer(json: &Json) -> Option<&Json> {
+    match json {
+        Json::String(text) => text.parse::<i64>().is_ok().then_some(json),
+        Json::Number(number) => number.to_string().ends_with(".0").then_some(json),
+        Json::Array(items) => items.iter().find_map(disguised_integer),
+        Json::Object(fields) => fields.values().find_map(disguised_integer),
+        Json::Null | Json::Bool(_) => None,
     }
 }
 
@@ -151,7 +178,8 @@ fn from_json(json: &Json) -> Value {
     }
 }
 
-const LONGEST_LINE: usize = 1 << 20;
+/// The final read of the longest history must fit.
+const LONGEST_LINE: usize = 32 << 20;
 const LONGEST_ERROR: usize = 200;
 
 #[cfg(test)]
@@ -165,6 +193,14 @@ mod tests {
     }
 
     #[test]
+    fn empty_fields_are_absent_and_a_corrupt_value_is_left_to_the_checker() {
+        let (cas, read) = (Request::new("cas", 1, Value::list([1, 2])), Request::new("read", 1, Value::NIL));
+        let answer = Answer::parse(r#"{"type":"ok","value":null,"error":""}"#, &cas).unwrap();
+        assert_eq!((answer.value, answer.error), (cas.value, None));
+        assert_eq!(Answer::parse(r#"{"type":"ok","value":"3x"}"#, &read).unwrap().value, "3x".into());
+    }
+
+    #[test]
     fn a_line_that_could_be_misunderstood_is_refused() {
         let read = Request::new("read", 1, Value::NIL);
         assert_eq!(Answer::parse(r#"{"f":"read","type":"OK","value":3}"#, &read).unwrap().value, 3.into());
@@ -172,6 +208,8 @@ mod tests {
             ("connected", "no JSON object"),
             (r#"{"type":"ok"}"#, "needs a `value`"),
             (r#"{"type":"ok","val":3}"#, "the field `val`"),
+            (r#"{"type":"ok","value":"3"}"#, r#""3" must be an integer"#),
+            (r#"{"type":"ok","value":[["r",1,[2,3.0]]]}"#, "3.0 must be an integer"),
             (r#"{"type":"error"}"#, "its `type` must be"),
             (r#"{"type":"ok","f":"write","value":3}"#, "not that of the request"),
         ] {

@@ -37,6 +37,7 @@ pub(crate) struct Clients {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Phase {
     Working,
+    Recovery,
     Quiet,
     FinalRequests,
     Over,
@@ -50,6 +51,10 @@ struct Worker<'a> {
     /// The process in the history. As in Jepsen, it changes after each operation whose outcome is unknown.
     process: i64,
     connection: Option<Connection>,
+    /// The time from which all operations of the connection have gone wrong.
+    failing_since: Option<Instant>,
+    /// The time that the client has for an answer.
+    timeout: Duration,
 }
 
 impl Clients {
@@ -101,7 +106,8 @@ impl Clients {
 
 /// Runs a client until the run is over.
 pub(crate) fn work(site: &Site<'_>, shared: &Mutex<Clients>, index: usize, seed: u64) {
-    let mut worker = Worker { site, shared, index, process: (index as u64).cast_signed(), connection: None };
+    let (process, timeout) = ((index as u64).cast_signed(), site.test.client.timeout);
+    let mut worker = Worker { site, shared, index, process, connection: None, failing_since: None, timeout };
     if let Err(error) = worker.work(seed) {
         worker.shared().failure.get_or_insert(error);
     }
@@ -115,10 +121,10 @@ impl<'a> Worker<'a> {
             let mut shared = self.shared();
             let request = match shared.phase {
                 Phase::Over => return Ok(()),
-                Phase::Working if shared.overflow().is_none() => {
+                Phase::Working | Phase::Recovery if shared.overflow().is_none() => {
                     Some(shared.workload.generate(self.index, &mut requests))
                 }
-                Phase::Working | Phase::Quiet => None,
+                Phase::Working | Phase::Recovery | Phase::Quiet => None,
                 Phase::FinalRequests => {
                     final_requests.get_or_insert_with(|| shared.workload.final_requests()).first().cloned()
                 }
@@ -133,6 +139,9 @@ impl<'a> Worker<'a> {
             let (outcome, has_answered) = self.perform(&request)?;
             if let (Some(requests), Outcome::Ok) = (&mut final_requests, outcome) {
                 requests.remove(0);
+            } else if final_requests.is_some() && !has_answered {
+                // To read everything can take much longer than any request before.
+                self.timeout = self.timeout.saturating_mul(2).min(self.site.test.recovery.max(self.timeout));
             }
             // Each unknown outcome makes the check harder, and each new process costs time.
             unknown = if outcome == Outcome::Info || !has_answered { (unknown + 1).min(4) } else { 0 };
@@ -165,14 +174,18 @@ impl<'a> Worker<'a> {
         }
         // A new process knows nothing of the old one's locks, as after an unknown outcome.
         let is_unknown = outcome == Outcome::Info || !has_answered;
-        shared.workload.observe(self.index, if is_unknown { Outcome::Info } else { outcome }, &value);
-        let is_replaced = !has_answered || is_unknown && shared.has_locks();
+        // A client may cling to a dead connection. But to be refused a lock is normal, as long as others get it.
+        let is_wrong = outcome != Outcome::Ok && (!shared.has_locks() || shared.phase == Phase::Recovery);
+        self.failing_since = is_wrong.then(|| self.failing_since.unwrap_or_else(Instant::now));
+        let is_stuck = self.failing_since.is_some_and(|since| since.elapsed() >= LONGEST_FAILURE);
+        shared.workload.observe(self.index, if is_unknown || is_stuck { Outcome::Info } else { outcome }, &value);
+        let is_replaced = !has_answered || is_stuck || is_unknown && shared.has_locks();
         drop(shared);
         if is_unknown {
             self.process += (self.site.test.nemesis.clients.len() as u64).cast_signed();
         }
         if is_replaced {
-            self.connection = None;
+            (self.connection, self.failing_since) = (None, None);
         }
         Ok((outcome, has_answered))
     }
@@ -195,7 +208,7 @@ impl<'a> Worker<'a> {
             deadline += self.pause_if_due(false);
             let Some(connection) = &mut self.connection else { break };
             if is_unread && !connection.has_unread() {
-                (deadline, is_unread) = (Instant::now() + site.test.client.timeout, false);
+                (deadline, is_unread) = (Instant::now() + self.timeout, false);
             }
             let reason = match connection.receive(TICK).map_err(refuse)? {
                 Received::Line(line) => {
@@ -272,5 +285,7 @@ impl<'a> Worker<'a> {
 pub(crate) const TICK: Duration = Duration::from_millis(10);
 /// The rest after an unknown outcome. It doubles up to three times.
 const BACKOFF: Duration = Duration::from_millis(50);
+/// The time without a success after which a client is replaced.
+const LONGEST_FAILURE: Duration = Duration::from_secs(3);
 const MOST_OPERATIONS: usize = 1_000_000;
 const MOST_BYTES: usize = 256 << 20;

@@ -171,7 +171,11 @@ impl Test {
         let trace = |item: &Item<'_>| {
             let table = item.table(&["model", "file"])?;
             let model = table.require("model", r#"model = "raft""#)?.text(names)?;
-            Ok((model, table.require("file", r#"file = "{dir}/trace.jsonl""#)?.template(names)?))
+            let item = table.require("file", r#"file = "{dir}/trace.jsonl""#)?;
+            let file = Some(item.template(names)?).filter(Template::has_directory_of_run);
+            let refuse =
+                || item.wrong("a trace must lie in {dir} or {shared}", "this would keep the events of other runs");
+            Ok((model, file.ok_or_else(refuse)?))
         };
         let mut test = Self {
             name,
@@ -199,6 +203,9 @@ impl Test {
 
     fn add_own_fault(&mut self, item: &Item<'_>, names: &Names) -> Result<(), Wrong> {
         let (name, table) = (item.key_name()?, item.table(&["nodes", "begin", "end"])?);
+        if KINDS.iter().any(|&(kind, _)| kind == name) {
+            return Err(item.wrong_key(format!("the kind of fault `{name}` exists already"), "choose another name"));
+        }
         let node = |item: &Item<'_>| Ok(names.nodes[item.choice(names, "node", &names.nodes)?].clone());
         let nodes = table.read("nodes", |item| {
             item.names(names, MOST_NODES)?;

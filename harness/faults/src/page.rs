@@ -4,6 +4,7 @@ use crate::record::Record;
 use crate::report::{LISTED_ERRORS, Report, describe, printable};
 use crate::verdict::{self, Finding, OUTCOMES, outcome_index, seconds, span};
 use askama::Template;
+use proofmark_scenario::{Fault, FaultKind};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -18,7 +19,7 @@ pub(crate) fn html(report: &Report) -> String {
     let time = |time: Option<Duration>| time.map_or("none".to_owned(), seconds);
     let faults = record.faults.iter().take(MOST_FAULTS).map(|it| {
         let [outage, recovery] = [report.availability.outage(it.start, it.end), report.availability.recovery(it.end)];
-        let text = format!("{}{}", describe(it), if it.had_effect { "" } else { " (no effect)" });
+        let text = format!("{}{}", describe(&it.fault), if it.had_effect { "" } else { " (no effect)" });
         (text, [Some(it.start), Some(it.end), outage, recovery].map(time))
     });
     let page = Page {
@@ -144,11 +145,11 @@ fn violation(report: &Report, finding: &Finding) -> Chart {
             chart.bar("holder", (granted, confirmed), (top + 18, 16), text.clone());
             beliefs.push((granted, confirmed));
         }
-        let name = client(index).map_or_else(
-            || format!("process {}", report.history().processes()[operation.process()]),
-            |client| format!("client-{client}"),
-        );
-        chart.label("name", LEFT - 8, top + 30, name);
+        let (name, node) = report.record.client(index);
+        chart.label("name", LEFT - 8, top + if node.is_some() { 24 } else { 30 }, name.to_owned());
+        if let Some(node) = node {
+            chart.label("name", LEFT - 8, top + 36, format!("at {node}"));
+        }
         for index in [index].into_iter().chain(hold) {
             let (invoked, completed) = span(&operations[index]);
             let class = operations[index].outcome().name();
@@ -208,12 +209,12 @@ impl Chart {
         let faults = record.faults.iter().filter(|it| it.start <= self.end && it.end >= self.start);
         let faults: Vec<_> = faults.take(MOST_FAULTS).collect();
         let (front, top) = (std::mem::take(&mut self.shapes), self.height);
-        for kind in faults.iter().map(|it| verdict::kind(it)).collect::<BTreeSet<_>>() {
-            for fault in faults.iter().filter(|it| verdict::kind(it) == kind) {
+        for kind in faults.iter().map(|it| verdict::kind(&it.fault)).collect::<BTreeSet<_>>() {
+            for fault in faults.iter().filter(|it| verdict::kind(&it.fault) == kind) {
                 let (times, class) = ((fault.start, fault.end), if fault.had_effect { "fault" } else { "idle" });
-                let hosts = fault.fault.hosts.join(", ");
-                self.bar("shade", times, (4, top - 4), describe(fault));
-                self.bar(class, times, (self.height, 16), describe(fault));
+                let hosts = victims(&fault.fault);
+                self.bar("shade", times, (4, top - 4), describe(&fault.fault));
+                self.bar(class, times, (self.height, 16), describe(&fault.fault));
                 if self.x(fault.end) >= self.x(fault.start) + 7 * hosts.chars().count() + 8 {
                     self.label("caption", self.x(fault.start) + 4, self.height + 12, hosts);
                 }
@@ -252,6 +253,12 @@ fn logs(record: &Record, focus: Option<Duration>) -> Vec<Excerpt<'_>> {
         }
     });
     excerpts.collect()
+}
+
+/// Returns the hosts of a fault, or its smaller side.
+fn victims(Fault { kind, hosts, peers, .. }: &Fault) -> String {
+    let (side, direction) = if (1..hosts.len()).contains(&peers.len()) { (peers, "to ") } else { (hosts, "from ") };
+    format!("{}{}", if *kind == FaultKind::OneWayPartition { direction } else { "" }, side.join(", "))
 }
 
 fn rectangle(x: usize, y: usize, width: usize, height: usize) -> String {

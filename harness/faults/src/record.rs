@@ -11,6 +11,8 @@ pub(crate) struct Record {
     pub(crate) name: String,
     pub(crate) workload: String,
     pub(crate) seed: u64,
+    /// The name of each client, and that of its node if it has one. They take turns in the numbers of the processes.
+    pub(crate) clients: Vec<(String, Option<String>)>,
     /// The clients' operations, with their times in nanoseconds.
     pub(crate) history: RecordedHistory,
     /// The result of the workload's checker.
@@ -21,6 +23,10 @@ pub(crate) struct Record {
     pub(crate) faults: Vec<InjectedFault>,
     /// The end of the phase with faults.
     pub(crate) faults_end: Duration,
+    /// The index of the first of the final requests, if the run has come so far.
+    pub(crate) final_requests: Option<usize>,
+    /// The kinds of fault that the network could not inject.
+    pub(crate) left_out: Vec<String>,
     /// Whether the plan separates nodes, but no node ever reached another through the test's links.
     pub(crate) bypasses_links: bool,
     /// A sentence that says what did not succeed within the time limit after the last fault.
@@ -30,8 +36,18 @@ pub(crate) struct Record {
     pub(crate) is_interrupted: bool,
     /// A sentence that says why else the run ended early, such as the bound of the history.
     pub(crate) truncated: Option<String>,
-    /// Sentences that qualify the verdict, such as the kinds of fault that were left out.
+    /// Sentences that qualify the verdict, such as why faults were left out.
     pub(crate) notes: Vec<String>,
+}
+
+impl Record {
+    /// Returns the client of an operation, and its node if it has one.
+    pub(crate) fn client(&self, operation: usize) -> (&str, Option<&str>) {
+        let process = &self.history.processes()[self.history.operations()[operation].process()];
+        let number = process.as_int().unwrap_or_default().unsigned_abs() as usize;
+        let (client, node) = &self.clients[number % self.clients.len()];
+        (client, node.as_deref())
+    }
 }
 
 /// A fault of the plan, as it happened.
@@ -40,7 +56,7 @@ pub(crate) struct InjectedFault {
     pub(crate) fault: Fault,
     pub(crate) start: Duration,
     pub(crate) end: Duration,
-    /// Whether it stopped a running process, ran a command, or affected any traffic.
+    /// Whether it stopped a process or kept it stopped, ran a command, or affected any traffic.
     pub(crate) had_effect: bool,
 }
 

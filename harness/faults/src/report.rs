@@ -5,9 +5,9 @@ mod tests;
 
 use crate::page;
 use crate::record::{InjectedFault, Record};
-use crate::verdict::{self, Availability, Finding, Verdict, seconds, span};
+use crate::verdict::{self, Availability, Finding, LONG_OUTAGE, SLOW, Verdict, seconds, span};
 use proofmark_history::{RecordedHistory, Validity};
-use proofmark_scenario::FaultKind;
+use proofmark_scenario::{Fault, FaultKind};
 use serde_json::json;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -76,7 +76,7 @@ impl Report {
         });
         let faults = record.faults.iter().map(|it| {
             json!({
-                "kind": verdict::kind(it), "hosts": it.fault.hosts, "peers": it.fault.peers,
+                "kind": verdict::kind(&it.fault), "hosts": it.fault.hosts, "peers": it.fault.peers,
                 "start_ms": ms(it.start), "end_ms": ms(it.end), "had_effect": it.had_effect,
                 "outage_ms": availability.outage(it.start, it.end).map(ms),
                 "recovery_ms": availability.recovery(it.end).map(ms),
@@ -96,7 +96,8 @@ impl Report {
             "errors": errors.map(|(error, count)| json!({"error": error, "count": count})).collect::<Vec<_>>(),
             "faults": faults.collect::<Vec<_>>(),
             "recovery_ms": self.recovery().map(ms), "longest_outage_ms": self.longest_outage().map(ms),
-            "trace": self.trace.map(Validity::name), "notes": self.notes(), "repeat": self.repeat,
+            "trace": self.trace.map(Validity::name), "left_out": record.left_out, "notes": self.notes(),
+            "repeat": self.repeat,
         })
     }
 
@@ -109,11 +110,13 @@ impl Report {
         counts
     }
 
-    /// Returns a phrase such as `operation 7 of process 2, ok: read 3`.
+    /// Returns a phrase such as `operation 7 of process 2 (client-2 at n3), ok: read 3`.
     pub(crate) fn operation(&self, index: usize) -> String {
         let (history, operation) = (self.history(), &self.history().operations()[index]);
         let (label, process) = (history.label(index), &history.processes()[operation.process()]);
-        format!("{label} of process {process}, {}: {operation}", operation.outcome().name())
+        let (client, node) = self.record.client(index);
+        let node = node.map(|node| format!(" at {node}")).unwrap_or_default();
+        format!("{label} of process {process} ({client}{node}), {}: {operation}", operation.outcome().name())
     }
 
     fn recovery(&self) -> Option<Duration> {
@@ -126,18 +129,30 @@ impl Report {
 
     fn notes(&self) -> Vec<String> {
         let Record { faults, checked, notes, .. } = &self.record;
-        let effective: BTreeSet<_> = faults.iter().filter(|it| it.had_effect).map(verdict::kind).collect();
-        let idle: BTreeSet<_> = faults.iter().map(verdict::kind).filter(|kind| !effective.contains(kind)).collect();
+        let kind = |it: &InjectedFault| verdict::kind(&it.fault);
+        let effective: BTreeSet<_> = faults.iter().filter(|it| it.had_effect).map(kind).collect();
+        let idle: BTreeSet<_> = faults.iter().map(kind).filter(|kind| !effective.contains(kind)).collect();
         let idle = idle.iter().map(|kind| format!("No `{kind}` had an effect."));
-        notes.iter().chain(checked.iter().flat_map(|it| &it.notes)).cloned().chain(idle).collect()
+        let given = notes.iter().chain(checked.iter().flat_map(|it| &it.notes)).cloned();
+        given.chain(idle).chain(self.wasted_faults()).collect()
+    }
+
+    /// Returns a sentence if one outage has lasted for most of a long series of faults.
+    fn wasted_faults(&self) -> Option<String> {
+        let (first, last) = (self.record.faults.first()?.start, self.record.faults.last()?.start);
+        let outage = self.availability.outage(first, last)?;
+        (last >= first + LONG_OUTAGE && outage > self.record.faults_end.saturating_sub(first) / 2).then(|| {
+            let outage = seconds(outage);
+            format!("No update succeeded for {outage}, so later faults may have met a system that was down. {SLOW}")
+        })
     }
 
     fn write_events(&self, f: &mut Formatter<'_>, finding: &Finding, at: Duration) -> fmt::Result {
-        let before: Vec<_> = self.record.faults.iter().filter(|it| it.start <= at).collect();
+        let before: Vec<_> = self.record.faults.iter().filter(|it| it.had_effect && it.start <= at).collect();
         let faults = before.iter().rev().take(SHOWN_EVENTS).map(|it| {
             let until =
                 if it.fault.kind.has_duration() { format!(", until {}", seconds(it.end)) } else { String::new() };
-            (it.start, format!("{}{until}", describe(it)))
+            (it.start, format!("{}{until}", describe(&it.fault)))
         });
         let operations = finding.operations.iter().rev().take(SHOWN_EVENTS);
         let operations = operations.map(|&index| (span(&self.history().operations()[index]).0, self.operation(index)));
@@ -158,6 +173,8 @@ impl Report {
         lines.extend(errors.map(|(error, count)| format!("error ({count}): {error}")));
         let effective = faults.iter().filter(|it| it.had_effect).count();
         lines.push(format!("faults: {}, of which {effective} had an effect", faults.len()));
+        let idle = faults.iter().filter(|it| !it.had_effect).take(SHOWN_EVENTS);
+        lines.extend(idle.map(|it| format!("no effect: {}, at {}", describe(&it.fault), seconds(it.start))));
         lines.extend(self.longest_outage().map(|it| format!("longest time without an update: {}", seconds(it))));
         lines.extend(self.recovery().map(|it| format!("first update after the last fault: {} later", seconds(it))));
         lines.extend(self.trace.map(|validity| format!("trace: {}", validity.name())));
@@ -171,6 +188,10 @@ impl fmt::Display for Report {
         let (Record { name, workload, seed, .. }, verdict) = (&self.record, self.verdict().name());
         let rule = self.rule().map(|rule| format!("{rule}, in ")).unwrap_or_default();
         write!(f, "{verdict}: {rule}{} with the workload {workload} and the seed {seed}", printable(name))?;
+        // This belongs in the first line, which may be the only one that is shown.
+        if !self.record.left_out.is_empty() {
+            write!(f, ", but without {}", self.record.left_out.join(", "))?;
+        }
         for (number, finding) in self.findings.iter().take(SHOWN_FINDINGS).enumerate() {
             if number > 0 {
                 write!(f, "\nAlso {}:", finding.rule.as_deref().unwrap_or(finding.verdict.name()))?;
@@ -198,10 +219,10 @@ impl fmt::Debug for Report {
     }
 }
 
-/// Returns a phrase such as `partition between n1 and n2, n3`.
-pub(crate) fn describe(injected: &InjectedFault) -> String {
-    let (kind, fault) = (verdict::kind(injected), &injected.fault);
-    let (hosts, peers) = (fault.hosts.join(", "), fault.peers.join(", "));
+/// Returns a phrase such as `partition between n1 and {n2, n3}`.
+pub(crate) fn describe(fault: &Fault) -> String {
+    let group = |hosts: &[String]| if let [host] = hosts { host.clone() } else { format!("{{{}}}", hosts.join(", ")) };
+    let (kind, hosts, peers) = (verdict::kind(fault), group(&fault.hosts), group(&fault.peers));
     match fault.kind {
         FaultKind::OneWayPartition => format!("{kind} from {hosts} to {peers}"),
         _ if fault.kind.is_of_network() => format!("{kind} between {hosts} and {peers}"),

@@ -1,11 +1,13 @@
 //! One run of a test: the start, the faults, the recovery and the final requests.
 
 use crate::clients::{self, Clients, Phase, TICK};
-use crate::config::{CONTROL, Command, Test};
+use crate::config::{CONTROL, Test};
 use crate::network::LinkFault;
 use crate::process::Launch;
 use crate::record::{Death, HostLog, InjectedFault, Record};
+use crate::report::describe;
 use crate::site::Site;
+use crate::verdict::{kind, seconds};
 use crate::{ActiveFault, Cluster, Error, Report, Run, Schedule, Step, Watch, lock};
 use proofmark_history::Limits;
 use proofmark_scenario::{Fault, FaultKind, Plan};
@@ -25,6 +27,7 @@ struct Runner<'a> {
     /// The faults that have not ended, by their indices in the plan, each with its index in `faults`.
     active: BTreeMap<usize, (usize, Option<ActiveFault>)>,
     faults_end: Option<Duration>,
+    final_requests: Option<usize>,
     has_started: bool,
     bypasses_links: bool,
     deaths: Vec<Death>,
@@ -56,10 +59,13 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
         faults: Vec::new(),
         active: BTreeMap::new(),
         faults_end: None,
+        final_requests: None,
         has_started: false,
         bypasses_links: false,
         deaths: Vec::new(),
     };
+    let left_out = runner.left_out(plan);
+    site.explain_absence(&left_out).iter().for_each(|sentence| watch.progress(sentence));
     let ended = runner.start().and_then(|()| {
         thread::scope(|scope| {
             let (_ending, site, clients) = (Ending(&clients), &site, &clients);
@@ -69,7 +75,7 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
             runner.exercise(plan)
         })
     });
-    let record = runner.finish(plan, ended.err())?;
+    let record = runner.finish(plan, left_out, ended.err())?;
     let traces = test.trace.iter().flat_map(|(_, file)| site.paths(file)).collect();
     Ok(Run { report: Report::new(record), plan: plan.clone(), traces, _directory: site.directory })
 }
@@ -98,11 +104,11 @@ impl Runner<'_> {
             } else if !self.wait(nodes.startup, |_| site.network.is_listening(name, node.ready_port))? {
                 let (address, limit) = (site.network.listen_address(name, node.ready_port), nodes.startup);
                 let text =
-                    format!("{name} does not listen on {address} after {limit:?}; give it {{host}} and {{port}}");
+                    format!("{name} does not listen on {address} after {limit:?}; it hangs, or uses another address");
                 return Err(site.error(text, &[name]).into());
             }
         }
-        self.run_commands(&nodes.init, 0, "a command of `init`")
+        nodes.init.iter().try_for_each(|command| self.repeat(&site.of_user(0, command), "a command of `init`", CONTROL))
     }
 
     fn exercise(&mut self, plan: &Plan) -> Result<(), Stop> {
@@ -125,6 +131,7 @@ impl Runner<'_> {
         }
         self.wait(*recovery, |clients| lock(clients).idle.len() == count)?;
         self.wait(*quiet, |_| false)?;
+        self.final_requests = Some(lock(self.clients).history.operations().len());
         lock(self.clients).enter(Phase::FinalRequests);
         if self.wait(*recovery, |clients| lock(clients).idle.len() == count)? {
             return Ok(());
@@ -163,7 +170,7 @@ impl Runner<'_> {
             self.supervise()?;
             let before = Instant::now();
             match schedule.due(start.elapsed()) {
-                Some(Step::Begin(index)) => self.begin(index, &plan.faults[index])?,
+                Some(Step::Begin(index)) => self.begin(plan, index)?,
                 Some(Step::End(index)) => self.end(index)?,
                 None => {
                     sleep(TICK);
@@ -178,16 +185,21 @@ impl Runner<'_> {
         Ok(())
     }
 
-    fn begin(&mut self, index: usize, fault: &Fault) -> Result<(), Stop> {
+    fn begin(&mut self, plan: &Plan, index: usize) -> Result<(), Stop> {
+        let (fault, start) = (&plan.faults[index], self.site.started.elapsed());
         if self.is_left_out(fault) {
             return Ok(());
         }
         let is_of_holder = fault.kind == FaultKind::PauseClient && lock(self.clients).has_locks();
-        self.watch.progress(&if is_of_holder {
-            "pause of the lock's next holder".to_owned()
-        } else {
-            fault.to_string()
-        });
+        let is_stop = matches!(fault.kind, FaultKind::Kill | FaultKind::Pause);
+        let had_effect = is_stop && !is_covered(plan, index);
+        let what = if is_of_holder { "pause-client of the lock's next holder".to_owned() } else { describe(fault) };
+        let length = match Duration::from_millis(fault.end_ms - fault.start_ms) {
+            _ if is_stop && !had_effect => " (no effect: earlier faults cover it)".to_owned(),
+            Duration::ZERO => String::new(),
+            length => format!(", for {}", seconds(length)),
+        };
+        self.watch.progress(&format!("{:>9}  {what}{length}", seconds(start)));
         if fault.kind == FaultKind::PauseClient {
             let clients = &mut lock(self.clients);
             let hosts = if is_of_holder { &fault.hosts[..1] } else { &fault.hosts };
@@ -198,8 +210,8 @@ impl Runner<'_> {
             }
             return Ok(());
         }
-        let (start, number) = (self.site.started.elapsed(), self.faults.len());
-        self.faults.push(InjectedFault { fault: fault.clone(), start, end: start, had_effect: false });
+        let number = self.faults.len();
+        self.faults.push(InjectedFault { fault: fault.clone(), start, end: start, had_effect });
         match fault.kind {
             FaultKind::Command => {
                 self.active.insert(index, (number, None));
@@ -222,21 +234,35 @@ impl Runner<'_> {
     fn end(&mut self, index: usize) -> Result<(), Stop> {
         let Some((number, active)) = self.active.remove(&index) else { return Ok(()) };
         self.faults[number].end = self.site.started.elapsed();
-        match active {
-            Some(active) => self.faults[number].had_effect = !self.cluster.end(active).map_err(Error::from)?.is_empty(),
-            None => self.run_own(&self.faults[number].fault.clone(), false)?,
+        if let Some(active) = active {
+            self.faults[number].had_effect |= !self.cluster.end(active).map_err(Error::from)?.traffic.is_empty();
+            return Ok(());
         }
-        Ok(())
+        // If the run ends during these commands, they must still be run.
+        self.run_own(&self.faults[number].fault.clone(), false).inspect_err(|_| {
+            self.active.insert(index, (number, None));
+        })
     }
 
     fn run_own(&mut self, fault: &Fault, is_begin: bool) -> Result<(), Stop> {
-        let test = self.test;
-        let nodes = (0..test.nodes.each.len()).filter(|&node| fault.hosts.contains(&test.nemesis.servers[node]));
-        for (own, node) in test.own_faults.iter().filter(|own| own.name == fault.name).cycle().zip(nodes) {
-            let commands = if is_begin { &own.begin } else { &own.end };
-            self.run_commands(commands, node, &format!("a command of the fault `{}`", own.name))?;
+        let what = format!("a command of the fault `{}`", fault.name);
+        self.site.of_fault(fault, is_begin).iter().try_for_each(|launch| self.repeat(launch, &what, CONTROL))
+    }
+
+    /// Undoes the user's faults that a run leaves when it ends early. Returns a sentence for each command that fails.
+    fn abandon_own_faults(&self) -> Vec<String> {
+        let mut failures = Vec::new();
+        for (number, _) in self.active.values().rev().filter(|(_, active)| active.is_none()) {
+            let fault = &self.faults[*number].fault;
+            for launch in self.site.of_fault(fault, false) {
+                self.watch.progress(&format!("ending the fault `{}`", fault.name));
+                let problem = launch.run(LONGEST_UNDOING).map_or_else(|it| Some(format!("fails ({it})")), problem_of);
+                let sentence =
+                    |it| format!("The fault `{}` may not be undone: a command of its `end` {it}.", fault.name);
+                failures.extend(problem.map(sentence));
+            }
         }
-        Ok(())
+        failures
     }
 
     /// Waits until each client has succeeded again, and each function that ever has. A lock need not be fair, so it is
@@ -244,6 +270,7 @@ impl Runner<'_> {
     fn recover(&mut self) -> Result<(), Stop> {
         self.watch.progress("waiting for the recovery");
         let (count, limit) = (self.test.nemesis.clients.len(), self.test.recovery);
+        lock(self.clients).enter(Phase::Recovery);
         let functions = lock(self.clients).forget_successes();
         let has_each_client = |clients: &Clients| clients.has_locks() || clients.succeeded.0.len() == count;
         let has_recovered = |clients: &Mutex<Clients>| {
@@ -264,10 +291,6 @@ impl Runner<'_> {
             "No {what} succeeded within {limit:?} of the last fault{}.",
             clients.latest_error()
         )))
-    }
-
-    fn run_commands(&mut self, commands: &[Command], node: usize, what: &str) -> Result<(), Stop> {
-        commands.iter().try_for_each(|command| self.repeat(&self.site.of_user(node, command), what, CONTROL))
     }
 
     /// Runs a command until it succeeds, within the time limit of a start.
@@ -295,16 +318,19 @@ impl Runner<'_> {
 
     /// Waits for a condition, and returns whether it has come to hold within the limit.
     fn wait(&mut self, limit: Duration, condition: impl Fn(&Mutex<Clients>) -> bool) -> Result<bool, Stop> {
-        let start = Instant::now();
+        let (mut waited, mut last) = (Duration::ZERO, Instant::now());
         loop {
             self.supervise()?;
             if condition(self.clients) {
                 return Ok(true);
             }
-            if start.elapsed() >= limit {
+            if waited >= limit {
                 return Ok(false);
             }
             sleep(TICK);
+            // While this program is suspended, as by Ctrl-Z, the clients stand still, and the system cannot recover.
+            let before = std::mem::replace(&mut last, Instant::now());
+            waited += last.duration_since(before).min(LONGEST_TICK);
         }
     }
 
@@ -342,13 +368,14 @@ impl Runner<'_> {
     }
 
     /// Kills the nodes, and checks the history.
-    fn finish(mut self, plan: &Plan, stop: Option<Stop>) -> Result<Record, Error> {
+    fn finish(mut self, plan: &Plan, left_out: Vec<String>, stop: Option<Stop>) -> Result<Record, Error> {
         let (site, now) = (self.site, self.site.started.elapsed());
+        let mut notes = self.abandon_own_faults();
         self.cluster.kill(&self.test.nemesis.servers);
         self.note_deaths();
         let (mut unrecovered, mut truncated, mut is_interrupted) = (None, None, false);
         match stop {
-            Some(Stop::Failed(error)) => return Err(error),
+            Some(Stop::Failed(error)) => return Err(Error::new([vec![error.to_string()], notes].concat().join("\n"))),
             Some(Stop::Unrecovered(sentence)) => unrecovered = Some(sentence),
             Some(Stop::Truncated(sentence)) => truncated = Some(sentence),
             Some(Stop::Interrupted) => is_interrupted = true,
@@ -358,7 +385,7 @@ impl Runner<'_> {
         self.test.nemesis.servers.iter().for_each(|name| self.cluster.retire(name));
         for (number, active) in std::mem::take(&mut self.active).into_values() {
             let impact = active.and_then(|active| self.cluster.end(active).ok());
-            self.faults[number].had_effect |= impact.is_some_and(|impact| !impact.is_empty());
+            self.faults[number].had_effect |= impact.is_some_and(|impact| !impact.traffic.is_empty());
             self.faults[number].end = now;
         }
         let mut clients = lock(self.clients);
@@ -384,14 +411,18 @@ impl Runner<'_> {
             lines: log.lines().into_iter().map(|line| (line.at, line.text)).collect(),
             omitted: log.omitted(),
         };
+        notes.extend(site.explain_absence(&left_out));
         Ok(Record {
             name: self.test.name.clone(),
             workload: self.test.workload_name.to_owned(),
             seed: plan.seed,
+            clients: site.clients(),
             history,
             checked,
             errors: std::mem::take(&mut clients.errors),
-            notes: self.left_out(plan).into_iter().collect(),
+            notes,
+            left_out,
+            final_requests: self.final_requests,
             faults: self.faults,
             faults_end: self.faults_end.unwrap_or(now),
             bypasses_links: self.bypasses_links,
@@ -423,15 +454,10 @@ impl Runner<'_> {
         fault.kind.is_of_network() && self.site.unavailable.is_some()
     }
 
-    /// Returns a sentence that names the kinds of fault that the network cannot inject.
-    fn left_out(&self, plan: &Plan) -> Option<String> {
+    /// Returns the kinds of fault that the network cannot inject.
+    fn left_out(&self, plan: &Plan) -> Vec<String> {
         let faults = plan.faults.iter().filter(|fault| self.is_left_out(fault));
-        let kinds = Vec::from_iter(faults.map(|fault| fault.kind.to_string()).collect::<BTreeSet<_>>());
-        let reason = self.site.unavailable.as_ref().filter(|_| !kinds.is_empty())?;
-        Some(format!(
-            "These faults were left out, since namespaces are not available ({reason}): {}.",
-            kinds.join(", ")
-        ))
+        Vec::from_iter(faults.map(kind).collect::<BTreeSet<_>>())
     }
 
     fn separates_nodes(&self, fault: &Fault) -> bool {
@@ -457,6 +483,16 @@ impl Drop for Ending<'_> {
     }
 }
 
+/// Returns whether earlier faults keep all nodes of a kill or a pause down or paused for as long as it would.
+fn is_covered(plan: &Plan, index: usize) -> bool {
+    let fault = &plan.faults[index];
+    let covering = plan.faults.iter().enumerate().filter(|&(position, other)| {
+        let is_as_strong = other.kind == fault.kind || other.kind == FaultKind::Kill;
+        is_as_strong && (other.start_ms, position) < (fault.start_ms, index) && other.end_ms >= fault.end_ms
+    });
+    fault.hosts.iter().all(|host| covering.clone().any(|(_, other)| other.hosts.contains(host)))
+}
+
 /// Returns how a command has failed, if it has.
 fn problem_of(status: Option<ExitStatus>) -> Option<String> {
     match status {
@@ -472,4 +508,8 @@ const PATIENCE: Duration = Duration::from_secs(5);
 const RETRY: Duration = Duration::from_millis(200);
 /// The time for which a reset waits for a connection.
 const RESET_PATIENCE: Duration = Duration::from_millis(500);
+/// The time that each command of a fault's `end` gets when the run ends early.
+const LONGEST_UNDOING: Duration = Duration::from_secs(10);
+/// The most that one turn of a wait counts towards its limit.
+const LONGEST_TICK: Duration = Duration::from_secs(1);
 const LONGEST_CHECK: Duration = Duration::from_mins(5);

@@ -4,8 +4,8 @@ use crate::Error;
 use crate::config::{CONTROL, Command, Environment, Test};
 use crate::network::{Host, Network};
 use crate::process::{Launch, Log};
-use crate::template::{Scope, Template};
-use std::collections::BTreeSet;
+use crate::template::{Argument, Scope, Template};
+use proofmark_scenario::Fault;
 use std::fmt::Write;
 use std::io::ErrorKind;
 use std::path::PathBuf;
@@ -70,21 +70,47 @@ impl<'a> Site<'a> {
         self.launch(&nemesis.clients[client], [node, client], &settings.command, &settings.env)
     }
 
+    /// Returns the name of each client, and that of its node if it is told about one.
+    pub(crate) fn clients(&self) -> Vec<(String, Option<String>)> {
+        let Test { nemesis, client, .. } = self.test;
+        let has_node = client.command.iter().any(|it| matches!(it, Argument::One(text) if text.has_own_node()))
+            || client.env.iter().any(|(_, text)| text.has_own_node());
+        let nodes = nemesis.servers.iter().cycle().map(|node| has_node.then(|| node.clone()));
+        nemesis.clients.iter().cloned().zip(nodes).collect()
+    }
+
     /// Returns a command that is about a node, and that no fault affects.
     pub(crate) fn of_user(&self, node: usize, command: &Command) -> Launch {
         self.launch(CONTROL, [node, 0], command, &Environment::new())
     }
 
-    /// Returns the different paths that a template has for the nodes.
-    pub(crate) fn paths(&self, template: &Template) -> BTreeSet<PathBuf> {
+    /// Returns the commands that begin or end one of the user's faults.
+    pub(crate) fn of_fault(&self, fault: &Fault, is_begin: bool) -> Vec<Launch> {
+        let own = self.test.own_faults.iter().find(|own| own.name == fault.name);
+        let commands = own.map_or(&[][..], |own| if is_begin { &own.begin } else { &own.end });
+        let nodes = (0..self.test.nodes.each.len()).filter(|&node| fault.hosts.iter().any(|it| it == self.name(node)));
+        nodes.flat_map(|node| commands.iter().map(move |command| self.of_user(node, command))).collect()
+    }
+
+    /// Returns the different paths that a template has, in the order of the nodes. A trace's header is in the first.
+    pub(crate) fn paths(&self, template: &Template) -> Vec<PathBuf> {
         let path = |node| self.with_scope(self.name(node), node, 0, |scope| scope.here.join(scope.expand(template)));
-        (0..self.test.nodes.each.len()).map(path).collect()
+        let mut paths: Vec<_> = (0..self.test.nodes.each.len()).map(path).collect();
+        paths.dedup();
+        paths
+    }
+
+    /// Returns a sentence that says why these kinds of fault are left out, if there are any.
+    pub(crate) fn explain_absence(&self, kinds: &[String]) -> Option<String> {
+        let reason = self.unavailable.as_ref().filter(|_| !kinds.is_empty())?;
+        Some(format!("These faults are left out, since namespaces are not available ({reason}): {}.", kinds.join(", ")))
     }
 
     /// Returns an error that ends with the last lines of some hosts' logs.
     pub(crate) fn error(&self, mut text: String, hosts: &[&str]) -> Error {
         for (host, log) in self.logs.iter().filter(|(name, _)| hosts.contains(&name.as_str())) {
-            let lines = log.lines();
+            let mut lines = log.lines();
+            lines.dedup_by(|one, other| one.text == other.text);
             for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
                 let _ = write!(text, "\n  {host}: {}", line.text);
             }

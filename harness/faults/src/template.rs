@@ -81,6 +81,18 @@ pub(crate) struct Unknown {
     pub(crate) error: InputError,
 }
 
+impl Template {
+    /// Returns whether the text has a field of the node that it is about, outside of lists.
+    pub(crate) fn has_own_node(&self) -> bool {
+        self.0.iter().any(|part| matches!(part, Part::Field(None, _)))
+    }
+
+    /// Returns whether the text names a directory that is new in each run.
+    pub(crate) fn has_directory_of_run(&self) -> bool {
+        self.0.iter().any(|part| matches!(part, Part::Field(_, Field::Dir) | Part::Shared))
+    }
+}
+
 impl Names {
     pub(crate) fn template(&self, text: &str) -> Result<Template, Unknown> {
         let part = |piece| match piece {

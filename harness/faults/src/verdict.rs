@@ -1,9 +1,9 @@
 //! Decides the verdict on a run, and measures how long its faults kept the system from working.
 
-use crate::record::{InjectedFault, Record};
+use crate::record::Record;
 use proofmark_history::{Anomaly, Operation, Outcome, Place, Validity, Value};
-use proofmark_scenario::FaultKind;
-use std::collections::BTreeMap;
+use proofmark_scenario::{Fault, FaultKind};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The verdict on a run. Of several, the first in this order counts.
@@ -110,6 +110,9 @@ pub(crate) fn findings(record: &Record) -> Vec<Finding> {
                     Finding::of_anomaly(record, anomaly)
                 });
             }
+            if checked.anomalies.is_empty() {
+                findings.extend(lagging_replica(record).map(|anomaly| Finding::of_anomaly(record, &anomaly)));
+            }
             let undecided = checked.undecided.iter().filter(|_| has_worked);
             findings.extend(
                 undecided.map(|it| Finding::new(Verdict::Incomplete, format!("The history is undecided. {it}"))),
@@ -143,13 +146,40 @@ pub(crate) fn findings(record: &Record) -> Vec<Finding> {
     findings
 }
 
+/// Returns an element of a set that a final read lacks. The checker trusts only the last read, so without this the
+/// verdict on replicas that differ for good would depend on which of them was read last.
+fn lagging_replica(record: &Record) -> Option<Anomaly> {
+    let (history, first) = (&record.history, record.final_requests.filter(|_| record.workload == "set")?);
+    let succeeded = |name: &'static str| {
+        let operations = history.operations().iter().enumerate();
+        operations.filter(move |(_, it)| it.outcome() == Outcome::Ok && it.function() == name)
+    };
+    succeeded("read").filter(|&(index, _)| index >= first).find_map(|(index, read)| {
+        let elements: BTreeSet<_> = read.output().items()?.collect();
+        let is_missing = |add: &Operation| add.completed() < Some(read.invoked()) && !elements.contains(add.input());
+        let (added, add) = succeeded("add").find(|(_, add)| is_missing(add))?;
+        let (element, from, to) = (add.input(), history.label(added), history.label(index));
+        let text = format!("The element {element} was added at {from}, but the final read at {to} lacks it.");
+        let cause = "Another read has it, so the replicas did not converge within the time `quiet`.";
+        Some(Anomaly::new("lost-element").sentence(text, &[added, index]).sentence(cause, &[]))
+    })
+}
+
 /// Returns the reason why the history shows too little. A low share of successes is none: most `acquire` are refused.
 fn too_few_successes(record: &Record) -> Option<String> {
     let operations = record.history.operations();
     let first_fault = record.faults.first().map_or(Duration::ZERO, |fault| fault.start);
-    let succeeded = operations.iter().filter(|it| it.outcome() == Outcome::Ok && span(it).0 >= first_fault).count();
+    let successes_until = |end| {
+        operations.iter().filter(|it| it.outcome() == Outcome::Ok && (first_fault..end).contains(&span(it).0)).count()
+    };
+    let (succeeded, during_faults) = (successes_until(Duration::MAX), successes_until(record.faults_end));
     if succeeded < FEWEST_SUCCESSES {
         return Some(format!("Too few operations succeeded from the first fault on: {succeeded}."));
+    }
+    // The recovery and the final requests always add successes, even if the later faults met a system that was down.
+    if during_faults < FEWEST_SUCCESSES && record.faults.last().is_some_and(|it| it.start >= first_fault + LONG_OUTAGE)
+    {
+        return Some(format!("Too few operations succeeded between the faults: {during_faults}. {SLOW}"));
     }
     let (function, counts) = counts(record).into_iter().find(|(_, it)| it[0] == 0 && it[1] + it[2] >= FAIR_TRIES)?;
     Some(format!("None of {} `{function}` succeeded.", counts[1] + counts[2]))
@@ -164,7 +194,7 @@ fn idle_faults(record: &Record) -> Option<String> {
         "No fault was injected."
     } else if record.bypasses_links {
         "No node reached another through the test's links, so no fault separated them. If the nodes tell each other \
-         their addresses or use UDP, set `network = \"namespaces\"`."
+         their addresses, use UDP or never talk to each other, set `network = \"namespaces\"`."
     } else if record.faults.iter().all(|it| !it.had_effect) {
         "No fault had an effect."
     } else if of_links.len() > 1 && lasting >= LONG_SILENCE && of_links.iter().all(|it| !it.had_effect) {
@@ -193,7 +223,7 @@ pub(crate) fn outcome_index(operation: &Operation) -> usize {
 pub(crate) struct Availability {
     /// The times of each update's invocation and completion, in the order of the completions.
     updates: Vec<(Duration, Duration)>,
-    /// The time of the last invocation of any update.
+    /// The time of the last invocation of any update, or the end of the faults if that is later.
     last_attempt: Duration,
 }
 
@@ -203,7 +233,7 @@ impl Availability {
         let succeeded = attempts().filter(|it| it.outcome() == Outcome::Ok).map(span);
         let mut updates: Vec<_> = succeeded.filter_map(|(start, end)| Some((start, end?))).collect();
         updates.sort_unstable_by_key(|&(_, end)| end);
-        Self { updates, last_attempt: attempts().map(|it| span(it).0).max().unwrap_or_default() }
+        Self { updates, last_attempt: attempts().map(|it| span(it).0).fold(record.faults_end, Duration::max) }
     }
 
     /// Returns how long after an instant the first update succeeded that was invoked after it.
@@ -234,7 +264,7 @@ pub(crate) fn span(operation: &Operation) -> (Duration, Option<Duration>) {
 }
 
 /// Returns the name of a fault's kind, as the file has it.
-pub(crate) fn kind(InjectedFault { fault, .. }: &InjectedFault) -> String {
+pub(crate) fn kind(fault: &Fault) -> String {
     if fault.kind == FaultKind::Command {
         return fault.name.clone();
     }
@@ -251,5 +281,8 @@ const FEWEST_SUCCESSES: usize = 5;
 const FAIR_TRIES: usize = 30;
 /// The total length of the faults of the network from which they must have met some traffic.
 const LONG_SILENCE: Duration = Duration::from_secs(3);
+/// The time between the first and the last fault in which a working system must have had some successes.
+pub(crate) const LONG_OUTAGE: Duration = Duration::from_secs(5);
+pub(crate) const SLOW: &str = "If the system needs longer to recover from each, raise `timeout` in [faults].";
 /// Number of lines from the log of a node that ended by itself.
 const LAST_LINES: usize = 5;

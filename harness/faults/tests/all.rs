@@ -10,3 +10,5 @@ mod process;
 mod puppet;
 #[cfg(unix)]
 mod run;
+#[cfg(unix)]
+mod surroundings;

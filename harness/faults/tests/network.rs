@@ -1,6 +1,7 @@
 //! Proxies and namespaces carry traffic, and inject the same faults.
 
 use crate::puppet::{self, Puppet};
+use crate::surroundings;
 use proofmark_faults::network::{Host, LinkFault, Network};
 use std::collections::BTreeSet;
 use std::io::{Read, Write};
@@ -43,10 +44,12 @@ fn a_partial_partition_holds_data_back_until_it_ends() {
 #[test]
 fn overlapping_one_way_partitions_cut_one_direction_until_both_have_ended() {
     for network in networks() {
-        let (a, b) = connect(&network, "a", "b");
+        let ((a, b), (beside_b, c)) = (connect(&network, "a", "b"), connect(&network, "b", "c"));
         let faults = [(); 2].map(|()| network.begin(LinkFault::OneWayPartition, &["b"], &["a"]).unwrap());
         pass(&a, &b, "there");
         send(&b, "back");
+        // However busy the machine is, the faults have seen that line when a later one of its host has arrived.
+        pass(&beside_b, &c, "later");
         for fault in faults {
             a.expect_nothing();
             assert!(network.end(fault).unwrap().bytes >= 5);
@@ -106,6 +109,16 @@ fn a_shared_proxy_finds_the_sender_in_the_first_bytes() {
         listener.accept().unwrap().0.read_exact(&mut bytes).unwrap();
         assert_eq!(bytes, [9, host]);
         network.end(fault).unwrap();
+    }
+}
+
+#[test]
+fn proxies_raise_a_low_limit_of_open_files() {
+    if surroundings::is_after(&[], "ulimit -Sn 64") {
+        let hosts: Vec<_> = ('a'..='k').map(|name| Host::new(name, 1)).collect();
+        let network = Network::proxies(&hosts).unwrap();
+        let (a, b) = connect(&network, "a", "b");
+        pass(&a, &b, "there");
     }
 }
 
@@ -183,19 +196,11 @@ mod namespaces {
 
     #[test]
     fn the_error_says_why_they_are_unavailable() {
-        const VARIABLE: &str = "PROOFMARK_TEST_NO_NAMESPACES";
-        if env::var_os(VARIABLE).is_some() {
+        if crate::surroundings::lacks_namespaces() {
             let error = Network::namespaces(&hosts()).unwrap_err();
             assert_eq!(error.kind(), io::ErrorKind::Unsupported);
-            assert!(error.to_string().starts_with("cannot create a user namespace: "), "{error}");
+            assert!(error.to_string().starts_with("cannot create a "), "{error}");
             assert!(!Network::direct(&[Host::new("a", 1)]).unwrap().has_faults());
-        } else if namespaces().is_some() {
-            // This limit belongs to the new user namespace.
-            let script = r#"echo 0 > /proc/sys/user/max_user_namespaces && exec "$0" the_error_says_why_they"#;
-            let mut command = Command::new("unshare");
-            command.args(["-Ur", "sh", "-c", script]).arg(env::current_exe().unwrap()).env(VARIABLE, "1");
-            let output = command.output().unwrap();
-            assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");
         }
     }
 }
@@ -208,16 +213,8 @@ fn networks() -> impl Iterator<Item = Network> {
     [Network::proxies(&hosts()).unwrap()].into_iter().chain(namespaces())
 }
 
-/// Returns `None` only if another program cannot create namespaces either, or there are no TUN devices.
 fn namespaces() -> Option<Network> {
-    let error = match Network::namespaces(&hosts()) {
-        Ok(network) => return Some(network),
-        Err(error) => error,
-    };
-    let control = std::process::Command::new("unshare").args(["-Urn", "sh", "-c", "exec 3<>/dev/net/tun"]).output();
-    assert!(!control.is_ok_and(|output| output.status.success()), "{error}");
-    eprintln!("namespaces are not tested: {error}");
-    None
+    surroundings::namespaces(&hosts())
 }
 
 fn connect(network: &Network, from: &str, to: &str) -> (Puppet, Puppet) {

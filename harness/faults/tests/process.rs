@@ -31,6 +31,7 @@ fn errors_time_limits_and_exits_are_told_apart() {
     assert!(error.starts_with("cannot start `/no/such/program`: No such file"), "{error}");
     let error = Launch::new(["true"]).directory("/no/such/directory").spawn().unwrap_err().to_string();
     assert!(error.contains("cannot enter /no/such/directory"), "{error}");
+    assert!(Launch::new(["sleep 1"]).spawn().unwrap_err().to_string().ends_with("must be separate texts"));
     assert!(Launch::new([""; 0]).spawn().is_err());
     assert_eq!(Launch::new(["sleep", "600"]).run(Duration::from_millis(10)).unwrap(), None);
     for code in [0, 1] {

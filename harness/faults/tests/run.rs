@@ -3,11 +3,42 @@
 use proofmark_faults::{Error, Plan, Run, Test, Verdict, Watch};
 use proofmark_history::{Limits, Outcome, RecordedHistory};
 use proofmark_scenario::{Fault, FaultKind};
-use std::cell::Cell;
+use std::cell::RefCell;
 use std::fs;
 use std::path::Path;
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system/set.toml");
+
+macro_rules! needs_python {
+    () => {
+        if !crate::surroundings::has_python() {
+            return;
+        }
+    };
+}
+
+/// Collects the progress of a run, and may interrupt it.
+#[derive(Default)]
+struct Observer {
+    text: RefCell<String>,
+    last_words: Option<&'static str>,
+}
+
+impl Observer {
+    fn interrupting_at(words: &'static str) -> Self {
+        Self { last_words: Some(words), ..Self::default() }
+    }
+}
+
+impl Watch for Observer {
+    fn is_interrupted(&self) -> bool {
+        self.last_words.is_some_and(|words| self.text.borrow().contains(words))
+    }
+
+    fn progress(&self, text: &str) {
+        self.text.borrow_mut().extend([text, "\n"]);
+    }
+}
 
 fn test(variables: &[(&str, &str)]) -> Test {
     let variables: Vec<_> = variables.iter().map(|&(name, value)| (name.into(), value.into())).collect();
@@ -26,12 +57,20 @@ fn plan(kinds: &[FaultKind]) -> Plan {
     Plan::new(SEED, 100 + 300 * kinds.len() as u64, kinds.iter().zip((100..).step_by(300)).map(fault).collect())
 }
 
+/// Returns a plan with one fault, which lasts longer than any test.
+fn endless(kind: FaultKind) -> Plan {
+    let mut plan = plan(&[kind]);
+    (plan.faults[0].end_ms, plan.duration_ms) = (600_000, 600_000);
+    plan
+}
+
 fn run(variables: &[(&str, &str)], kinds: &[FaultKind]) -> Result<Run, Error> {
     test(variables).run(&plan(kinds), &())
 }
 
 #[test]
 fn a_correct_server_passes_and_its_saved_files_can_be_read() {
+    needs_python!();
     let run = run(&[], &[FaultKind::PauseClient, FaultKind::Pause, FaultKind::Kill]).unwrap();
     assert_eq!(run.report.verdict(), Verdict::Ok, "{}", run.report);
     let parent = tempfile::tempdir().unwrap();
@@ -46,9 +85,12 @@ fn a_correct_server_passes_and_its_saved_files_can_be_read() {
 
 #[test]
 fn a_lost_write_is_a_violation_whose_plan_shrinks_to_the_kill() {
+    needs_python!();
     let test = test(&[("flaw", "forgets")]);
     let run = test.run(&plan(&[FaultKind::Pause, FaultKind::Kill]), &()).unwrap();
     assert_eq!(run.report.verdict(), Verdict::Violated, "{}", run.report);
+    let shown = run.report.to_string();
+    assert!(shown.contains(" (client-0 at n1), ok: ") || shown.contains(" (client-1 at n1), ok: "), "{shown}");
     let first = run.report.history().operations().iter().find(|operation| operation.outcome() == Outcome::Ok);
     assert_eq!(first.unwrap().function(), "add");
     let shrunk = run.shrink(1, &(), |plan| test.run(plan, &()));
@@ -58,6 +100,7 @@ fn a_lost_write_is_a_violation_whose_plan_shrinks_to_the_kill() {
 
 #[test]
 fn a_client_that_hangs_or_crashes_leaves_its_outcome_unknown_and_is_replaced() {
+    needs_python!();
     for flaw in ["hangs", "crashes"] {
         let run = run(&[("flaw", flaw), ("timeout", "1s")], &[FaultKind::Pause]).unwrap();
         assert_eq!(run.report.rule(), None, "{}", run.report);
@@ -71,7 +114,8 @@ fn a_client_that_hangs_or_crashes_leaves_its_outcome_unknown_and_is_replaced() {
 
 #[test]
 fn a_client_that_breaks_the_protocol_is_an_error_and_no_verdict() {
-    for (flaw, cause) in [("chatters", "has written `connected`, but it is no JSON"), ("floods", "more than 1 MiB")] {
+    needs_python!();
+    for (flaw, cause) in [("chatters", "has written `connected`, but it is no JSON"), ("floods", "more than 32 MiB")] {
         let error = run(&[("flaw", flaw)], &[]).err().unwrap().to_string();
         assert!(error.contains(cause), "{error}");
     }
@@ -79,6 +123,7 @@ fn a_client_that_breaks_the_protocol_is_an_error_and_no_verdict() {
 
 #[test]
 fn a_node_that_ends_by_itself_is_a_violation() {
+    needs_python!();
     let report = run(&[], &[FaultKind::Command]).unwrap().report;
     assert_eq!(report.verdict(), Verdict::Violated, "{report}");
     assert!(report.to_string().contains("exit status: 3"), "{report}");
@@ -86,6 +131,7 @@ fn a_node_that_ends_by_itself_is_a_violation() {
 
 #[test]
 fn a_function_that_never_succeeds_again_is_a_violation() {
+    needs_python!();
     let report = run(&[("flaw", "read-only"), ("recovery", "1s")], &[FaultKind::Kill]).unwrap().report;
     assert_eq!(report.verdict(), Verdict::NotRecovered, "{report}");
     assert!(report.to_string().contains("succeeded within 1s of the last fault"), "{report}");
@@ -93,6 +139,7 @@ fn a_function_that_never_succeeds_again_is_a_violation() {
 
 #[test]
 fn a_node_that_cannot_start_is_an_error_with_its_log() {
+    needs_python!();
     let text = fs::read_to_string(FILE).unwrap().replace(r#""set.py", "server""#, r#""missing.py", "server""#);
     let error = Test::parse(&text, Path::new(FILE), &[]).unwrap().run(&plan(&[]), &()).err().unwrap().to_string();
     assert!(error.starts_with("n1 has ended before the first fault") && error.contains("missing.py"), "{error}");
@@ -100,24 +147,91 @@ fn a_node_that_cannot_start_is_an_error_with_its_log() {
 
 #[test]
 fn an_interruption_ends_a_run_in_the_middle_of_a_fault() {
-    struct AtFirstPause(Cell<bool>);
-    impl Watch for AtFirstPause {
-        fn is_interrupted(&self) -> bool {
-            self.0.get()
-        }
-
-        fn progress(&self, text: &str) {
-            self.0.set(self.0.get() || text.starts_with("pause"));
-        }
-    }
-    let mut plan = plan(&[FaultKind::Pause]);
-    (plan.faults[0].end_ms, plan.duration_ms) = (3_600_000, 3_600_000);
-    let run = test(&[]).run(&plan, &AtFirstPause(Cell::new(false))).unwrap();
+    needs_python!();
+    let run = test(&[]).run(&endless(FaultKind::Pause), &Observer::interrupting_at("pause of")).unwrap();
     assert_eq!(run.report.verdict(), Verdict::Interrupted, "{}", run.report);
 }
 
 #[test]
+fn a_fault_of_the_user_is_undone_when_the_run_ends_early() {
+    needs_python!();
+    let directory = tempfile::tempdir().unwrap();
+    let undone = directory.path().join("undone");
+    let text = fs::read_to_string(FILE).unwrap().replace(r#""{undo}","#, &format!("'touch', '{}',", undone.display()));
+    let touching = Test::parse(&text, Path::new(FILE), &[]).unwrap();
+    for (observer, verdict) in
+        [(Observer::default(), Verdict::Violated), (Observer::interrupting_at("poison of"), Verdict::Interrupted)]
+    {
+        assert_eq!(touching.run(&endless(FaultKind::Command), &observer).unwrap().report.verdict(), verdict);
+        fs::remove_file(&undone).unwrap();
+    }
+    let report = test(&[("undo", "false")]).run(&endless(FaultKind::Command), &()).unwrap().report;
+    assert!(report.to_string().contains("note: The fault `poison` may not be undone"), "{report}");
+}
+
+#[test]
+fn a_fault_within_a_kill_has_no_effect_unless_it_outlasts_it() {
+    needs_python!();
+    let mut plan = plan(&[FaultKind::Kill, FaultKind::Kill, FaultKind::Pause, FaultKind::Kill]);
+    for (fault, times) in plan.faults.iter_mut().zip([(100, 400), (150, 400), (200, 300), (250, 500)]) {
+        (fault.start_ms, fault.end_ms) = times;
+    }
+    let observer = Observer::default();
+    let report = test(&[]).run(&plan, &observer).unwrap().report;
+    let effects = [0, 1, 2, 3].map(|index| report.json()["faults"][index]["had_effect"] == true);
+    assert_eq!(effects, [true, false, false, true], "{report}");
+    assert!(report.to_string().contains("\n  no effect: pause of n1, at "), "{report}");
+    assert_eq!(observer.text.borrow().matches("of n1 (no effect").count(), 2);
+}
+
+#[test]
+fn a_client_that_clings_to_a_dead_connection_is_replaced() {
+    needs_python!();
+    let report = run(&[("flaw", "clings")], &[FaultKind::Kill]).unwrap().report;
+    assert_eq!(report.rule(), None, "{report}");
+}
+
+#[test]
+fn a_final_read_may_be_long_and_slower_than_the_timeout() {
+    needs_python!();
+    let report = run(&[("flaw", "dawdles"), ("timeout", "1s")], &[]).unwrap().report;
+    assert_eq!(report.rule(), None, "{report}");
+    assert_eq!(report.json()["functions"]["read"]["ok"], 2, "{report}");
+}
+
+#[test]
+fn traces_have_the_order_of_their_nodes() {
+    needs_python!();
+    let text = fs::read_to_string(FILE).unwrap().replace("count = 1", "names = ['z', 'a']");
+    for (file, directories) in [("{dir}/trace", &["z", "a"][..]), ("{shared}/trace", &["shared.d"])] {
+        let text = format!("{text}[trace]\nmodel = 'raft'\nfile = '{file}'\n");
+        let run = Test::parse(&text, Path::new(FILE), &[]).unwrap().run(&plan(&[]), &()).unwrap();
+        let names: Vec<_> = run.traces.iter().map(|path| path.parent().unwrap().file_name().unwrap()).collect();
+        assert_eq!(names, directories);
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn without_namespaces_the_other_faults_are_used_and_the_first_line_names_the_rest() {
+    needs_python!();
+    if crate::surroundings::lacks_namespaces() {
+        let (test, observer) = (test(&[("network", "namespaces")]), Observer::default());
+        let report = test.run(&plan(&[FaultKind::Partition, FaultKind::Pause, FaultKind::Reset]), &observer);
+        let shown = report.unwrap().report.to_string();
+        assert!(shown.lines().next().unwrap().ends_with(", but without partition, reset"), "{shown}");
+        assert!(
+            shown.contains("faults: 1, of which 1 had an effect") && shown.contains("(cannot create a "),
+            "{shown}"
+        );
+        assert!(observer.text.borrow().starts_with("These faults are left out"));
+        assert_eq!(test.run(&plan(&[FaultKind::Partition]), &()).unwrap().report.verdict(), Verdict::Vacuous);
+    }
+}
+
+#[test]
 fn faults_of_the_network_reach_the_clients_in_both_networks() {
+    needs_python!();
     for network in ["proxies", "namespaces"] {
         let report = run(&[("network", network)], &[FaultKind::Reset]).unwrap().report;
         assert_eq!(report.rule(), None, "{report}");

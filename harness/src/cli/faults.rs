@@ -71,7 +71,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
         Ok::<_, Error>(run)
     };
     let first_seed = args.seed.unwrap_or_else(|| RandomState::new().hash_one(()) % 1_000_000);
-    let (mut code, mut checked) = (exit::OK, Vec::new());
+    let (mut code, mut checked, mut has_violation) = (exit::OK, Vec::new(), false);
     for number in (0..args.runs).take_while(|_| !interrupt::by_user()) {
         let started = Instant::now();
         let plan = saved.clone().unwrap_or_else(|| test.plan(first_seed.wrapping_add(number)));
@@ -90,8 +90,12 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
             }
         }
         if is_broken {
+            has_violation = true;
             break;
         }
+    }
+    if args.shrink && !has_violation && !checked.is_empty() && !interrupt::by_user() {
+        note("There is nothing to shrink, since no violation has shown. It may need more --runs.");
     }
     let report = HistoryReport::new(session.run(), checked);
     session.write_history_reports(&report);
@@ -149,6 +153,7 @@ fn repeat_command(program: &str, args: &Faults, seed: u64, directory: Option<&Pa
     words.extend(args.set.iter().flat_map(|(name, value)| ["--set".to_owned(), format!("{name}={value}")]));
     if let Some(plan) = directory.map(|directory| directory.join("plan.json")).or_else(|| args.plan.clone()) {
         words.extend(["--plan".to_owned(), plan.display().to_string()]);
+        words.extend(["--runs".to_owned(), args.runs.max(REPEATS).to_string()]);
     } else {
         words.extend(["--seed".to_owned(), seed.to_string()]);
         words.extend(args.duration.map(|duration| format!("--duration={}ms", duration.as_millis())));
@@ -209,3 +214,5 @@ impl From<Error> for Failure {
 /// Directory for the files of runs, unless `--report` names another.
 const RUNS: &str = ".proofmark/faults";
 const PAGE: &str = "index.html";
+/// The fewest runs in the command that repeats a plan.
+const REPEATS: u64 = 5;

@@ -130,19 +130,19 @@ impl<'a> Item<'a> {
 
     /// Returns a list of different names.
     pub(super) fn names(&self, names: &Names, most: usize) -> Result<Vec<String>, Wrong> {
+        let items = self.list(r#"a list of names, such as ["a", "b"]"#)?;
+        if !(1..=most).contains(&items.len()) {
+            let what = format!("`{}` must have 1 to {most} names", self.key);
+            return Err(self.wrong(what, format!("it has {}", items.len())));
+        }
         let mut list: Vec<String> = Vec::new();
-        for item in self.list(r#"a list of names, such as ["a", "b"]"#)? {
+        for item in items {
             let name = name(item.text(names)?, item.value.span())?;
             // Nodes have directories, and some file systems ignore case.
             if list.iter().any(|other| other.eq_ignore_ascii_case(&name)) {
                 return Err(item.wrong(format!("`{}` has `{name}` twice", self.key), "choose another name"));
             }
             list.push(name);
-        }
-        if list.is_empty() || list.len() > most {
-            return Err(
-                self.wrong(format!("`{}` must have 1 to {most} names", self.key), format!("it has {}", list.len()))
-            );
         }
         Ok(list)
     }
@@ -205,7 +205,12 @@ impl<'a> Item<'a> {
         let start = self.source[whole.clone()].find(written).map(|offset| whole.start + offset);
         let (place, error) = (start.map_or(whole, |start| start..start + written.len()), error.to_string());
         let (what, label) = error.split_once('\n').unwrap_or((&error, ""));
-        Wrong::new(what, label.trim(), place).with([format!("If `{written}` is meant as text, write `{{{written}}}`.")])
+        let help = if written.contains("port.") || written.contains("address.") {
+            r#"Each port needs its name in [nodes], as in ports = ["client", "peer"]."#.to_owned()
+        } else {
+            format!("If `{written}` is meant as text, write `{{{written}}}`.")
+        };
+        Wrong::new(what, label.trim(), place).with([help])
     }
 }
 

@@ -3,6 +3,7 @@
 use super::rules::{Effect, FaultId, Link, LinkFault, Links, Rules, Traffic};
 use super::{Carrier, LOOPBACK};
 use crate::lock;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use socket2::SockRef;
 use std::collections::VecDeque;
 use std::io;
@@ -61,6 +62,7 @@ struct Piece {
 
 impl Proxies {
     pub(super) fn start(routes: Vec<Route>) -> io::Result<Self> {
+        allow_files(OTHER_FILES + FILES_OF_ROUTE * routes.len() as u64);
         let mut listeners = Vec::new();
         for route in routes {
             let listener = std::net::TcpListener::bind((LOOPBACK, 0))?;
@@ -235,6 +237,18 @@ impl Piece {
     }
 }
 
+/// Raises the soft limit of open files as far as is needed and allowed. A proxy without them would act as a fault.
+fn allow_files(count: u64) {
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    if current.is_some_and(|current| current < count) {
+        let _ = setrlimit(Resource::Nofile, Rlimit { current: Some(count.min(maximum.unwrap_or(count))), maximum });
+    }
+}
+
+/// A listener, and both ends of two connections.
+const FILES_OF_ROUTE: u64 = 5;
+/// The files for everything else, above all for the pipes and sockets of processes.
+const OTHER_FILES: u64 = 512;
 const PIECE_BYTES: usize = 16 << 10;
 /// The most pieces that one direction of a connection holds. Beyond that, the sender's buffers fill.
 const MOST_PIECES: usize = 256;

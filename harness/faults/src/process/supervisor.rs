@@ -98,7 +98,13 @@ fn start(order: &Order) -> io::Result<(Pid, PipeReader)> {
     }
     // In a group of its own, the command cannot hit the supervisor with `kill 0`.
     command.args(arguments).envs(order.variables.iter().cloned()).stderr(writer).process_group(0);
-    Ok((Pid::from_child(&command.spawn()?), output))
+    let child = command.spawn().map_err(|error| match error.kind() {
+        io::ErrorKind::NotFound if program.as_encoded_bytes().contains(&b' ') => {
+            io::Error::other(format!("{error}; the program and each of its arguments must be separate texts"))
+        }
+        _ => error,
+    })?;
+    Ok((Pid::from_child(&child), output))
 }
 
 /// Gives this process the namespaces and the user that the command inherits, and has it adopt orphans.

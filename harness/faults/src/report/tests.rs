@@ -26,11 +26,14 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         name: "test.toml".to_owned(),
         workload: "lock".to_owned(),
         seed: 7,
+        clients: vec![("client-0".to_owned(), Some("n1".to_owned())), ("client-1".to_owned(), None)],
         history: history.finish(),
         checked: Ok(CheckResult::valid()),
         errors: BTreeMap::new(),
         faults: vec![fault(FaultKind::Kill, 100, 200, true)],
         faults_end: Duration::from_millis(200),
+        final_requests: None,
+        left_out: Vec::new(),
         bypasses_links: false,
         unrecovered: None,
         deaths: Vec::new(),
@@ -82,6 +85,14 @@ fn a_run_is_vacuous_only_if_it_tested_nothing() {
     assert_eq!(exit_code(|it| it.faults = vec![idle(300)]), 21);
     assert_eq!(exit_code(|it| it.faults.clear()), 21);
     assert_eq!(exit_code(|it| it.bypasses_links = true), 21);
+    let down_until = |end_ms: u64| {
+        let outcome = |ms| if (100..end_ms.cast_signed()).contains(&ms) { Outcome::Info } else { Outcome::Ok };
+        let mut record = record((0..100).map(|turn| (0, "write", 77 * turn, outcome(77 * turn))));
+        record.faults.push(fault(FaultKind::Pause, 5_500, 6_000, true));
+        Report::new(Record { faults_end: Duration::from_secs(6), ..record })
+    };
+    assert_eq!([down_until(5_000).verdict(), down_until(6_000).verdict()], [Verdict::Ok, Verdict::Vacuous]);
+    assert_eq!([2_000, 5_000].map(|ms| down_until(ms).to_string().contains("note: No update")), [false, true]);
     let with_acquires = |granted: i64| {
         let acquire = |ms| (0, "acquire", ms, if ms < granted { Outcome::Ok } else { Outcome::Fail });
         record((100..900).flat_map(|ms| [acquire(ms), (1, "read", ms, Outcome::Ok)]))
@@ -91,6 +102,25 @@ fn a_run_is_vacuous_only_if_it_tested_nothing() {
     let never_worked = Record { unrecovered: Some(String::new()), ..record([(0, "read", 0, Outcome::Info)]) };
     assert_eq!(Report::new(never_worked).verdict(), Verdict::Vacuous);
     assert!(Report::new(record([])).page().contains("vacuous"));
+}
+
+#[test]
+fn each_final_read_of_a_set_must_be_complete_whatever_their_order() {
+    let rule = |reads: [&[i64]; 2], final_requests| {
+        let (mut history, at) = (HistoryBuilder::new(), Place::new(None, None));
+        let reads = reads.map(|read| ("read", Value::NIL, Value::list(read.iter().copied())));
+        for (function, input, output) in [("add", 1.into(), 1.into())].into_iter().chain(reads) {
+            let operation = history.invoke(0, function, input, at);
+            history.complete(operation, Outcome::Ok, output, at);
+        }
+        let history = history.finish();
+        let checked = workload::set().check(&history, &Limits::default());
+        let (workload, final_requests) = ("set".to_owned(), Some(final_requests));
+        Report::new(Record { workload, history, checked, final_requests, ..healthy() }).rule().map(str::to_owned)
+    };
+    assert_eq!(rule([&[1], &[]], 1).as_deref(), Some("lost-element"));
+    assert_eq!(rule([&[], &[1]], 1).as_deref(), Some("lost-element"));
+    assert_eq!([rule([&[], &[1]], 2), rule([&[1], &[1]], 1)], [None, None]);
 }
 
 #[test]
@@ -115,7 +145,7 @@ violated: two-holders, in test.toml with the workload lock and the seed 7
   Client 1 acquired the lock at operation 2, and still believed that it held it at operation 3.
   Neither can have stopped before the other began, so clients 0 and 1 held the lock at the same time.
 The main events before it:
-    0.077 s  operation 1 of process 0, ok: acquire {client 0}
+    0.077 s  operation 1 of process 0 (client-0 at n1), ok: acquire {client 0}
     0.100 s  kill of n1, until 0.200 s
 ";
     let (text, page) = (report.to_string(), report.page());

@@ -34,13 +34,21 @@ if role == "server":
 
 server = socket.create_connection((host, int(port))).makefile("rw")
 for line in sys.stdin:
-    server.write(line)
-    server.flush()
-    answer = server.readline()
+    try:
+        server.write(line)
+        server.flush()
+        answer = server.readline()
+    except OSError:
+        answer = ""
+    if not answer and flaw == "clings":
+        answer = '{"type": "info"}\n'
     if not answer:
         sys.exit("the server has closed the connection")
     if flaw in ("hangs", "crashes") and not os.path.exists(path):
         open(path, "w").close()
         time.sleep(600 if flaw == "hangs" else 0)
         sys.exit(1)
-    print({"chatters": "connected\n", "floods": "x" * 2_000_000}.get(flaw, ""), answer, sep="", end="", flush=True)
+    if flaw == "dawdles" and "value" in json.loads(answer):
+        time.sleep(1.2)
+        answer = " " * 2_000_000 + answer
+    print({"chatters": "connected\n", "floods": "x" * 40_000_000}.get(flaw, ""), answer, sep="", end="", flush=True)
