@@ -68,7 +68,12 @@ impl Run {
         mut run: impl FnMut(&Plan) -> Result<Self, Error>,
     ) -> Self {
         let Some(rule) = self.report.rule().map(str::to_owned) else { return self };
+        let mut tried = Vec::new();
         self.plan.clone().shrink_coarsely(|candidate| {
+            if tried.contains(candidate) {
+                return false;
+            }
+            tried.push(candidate.clone());
             let mut runs = (0..attempts).take_while(|_| !watch.is_interrupted()).filter_map(|number| {
                 let (faults, length) = (candidate.faults.len(), seconds(Duration::from_millis(candidate.duration_ms)));
                 let (before, number) = (self.plan.faults.len(), number + 1);

@@ -108,7 +108,9 @@ impl Runner<'_> {
                 return Err(site.error(text, &[name]).into());
             }
         }
-        nodes.init.iter().try_for_each(|command| self.repeat(&site.of_user(0, command), "a command of `init`", CONTROL))
+        nodes.init.iter().zip(1..).try_for_each(|(command, number)| {
+            self.repeat(&site.of_user(0, command), &format!("command {number} of `init`"), CONTROL)
+        })
     }
 
     fn exercise(&mut self, plan: &Plan) -> Result<(), Stop> {

@@ -62,7 +62,7 @@ struct Piece {
 
 impl Proxies {
     pub(super) fn start(routes: Vec<Route>) -> io::Result<Self> {
-        allow_files(OTHER_FILES + FILES_OF_ROUTE * routes.len() as u64);
+        allow_files(OTHER_FILES + FILES_OF_ROUTE * routes.len() as u64)?;
         let mut listeners = Vec::new();
         for route in routes {
             let listener = std::net::TcpListener::bind((LOOPBACK, 0))?;
@@ -237,12 +237,13 @@ impl Piece {
     }
 }
 
-/// Raises the soft limit of open files as far as is needed and allowed. A proxy without them would act as a fault.
-fn allow_files(count: u64) {
+/// Raises the soft limit of open files as far as is needed. A proxy without them would act as a fault.
+fn allow_files(count: u64) -> io::Result<()> {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    if current.is_some_and(|current| current < count) {
-        let _ = setrlimit(Resource::Nofile, Rlimit { current: Some(count.min(maximum.unwrap_or(count))), maximum });
-    }
+    let Some(current) = current.filter(|&current| current < count) else { return Ok(()) };
+    setrlimit(Resource::Nofile, Rlimit { current: Some(count), maximum }).map_err(|_| {
+        io::Error::other(format!("the proxies need {count} open files, but the limit is {current}; raise `ulimit -n`"))
+    })
 }
 
 /// A listener, and both ends of two connections.
