@@ -179,12 +179,12 @@ fn a_divergence_of_a_run_is_kept_in_few_steps() {
     assert_eq!(at + 2, kept.steps.len(), "the last step is the one that diverges");
 }
 
-/// Consecutive seeds need more than 100 runs for this bug.
+/// Consecutive seeds need more than 40 runs for this bug.
 #[test]
 fn a_guided_search_finds_a_rare_bug_and_raises_no_false_alarm() {
     let registry = registry();
     let raft = &registry.find_system("raft").unwrap().links;
-    let plan = Plan { mutant: Some("etcd-learner-must-vote"), seeds: 0..100, ..plan() };
+    let plan = Plan { mutant: Some("snapshot-without-configuration"), seeds: 0..40, ..plan() };
     let diverges = |results: Vec<(Conformance, _)>| results.iter().any(|(found, _)| found.divergence.is_some());
     assert!(diverges(raft.simulate_guided(&plan, &[Link::L2], &()).unwrap()));
     assert!(!diverges(raft.simulate(&plan, &[Link::L2], &()).unwrap()));
