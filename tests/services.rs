@@ -38,6 +38,8 @@ fn options_that_do_not_apply_are_refused() {
         ("--quiet kv get a", "`kv` must be the first argument"),
         ("conform kv --link L1", "kv has no refinement (L1)"),
         ("conform kv --set nodes=5", "neither --set nor --record"),
+        ("conform kv --guided", "a service does not take --guided"),
+        ("mutants --guided two-phase-commit", "no system with a guided search is named"),
         ("conform kv --mutant late", "late-sync"),
         ("conform kv.simulator --duration 1m", "--duration applies only"),
         ("conform raft --duration 1m", "--duration applies only"),

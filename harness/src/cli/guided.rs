@@ -3,14 +3,21 @@
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt, panics};
 use proofmark_conform::links::{Link, steps_to_kill};
+use proofmark_input::names::InputError;
 use proofmark_registry::SystemEntry;
 use proofmark_report::format::count;
 
 pub(super) fn run(session: &mut Session<'_>, names: &[String]) -> CommandResult {
-    let registry = session.registry;
-    let mut systems = names.iter().map(|name| registry.find_system(name)).collect::<Result<Vec<_>, _>>()?;
+    // Only systems that are linked step by step have a guided search, and their traces have a later version.
+    let guided = session.registry.systems().iter().filter(|system| system.links.trace_version() > 1);
+    let known = guided.clone().map(|system| system.name);
+    let find = |name: &String| {
+        let found = guided.clone().find(|system| system.name == name);
+        found.ok_or_else(|| InputError::unknown("system with a guided search", name, known.clone()))
+    };
+    let mut systems = names.iter().map(find).collect::<Result<Vec<_>, _>>()?;
     if names.is_empty() {
-        systems.extend(registry.systems());
+        systems.extend(guided);
     }
     let mut code = exit::VACUOUS;
     for system in systems {
