@@ -276,6 +276,9 @@ proptest! {
         let (name, text) = SOUND.with(|sound| sound[usize::from(is_raft)].clone());
         let mut text = text.into_bytes();
         for (place, how, byte) in damage {
+            if text.is_empty() {
+                break;
+            }
             let at = place.index(text.len());
             match how {
                 0 => text[at] = byte,
