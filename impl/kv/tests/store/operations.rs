@@ -19,9 +19,13 @@ struct Load {
 
 impl Load {
     fn start(endpoints: &[String]) -> Self {
+        Self::with_watcher_at(endpoints, endpoints)
+    }
+
+    fn with_watcher_at(endpoints: &[String], of_watcher: &[String]) -> Self {
         let (client, stop) = (Client::new(endpoints, patient()), Arc::new(AtomicBool::new(false)));
         let writers = (0..4).map(|key| count(client.clone(), key.to_string(), stop.clone())).collect();
-        let mut watcher = Client::new(endpoints, patient()).watch(KeyRange::prefix(""), 2);
+        let mut watcher = Client::new(of_watcher, patient()).watch(KeyRange::prefix(""), 2);
         let watcher = tokio::spawn(async move {
             let mut revision = 1;
             loop {
@@ -93,8 +97,10 @@ async fn nodes_restart_one_at_a_time(protocol: Protocol) {
 with_each_protocol!(all_members_are_replaced);
 async fn all_members_are_replaced(protocol: Protocol) {
     let ((old, commands), (new, _)) = (plan(protocol), plan(protocol));
-    // A client learns of new members when it connects, so the watcher must not stay at the node that is removed last.
-    let (shell, load) = (Shell::new(&[&old[..], &new].concat()), Load::start(&old[..1]));
+    // A client learns of new members when it connects. The writers follow the leader, but the watcher may keep its
+    // first connection until all old members are gone.
+    let all = [&old[..], &new].concat();
+    let (shell, load) = (Shell::new(&all), Load::with_watcher_at(&old, &all));
     let mut nodes: Vec<Process> = commands.iter().map(|command| shell.start(command)).collect();
     // A member that never starts holds nothing up.
     shell.kv(&format!("member add 9 {}", address())).await;
