@@ -5,6 +5,7 @@
 //! such a node with a [`Protocol`], a disk and a network. [`Client`] talks to a cluster of them. The same cluster runs
 //! the [lock service](crate::locks::service).
 
+mod advertise;
 mod api;
 mod backup;
 mod bug;
@@ -20,6 +21,7 @@ mod salvage;
 mod serve;
 mod store;
 mod tail;
+mod transact;
 mod validate;
 mod watches;
 

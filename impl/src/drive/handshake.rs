@@ -10,8 +10,8 @@ use std::io::{self, ErrorKind};
 use std::ops::RangeInclusive;
 
 /// The versions of the protocol that this program speaks. Commit `9568bec` has only version 1. Version 2 (commit
-/// `275cc30`) adds locks, and version 3 the failure detector.
-pub const VERSIONS: RangeInclusive<u16> = 1..=3;
+/// `275cc30`) adds locks, version 3 the failure detector, and version 4 the store's requests for etcd's options.
+pub const VERSIONS: RangeInclusive<u16> = 1..=4;
 
 /// The first frame of the side that connects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -39,6 +39,11 @@ pub trait Network<S: Service>: Send {
     fn version(&self) -> u16 {
         *VERSIONS.end()
     }
+
+    /// Returns the version that this node shares with a peer, or `None` if it has not heard from it lately.
+    fn peer_version(&self, node: NodeId) -> Option<u16> {
+        self.ping(node).map(|_| self.version())
+    }
 }
 
 /// A sign of life from one driver to another.

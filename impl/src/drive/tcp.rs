@@ -162,6 +162,10 @@ impl<S: Service> Network<S> for Tcp<S> {
     fn version(&self) -> u16 {
         self.shared.heard.lock().values().map(|heard| heard.version).fold(*VERSIONS.end(), u16::min)
     }
+
+    fn peer_version(&self, node: NodeId) -> Option<u16> {
+        self.shared.heard.lock().get(&node).map(|heard| heard.version)
+    }
 }
 
 impl Shared {

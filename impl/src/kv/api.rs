@@ -1,5 +1,9 @@
 //! The API. The order of fields and variants is part of the wire format and of the log's format.
 
+mod transaction;
+
+pub use transaction::*;
+
 use crate::locks::service;
 use crate::replicated::{Bytes, Status};
 use proofmark_core::NodeId;
@@ -78,6 +82,39 @@ pub enum Request {
     SessionClose(u64),
     /// A request to the lock service, since version 2. It needs no session of the store.
     Lock(service::Request),
+    /// Compare, read and write keys atomically, with all of etcd's options. This and all later requests need version 4.
+    Transact(Transaction),
+    /// Create a lease with an identifier that the client has chosen.
+    LeaseGrantId {
+        /// The identifier, which is not 0.
+        id: u64,
+        /// The time to live, in milliseconds.
+        ttl_ms: u64,
+    },
+    /// Return the times of a lease.
+    LeaseDetails {
+        /// The lease.
+        id: u64,
+        /// Whether the answer has its keys.
+        keys: bool,
+    },
+    /// Return the identifiers of all leases, in ascending order.
+    LeaseList,
+    /// Like `Watch`, but each event comes with the key as it was before. A node knows that only for the changes that it
+    /// has applied itself. For those that it has from a snapshot, it answers `Compacted`.
+    WatchWithPrevious(WatchRequest),
+    /// Set or remove the URL at which a member serves HTTP. Each node does this for itself when it starts.
+    SetClientUrl {
+        /// The member, which must be a current one.
+        id: NodeId,
+        /// The URL.
+        url: Option<String>,
+    },
+    /// Return the URLs of the current members that have one.
+    ClientUrls {
+        /// Whether the node answers from its own state, which may be stale, without asking a quorum.
+        serializable: bool,
+    },
 }
 
 /// The answer to a request.
@@ -99,7 +136,7 @@ pub enum Response {
     Txn(TxnResponse),
     /// Answers `Watch`.
     Watch(WatchResponse),
-    /// Answers `LeaseGrant` and `LeaseKeepAlive`.
+    /// Answers `LeaseGrant`, `LeaseGrantId` and `LeaseKeepAlive`.
     Lease(LeaseResponse),
     /// Answers `LeaseTimeToLive`.
     LeaseTimeToLive(LeaseResponse),
@@ -111,6 +148,16 @@ pub enum Response {
     Session(u64),
     /// Answers `Lock`.
     Lock(service::Response),
+    /// Answers `Transact`.
+    Transact(TransactionResult),
+    /// Answers `LeaseDetails`.
+    LeaseDetails(LeaseDetails),
+    /// Answers `LeaseList`.
+    LeaseList(Vec<u64>),
+    /// Answers `WatchWithPrevious`. For each event, the list has the key as it was before, unless the event created it.
+    WatchWithPrevious(WatchResponse, Vec<Option<Arc<KeyValue>>>),
+    /// Answers `ClientUrls`.
+    ClientUrls(BTreeMap<NodeId, String>),
 }
 
 /// The reason why the store rejects a request. The request has changed nothing.
@@ -138,6 +185,18 @@ pub enum Rejection {
     /// The node does not have the snapshot.
     #[error("the transfer of the snapshot was interrupted; try again")]
     SnapshotNotFound,
+    /// Another lease has the identifier. This and all later reasons answer only requests of version 4.
+    #[error("lease {0} already exists")]
+    LeaseExists(u64),
+    /// A put should keep the value or the lease of a key that does not exist.
+    #[error("the key does not exist, so it has no value or lease to keep")]
+    KeyNotFound,
+    /// The request would examine or return too many keys at once.
+    #[error("the request would examine more than 100,000 keys or 32 MiB; use smaller ranges, or a limit")]
+    AnswerTooLarge,
+    /// The cluster has not used version 4 yet, and this member is down or runs an earlier version.
+    #[error("the request needs version 4 of the protocol, but node {0} is down or runs an earlier version")]
+    NotUpgraded(NodeId),
 }
 
 /// The keys from `key` up to, but without, `range_end`.
@@ -336,6 +395,20 @@ pub struct LeaseResponse {
     pub ttl_ms: u64,
 }
 
+/// The times and the keys of a lease.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct LeaseDetails {
+    /// Its identifier.
+    pub id: u64,
+    /// The time to live with which it was granted, in milliseconds.
+    pub granted_ttl_ms: u64,
+    /// The node's estimate of the time that is left, in milliseconds.
+    pub ttl_ms: u64,
+    /// Its keys in ascending order, if they were asked for.
+    pub keys: Vec<Bytes>,
+}
+
 /// A node's view of the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct StatusResponse {
@@ -393,6 +466,7 @@ impl Request {
     pub fn writes(&self) -> bool {
         match self {
             Self::Txn(txn) => txn.success.iter().chain(&txn.failure).any(|op| !matches!(op, RequestOp::Range(_))),
+            Self::Transact(transaction) => transaction.writes(),
             Self::Lock(request) => request.writes(),
             Self::Range(_)
             | Self::Watch(_)
@@ -401,8 +475,37 @@ impl Request {
             | Self::MemberList
             | Self::Status
             | Self::Snapshot
-            | Self::SnapshotPart { .. } => false,
+            | Self::SnapshotPart { .. }
+            | Self::LeaseDetails { .. }
+            | Self::LeaseList
+            | Self::WatchWithPrevious(_)
+            | Self::ClientUrls { .. } => false,
             _ => true,
+        }
+    }
+
+    /// Returns the first version of the protocol that has the request.
+    pub(super) fn version(&self) -> u16 {
+        match self {
+            Self::Lock(_) => LOCKS_VERSION,
+            Self::Transact(_)
+            | Self::LeaseGrantId { .. }
+            | Self::LeaseDetails { .. }
+            | Self::LeaseList
+            | Self::WatchWithPrevious(_)
+            | Self::SetClientUrl { .. }
+            | Self::ClientUrls { .. } => TRANSACT_VERSION,
+            _ => 1,
+        }
+    }
+
+    /// Returns whether any node answers the request from its own state.
+    pub(super) fn is_serializable(&self) -> bool {
+        match self {
+            Self::Range(RangeRequest { serializable, .. })
+            | Self::Transact(Transaction { serializable, .. })
+            | Self::ClientUrls { serializable } => *serializable,
+            _ => false,
         }
     }
 }
@@ -453,3 +556,9 @@ impl Event {
 
 /// The first version of the protocol that has the lock service.
 pub(super) const LOCKS_VERSION: u16 = 2;
+/// The first version that has `Transact` and the requests after it.
+pub(super) const TRANSACT_VERSION: u16 = 4;
+/// The number of keys or leases that a request of version 4 may examine. It limits the time of a step.
+pub(super) const ANSWER_KEYS: u64 = 100_000;
+/// The bytes of keys and values that it may compare or return.
+pub(super) const ANSWER_BYTES: u64 = 32 << 20;

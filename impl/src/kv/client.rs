@@ -5,13 +5,14 @@ mod router;
 
 pub(super) use admin::statuses;
 
+use super::serve::Boxed;
 use super::validate::validate;
 use super::{
     Call, Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange, KeyValue, LeaseResponse,
-    PutRequest, RangeRequest, RangeResponse, Rejection, Request, RequestOp, Response, TxnRequest, TxnResponse,
-    WatchRequest,
+    Outcome, PutRequest, RangeRequest, RangeResponse, Rejection, Request, RequestOp, Response, Transaction,
+    TransactionResult, TxnRequest, TxnResponse, WatchRequest,
 };
-use crate::drive::{Refusal, Tls};
+use crate::drive::{Answer, Identity, Refusal, Tls};
 use crate::replicated::Bytes;
 use parking_lot::Mutex;
 use router::Router;
@@ -112,6 +113,20 @@ impl Client {
         Self { router: Arc::new(router), sessions: Arc::default() }
     }
 
+    /// Returns a client inside a node's process. Its calls wait until the node is attached.
+    pub(super) fn local(options: ClientOptions) -> Self {
+        Self { router: Arc::new(Router::local(options)), sessions: Arc::default() }
+    }
+
+    /// Gives a local client the function that calls its node.
+    pub(super) fn attach(
+        &self,
+        identity: &Identity,
+        node: impl Fn(Call) -> Boxed<Answer<Outcome>> + Send + Sync + 'static,
+    ) {
+        self.router.attach(identity, Arc::new(node));
+    }
+
     /// Reads a key. The read is linearizable.
     pub async fn get(&self, key: impl Into<Bytes>) -> Result<Option<Arc<KeyValue>>> {
         Ok(self.range(KeyRange::key(key).into()).await?.kvs.pop())
@@ -159,6 +174,11 @@ impl Client {
     /// Executes a transaction.
     pub async fn txn(&self, request: TxnRequest) -> Result<TxnResponse> {
         call!(self, Request::Txn(request), Response::Txn(response) => response)
+    }
+
+    /// Executes a transaction with all of etcd's options. All members need version 4 of the protocol.
+    pub async fn transact(&self, transaction: Transaction) -> Result<TransactionResult> {
+        call!(self, Request::Transact(transaction), Response::Transact(result) => result)
     }
 
     /// Watches a range from a revision on. To miss nothing after a read, give the read's revision plus 1.

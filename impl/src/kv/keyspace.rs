@@ -1,10 +1,11 @@
 //! The keys of the store, and reads of them.
 
-use super::{Compare, CompareResult, CompareTarget, KeyRange, KeyValue, PutRequest};
+use super::{Compare, CompareTarget, KeyRange, KeyValue, PutRequest};
 use crate::replicated::Bytes;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::ops::Bound;
 use std::sync::Arc;
 
 /// The keys with their current values. Answers and the history share them.
@@ -33,8 +34,17 @@ impl Keyspace {
         self.keys.get(key).map(Arc::as_ref)
     }
 
-    pub(super) fn range(&self, range: &KeyRange) -> impl Iterator<Item = &Arc<KeyValue>> {
-        self.keys.range::<Bytes, _>(&range.key..).take_while(|(key, _)| range.contains(key)).map(|(_, kv)| kv)
+    pub(super) fn range(&self, range: &KeyRange) -> impl DoubleEndedIterator<Item = &Arc<KeyValue>> {
+        let end = match &range.range_end[..] {
+            [] => Bound::Included(&range.key),
+            [0] => Bound::Unbounded,
+            _ => Bound::Excluded((&range.range_end).max(&range.key)),
+        };
+        self.keys.range::<Bytes, _>((Bound::Included(&range.key), end)).map(|(_, kv)| kv)
+    }
+
+    pub(super) fn count(&self, range: &KeyRange) -> u64 {
+        self.range(range).count() as u64
     }
 
     /// Returns the keys of a range that fit into a page, and whether there are more.
@@ -54,12 +64,7 @@ impl Keyspace {
             (CompareTarget::Mod(revision), _) => kv.map_or(0, |kv| kv.mod_revision).cmp(revision),
             (CompareTarget::Lease(lease), _) => kv.map_or(0, |kv| kv.lease).cmp(lease),
         };
-        match compare.result {
-            CompareResult::Equal => order.is_eq(),
-            CompareResult::Greater => order.is_gt(),
-            CompareResult::Less => order.is_lt(),
-            CompareResult::NotEqual => order.is_ne(),
-        }
+        compare.result.accepts(order)
     }
 
     /// Sets a key. Returns it, and the lease that it had before.

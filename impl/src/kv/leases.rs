@@ -1,11 +1,12 @@
 //! The leases in the state machine. It has no clock: the leader proposes their expiry.
 
-use super::{LeaseResponse, Rejection};
+use super::{ANSWER_BYTES, ANSWER_KEYS, LeaseDetails, LeaseResponse, Rejection};
 use crate::replicated::Bytes;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The leases. All grants and renewals are numbered, and the number of its grant is the identifier of a lease.
+/// The leases. All grants and renewals are numbered. The number of its grant is the identifier of a lease, unless
+/// its client chooses one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) struct Leases {
     by_id: BTreeMap<u64, Lease>,
@@ -30,6 +31,24 @@ impl Leases {
         self.by_id.get(&id).map(|lease| LeaseResponse { id, ttl_ms: lease.ttl_ms }).ok_or(Rejection::LeaseNotFound(id))
     }
 
+    /// Returns a lease as if it had just been renewed.
+    pub(super) fn details(&self, id: u64, with_keys: bool) -> Result<LeaseDetails, Rejection> {
+        let Lease { ttl_ms, keys, .. } = self.by_id.get(&id).ok_or(Rejection::LeaseNotFound(id))?;
+        let is_too_large =
+            || keys.len() as u64 > ANSWER_KEYS || keys.iter().map(|key| key.len() as u64).sum::<u64>() > ANSWER_BYTES;
+        if with_keys && is_too_large() {
+            return Err(Rejection::AnswerTooLarge);
+        }
+        let keys = if with_keys { keys.iter().cloned().collect() } else { Vec::new() };
+        Ok(LeaseDetails { id, granted_ttl_ms: *ttl_ms, ttl_ms: *ttl_ms, keys })
+    }
+
+    pub(super) fn ids(&self) -> Result<Vec<u64>, Rejection> {
+        (self.len() as u64 <= ANSWER_KEYS)
+            .then(|| self.by_id.keys().copied().collect())
+            .ok_or(Rejection::AnswerTooLarge)
+    }
+
     /// Returns the number of the last renewal of a lease.
     pub(super) fn renewal(&self, id: u64) -> Option<u64> {
         self.by_id.get(&id).map(|lease| lease.renewal)
@@ -46,7 +65,16 @@ impl Leases {
     }
 
     pub(super) fn grant(&mut self, ttl_ms: u64) -> Result<LeaseResponse, Rejection> {
-        let id = self.renewals + 1;
+        while self.by_id.contains_key(&(self.renewals + 1)) {
+            self.renewals += 1;
+        }
+        self.grant_id(self.renewals + 1, ttl_ms)
+    }
+
+    pub(super) fn grant_id(&mut self, id: u64, ttl_ms: u64) -> Result<LeaseResponse, Rejection> {
+        if self.by_id.contains_key(&id) {
+            return Err(Rejection::LeaseExists(id));
+        }
         self.by_id.insert(id, Lease { ttl_ms, ..Lease::default() });
         self.renew(id)
     }

@@ -45,7 +45,7 @@ impl Members {
         let mut is_last = role == Role::Removed && !self.0.iter().any(stays);
         mutate!(in planted, LastVoterRemoved => is_last = false);
         match self.0.get_mut(&id).filter(|member| member.role != Role::Removed) {
-            None => Err(Rejection::Members(format!("node {id} is not a member"))),
+            None => Err(no_member(id)),
             Some(Member { role: Role::Voter, .. }) if is_last => {
                 Err(Rejection::Members(format!("node {id} is the last voter")))
             }
@@ -54,6 +54,10 @@ impl Members {
                 Ok(())
             }
         }
+    }
+
+    pub(super) fn check_current(&self, id: NodeId) -> Result<(), Rejection> {
+        if self.0.contains_key(&id) && !self.is_removed(id) { Ok(()) } else { Err(no_member(id)) }
     }
 
     pub(super) fn is_removed(&self, id: NodeId) -> bool {
@@ -78,6 +82,10 @@ impl Members {
         let is_needed = |id: &NodeId| !self.is_removed(*id) || log.voters.contains(id) || log.learners.contains(id);
         self.0.iter().filter(|(id, _)| is_needed(id)).map(|(id, member)| (*id, member.address.clone())).collect()
     }
+}
+
+fn no_member(id: NodeId) -> Rejection {
+    Rejection::Members(format!("node {id} is not a member"))
 }
 
 /// The greatest number of current members.

@@ -2,13 +2,14 @@
 
 mod bug;
 mod locks;
+mod versions;
 
 use super::backup::Downloads;
 use super::expiry::Expiry;
 use super::validate::validate;
 use super::watches::Watches;
 use super::{
-    Bug, Call, Command, Limits, Outcome, RangeRequest, Rejection, Request, Response, StatusResponse, Store,
+    Bug, Call, Command, LeaseResponse, Limits, Outcome, Rejection, Request, Response, StatusResponse, Store,
     WatchRequest,
 };
 use crate::Planted;
@@ -35,11 +36,17 @@ pub struct Node<L> {
     leads: bool,
     /// Whether it has become the leader, and its log has not taken its `Configure` yet.
     must_configure: bool,
+    /// The index of its latest `Configure`.
+    configured_at: u64,
     /// The revision after the last step.
     revision: u64,
     /// The commit index at the last tick. A member that has this entry counts as caught up.
     recent_commit: u64,
     watches: Watches,
+    /// The entry for whose commit a follower's watches wait, until the next tick.
+    awaited: Option<u64>,
+    /// The last entry that they have waited for.
+    last_awaited: u64,
     expiry: Expiry,
     downloads: Downloads,
     /// The master of the lock service, while the node leads.
@@ -48,6 +55,8 @@ pub struct Node<L> {
     master_ran: Time,
     /// The latest version of the protocol that it shares with its peers.
     version: u16,
+    /// The versions of the peers that are up. Without a driver that reports them, all count as current.
+    peer_versions: Option<BTreeMap<NodeId, u16>>,
     planted: Planted<Bug>,
     planted_in_locks: Planted<service::Bug>,
 }
@@ -102,14 +111,18 @@ impl<L: ReplicatedLog<Entry>> Core for Node<L> {
             is_disk_full: false,
             leads: false,
             must_configure: false,
+            configured_at: 0,
             revision: 0,
             recent_commit: 0,
             watches: Watches::default(),
+            awaited: None,
+            last_awaited: 0,
             expiry: Expiry::default(),
             downloads: Downloads::default(),
             master: None,
             master_ran: Time::default(),
             version: *VERSIONS.end(),
+            peer_versions: None,
             planted: config.planted,
             planted_in_locks: config.planted_in_locks,
         };
@@ -177,6 +190,10 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
         self.version = version;
     }
 
+    fn set_peer_versions(&mut self, versions: &BTreeMap<NodeId, u16>) {
+        self.peer_versions = Some(versions.clone());
+    }
+
     fn incarnation(&self) -> Option<u64> {
         self.store().tail.incarnation
     }
@@ -212,9 +229,10 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         let reply = match &*call.request {
             Request::Status => done(Ok(self.describe())),
             _ if !self.leads && self.store().members.is_removed(self.id) => self.not_leader(id),
-            Request::Range(range) if self.reads_locally(range) => done(self.store().read(&call.request)),
+            request if self.reads_locally(request) => done(self.store().read(&call.request)),
             _ if !self.leads && self.is_disk_full => self.not_leader(id),
-            Request::Watch(watch) => self.watch(now, id, watch.clone())?,
+            Request::Watch(watch) => self.watch(now, id, watch.clone(), false)?,
+            Request::WatchWithPrevious(watch) => self.watch(now, id, watch.clone(), true)?,
             Request::SnapshotPart { id, offset } => done(self.downloads.part(*id, *offset, now)),
             Request::MoveLeader(_) if !self.leads => self.not_leader(id),
             Request::MoveLeader(to) => done(self.move_leader(now, *to, effects)),
@@ -224,6 +242,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
                 let problem = "a member runs a version without locks; upgrade all members first";
                 done(Err(Rejection::Members(problem.to_owned())))
             }
+            request if let Some(refusal) = self.refuse_before_upgrade(id, request) => refusal,
             _ => {
                 mutate!(self, AckBeforeQuorum => id = self.acknowledge_early(id, &call.request, effects));
                 mutate!(self, GrantsBeforeQuorum => id = self.grant_early(id, &call.request, effects));
@@ -235,9 +254,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     }
 
     /// Returns whether a read is served from this node's store, without the log.
-    fn reads_locally(&self, range: &RangeRequest) -> bool {
-        let mut is_local = range.serializable;
-        mutate!(self, ReadsLocally => is_local = true);
+    fn reads_locally(&self, request: &Request) -> bool {
+        let mut is_local = request.is_serializable();
+        mutate!(self, ReadsLocally => is_local |= matches!(request, Request::Range(_)));
         is_local
     }
 
@@ -255,12 +274,14 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         }
     }
 
-    fn watch(&mut self, now: Time, id: u64, mut watch: WatchRequest) -> Option<Reply> {
+    fn watch(&mut self, now: Time, id: u64, mut watch: WatchRequest, with_previous: bool) -> Option<Reply> {
         if self.watches.is_full() {
             return Some(Reply::Busy { id });
         }
         mutate!(self, WatchIgnoresCompaction => self.skip_compacted(&mut watch));
-        self.watches.start(id, watch, now, self.server.machine().machine()).map(|output| Reply::Done { id, output })
+        self.watches
+            .start(id, watch, with_previous, now, self.server.machine().machine())
+            .map(|output| Reply::Done { id, output })
     }
 
     fn move_leader(&mut self, now: Time, to: NodeId, effects: &mut Effects<Self>) -> Outcome {
@@ -290,6 +311,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
 
     fn tick(&mut self, now: Time, effects: &mut Effects<Self>) {
         effects.push(Output::Arm { timer: Timer::Tick, wait: TICK });
+        if self.awaited.take().is_some_and(|index| self.status().commit_index < index) {
+            self.watches.end_oldest(now);
+        }
         self.end_watches(now, effects);
         self.downloads.expire(now);
         self.run_master(now, effects);
@@ -374,6 +398,20 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         if self.leads && must_configure {
             self.configure(now, effects);
         }
+        self.await_commit(effects);
+    }
+
+    /// Brings the next tick forward if watches may wait for an entry that a follower has. Without further writes, the
+    /// follower would learn of its commit only with the next heartbeat. The tick ends one watch, whose read asks for it.
+    fn await_commit(&mut self, effects: &mut Effects<Self>) {
+        if self.leads || self.watches.is_empty() || self.awaited.is_some() {
+            return;
+        }
+        let Status { last_index, commit_index, .. } = self.status();
+        if last_index > commit_index.max(self.last_awaited) {
+            (self.awaited, self.last_awaited) = (Some(last_index), last_index);
+            effects.push(Output::Arm { timer: Timer::Tick, wait: COMMIT_WAIT });
+        }
     }
 
     /// Proposes the first command of a leader. The log refuses it while too many entries are uncommitted, or while its
@@ -382,8 +420,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         // The election timeout is random, so the time of the election is too.
         let (founders, incarnation, last) = (self.founders.clone(), now.as_nanos(), self.status().last_index);
         self.propose(now, vec![Command::Configure { founders, incarnation, limits: self.limits }], effects);
+        self.configured_at = self.status().last_index;
         mutate!(self, ConfiguresOnce => return);
-        self.must_configure = self.status().last_index == last;
+        self.must_configure = self.configured_at == last;
     }
 
     /// Turns a result of the state machine into the answer for the client.
@@ -395,6 +434,11 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             SessionOutput::Done(Ok(Response::LeaseTimeToLive(mut lease))) => {
                 lease.ttl_ms = self.expiry.left(now, lease, &store.leases);
                 Ok(Response::LeaseTimeToLive(lease))
+            }
+            SessionOutput::Done(Ok(Response::LeaseDetails(mut lease))) => {
+                let granted = LeaseResponse { id: lease.id, ttl_ms: lease.granted_ttl_ms };
+                lease.ttl_ms = self.expiry.left(now, granted, &store.leases);
+                Ok(Response::LeaseDetails(lease))
             }
             SessionOutput::Done(Ok(Response::Status(_))) => Ok(self.describe()),
             SessionOutput::Done(outcome) => outcome,
@@ -408,7 +452,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     /// Turns the watches without events into linearizable reads. A node that is cut off or behind cannot answer those,
     /// so their clients go to another.
     fn end_watches(&mut self, now: Time, effects: &mut Effects<Self>) {
-        let command = |watch| SessionCommand::Idempotent(Command::Client(Request::Watch(watch).into()));
+        let command = |watch| SessionCommand::Idempotent(Command::Client(Arc::new(watch)));
         let reads: Vec<_> =
             self.watches.overdue(now).map(|(id, watch)| Operation { id, command: command(watch) }).collect();
         self.with_server(now, effects, |server, inner| server.submit(now, reads, inner));
@@ -416,6 +460,8 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
 }
 
 const TICK: Wait = Wait::of(Duration::from_millis(100));
+/// The time in which a leader normally commits an entry.
+const COMMIT_WAIT: Wait = Wait::of(Duration::from_millis(10));
 /// The identifier of the node's own operations.
 const NO_CLIENT: u64 = 0;
 /// The number of sessions at which the least recently used ones end.

@@ -1,9 +1,11 @@
 //! A running node: the store on a consensus protocol, with a data directory and a listener.
 
+use super::advertise::advertise;
 use super::client::statuses;
+use super::validate::check_url;
 use super::{
-    Backup, Bug, ClientOptions, Config, Consensus, Entry, Limits, LogSettings, Node, Protocol, Role, check_address,
-    members,
+    Backup, Bug, Client, ClientOptions, Config, Consensus, Entry, Limits, LogSettings, Node, Protocol, Role,
+    check_address, members,
 };
 use crate::drive::host::{self, Listener};
 use crate::drive::{self, ClusterId, Driver, Hello, Identity, Observer, Opened, Storage, Tcp, TcpOptions};
@@ -58,6 +60,9 @@ pub struct ServeOptions {
     pub wal: wal::Options,
     /// The planted bug.
     pub planted: Planted<Bug>,
+    /// The URL at which the process serves HTTP, if it does. The node tells the cluster.
+    pub client_url: Option<String>,
+    client: Option<Client>,
 }
 
 /// The way in which a node starts with an empty data directory.
@@ -147,6 +152,14 @@ pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), Serve
     } else {
         tracing::warn!("{origin}");
     }
+    let (client, handle) = (options.client(), driver.handle());
+    client.attach(&identity, move |call| {
+        let handle = handle.clone();
+        Box::pin(async move { handle.call(call).await })
+    });
+    // The task ends when the set is dropped.
+    let mut tasks = JoinSet::new();
+    tasks.spawn(advertise(client, options.id, options.client_url).in_current_span());
     let network = Tcp::start_on(listener, driver.handle(), &identity, options.network);
     tracing::info!(cluster = %identity.cluster, protocol = %identity.protocol, "listening on {address}");
     Ok(driver.run(network, stop).await?)
@@ -170,7 +183,18 @@ impl ServeOptions {
             paxos_observer: None,
             wal: wal::Options::default(),
             planted: Planted::none(),
+            client_url: None,
+            client: None,
         }
+    }
+
+    /// Returns a client in the process of the node that runs with these settings. It works on any thread and runtime.
+    ///
+    /// The node answers its calls without a socket. Those that only the leader can take are forwarded, and each write
+    /// takes effect once. For that the client uses the node's certificates, so set them before this call.
+    pub fn client(&mut self) -> Client {
+        let options = ClientOptions { tls: self.network.tls.clone(), ..ClientOptions::default() };
+        self.client.get_or_insert_with(|| Client::local(options)).clone()
     }
 
     /// Checks the settings, without touching the disk or the network.
@@ -180,6 +204,7 @@ impl ServeOptions {
     pub fn validate(&self) -> Result<(), String> {
         let addresses = &self.network.addresses;
         addresses.values().try_for_each(|address| check_address(address))?;
+        self.client_url.as_deref().map_or(Ok(()), check_url)?;
         let distinct: BTreeSet<_> = addresses.values().map(|address| address.to_lowercase()).collect();
         let rules = [
             (addresses.contains_key(&self.id), "the peers must include this node"),

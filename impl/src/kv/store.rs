@@ -7,8 +7,8 @@ use super::members::Members;
 use super::tail::Tail;
 use super::{
     Bug, DeleteRangeResponse, Event, KeyRange, KeyValue, Outcome, PutRequest, RangeRequest, RangeResponse, Rejection,
-    Request, RequestOp, Response, ResponseOp, Role, SnapshotResponse, TxnRequest, TxnResponse, WatchRequest,
-    WatchResponse,
+    Request, RequestOp, Response, ResponseOp, Role, SnapshotResponse, TRANSACT_VERSION, TxnRequest, TxnResponse,
+    WatchRequest, WatchResponse,
 };
 use crate::Planted;
 use crate::locks::service::{self, Locks};
@@ -131,6 +131,14 @@ impl Store {
         self.history.watch(watch, self.revision())
     }
 
+    /// The history does not keep previous keys.
+    fn watch_with_previous(&self, watch: &WatchRequest) -> Outcome {
+        match self.watch(watch)? {
+            response if response.events.is_empty() => Ok(Response::WatchWithPrevious(response, Vec::new())),
+            _ => Err(Rejection::Compacted { oldest: self.revision() + 1 }),
+        }
+    }
+
     pub(super) fn read(&self, request: &Request) -> Outcome {
         Ok(match request {
             Request::Range(range) => Response::Range(self.range(range)),
@@ -142,8 +150,13 @@ impl Store {
                 let responses = ranges.map(|range| self.range_op(range, &mut page)).collect();
                 Response::Txn(TxnResponse { revision: self.revision(), succeeded, responses })
             }
-            // The node completes these three answers, and answers the other requests itself.
+            Request::Transact(transaction) => Response::Transact(self.read_transaction(transaction)?),
+            Request::WatchWithPrevious(watch) => self.watch_with_previous(watch)?,
+            Request::LeaseList => Response::LeaseList(self.leases.ids()?),
+            Request::ClientUrls { .. } => Response::ClientUrls(self.tail.urls.clone()),
+            // The node completes these four answers, and answers the other requests itself.
             Request::LeaseTimeToLive(id) => Response::LeaseTimeToLive(self.leases.get(*id)?),
+            Request::LeaseDetails { id, keys } => Response::LeaseDetails(self.leases.details(*id, *keys)?),
             Request::MemberList => Response::Status(Box::default()),
             Request::Snapshot => Response::Snapshot(SnapshotResponse::default()),
             _ => Response::Done,
@@ -152,6 +165,7 @@ impl Store {
 
     fn execute(&mut self, request: &Request) -> Outcome {
         let (next, done) = (self.revision() + 1, |()| Response::Done);
+        self.tail.uses_version_4 |= request.version() == TRANSACT_VERSION;
         match request {
             Request::Put(put) => {
                 self.check_puts([put].into_iter())?;
@@ -167,6 +181,13 @@ impl Store {
                 self.check_growth(ITEM_BYTES)?;
                 self.leases.grant(*ttl_ms).map(Response::Lease)
             }
+            Request::Transact(transaction) if transaction.writes() => {
+                self.transact(transaction, next).map(Response::Transact)
+            }
+            Request::LeaseGrantId { id, ttl_ms } => {
+                self.check_growth(ITEM_BYTES)?;
+                self.leases.grant_id(*id, *ttl_ms).map(Response::Lease)
+            }
             Request::LeaseKeepAlive(id) => self.leases.renew(*id).map(Response::Lease),
             Request::LeaseRevoke(id) => self.revoke(*id).map(done),
             Request::MemberAdd { id, address, is_learner } => {
@@ -174,7 +195,17 @@ impl Store {
                 self.members.add(*id, address, role, self.planted).map(done)
             }
             Request::MemberPromote(id) => self.members.set_role(*id, Role::Voter, self.planted).map(done),
-            Request::MemberRemove(id) => self.members.set_role(*id, Role::Removed, self.planted).map(done),
+            Request::MemberRemove(id) => {
+                self.members.set_role(*id, Role::Removed, self.planted)?;
+                self.tail.urls.remove(id);
+                Ok(Response::Done)
+            }
+            Request::SetClientUrl { id, url } => {
+                self.members.check_current(*id)?;
+                self.tail.urls.remove(id);
+                self.tail.urls.extend(url.clone().map(|url| (*id, url)));
+                Ok(Response::Done)
+            }
             Request::Lock(request) => Ok(Response::Lock(self.tail.locks.execute(request))),
             _ => self.read(request),
         }
@@ -215,7 +246,7 @@ impl Store {
     }
 
     /// Checks all puts of a request before the first one changes anything.
-    fn check_puts<'a>(&self, puts: impl Iterator<Item = &'a PutRequest> + Clone) -> Result<(), Rejection> {
+    pub(super) fn check_puts<'a>(&self, puts: impl Iterator<Item = &'a PutRequest> + Clone) -> Result<(), Rejection> {
         puts.clone().filter(|put| put.lease != 0).try_for_each(|put| self.leases.get(put.lease).map(drop))?;
         let new = |put: &PutRequest| size_of_pair(&put.key, &put.value);
         let growth = |put: &PutRequest| new(put).saturating_sub(self.keys.get(&put.key).map_or(0, size));
@@ -229,13 +260,13 @@ impl Store {
         if bytes > quota.saturating_sub(self.size()) { Err(Rejection::QuotaExceeded(quota)) } else { Ok(()) }
     }
 
-    fn put(&mut self, put: &PutRequest, revision: u64) {
+    pub(super) fn put(&mut self, put: &PutRequest, revision: u64) {
         let (kv, old_lease) = self.keys.put(put, revision);
         self.leases.move_key(&put.key, old_lease, put.lease);
         self.record(Event::Put(kv));
     }
 
-    fn delete_range(&mut self, range: &KeyRange, revision: u64) -> u64 {
+    pub(super) fn delete_range(&mut self, range: &KeyRange, revision: u64) -> u64 {
         let keys: Vec<_> = self.keys.range(range).map(|kv| kv.key.clone()).collect();
         let deleted = keys.len() as u64;
         self.delete(keys, revision);

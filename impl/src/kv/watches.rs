@@ -3,7 +3,7 @@
 //! A client asks again after each answer. So a slow client takes no memory here, and needs nothing but its next
 //! revision to continue at another node.
 
-use super::{Bug, Outcome, Response, Store, WatchRequest};
+use super::{Bug, Outcome, Request, Response, Store, WatchRequest};
 use crate::Planted;
 use proofmark_core::Time;
 use std::time::Duration;
@@ -17,6 +17,7 @@ pub(super) struct Watches {
 struct Watch {
     id: u64,
     request: WatchRequest,
+    with_previous: bool,
     deadline: Time,
 }
 
@@ -25,17 +26,35 @@ impl Watches {
         self.waiting.len() >= MOST
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.waiting.is_empty()
+    }
+
     /// Returns the answer to a watch, or lets it wait.
-    pub(super) fn start(&mut self, id: u64, request: WatchRequest, now: Time, store: &Store) -> Option<Outcome> {
-        let mut watch = Watch { id, request, deadline: now + WAIT };
+    pub(super) fn start(
+        &mut self,
+        id: u64,
+        request: WatchRequest,
+        with_previous: bool,
+        now: Time,
+        store: &Store,
+    ) -> Option<Outcome> {
+        let mut watch = Watch { id, request, with_previous, deadline: now + WAIT };
         let outcome = watch.poll(store);
         self.waiting.extend(outcome.is_none().then_some(watch));
         outcome
     }
 
+    /// Makes the oldest watch overdue.
+    pub(super) fn end_oldest(&mut self, now: Time) {
+        if let Some(oldest) = self.waiting.first_mut() {
+            oldest.deadline = now;
+        }
+    }
+
     /// Removes and returns the watches that have waited long enough.
-    pub(super) fn overdue(&mut self, now: Time) -> impl Iterator<Item = (u64, WatchRequest)> {
-        self.waiting.extract_if(.., move |watch| watch.deadline <= now).map(|watch| (watch.id, watch.request))
+    pub(super) fn overdue(&mut self, now: Time) -> impl Iterator<Item = (u64, Request)> {
+        self.waiting.extract_if(.., move |watch| watch.deadline <= now).map(|watch| (watch.id, watch.to_request()))
     }
 
     /// Answers the watches that have events.
@@ -49,13 +68,20 @@ impl Watches {
 
 impl Watch {
     fn poll(&mut self, store: &Store) -> Option<Outcome> {
-        match store.watch(&self.request) {
-            Ok(response) if response.events.is_empty() && response.next_revision > store.revision() => {
+        match store.read(&self.to_request()) {
+            Ok(Response::Watch(response) | Response::WatchWithPrevious(response, _))
+                if response.events.is_empty() && response.next_revision > store.revision() =>
+            {
                 self.request.start_revision = response.next_revision;
                 None
             }
-            result => Some(result.map(Response::Watch)),
+            outcome => Some(outcome),
         }
+    }
+
+    fn to_request(&self) -> Request {
+        let request = self.request.clone();
+        if self.with_previous { Request::WatchWithPrevious(request) } else { Request::Watch(request) }
     }
 }
 

@@ -47,6 +47,11 @@ pub trait Service:
         let _ = version;
     }
 
+    /// Learns the version that it shares with each member that is up.
+    fn set_peer_versions(&mut self, versions: &BTreeMap<NodeId, u16>) {
+        let _ = versions;
+    }
+
     /// Returns a random number that the cluster has committed when it began, once the node knows it. It keeps apart two
     /// clusters that were started with the same settings.
     fn incarnation(&self) -> Option<u64> {

@@ -41,7 +41,7 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
         (frame(b"PM"), "malformed handshake"),
         (frame(b"PMRP\x01\x01\0\0\x01\n"), "has a control character"),
         (frame(b"ETCD\x01\x01\0\0"), "not the protocol of proofmark"),
-        (frame(b"PMRK\x04\x05\0\0"), "speaks only versions 1 to 3"),
+        (frame(b"PMRK\x05\x06\0\0"), "speaks only versions 1 to 4"),
         (hello(protocol, Some(ClusterId(7)), peer(1)), "not to cluster 00000007"),
         (hello(protocol, None, peer(1)), "must name its cluster"),
         (hello(protocol, cluster, peer(3)), "this is node 1, not node 3"),

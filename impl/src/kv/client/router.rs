@@ -1,7 +1,8 @@
 //! Finds a node that takes a call, and repeats the call until one does.
 
 use super::{ClientError, ClientOptions, Result, after};
-use crate::drive::{Backoff, ClusterId, Connection, Refusal};
+use crate::drive::{Answer, Backoff, ClusterId, Connection, Identity, Refusal};
+use crate::kv::serve::Boxed;
 use crate::kv::{Call, LOCKS_VERSION, Outcome, Rejection, Request, Response, watches};
 use crate::locks::service;
 use parking_lot::Mutex;
@@ -13,6 +14,8 @@ use tokio::time::{Instant, timeout_at};
 
 pub(super) struct Router {
     pub(super) options: ClientOptions,
+    /// Whether the client is in a node's process. Then each attempt begins there, and goes on to the leader if it must.
+    is_local: bool,
     state: Mutex<State>,
 }
 
@@ -24,7 +27,14 @@ struct State {
     /// The addresses, in the order in which they are tried.
     addresses: VecDeque<String>,
     current: Option<Arc<Route>>,
+    node: Option<LocalNode>,
 }
+
+/// Calls the node in this process.
+type LocalNode = Arc<dyn Fn(Call) -> Boxed<Answer<Outcome>> + Send + Sync>;
+
+/// The result of a call, or the reason to try again.
+type Attempt = std::result::Result<Result<Response>, String>;
 
 /// One attempt to use a node. All concurrent calls share it.
 struct Route {
@@ -43,8 +53,18 @@ struct Attempts {
 
 impl Router {
     pub(super) fn new(addresses: VecDeque<String>, options: ClientOptions) -> Self {
-        let state = State { cluster: None, protocol: None, addresses, current: None };
-        Self { options, state: Mutex::new(state) }
+        let state = State { cluster: None, protocol: None, addresses, current: None, node: None };
+        Self { options, is_local: false, state: Mutex::new(state) }
+    }
+
+    pub(super) fn local(options: ClientOptions) -> Self {
+        Self { is_local: true, ..Self::new(VecDeque::new(), options) }
+    }
+
+    pub(super) fn attach(&self, identity: &Identity, node: LocalNode) {
+        let mut state = self.state.lock();
+        (state.cluster, state.protocol) = (Some(identity.cluster), Some(identity.protocol.clone()));
+        state.node = Some(node);
     }
 
     pub(super) fn cluster(&self) -> Option<ClusterId> {
@@ -59,16 +79,25 @@ impl Router {
     pub(super) async fn send(&self, call: Call, deadline: Instant) -> Result<Response> {
         // A node holds some answers back on purpose.
         let held = match &*call.request {
-            Request::Watch(_) => 2 * watches::WAIT,
+            Request::Watch(_) | Request::WatchWithPrevious(_) => 2 * watches::WAIT,
             Request::Lock(request) if request.waits() => 2 * Duration::from_millis(service::WAIT_MS),
             _ => Duration::ZERO,
         };
         let (deadline, mut attempts, mut backoff) = (deadline + held, Attempts::default(), Backoff::default());
         let error = loop {
-            let route = self.route()?;
+            let route = if self.is_local { None } else { Some(self.route()?) };
+            let address = route.as_ref().map_or("this node", |route| &route.address);
             let limit = deadline.min(after(self.options.attempt_timeout) + held);
-            match self.attempt(&route, &call, limit, &mut attempts.in_doubt).await {
-                Ok(Err(error @ (ClientError::Rejected(Rejection::SessionExpired) | ClientError::Refused(_)))) => {
+            let attempt = match &route {
+                Some(route) => self.attempt(route, &call, limit, &mut attempts.in_doubt).await,
+                None => self.attempt_locally(&call, limit, &mut attempts.in_doubt).await,
+            };
+            match attempt {
+                // These answers do not come from the session, so an earlier attempt may have had another result.
+                Ok(Err(
+                    error @ (ClientError::Rejected(Rejection::SessionExpired | Rejection::NotUpgraded(_))
+                    | ClientError::Refused(_)),
+                )) => {
                     break error;
                 }
                 // Without a session, the answer to a repetition says nothing about the attempts before it.
@@ -81,8 +110,8 @@ impl Router {
                 }
                 Ok(result) => return result,
                 // An attempt that the deadline cuts short says less than an earlier one.
-                Err(_) if Instant::now() >= deadline && attempts.problems.contains_key(&route.address) => {}
-                Err(problem) => drop(attempts.problems.insert(route.address.clone(), problem)),
+                Err(_) if Instant::now() >= deadline && attempts.problems.contains_key(address) => {}
+                Err(problem) => drop(attempts.problems.insert(address.to_owned(), problem)),
             }
             if timeout_at(deadline, backoff.wait()).await.is_err() {
                 let problems = attempts.problems.iter().map(|(address, problem)| format!("{address}: {problem}"));
@@ -92,21 +121,29 @@ impl Router {
         Err(if attempts.in_doubt > 0 && has_effect(&call) { error.into_unknown() } else { error })
     }
 
-    /// Sends a call once. Returns its result, or the reason to try again.
-    async fn attempt(
-        &self,
-        route: &Arc<Route>,
-        call: &Call,
-        limit: Instant,
-        in_doubt: &mut u32,
-    ) -> std::result::Result<Result<Response>, String> {
+    /// Gives a call to the node in this process, and forwards it if that node names a leader.
+    async fn attempt_locally(&self, call: &Call, limit: Instant, in_doubt: &mut u32) -> Attempt {
+        let node = self.state.lock().node.clone().ok_or("it has not started yet")?;
+        *in_doubt += 1;
+        let answer = timeout_at(limit, node(call.clone())).await.map_err(|_| NO_ANSWER)?;
+        *in_doubt -= u32::from(!matches!(answer, Err(Refusal::Unknown)));
+        let Err(Refusal::NotLeader(Some(leader))) = answer else { return conclude(answer) };
+        let route = self.route_to(leader);
+        let forwarded = self.attempt(&route, call, limit, in_doubt).await;
+        forwarded.map_err(|problem| format!("cannot forward to {}: {problem}", route.address))
+    }
+
+    /// Sends a call once.
+    async fn attempt(&self, route: &Arc<Route>, call: &Call, limit: Instant, in_doubt: &mut u32) -> Attempt {
         let exchange = async {
             let connection = route.connection.get_or_init(|| Box::pin(self.connect(&route.address))).await.as_ref()?;
             if connection.is_closed() {
                 return Err("the connection has ended".to_owned());
             }
-            if matches!(*call.request, Request::Lock(_)) && connection.welcome().version < LOCKS_VERSION {
-                return Err("the node runs a version without locks".to_owned());
+            match call.request.version() {
+                needed if needed <= connection.welcome().version => {}
+                LOCKS_VERSION => return Err("the node runs a version without locks".to_owned()),
+                needed => return Err(format!("the request needs version {needed} of the protocol; upgrade the node")),
             }
             *in_doubt += 1;
             let answer = connection.call(call.clone()).await.map_err(|error| error.to_string())?;
@@ -114,16 +151,11 @@ impl Router {
             Ok(answer)
         };
         let answer = timeout_at(limit, exchange).await.unwrap_or_else(|_| Err(NO_ANSWER.to_owned()));
-        let refusal = match answer.inspect_err(|_| self.leave(route, None))? {
-            Ok(outcome) => return Ok(outcome.map_err(ClientError::Rejected)),
-            Err(refusal) => refusal,
-        };
-        match &refusal {
-            Refusal::Invalid(_) | Refusal::NoSpace => return Ok(Err(refusal.into())),
-            Refusal::NotLeader(leader) => self.leave(route, leader.clone()),
-            Refusal::Busy | Refusal::Unknown => {}
+        let answer = answer.inspect_err(|_| self.leave(route, None))?;
+        if let Err(Refusal::NotLeader(leader)) = &answer {
+            self.leave(route, leader.clone());
         }
-        Err(refusal.to_string())
+        conclude(answer)
     }
 
     async fn connect(&self, address: &str) -> std::result::Result<Connection<Call, Outcome>, String> {
@@ -150,6 +182,13 @@ impl Router {
         Ok(current.get_or_insert_with(|| Route::to(first.clone())).clone())
     }
 
+    /// Returns the current route if it goes to this address, and replaces it otherwise.
+    fn route_to(&self, address: String) -> Arc<Route> {
+        let current = &mut self.state.lock().current;
+        current.take_if(|route| route.address != address);
+        current.get_or_insert_with(|| Route::to(address)).clone()
+    }
+
     /// Gives up a node, unless another call has done so. The next attempt goes to the leader or the next address.
     fn leave(&self, route: &Arc<Route>, leader: Option<String>) {
         let mut state = self.state.lock();
@@ -164,6 +203,14 @@ impl Router {
 impl Route {
     fn to(address: String) -> Arc<Self> {
         Arc::new(Self { address, connection: OnceCell::new() })
+    }
+}
+
+fn conclude(answer: Answer<Outcome>) -> Attempt {
+    match answer {
+        Ok(outcome) => Ok(outcome.map_err(ClientError::Rejected)),
+        Err(refusal @ (Refusal::NotLeader(_) | Refusal::Busy | Refusal::Unknown)) => Err(refusal.to_string()),
+        Err(refusal) => Ok(Err(refusal.into())),
     }
 }
 
