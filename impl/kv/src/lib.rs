@@ -7,6 +7,7 @@ mod client;
 #[cfg(unix)]
 mod fence;
 mod files;
+mod http;
 mod local;
 #[cfg(unix)]
 mod lock;

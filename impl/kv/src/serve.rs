@@ -5,7 +5,7 @@ mod metrics;
 
 use crate::args::{address, node};
 use crate::files::{self, Certificates};
-use crate::{Result, local, note, usage};
+use crate::{Result, http, local, note, usage};
 use bytesize::ByteSize;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
@@ -69,6 +69,8 @@ pub(crate) struct Serve {
     /// Serve metrics for Prometheus at this address, under /metrics
     #[arg(long, value_name = "IP:PORT")]
     metrics: Option<SocketAddr>,
+    #[command(flatten)]
+    pub(crate) http: http::Flags,
     /// Level of the log on standard error: off, error, warn, info or debug
     #[arg(long, value_name = "LEVEL", default_value_t = LevelFilter::INFO)]
     pub(crate) log_level: LevelFilter,
@@ -150,6 +152,7 @@ impl Serve {
         if let Some(address) = self.metrics {
             metrics::start(address, max_scrapers).await?;
         }
+        http::start(&self.http, &mut options)?;
         let (signal, supervised) = (signal()?, self.supervised);
         let stop = async move {
             let closed = async { tokio::task::spawn_blocking(|| io::copy(&mut io::stdin(), &mut io::sink())).await };

@@ -1,0 +1,155 @@
+//! `/v3/kv`: reads, writes and transactions.
+
+mod request;
+
+pub(super) use request::{Delete, Put, Range, Txn};
+
+use super::Caller;
+use super::encode::{Header, Json};
+use super::error::{COMPACTED, FUTURE_REVISION, Result, TOO_MANY_REQUESTS, wrong_response};
+use hyper::body::Bytes;
+use proofmark_impl::kv::{KeysResult, Op, OpResult, PutRequest, Request, Response, Transaction, TransactionResult};
+use request::Operation;
+use std::cmp::Ordering;
+use tokio::time::timeout;
+
+impl Caller {
+    pub(super) async fn range(&self, range: Range) -> Result<Bytes> {
+        let mut transaction = Transaction::from(Op::Range(range.op()?));
+        transaction.serializable = range.serializable.0;
+        let result = only_keys(self.transact(transaction).await?)?;
+        check_revision(&range, result.revision)?;
+        let header = self.gateway.header(result.revision).await;
+        self.hold(Json::message(|json| write_range(json.header(header), &result)), false)
+    }
+
+    pub(super) async fn put(&self, put: Put) -> Result<Bytes> {
+        let op = put.op()?;
+        // The first version of the protocol is enough for a plain put, so it works during an upgrade.
+        let result = if let (Some(value), Some(lease), false) = (&op.value, op.lease, op.prev_kv) {
+            let request = Request::Put(PutRequest { key: op.key, value: value.clone(), lease });
+            let Response::Put { revision } = self.call(request).await? else { return Err(wrong_response()) };
+            keys_result(revision, 0)
+        } else {
+            only_keys(self.transact(Op::Put(op).into()).await?)?
+        };
+        let header = self.gateway.header(result.revision).await;
+        self.hold(Json::message(|json| write_put(json.header(header), &result)), true)
+    }
+
+    pub(super) async fn delete(&self, delete: Delete) -> Result<Bytes> {
+        let op = delete.op()?;
+        let result = if op.prev_kv {
+            only_keys(self.transact(Op::Delete(op).into()).await?)?
+        } else {
+            let Response::DeleteRange(done) = self.call(Request::DeleteRange(op.range)).await? else {
+                return Err(wrong_response());
+            };
+            keys_result(done.revision, done.deleted)
+        };
+        let header = self.gateway.header(result.revision).await;
+        self.hold(Json::message(|json| write_delete(json.header(header), &result)), true)
+    }
+
+    pub(super) async fn txn(&self, txn: Txn) -> Result<Bytes> {
+        let transaction = txn.transaction()?;
+        let writes = transaction.writes();
+        let result = self.transact(transaction).await?;
+        check_revisions(&txn, &result)?;
+        let header = self.gateway.header(result.revision).await;
+        self.hold(Json::message(|json| write_txn(json.header(header), &txn, &result)), writes)
+    }
+
+    /// Executes a transaction.
+    ///
+    /// An etcd member answers a write after it has applied it, so its serializable reads never miss that write. Our
+    /// leader may answer before this node has the write. If a read is behind, it therefore tries to catch up.
+    pub(super) async fn transact(&self, transaction: Transaction) -> Result<TransactionResult> {
+        let execute = async |transaction| match self.call(Request::Transact(transaction)).await? {
+            Response::Transact(result) => Ok(result),
+            _ => Err(wrong_response()),
+        };
+        let (reported, again) = (self.gateway.reported(), transaction.serializable.then(|| transaction.clone()));
+        let result = execute(transaction).await?;
+        if let Some(mut linearizable) = again.filter(|_| result.revision < reported) {
+            linearizable.serializable = false;
+            if let Ok(Ok(recent)) = timeout(super::CATCH_UP, execute(linearizable)).await {
+                return Ok(recent);
+            }
+        }
+        Ok(result)
+    }
+
+    /// Counts an answer against the memory for slow readers. The answer to a write is sent in any case.
+    pub(super) fn hold(&self, answer: Vec<u8>, has_written: bool) -> Result<Bytes> {
+        match self.gateway.memory.try_reserve(answer.len()) {
+            Some(room) => Ok(room.fill(answer)),
+            None if has_written => Ok(answer.into()),
+            None => Err(TOO_MANY_REQUESTS.because("too many large answers wait for their readers")),
+        }
+    }
+}
+
+/// Returns the result of a transaction's last operation.
+pub(super) fn only_keys(mut result: TransactionResult) -> Result<KeysResult> {
+    match result.results.pop() {
+        Some(OpResult::Keys(keys)) => Ok(keys),
+        _ => Err(wrong_response()),
+    }
+}
+
+fn keys_result(revision: u64, count: u64) -> KeysResult {
+    let mut result = KeysResult::default();
+    (result.revision, result.count) = (revision, count);
+    result
+}
+
+/// Checks that a read was made at the revision that it has asked for. The store keeps only the current one.
+fn check_revision(range: &Range, current: u64) -> Result {
+    match range.revision().map(|wanted| wanted.cmp(&current)) {
+        None | Some(Ordering::Equal) => Ok(()),
+        Some(Ordering::Less) => Err(COMPACTED.because("the store keeps only the current revision")),
+        Some(Ordering::Greater) => Err(FUTURE_REVISION),
+    }
+}
+
+fn check_revisions(txn: &Txn, result: &TransactionResult) -> Result {
+    txn.branch(result.succeeded).zip(&result.results).try_for_each(|pair| match pair {
+        (Operation::Range(range), OpResult::Keys(keys)) => check_revision(range, keys.revision),
+        (Operation::Txn(txn), OpResult::Txn(result)) => check_revisions(txn, result),
+        (Operation::Put(_) | Operation::Delete(_), OpResult::Keys(_)) => Ok(()),
+        _ => Err(wrong_response()),
+    })
+}
+
+fn write_range(json: &mut Json, result: &KeysResult) {
+    json.objects("kvs", &result.kvs, |json, kv| json.key_value(kv));
+    json.flag("more", result.more).unsigned("count", result.count);
+}
+
+fn write_put(json: &mut Json, result: &KeysResult) {
+    if let Some(previous) = result.kvs.first() {
+        json.object("prev_kv", |json| json.key_value(previous));
+    }
+}
+
+fn write_delete(json: &mut Json, result: &KeysResult) {
+    json.unsigned("deleted", result.count).objects("prev_kvs", &result.kvs, |json, kv| json.key_value(kv));
+}
+
+fn write_txn(json: &mut Json, txn: &Txn, result: &TransactionResult) {
+    json.flag("succeeded", result.succeeded);
+    json.objects("responses", txn.branch(result.succeeded).zip(&result.results), |json, pair| {
+        let (name, write, keys): (_, fn(&mut Json, &KeysResult), _) = match pair {
+            (Operation::Range(_), OpResult::Keys(keys)) => ("response_range", write_range, keys),
+            (Operation::Put(_), OpResult::Keys(keys)) => ("response_put", write_put, keys),
+            (Operation::Delete(_), OpResult::Keys(keys)) => ("response_delete_range", write_delete, keys),
+            (Operation::Txn(txn), OpResult::Txn(result)) => {
+                json.object("response_txn", |json| write_txn(json.header(Header::default()), txn, result));
+                return;
+            }
+            _ => unreachable!("`check_revisions` has compared the results with the operations"),
+        };
+        json.object(name, |json| write(json.header(Header::inner(keys.revision)), keys));
+    });
+}
