@@ -25,6 +25,8 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
+          # The test of a rolling upgrade builds the last release from the history.
+          fetch-depth: 0
       # Downloads, tools and compiled dependencies. Cargo builds our own crates again, since a checkout makes them newer.
       - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:

@@ -16,7 +16,7 @@ fn example(name: &str) -> PathBuf {
 }
 
 /// Reports a program that is missing, and fails in CI.
-fn report_missing(program: &str) {
+pub(crate) fn report_missing(program: &str) {
     let missing = format!("{program} is missing; .ci/install-tools installs it");
     assert!(env::var_os("CI").is_none(), "{missing}");
     // Tests that pass do not show what they print.

@@ -37,4 +37,6 @@ mod operations;
 mod process;
 mod protocols;
 mod tls;
+mod transactions;
+mod upgrade;
 mod wire;

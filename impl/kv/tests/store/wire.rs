@@ -76,7 +76,9 @@ async fn damaged_requests_do_not_stop_a_node(protocol: Protocol) {
         postcard::from_bytes::<(u64, Call)>(body)
             .is_ok_and(|(_, call)| matches!(*call.request, Request::MemberAdd { .. }))
     };
-    for request in requests().into_iter().chain(lock_requests()).cycle().take(1_500) {
+    for request in
+        requests().into_iter().chain(lock_requests()).chain(crate::transactions::requests()).cycle().take(1_500)
+    {
         let mut body = postcard::to_allocvec(&(1, Call::from(request))).unwrap();
         let at = random.usize(..body.len());
         let greatest_number = [&[0xff; 9][..], &[1]].concat();
