@@ -60,6 +60,7 @@ mod accept;
 mod bug;
 mod connection;
 mod detector;
+mod dial;
 mod disk;
 mod driver;
 mod handle;

@@ -15,7 +15,7 @@ use std::pin::Pin;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 
 /// The simulated host whose task is running.
 pub trait Host: Sync {
@@ -64,7 +64,7 @@ pub(super) async fn connect(address: &str) -> io::Result<Box<dyn Stream>> {
     if let Some(host) = simulated() {
         return host.connect(address).await;
     }
-    let stream = TcpStream::connect(address).await?;
+    let stream = super::dial::connect(address).await?;
     configure(&stream)?;
     Ok(Box::new(stream))
 }
