@@ -383,6 +383,7 @@ impl<S: Service> Driver<S> {
         gauge!("proofmark_term").set(term as f64);
         gauge!("proofmark_commit_index").set(commit_index as f64);
         gauge!("proofmark_pending_requests").set(self.callers.len() as f64);
+        self.node.gauges().into_iter().for_each(|(name, value)| gauge!(name).set(value as f64));
     }
 
     /// Returns whether the cluster can take writes without its full disks. A leader with one hands over for that.

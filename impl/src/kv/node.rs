@@ -2,6 +2,8 @@
 
 mod bug;
 mod locks;
+mod metrics;
+mod status;
 mod versions;
 
 use super::backup::Downloads;
@@ -194,6 +196,10 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
         self.peer_versions = Some(versions.clone());
     }
 
+    fn gauges(&self) -> Vec<(&'static str, u64)> {
+        self.read_gauges()
+    }
+
     fn incarnation(&self) -> Option<u64> {
         self.store().tail.incarnation
     }
@@ -227,7 +233,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     ) -> Option<Operation<SessionCommand<Command>>> {
         let done = move |output| Reply::Done { id, output };
         let reply = match &*call.request {
-            Request::Status => done(Ok(self.describe())),
+            Request::Status => done(Ok(self.describe_with_founders())),
             _ if !self.leads && self.store().members.is_removed(self.id) => self.not_leader(id),
             request if self.reads_locally(request) => done(self.store().read(&call.request)),
             _ if !self.leads && self.is_disk_full => self.not_leader(id),

@@ -22,6 +22,10 @@ struct Watch {
 }
 
 impl Watches {
+    pub(super) fn len(&self) -> usize {
+        self.waiting.len()
+    }
+
     pub(super) fn is_full(&self) -> bool {
         self.waiting.len() >= MOST
     }

@@ -52,6 +52,11 @@ pub trait Service:
         let _ = versions;
     }
 
+    /// Returns the names and values of gauges for operators. The driver publishes them ten times a second.
+    fn gauges(&self) -> Vec<(&'static str, u64)> {
+        Vec::new()
+    }
+
     /// Returns a random number that the cluster has committed when it began, once the node knows it. It keeps apart two
     /// clusters that were started with the same settings.
     fn incarnation(&self) -> Option<u64> {

@@ -19,7 +19,7 @@ pub(super) async fn start(address: SocketAddr, limit: usize) -> Result {
     let listener = TcpListener::bind(address).await;
     let listener =
         listener.map_err(|error| Failure(Exit::Io, format!("--metrics: cannot listen on {address}: {error}")))?;
-    let builder = PrometheusBuilder::new().set_buckets(&[0.000_1, 0.000_3, 0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1.0]);
+    let builder = PrometheusBuilder::new().set_buckets(BUCKETS);
     let metrics = builder.and_then(PrometheusBuilder::install_recorder).map_err(io::Error::other)?;
     let upkeep = metrics.clone();
     // Histograms keep each sample until this is called.
@@ -70,6 +70,8 @@ async fn answer(stream: TcpStream, routes: Router) {
     }
 }
 
+/// The upper bounds of the histograms, in seconds. The last ones show syncs that are slow enough to cause an election.
+const BUCKETS: &[f64] = &[0.000_1, 0.000_3, 0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1.0, 3.0, 10.0];
 /// The time for a request and its answer.
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The age at which a connection gives way, divided by the limit. So with any limit, 100 connections per second leave

@@ -346,6 +346,12 @@ impl Locks {
         self.handle(ticket).map_or(0, |handle| handle.latest)
     }
 
+    /// Returns the numbers of locks in use, of sessions, and of attempts that hold or wait.
+    #[cfg(feature = "kv")]
+    pub(crate) fn counts(&self) -> (u64, u64, u64) {
+        (self.by_name.len() as u64, self.sessions.len() as u64, self.attempts)
+    }
+
     pub(super) fn session(&self, number: u64) -> Option<SessionId> {
         self.sessions.get(&number).map(|session| SessionId { number, nonce: session.nonce })
     }
