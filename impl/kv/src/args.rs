@@ -24,11 +24,15 @@ pub(crate) struct Kv {
 
 /// The options of all clients.
 #[derive(Args)]
+// The variables without CLIENT belong to `serve`, and a node must not start with the certificate of a client.
+#[command(mut_arg("cacert", |flag| flag.env("PROOFMARK_CLIENT_CACERT")))]
+#[command(mut_arg("cert", |flag| flag.env("PROOFMARK_CLIENT_CERT")))]
+#[command(mut_arg("private_key", |flag| flag.env("PROOFMARK_CLIENT_KEY")))]
 pub(crate) struct Connection {
     /// Addresses of some nodes, separated by commas
     #[arg(long, global = true, env = "PROOFMARK_ENDPOINTS", value_name = "HOST:PORT", default_value = ENDPOINTS)]
-    #[arg(value_delimiter = ',', value_parser = address, help_heading = "Client")]
-    pub(crate) endpoints: Vec<String>,
+    #[arg(value_parser = endpoints, help_heading = "Client")]
+    endpoints: Vec<Endpoints>,
     /// Time after which a request fails
     #[arg(long, global = true, value_name = "DUR", default_value = "10s", value_parser = parse_positive_duration)]
     #[arg(help_heading = "Client")]
@@ -38,6 +42,13 @@ pub(crate) struct Connection {
     pub(crate) format: Format,
     #[command(flatten)]
     certificates: Certificates,
+}
+
+/// The value of one `--endpoints`.
+#[derive(Clone)]
+struct Endpoints {
+    addresses: Vec<String>,
+    has_https: bool,
 }
 
 #[derive(Subcommand)]
@@ -222,9 +233,19 @@ pub(crate) enum Snapshot {
 }
 
 impl Connection {
+    pub(crate) fn endpoints(&self) -> impl Iterator<Item = &String> {
+        self.endpoints.iter().flat_map(|list| &list.addresses)
+    }
+
     pub(crate) fn options(&self) -> crate::Result<ClientOptions> {
         let mut options = ClientOptions::default();
         (options.tls, options.timeout) = (self.certificates.read()?, self.timeout);
+        if self.endpoints().next().is_none() {
+            return Err(crate::usage("--endpoints or PROOFMARK_ENDPOINTS must name at least one node, as HOST:PORT"));
+        }
+        if options.tls.is_none() && self.endpoints.iter().any(|list| list.has_https) {
+            return Err(crate::usage("an endpoint with https:// needs --cacert, --cert and --key"));
+        }
         options.attempt_timeout = (self.timeout / 5).max(Duration::from_millis(500));
         Ok(options)
     }
@@ -234,6 +255,18 @@ impl From<Range> for KeyRange {
     fn from(Range { key, prefix, until }: Range) -> Self {
         if prefix { Self::prefix(key) } else { Self { key, range_end: until.unwrap_or_default() } }
     }
+}
+
+/// Reads a list of addresses. They may be written as URLs, as they are for etcd's clients.
+fn endpoints(text: &str) -> Result<Endpoints, String> {
+    let mut list = Endpoints { addresses: Vec::new(), has_https: false };
+    for endpoint in text.split(',').map(|endpoint| endpoint.trim().to_lowercase()).filter(|rest| !rest.is_empty()) {
+        let rest = ["http://", "https://"].iter().find_map(|scheme| endpoint.strip_prefix(scheme)).unwrap_or(&endpoint);
+        list.addresses.push(address(rest.strip_suffix('/').unwrap_or(rest))?);
+        list.has_https |= endpoint.starts_with("https://");
+    }
+    // clap also reads the variable when the flag overrides it, so an empty list is refused only later.
+    Ok(list)
 }
 
 pub(crate) fn address(text: &str) -> Result<String, String> {

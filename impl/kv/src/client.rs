@@ -2,7 +2,7 @@
 
 use crate::args::{Command, Get, Kv, Lease, Put};
 use crate::output::{Format, escape, json_of, keys, pair};
-use crate::{Exit, Failure, Result, admin, note, usage};
+use crate::{Exit, Failure, Result, admin, note, status, usage};
 use proofmark_impl::drive::{COMMAND_BYTES, Refusal};
 use proofmark_impl::kv::{
     Client, ClientError, Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange, LeaseResponse,
@@ -14,7 +14,7 @@ use std::io::{self, Read, Write};
 use std::time::Duration;
 
 pub(crate) async fn run(Kv { command, connection }: Kv) -> Result {
-    let (client, format) = (Client::new(&connection.endpoints, connection.options()?), connection.format);
+    let (client, format) = (Client::new(connection.endpoints(), connection.options()?), connection.format);
     let result = match command {
         Command::Put(arguments) => put(&client, arguments, format).await,
         Command::Get(arguments) => get(&client, arguments, format).await,
@@ -24,7 +24,7 @@ pub(crate) async fn run(Kv { command, connection }: Kv) -> Result {
             txn(&client, TxnRequest { compare, success, failure }, format).await
         }
         Command::Lease(command) => lease(&client, command, format).await,
-        Command::Status => admin::status(&client, format).await,
+        Command::Status => status::run(&client, format).await,
         Command::Member(command) => admin::member(&client, command, format).await,
         Command::MoveLeader { id } => admin::move_leader(&client, id, format).await,
         Command::Snapshot(command) => admin::snapshot(&client, command, format).await,

@@ -15,11 +15,13 @@ mod output;
 mod serve;
 #[cfg(unix)]
 mod signals;
+mod status;
 mod txn;
 
 use clap::{CommandFactory, Parser};
 use proofmark_impl::drive::Refusal;
 use proofmark_impl::kv::{ClientError, ServeError};
+use serve::config::Settings;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
@@ -68,9 +70,8 @@ pub fn commands() -> Vec<clap::Command> {
 
 /// Runs the command line of this process, whose first argument is one of [`commands`].
 pub fn main() -> ExitCode {
-    let cli = Cli::parse();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::from);
-    let result = runtime.and_then(|runtime| {
+    let result = parse().and_then(|cli| {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let result = match cli {
             Cli::Serve(serve) => runtime.block_on(serve.run()).map(|()| ExitCode::SUCCESS),
             Cli::Kv(kv) => runtime.block_on(client::run(kv)).map(|()| ExitCode::SUCCESS),
@@ -93,6 +94,20 @@ pub fn main() -> ExitCode {
         _ => note(&format!("error: {message}")),
     }
     ExitCode::from(exit as u8)
+}
+
+/// Reads the command line, and for `serve` also the environment and the file of settings.
+fn parse() -> Result<Cli> {
+    let arguments: Vec<_> = std::env::args_os().collect();
+    let settings = match arguments.get(1) {
+        Some(command) if command == "serve" => Settings::collect(&arguments[1..], &std::env::vars_os().collect())?,
+        _ => Settings::default(),
+    };
+    let mut cli = Cli::parse_from(arguments.into_iter().chain(settings.missing_flags()));
+    if let Cli::Serve(serve) = &mut cli {
+        serve.given = settings;
+    }
+    Ok(cli)
 }
 
 /// Writes a line to standard error, which may be closed.

@@ -2,7 +2,7 @@
 
 use crate::args::ENDPOINTS;
 use crate::files::failed;
-use crate::serve::{Peers, Serve, peer_list, signal};
+use crate::serve::{Peers, Serve, config, peer_list, signal};
 use crate::{Exit, Failure, Result, note, program, quote, usage};
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Client, ClientOptions};
@@ -97,6 +97,10 @@ impl Cluster<'_> {
         let log = File::options().create(true).append(true).open(&path).map_err(failed(&path))?;
         let mut command = Command::new(std::env::current_exe()?);
         command.args(self.arguments(id)).arg("--supervised");
+        // The arguments have all settings that apply to the node.
+        for variable in config::variables() {
+            command.env_remove(variable);
+        }
         if let Some(file) = &self.settings.restore {
             command.arg("--restore").arg(std::path::absolute(file)?);
         }
@@ -109,16 +113,9 @@ impl Cluster<'_> {
     }
 
     fn arguments(&self, id: NodeId) -> Vec<OsString> {
-        let Serve { election_timeout, probe_period, quota, history, log_level, protocol, .. } = self.settings;
-        let (peers, timeout) = (peer_list(&self.peers), election_timeout.as_millis());
-        let protocol = protocol.map(|protocol| format!(" --protocol {protocol}")).unwrap_or_default();
-        let period = probe_period.map(|period| format!(" --probe-period {}ms", period.as_millis())).unwrap_or_default();
-        let words = format!(
-            "serve --id {id} --peers {peers}{protocol}{period} --election-timeout {timeout}ms --quota {}B \
-             --history {}B --log-level {log_level} --data-dir",
-            quota.0, history.0
-        );
-        words.split(' ').map(OsString::from).chain([self.settings.data_dir().into()]).collect()
+        let words = format!("serve --id {id} --peers {} --data-dir", peer_list(&self.peers));
+        let own = words.split(' ').map(OsString::from).chain([self.settings.data_dir().into()]);
+        own.chain(self.settings.given.flags_except(&["cluster", "port", "data-dir", "restore"])).collect()
     }
 
     fn log(&self, id: NodeId) -> PathBuf {

@@ -72,7 +72,7 @@ impl Lock {
         request.request(&self.name).validate().and(check_data(data)).map_err(Error::Invalid)?;
         let mut options = Options::default();
         (options.lease, options.grace, options.network) = (self.lease, self.grace, self.connection.options()?);
-        let client = Client::connect(&self.connection.endpoints, options).await?;
+        let client = Client::connect(self.connection.endpoints(), options).await?;
         // The signals of job control get no effect, since they would stop the renewals but not the command.
         Signals::catch([SIGTSTP, SIGTTIN, SIGTTOU].map(|signal| signal as i32))?;
         let mut signals = Signals::catch([SIGINT, SIGTERM, SIGQUIT, SIGHUP].map(|signal| signal as i32))?;

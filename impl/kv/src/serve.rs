@@ -1,5 +1,6 @@
 //! `serve`: runs a node.
 
+pub(crate) mod config;
 mod descriptors;
 mod metrics;
 
@@ -23,8 +24,14 @@ use tracing_subscriber::filter::LevelFilter;
 
 /// Run a node of the key-value store and lock service, or a local cluster
 #[derive(clap::Args)]
-#[command(arg_required_else_help = true, group = clap::ArgGroup::new("nodes").required(true))]
+#[command(after_help = SOURCES, arg_required_else_help = true, group = clap::ArgGroup::new("nodes").required(true))]
 pub(crate) struct Serve {
+    /// Read settings from this TOML file
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// The settings from all sources, which a local cluster passes on to its nodes.
+    #[arg(skip)]
+    pub(crate) given: config::Settings,
     /// Run this many nodes on this machine, each in its own process
     #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=9), group = "nodes")]
     #[arg(conflicts_with_all = ["peers", "listen", "join", "metrics", "cacert", "cert", "private_key"])]
@@ -43,7 +50,7 @@ pub(crate) struct Serve {
     data_dir: PathBuf,
     /// Consensus protocol (default: that of the data, or raft for a new node)
     #[arg(long, value_name = "NAME", value_parser = protocol())]
-    pub(crate) protocol: Option<Protocol>,
+    protocol: Option<Protocol>,
     /// Address to listen on (default: this node's in --peers)
     #[arg(long, value_name = "IP:PORT")]
     listen: Option<SocketAddr>,
@@ -55,17 +62,17 @@ pub(crate) struct Serve {
     pub(crate) restore: Option<PathBuf>,
     /// Shortest time without a leader before an election
     #[arg(long, value_name = "DUR", default_value = "1s", value_parser = parse_duration)]
-    pub(crate) election_timeout: Duration,
+    election_timeout: Duration,
     /// Period of the failure detector; 0s turns it off (default: a tenth of --election-timeout, at least 100ms)
     #[arg(long, value_name = "DUR", value_parser = parse_duration)]
-    pub(crate) probe_period: Option<Duration>,
+    probe_period: Option<Duration>,
     /// Greatest size of all keys, such as 64MiB; the leader's setting counts
     #[arg(long, value_name = "SIZE", default_value_t = ByteSize(Limits::default().quota_bytes), value_parser = size)]
-    pub(crate) quota: ByteSize,
+    quota: ByteSize,
     /// Size of the latest changes that are kept for watches; the leader's setting counts
     #[arg(long, value_name = "SIZE", default_value_t = ByteSize(Limits::default().history_bytes))]
     #[arg(value_parser = history)]
-    pub(crate) history: ByteSize,
+    history: ByteSize,
     /// Serve metrics for Prometheus at this address, under /metrics
     #[arg(long, value_name = "IP:PORT")]
     metrics: Option<SocketAddr>,
@@ -73,7 +80,7 @@ pub(crate) struct Serve {
     pub(crate) http: http::Flags,
     /// Level of the log on standard error: off, error, warn, info or debug
     #[arg(long, value_name = "LEVEL", default_value_t = LevelFilter::INFO)]
-    pub(crate) log_level: LevelFilter,
+    log_level: LevelFilter,
     /// Stop when standard input closes, so that no node outlives its local cluster
     #[arg(long, hide = true)]
     supervised: bool,
@@ -217,6 +224,9 @@ pub(crate) fn peer_list(peers: &Peers) -> String {
     peers.iter().map(|(id, address)| format!("{id}={address}")).collect::<Vec<_>>().join(",")
 }
 
+const SOURCES: &str = "\
+Each flag can also be set in the environment or in the file: PROOFMARK_DATA_DIR=/data, or data-dir = \"/data\". A flag \
+overrides the environment, which overrides the file. Relative paths in the file start at its directory.";
 const DEFAULT_DATA_DIR: &str = "proofmark-data";
 /// The file of the log that each node writes at its first start.
 const CHECKPOINT: &str = "snapshot.wal";

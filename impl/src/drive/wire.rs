@@ -67,6 +67,9 @@ impl Reader {
                 Err(_) if matches!(self.buffer[..], [21 | 22, 3, ..]) => {
                     return Err(invalid("the other side uses TLS, and this side does not"));
                 }
+                Err(_) if self.buffer.starts_with(b"HTTP") => {
+                    return Err(invalid("this is an HTTP port; use the node's address in --peers instead"));
+                }
                 Err(_) => return Err(invalid(format!("oversized frame: the limit is {limit} bytes"))),
             }
             match self.stream.read_buf(&mut self.buffer).await {

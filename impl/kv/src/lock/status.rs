@@ -8,7 +8,7 @@ use proofmark_impl::locks::client::{Error, Holders, Mode, View, Watcher};
 use serde_json::{Value, json};
 
 pub(super) async fn print(connection: &Connection, name: &str, follows: bool) -> Result {
-    let mut watcher = Watcher::new(Client::new(&connection.endpoints, connection.options()?), name);
+    let mut watcher = Watcher::new(Client::new(connection.endpoints(), connection.options()?), name);
     let mut view = watcher.next().await?;
     loop {
         connection.format.print(&text_of(&view), &json_of(&view))?;

@@ -36,6 +36,8 @@ mod locks;
 mod operations;
 mod process;
 mod protocols;
+mod settings;
+mod status;
 mod tls;
 mod transactions;
 mod upgrade;

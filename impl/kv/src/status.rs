@@ -1,0 +1,195 @@
+//! `kv status`: asks each member for its own view, and names what is wrong with it.
+
+use crate::output::{Format, escape};
+use crate::{Exit, Failure, Result};
+use bytesize::ByteSize;
+use proofmark_core::NodeId;
+use proofmark_impl::kv::{Client, Role, StatusResponse};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind};
+use std::time::{Duration, Instant};
+
+/// The answers of all members.
+struct Survey {
+    /// The latest view, which is the leader's if that has answered.
+    view: StatusResponse,
+    answers: BTreeMap<NodeId, io::Result<StatusResponse>>,
+    /// An index that was committed at the start.
+    committed: u64,
+    /// The members that run on an outdated copy of their directory, with the evidence.
+    outdated: BTreeMap<NodeId, String>,
+}
+
+pub(crate) async fn run(client: &Client, format: Format) -> Result {
+    let survey = Survey::take(client).await?;
+    let cluster = client.cluster_id().unwrap_or_default().to_string();
+    let protocol = client.protocol().unwrap_or_default();
+    let width = survey.view.members.values().map(|member| member.address.len()).max().unwrap_or(0);
+    let head = format!("{:5}  {:width$}  ROLE           TERM   REVISION        SIZE  VERSION", "NODE", "ADDRESS");
+    let (rows, members): (Vec<_>, Vec<_>) = survey.answers.keys().map(|&id| survey.row(id, width)).unzip();
+    let lines = [vec![format!("cluster {cluster} ({protocol})"), head], rows].concat();
+    let json =
+        json!({ "cluster": cluster, "protocol": protocol, "leader": survey.view.log.leader, "members": members });
+    // A closed pipe must not hide the failure.
+    let printed = format.print(&lines.join("\n"), &json);
+    survey.verdict().map_or(printed, |verdict| Err(Failure(Exit::No, verdict)))
+}
+
+impl Survey {
+    /// Asks the members until the leader and all others that answer are healthy, for about two seconds.
+    async fn take(client: &Client) -> Result<Self> {
+        // This node may be behind, or removed.
+        let mut view = client.status().await?;
+        let (start, mut committed, mut outdated) = (Instant::now(), None, BTreeMap::new());
+        loop {
+            let answers = client.member_statuses(&view).await;
+            let rank = |status: &&StatusResponse| (leads(status), status.log.term, status.log.commit_index);
+            let latest = answers.values().flatten().max_by_key(rank).unwrap_or(&view).clone();
+            outdated.extend(find_outdated(client, &latest, &answers).await);
+            let is_complete = latest.members == view.members;
+            let committed = *committed.get_or_insert(latest.log.commit_index);
+            let mut survey = Self { view: latest, answers, committed, outdated };
+            let is_healthy = survey.answers.values().flatten().all(|status| survey.problem_of(status).is_none());
+            // Followers may still name a leader that has just failed.
+            if is_complete && is_healthy && leads(&survey.view) || start.elapsed() >= PATIENCE {
+                survey.view.members = view.members;
+                return Ok(survey);
+            }
+            (view, outdated) = (survey.view, survey.outdated);
+            tokio::time::sleep(Duration::from_millis(50)).await;
+            if view.members.is_empty() {
+                view = client.status().await?;
+            }
+        }
+    }
+
+    /// Returns a member's line and its JSON.
+    fn row(&self, id: NodeId, width: usize) -> (String, Value) {
+        let (address, role, problem) = (&self.view.members[&id].address, self.role(id), self.problem(id));
+        let (mut text, mut json) = (String::new(), json!({}));
+        if let Ok(StatusResponse { version, revision, db_size, log, .. }) = &self.answers[&id] {
+            let (size, shown) = (ByteSize(*db_size).to_string(), escape(version.as_bytes()));
+            text = format!("{:9} {revision:10}  {size:>10}  {shown}  ", log.term);
+            json = json!({ "term": log.term, "revision": revision, "db_size": db_size, "version": version });
+        }
+        let line = format!("{id:<5}  {address:width$}  {role:8}  {text}{}", problem.as_deref().unwrap_or_default());
+        (json["id"], json["address"], json["role"], json["error"]) =
+            (json!(id), json!(address), json!(role), json!(problem));
+        json["outdated"] = json!(self.outdated.contains_key(&id));
+        (line.trim_end().to_owned(), json)
+    }
+
+    fn role(&self, id: NodeId) -> &'static str {
+        match self.view.members[&id].role {
+            _ if self.answers[&id].as_ref().is_ok_and(leads) => "leader",
+            Role::Voter if self.view.log.voters.contains(&id) => "voter",
+            Role::Voter => "joining",
+            _ => "learner",
+        }
+    }
+
+    fn problem(&self, id: NodeId) -> Option<String> {
+        let error = match &self.answers[&id] {
+            Ok(status) => return self.problem_of(status),
+            Err(error) => error,
+        };
+        let cause = match error.kind() {
+            // The node has answered, and its reason says so.
+            ErrorKind::PermissionDenied | ErrorKind::InvalidData | ErrorKind::Other => error.to_string(),
+            _ => format!("cannot be reached: {error}"),
+        };
+        let is_followed = self.view.id != id && self.view.log.leader == Some(id);
+        Some(if is_followed { format!("{cause}; node {} follows it as the leader", self.view.id) } else { cause })
+    }
+
+    fn problem_of(&self, status: &StatusResponse) -> Option<String> {
+        if let Some(evidence) = self.outdated.get(&status.id) {
+            return Some(format!("runs on an outdated copy of its directory: {evidence}"));
+        }
+        if status.is_disk_full {
+            return Some("its disk is full".to_owned());
+        }
+        if status.log.leader.is_none() {
+            return Some("has no leader".to_owned());
+        }
+        // Only the leader knows what is on a member's disk. Without its answer, the member's own word counts.
+        let synced = self.view.log.match_index.get(&status.id).copied().unwrap_or(u64::MAX);
+        let index = synced.min(status.log.commit_index);
+        (index < self.committed).then(|| format!("is behind, at entry {index} of {}", self.committed))
+    }
+
+    /// Returns the message for a cluster that is not healthy.
+    fn verdict(&self) -> Option<String> {
+        let StatusResponse { id, log, .. } = &self.view;
+        if self.answers.is_empty() {
+            return Some(format!("node {id} has not learnt the members from a leader yet; ask another node"));
+        }
+        self.answers.keys().find_map(|&id| self.problem(id))?;
+        let mut verdict = vec!["not all members are healthy".to_owned()];
+        let up = log.voters.iter().filter(|id| self.answers.get(id).is_some_and(io::Result::is_ok)).count();
+        let (all, quorum) = (log.voters.len(), log.voters.len() / 2 + 1);
+        if log.leader.is_none() && all > 0 && up < quorum {
+            verdict.push(format!("an election needs {quorum} of the {all} voters, but only {up} answered"));
+        }
+        verdict.extend(self.outdated.keys().map(|id| {
+            format!("stop node {id} now, since its vote can undo writes; run `kv member remove {id}`, and add a new ID")
+        }));
+        Some(verdict.join("\n  "))
+    }
+}
+
+fn leads(status: &StatusResponse) -> bool {
+    status.log.leader == Some(status.id)
+}
+
+/// Returns the members that have lost something that they had acknowledged to the leader.
+///
+/// A member may have answered before the leader did, and then have received more entries. So each suspect is asked
+/// again, and only that answer counts.
+async fn find_outdated(
+    client: &Client,
+    leader: &StatusResponse,
+    answers: &BTreeMap<NodeId, io::Result<StatusResponse>>,
+) -> Vec<(NodeId, String)> {
+    let mut suspects = leader.clone();
+    suspects.members.retain(|id, _| matches!(answers.get(id), Some(Ok(status)) if loss(leader, status).is_some()));
+    let later = client.member_statuses(&suspects).await;
+    later.values().flatten().filter_map(|status| Some((status.id, loss(leader, status)?))).collect()
+}
+
+/// Describes what a member has lost, given a status that it sent after the leader sent its own.
+///
+/// A member syncs the leader's term and the entries before it acknowledges them. Its term never falls, and its log
+/// shrinks only in a later term. That holds for Raft, and for the ballots and accepted slots of Multi-Paxos.
+fn loss(leader: &StatusResponse, member: &StatusResponse) -> Option<String> {
+    let acknowledged = *leader.log.match_index.get(&member.id).filter(|&&index| index > 0)?;
+    let (term, last) = (member.log.term, member.log.last_index);
+    if term < leader.log.term {
+        return Some(format!("it had reached term {}, but is in term {term}", leader.log.term));
+    }
+    (term == leader.log.term && last < acknowledged)
+        .then(|| format!("it had acknowledged entry {acknowledged}, but its log ends at {last}"))
+}
+
+const PATIENCE: Duration = Duration::from_secs(2);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_earlier_term_or_a_shorter_log_in_the_same_term_is_a_loss() {
+        let status = |id, term, last_index| {
+            let mut status = StatusResponse { id: NodeId(id), ..StatusResponse::default() };
+            (status.log.term, status.log.last_index) = (term, last_index);
+            status
+        };
+        let mut leader = status(1, 5, 20);
+        leader.log.match_index = [(NodeId(2), 10), (NodeId(3), 0)].into();
+        let is_lost = |id, term, last_index| loss(&leader, &status(id, term, last_index)).is_some();
+        assert!(is_lost(2, 5, 9) && is_lost(2, 4, 10));
+        // A slow member, one that a later leader has truncated, and two that have acknowledged nothing.
+        assert!(!is_lost(2, 5, 10) && !is_lost(2, 6, 9) && !is_lost(3, 4, 0) && !is_lost(4, 4, 0));
+    }
+}
