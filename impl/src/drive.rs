@@ -68,8 +68,10 @@ mod handshake;
 #[doc(hidden)]
 pub mod host;
 mod network;
+mod pauses;
 mod pool;
 mod storage;
+mod tasks;
 mod tcp;
 mod timers;
 mod tls;

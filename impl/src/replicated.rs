@@ -4,6 +4,7 @@
 //! Services depend on this module alone, so they run on any log. With [`Sessions`], a command that a client repeats
 //! takes effect once.
 
+pub(crate) mod garbage;
 pub(crate) mod nested;
 mod outbox;
 mod parts;
@@ -11,15 +12,18 @@ mod server;
 mod service;
 mod sessions;
 pub(crate) mod settings;
+mod storage;
 
 pub use bytes::Bytes;
-pub use server::{Config, Operation, Proposal, Response, Server};
-pub use service::Service;
+pub use server::{Config, Operation, Prepared, Proposal, Response, Server};
+pub use service::{Service, Task};
 pub use sessions::{SessionCommand, SessionOutput, Sessions};
 pub use settings::{ConfigError, ENTRY_BYTES, Limits};
 
+pub(crate) use garbage::discard;
 pub(crate) use outbox::Outbox;
-pub(crate) use parts::Parts;
+pub(crate) use parts::{Assembly, Parts};
+pub(crate) use storage::SnapshotStorage;
 
 use proofmark_core::{Core, Effects, NodeId, Part, Time, Wait};
 use serde::{Deserialize, Serialize};
@@ -55,6 +59,12 @@ pub trait ReplicatedLog<C: Part>: Core<Request = Request<C>, Reply = Reply<C>> {
     fn leader_failed(&mut self, now: Time, wait: Wait) -> Effects<Self> {
         let _ = (now, wait);
         Effects::none()
+    }
+
+    /// Returns access to the snapshots in memory. Only the logs of this crate give it.
+    #[doc(hidden)]
+    fn snapshot_storage(&mut self) -> Option<&mut dyn SnapshotStorage<Self::Message, Self::Record>> {
+        None
     }
 }
 
@@ -161,6 +171,11 @@ pub trait StateMachine: Part {
     /// The result of a command.
     type Output: Part;
 
+    /// Whether a clone takes little time and memory at any size, because it shares its data with the original. On Raft
+    /// and Multi-Paxos, a [`Server`] whose `snapshot_every` is `u64::MAX` then keeps clones instead of snapshots, and
+    /// leaves encoding and decoding to its driver's other threads. A clone must encode to the same bytes each time.
+    const CLONES_CHEAPLY: bool = false;
+
     /// Applies a command.
     fn apply(&mut self, command: &Self::Command) -> Self::Output;
 
@@ -175,6 +190,12 @@ pub trait StateMachine: Part {
     fn is_query(&self, command: &Self::Command) -> bool {
         self.query(command).is_some()
     }
+}
+
+/// Encodes a state machine. Its size is found first, since a buffer that grows takes up to three times the memory.
+pub(crate) fn encode_snapshot<S: StateMachine>(machine: &S) -> Bytes {
+    let buffer = Vec::with_capacity(size(machine) as usize);
+    postcard::to_extend(machine, buffer).expect("a state machine can be serialised").into()
 }
 
 /// Returns the size of a value in postcard's format. One that postcard cannot encode counts with its size in memory.

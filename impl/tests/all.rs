@@ -12,6 +12,7 @@ mod lock_table;
 mod paxos;
 mod planted;
 mod raft;
+mod snapshots;
 mod two_phase;
 #[cfg(all(feature = "wal", feature = "mutants"))]
 mod wal;

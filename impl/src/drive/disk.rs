@@ -1,10 +1,10 @@
 //! The thread that writes a node's records. In a simulation, it is a task.
 
 use super::host::{self, Background, Host};
-use super::storage::{Sizes, encode_checkpoint};
+use super::storage::{Sizes, write_checkpoint};
 use super::wire::encode;
 use super::{Bug, Identity, Observer, Options};
-use crate::replicated::Service;
+use crate::replicated::{Service, Task};
 use crate::wal::{self, Wal};
 use metrics::{Counter, Histogram, counter, histogram};
 use proofmark_core::{Effects, Log, Output};
@@ -34,8 +34,16 @@ enum Worker<S: Service> {
 pub(super) struct Job<S: Service> {
     pub(super) number: u64,
     pub(super) effects: Effects<S>,
-    /// Records that replace those of this job and all earlier ones.
-    pub(super) checkpoint: Option<Vec<S::Record>>,
+    pub(super) checkpoint: Option<Checkpoint<S>>,
+}
+
+/// Records that replace those of a job and all earlier ones.
+pub(super) enum Checkpoint<S: Service> {
+    /// Another thread makes and writes them after the job.
+    Background(Task<Vec<S::Record>>),
+    /// They are written instead of the job's records, which have a snapshot that may not fit into a frame. No other
+    /// checkpoint may be running.
+    Installed(Vec<S::Record>),
 }
 
 /// A report of the disk's thread.
@@ -176,7 +184,7 @@ impl<S: Service> Writer<S> {
 
     /// Waits for the checkpoint, and reports the first error.
     fn finish(&mut self, result: io::Result<()>) {
-        if let Err(error) = result.and(self.end_checkpoint()) {
+        if let Err(error) = result.and(self.join_checkpoint()) {
             let _ = self.reports.send(Err(error));
         }
     }
@@ -204,6 +212,10 @@ impl<S: Service> Writer<S> {
     /// the disk is full.
     fn try_append(&mut self, job: &Job<S>) -> io::Result<bool> {
         self.number = job.number;
+        mutate!(self.options, SnapshotWrittenLate if job.checkpoint.is_some() => self.join_checkpoint()?);
+        if let Some(Checkpoint::Installed(records)) = &job.checkpoint {
+            return self.try_install(records);
+        }
         if job.effects.writes() == 0 {
             return Ok(true);
         }
@@ -212,11 +224,7 @@ impl<S: Service> Writer<S> {
             encode(&job.effects.records(), &mut self.frame);
         }
         if let Err(error) = self.wal.append(&self.frame) {
-            if !error.is_full() || self.reports.is_closed() {
-                return Err(io::Error::other(error));
-            }
-            self.set_full(true);
-            return Ok(false);
+            return self.wait_for_space(error);
         }
         self.sizes.frames += self.frame.len() as u64;
         self.written_bytes.increment(self.frame.len() as u64);
@@ -225,20 +233,47 @@ impl<S: Service> Writer<S> {
         Ok(true)
     }
 
+    /// Writes a checkpoint on this thread. Returns false if the disk is full.
+    fn try_install(&mut self, records: &[S::Record]) -> io::Result<bool> {
+        mutate!(self.options, SnapshotWrittenLate | SnapshotNotWritten => return Ok(true));
+        match self.wal.begin_snapshot().and_then(|file| write_checkpoint(file, &self.identity, records)) {
+            Ok(checkpoint) => self.count_checkpoint(Sizes { checkpoint, frames: self.sizes.frames }),
+            Err(error) => return self.wait_for_space(error),
+        }
+        Ok(true)
+    }
+
+    /// Returns false if a write has failed for lack of space and will be tried again, and otherwise its error.
+    fn wait_for_space(&mut self, error: wal::Error) -> io::Result<bool> {
+        if !error.is_full() || self.reports.is_closed() {
+            return Err(io::Error::other(error));
+        }
+        self.set_full(true);
+        Ok(false)
+    }
+
     /// Syncs a job that was appended, and returns its outputs to the driver.
     fn release(&mut self, Job { number, effects, checkpoint }: Job<S>) -> io::Result<()> {
         let _span = tracing::debug_span!("write", number, records = effects.writes()).entered();
         let outputs = effects.release(self)?;
         self.report(Report::Released(outputs));
-        checkpoint.map_or(Ok(()), |records| self.begin_checkpoint(records))
+        match checkpoint {
+            Some(Checkpoint::Background(task)) => self.begin_checkpoint(task)?,
+            Some(Checkpoint::Installed(records)) => {
+                mutate!(self.options, SnapshotWrittenLate => self.begin_checkpoint(Box::new(|| records))?);
+            }
+            None => {}
+        }
+        Ok(())
     }
 
-    fn begin_checkpoint(&mut self, mut records: Vec<S::Record>) -> io::Result<()> {
-        mutate!(self.options, CheckpointWithoutVote => records.remove(0));
+    fn begin_checkpoint(&mut self, task: Task<Vec<S::Record>>) -> io::Result<()> {
         let (file, identity, frames) = (self.wal.begin_snapshot(), self.identity.clone(), self.sizes.frames);
+        let planted = self.options.planted;
         let write = move || {
-            let bytes = encode_checkpoint(&identity, &records);
-            file?.write(&bytes).map(|()| Sizes { checkpoint: bytes.len() as u64, frames })
+            let (file, mut records) = (file?, task());
+            mutate!(in planted, CheckpointWithoutVote => records.remove(0));
+            write_checkpoint(file, &identity, &records).map(|checkpoint| Sizes { checkpoint, frames })
         };
         self.ask_from = None;
         self.checkpoint = Some(Background::spawn("checkpoint", Box::new(write))?);
@@ -246,22 +281,30 @@ impl<S: Service> Writer<S> {
     }
 
     fn end_checkpoint(&mut self) -> io::Result<()> {
+        self.join_checkpoint()?;
+        self.report(Report::CheckpointEnded);
+        Ok(())
+    }
+
+    fn join_checkpoint(&mut self) -> io::Result<()> {
         let Some(thread) = self.checkpoint.take() else { return Ok(()) };
         match thread.join().map_err(|_| io::Error::other("the checkpoint's thread has panicked"))? {
-            Ok(Sizes { checkpoint, frames }) => {
-                tracing::debug!(bytes = checkpoint, "wrote a checkpoint");
-                counter!("proofmark_checkpoints_total").increment(1);
-                self.sizes = Sizes { checkpoint, frames: self.sizes.frames - frames };
-                self.ask_from = Some(Instant::now());
-            }
+            Ok(sizes) => self.count_checkpoint(sizes),
             Err(error) if error.is_full() => {
                 tracing::warn!("postponed a checkpoint: {error}");
                 self.ask_from = Some(Instant::now() + RETRY);
             }
             Err(error) => return Err(io::Error::other(error)),
         }
-        self.report(Report::CheckpointEnded);
         Ok(())
+    }
+
+    /// Takes the size of a checkpoint that is durable, and that of the frames that it replaces.
+    fn count_checkpoint(&mut self, Sizes { checkpoint, frames }: Sizes) {
+        tracing::debug!(bytes = checkpoint, "wrote a checkpoint");
+        counter!("proofmark_checkpoints_total").increment(1);
+        self.sizes = Sizes { checkpoint, frames: self.sizes.frames - frames };
+        self.ask_from = Some(Instant::now());
     }
 
     fn set_full(&mut self, is_full: bool) {

@@ -1,11 +1,13 @@
 //! The task that runs a node.
 
 use super::detector::Hosted;
-use super::disk::{Disk, Job, Report};
+use super::disk::{Checkpoint, Disk, Job, Report};
 use super::handle::{Call, Caller, Inbox, MESSAGES};
+use super::pauses::Pauses;
+use super::tasks::{Tasks, free_in_background};
 use super::timers::Timers;
 use super::{Bug, Error, Handle, Network, Observer, Ping, Refusal, Storage};
-use crate::replicated::{Operation, Response, Service, Status};
+use crate::replicated::{Operation, Prepared, Response, Service, Status};
 use crate::{Planted, failure_detector};
 use metrics::{Counter, counter, gauge};
 use proofmark_core::{Effects, Input, Log, NodeId, Output, Time, Wait};
@@ -32,6 +34,10 @@ pub struct Driver<S: Service> {
     writes: u64,
     is_writing: bool,
     checkpoints: Checkpoints,
+    tasks: Tasks<Prepared<S::Message>>,
+    /// Whether a tick has passed since the last call of [`Service::maintain`].
+    needs_maintenance: bool,
+    pauses: Pauses,
     space: Space,
     timers: Timers<Timer<S::Timer>>,
     detector: Option<Hosted>,
@@ -73,6 +79,8 @@ enum Timer<T> {
 #[derive(Default)]
 struct Checkpoints {
     is_due: bool,
+    /// Whether the addresses have changed since the last one.
+    lacks_addresses: bool,
     is_running: bool,
     /// The commit index at the last one.
     index: u64,
@@ -132,6 +140,9 @@ impl<S: Service> Driver<S> {
             disk: wal.map(|wal| Disk::start(wal, identity, sizes, options, observer)).transpose()?,
             writes: 0,
             is_writing: false,
+            tasks: Tasks::new(),
+            needs_maintenance: false,
+            pauses: Pauses::default(),
             space: Space::default(),
             timers: Timers::new(),
             start,
@@ -195,11 +206,8 @@ impl<S: Service> Driver<S> {
     /// Takes inputs. It is safe to cancel.
     async fn run_until(&mut self, network: &mut dyn Network<S>, is_done: impl Fn(&Self) -> bool) -> io::Result<()> {
         let (mut calls, mut messages) = (Vec::new(), Vec::new());
-        loop {
-            self.flush(network)?;
-            if is_done(self) {
-                return Ok(());
-            }
+        self.work(|driver| driver.flush(network))?;
+        while !is_done(self) {
             requeue().await;
             // Peers wait while the disk is far behind. Clients can still read.
             let has_room = self.effects.outputs() < HELD_OUTPUTS;
@@ -213,6 +221,7 @@ impl<S: Service> Driver<S> {
                     self.inbox.messages.recv_many(&mut messages, BATCH).await;
                 }),
                 pin!(async { _ = self.inbox.calls.recv_many(&mut calls, BATCH).await }),
+                pin!(self.tasks.ended()),
                 pin!(async { timer = Some(self.timers.fired().await) }),
                 pin!(async {
                     next_probe(self.detector.as_mut()).await;
@@ -221,22 +230,36 @@ impl<S: Service> Driver<S> {
             ])
             .await;
             self.now = Instant::now();
-            if let Some(report) = report {
-                self.take_report(report?, network);
-            }
-            if has_probed {
-                self.flush_detector(network);
-            }
-            messages.drain(..).for_each(|(from, message)| self.receive(from, message));
-            if !calls.is_empty() {
-                self.submit(&mut calls);
-            }
-            match timer {
-                Some(Timer::Node(timer)) => self.input(Input::Fired(timer)),
-                Some(Timer::Tick) => self.tick(network),
-                None => {}
-            }
+            self.work(|driver| {
+                if let Some(report) = report {
+                    driver.take_report(report?, network);
+                }
+                if has_probed {
+                    driver.flush_detector(network);
+                }
+                messages.drain(..).for_each(|(from, message)| driver.screen_and_receive(from, message));
+                if !calls.is_empty() {
+                    driver.submit(&mut calls);
+                }
+                match timer {
+                    Some(Timer::Node(timer)) => driver.input(Input::Fired(timer)),
+                    Some(Timer::Tick) => driver.tick(network),
+                    None => {}
+                }
+                driver.flush(network)
+            })?;
         }
+        Ok(())
+    }
+
+    /// Does the work between two waits, and measures it.
+    fn work<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
+        let start = Pauses::begin();
+        let result = free_in_background(|| work(self));
+        if let Some(start) = start {
+            self.pauses.end(start);
+        }
+        result
     }
 
     fn flush_detector(&mut self, network: &mut dyn Network<S>) {
@@ -279,6 +302,11 @@ impl<S: Service> Driver<S> {
         self.step(|node, now, effects| node.submit(now, operations, effects));
     }
 
+    fn screen_and_receive(&mut self, from: NodeId, mut message: S::Message) {
+        self.tasks.add(self.node.screen(self.time(), from, &mut message));
+        self.receive(from, message);
+    }
+
     fn receive(&mut self, from: NodeId, message: S::Message) {
         self.observe(|observer| observer.receiving(from, &message));
         self.input(Input::Receive { from, message });
@@ -289,16 +317,21 @@ impl<S: Service> Driver<S> {
     }
 
     fn step<T>(&mut self, step: impl FnOnce(&mut S, Time, &mut Effects<S>) -> T) -> T {
-        let result = step(&mut self.node, Time::default() + (self.now - self.start), &mut self.effects);
+        let now = self.time();
+        let result = step(&mut self.node, now, &mut self.effects);
         self.observe(|observer| observer.stepped(&self.node));
         result
+    }
+
+    fn time(&self) -> Time {
+        Time::default() + (self.now - self.start)
     }
 
     /// Carries out all effects that need not wait. Outputs wait for the records of earlier steps too, so there is only
     /// one write at a time.
     fn flush(&mut self, network: &mut dyn Network<S>) -> io::Result<()> {
         loop {
-            let checkpoint = self.due_checkpoint();
+            let checkpoint = if self.is_writing { None } else { self.maintain() };
             let early = self.effects.take_early();
             self.carry_out(early, network);
             let needs_disk = self.effects.writes() > 0 || checkpoint.is_some();
@@ -316,12 +349,40 @@ impl<S: Service> Driver<S> {
         }
     }
 
-    fn due_checkpoint(&mut self) -> Option<Vec<S::Record>> {
-        if !self.checkpoints.is_due || self.checkpoints.is_running || self.is_writing || self.disk.is_none() {
+    /// Looks after snapshots between two writes, and returns a checkpoint for the next one. A checkpoint and a task
+    /// never run together, so that only one encoded snapshot is being made or read.
+    fn maintain(&mut self) -> Option<Checkpoint<S>> {
+        if std::mem::take(&mut self.needs_maintenance) {
+            let task = self.step(S::maintain);
+            self.tasks.add(task);
+        }
+        if self.checkpoints.is_running {
             return None;
         }
-        self.checkpoints = Checkpoints { is_due: false, is_running: true, index: self.node.status().commit_index };
-        Some(tracing::debug_span!("checkpoint").in_scope(|| self.step(S::checkpoint)))
+        if let Some(records) = self.finish_task() {
+            self.addresses = self.node.addresses();
+            self.checkpoints = Checkpoints { index: self.node.status().commit_index, ..Checkpoints::default() };
+            return Some(Checkpoint::Installed(records));
+        }
+        self.tasks.start_next();
+        if self.tasks.is_running() || !self.wants_checkpoint() {
+            return None;
+        }
+        let index = self.node.status().commit_index;
+        self.checkpoints = Checkpoints { is_running: true, index, ..Checkpoints::default() };
+        Some(Checkpoint::Background(tracing::debug_span!("checkpoint").in_scope(|| self.step(S::begin_checkpoint))))
+    }
+
+    /// Gives the node the result of a task. Returns a checkpoint if it has installed a snapshot.
+    fn finish_task(&mut self) -> Option<Vec<S::Record>> {
+        let (from, last_part) = self.node.finish(self.tasks.take_finished()?)?;
+        self.receive(from, last_part);
+        self.node.take_installed()
+    }
+
+    fn wants_checkpoint(&self) -> bool {
+        let Checkpoints { is_due, lacks_addresses, .. } = self.checkpoints;
+        self.disk.is_some() && (lacks_addresses || is_due && (self.space.is_full || !self.node.postpones_checkpoint()))
     }
 
     fn carry_out(&mut self, outputs: Vec<Output<S>>, network: &mut dyn Network<S>) {
@@ -358,13 +419,14 @@ impl<S: Service> Driver<S> {
 
     fn tick(&mut self, network: &mut dyn Network<S>) {
         self.timers.arm(Timer::Tick, self.now, Wait::of(TICK));
+        self.needs_maintenance = true;
         let addresses = self.node.addresses();
         network.update(&addresses, Ping { is_full: self.space.is_full, incarnation: self.node.incarnation() });
         self.node.set_version(network.version());
         let versions = addresses.keys().filter_map(|&id| Some((id, network.peer_version(id)?)));
         self.node.set_peer_versions(&versions.collect());
         // After a restart, the node needs the addresses before it can learn which entries are committed.
-        self.checkpoints.is_due |= addresses != self.addresses;
+        self.checkpoints.lacks_addresses |= addresses != self.addresses;
         self.addresses = addresses;
         let Status { leader, term, commit_index, voters, learners, .. } = self.node.status();
         if let Some(detector) = &mut self.detector {
@@ -460,5 +522,6 @@ const HAND_OVER: Duration = Duration::from_secs(2);
 const BATCH: usize = 1_024;
 /// The number of outputs that wait for the disk at which the node takes no more messages.
 const HELD_OUTPUTS: usize = 16_384;
-/// The number of entries after which a checkpoint is due. Small ones take far more memory than disk space.
+/// The number of entries after which a checkpoint is due. Small ones take far more memory than disk space, and
+/// a restart applies them again.
 const CHECKPOINT_ENTRIES: u64 = 250_000;

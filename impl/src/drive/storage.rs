@@ -2,12 +2,12 @@
 
 use super::wire::{decode, encode};
 use super::{Error, UNNAMED_PROTOCOL};
-use crate::replicated::size;
-use crate::wal::{self, Wal};
+use crate::wal::{self, SnapshotWriter, Wal};
 use proofmark_core::{NodeId, Part};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
@@ -123,19 +123,24 @@ impl Blank {
     /// # Errors
     /// If the disk fails or is full.
     pub fn initialize<R: Part>(mut self, identity: Identity, records: &[R]) -> Result<Storage, Error> {
-        let mut checkpoint = encode_checkpoint(&identity, records);
-        self.wal.begin_snapshot()?.write(&checkpoint)?;
-        let sizes = Sizes { checkpoint: checkpoint.len() as u64, frames: 0 };
-        checkpoint.drain(..encode_header(&identity).len());
-        Ok(Storage { identity, directory: self.directory, encoded: vec![checkpoint], wal: Some(self.wal), sizes })
+        let checkpoint = write_checkpoint(self.wal.begin_snapshot()?, &identity, records)?;
+        let (sizes, mut encoded) = (Sizes { checkpoint, frames: 0 }, Vec::with_capacity(checkpoint as usize));
+        encode(&records, &mut encoded);
+        Ok(Storage { identity, directory: self.directory, encoded: vec![encoded], wal: Some(self.wal), sizes })
     }
 }
 
-pub(super) fn encode_checkpoint<R: Part>(identity: &Identity, records: &[R]) -> Vec<u8> {
-    let mut bytes = encode_header(identity);
-    bytes.reserve_exact(size(&records) as usize);
-    encode(&records, &mut bytes);
-    bytes
+/// Writes a checkpoint without a copy in memory, and returns its size.
+pub(super) fn write_checkpoint<R: Part>(
+    file: SnapshotWriter,
+    identity: &Identity,
+    records: &[R],
+) -> Result<u64, wal::Error> {
+    let header = encode_header(identity);
+    file.write_from(&|out| {
+        out.write_all(&header)?;
+        postcard::to_io(records, out).map(drop).map_err(io::Error::other)
+    })
 }
 
 /// Raft keeps version 1, so that programs without other protocols can read its directories, and only those.

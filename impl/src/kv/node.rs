@@ -18,7 +18,8 @@ use crate::Planted;
 use crate::drive::VERSIONS;
 use crate::locks::service::{self, Master};
 use crate::replicated::{
-    self, Operation, Proposal, ReplicatedLog, Server, Service, SessionCommand, SessionOutput, Sessions, Status, nested,
+    self, Operation, Prepared, Proposal, ReplicatedLog, Server, Service, SessionCommand, SessionOutput, Sessions,
+    Status, Task, nested,
 };
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
 use serde::{Deserialize, Serialize};
@@ -174,6 +175,30 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
 
     fn checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Vec<L::Record> {
         self.with_server(now, effects, |server, inner| server.checkpoint(now, inner))
+    }
+
+    fn begin_checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Task<Vec<L::Record>> {
+        self.with_server(now, effects, |server, inner| server.begin_checkpoint(now, inner))
+    }
+
+    fn postpones_checkpoint(&self) -> bool {
+        self.server.postpones_checkpoint()
+    }
+
+    fn maintain(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Prepared<L::Message>>> {
+        self.with_server(now, effects, |server, inner| server.maintain(now, inner))
+    }
+
+    fn screen(&mut self, now: Time, from: NodeId, message: &mut L::Message) -> Option<Task<Prepared<L::Message>>> {
+        self.server.screen(now, from, message)
+    }
+
+    fn finish(&mut self, prepared: Prepared<L::Message>) -> Option<(NodeId, L::Message)> {
+        self.server.finish(prepared)
+    }
+
+    fn take_installed(&mut self) -> Option<Vec<L::Record>> {
+        self.server.take_installed()
     }
 
     fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool {

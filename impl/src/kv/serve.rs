@@ -136,13 +136,17 @@ async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeErro
 pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), ServeError> {
     let Prepared { mut options, opened, listener, stop } = prepared;
     let is_recovered = matches!(opened, Opened::Used(_));
-    let storage = match opened {
-        Opened::Used(storage) => storage,
-        Opened::Blank(blank) => blank.initialize(options.first_identity(), &options.first_records::<L>())?,
+    let (origin, identity) = (options.describe_start(is_recovered), options.first_identity());
+    // The node must not keep the snapshot in memory.
+    let start = std::mem::replace(&mut options.start, Start::New);
+    let storage = match (opened, start) {
+        (Opened::Used(storage), _) => storage,
+        (Opened::Blank(blank), Start::Restore(backup)) => {
+            let records = restore::<L>(&options.config::<L>(&identity), backup);
+            blank.initialize(identity, &records)?
+        }
+        (Opened::Blank(blank), _) => blank.initialize::<L::Record>(identity, &[])?,
     };
-    let origin = options.describe_start(is_recovered);
-    // This frees the snapshot.
-    options.start = Start::New;
     let identity = storage.identity().clone();
     let (config, address) = (options.config::<L>(&identity), options.listen_address());
     options.driver.failure_detector = options.driver.failure_detector.or(options.failure_detector());
@@ -163,6 +167,11 @@ pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), Serve
     let network = Tcp::start_on(listener, driver.handle(), &identity, options.network);
     tracing::info!(cluster = %identity.cluster, protocol = %identity.protocol, "listening on {address}");
     Ok(driver.run(network, stop).await?)
+}
+
+/// Returns the first records of a founder that begins with a snapshot file.
+fn restore<L: Consensus>(config: &Config<L::Config>, backup: Backup) -> Vec<L::Record> {
+    L::restore(&config.server.log, replicated::encode_snapshot(&Sessions::new(*backup.store)))
 }
 
 impl ServeOptions {
@@ -219,8 +228,7 @@ impl ServeOptions {
                 "the probe period must be between 10 ms and 60 s, or 0 to turn the failure detector off",
             ),
             (self.network.max_handshakes > 0, "the node must allow at least one handshake"),
-            // A snapshot from the leader must fit into one frame of the log.
-            (self.limits.quota_bytes <= 512 << 20, "the quota can be at most 512 MiB"),
+            (self.limits.quota_bytes <= 2 << 30, "the quota can be at most 2 GiB"),
             (self.limits.history_bytes <= 128 << 20, "the history can be at most 128 MiB"),
         ];
         rules.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, rule)| Err(rule))?;
@@ -345,22 +353,22 @@ impl ServeOptions {
         Identity { cluster: self.cluster(), node: self.id, founders, protocol: self.protocol().to_string() }
     }
 
-    fn first_records<L: Consensus>(&self) -> Vec<L::Record> {
-        let Start::Restore(backup) = &self.start else { return Vec::new() };
-        let machine = Sessions::new(*backup.store.clone());
-        let snapshot = postcard::to_allocvec(&machine).expect("postcard can write the store").into();
-        L::restore(&self.config::<L>(&self.first_identity()).server.log, snapshot)
-    }
-
     pub(super) fn config<L: Consensus>(&self, identity: &Identity) -> Config<L::Config> {
-        // A snapshot must arrive before the next ones replace the entries after it.
-        let keep_bytes = self.driver.checkpoint_bytes.max(self.limits.quota_bytes).saturating_mul(2);
+        let Limits { quota_bytes, history_bytes } = self.limits;
+        let limits = replicated::Limits {
+            // A follower holds up to twice as much. A leader keeps more while it sends a snapshot.
+            keep_bytes: self.driver.checkpoint_bytes.max(quota_bytes).saturating_mul(2).min(128 << 20),
+            keep_entries: 250_000,
+            // Sessions and locks do not count against the quota.
+            snapshot_bytes: quota_bytes.saturating_add(history_bytes).saturating_add(256 << 20),
+            ..replicated::Limits::default()
+        };
         let log = L::configure(LogSettings {
             id: self.id,
             founders: identity.founders.keys().copied().collect(),
             election: Wait { least: self.election_timeout, most: 2 * self.election_timeout },
             heartbeat: Wait::of(self.election_timeout / 10),
-            limits: replicated::Limits { keep_bytes, keep_entries: 1_000_000, ..replicated::Limits::default() },
+            limits,
         });
         let server = replicated::Config { id: self.id, log, snapshot_every: u64::MAX };
         let founders = identity.founders.clone();

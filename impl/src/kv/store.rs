@@ -77,6 +77,8 @@ impl StateMachine for Store {
     type Command = Command;
     type Output = Outcome;
 
+    const CLONES_CHEAPLY: bool = true;
+
     fn apply(&mut self, command: &Command) -> Outcome {
         match command {
             Command::Client(request) => return self.execute(request),

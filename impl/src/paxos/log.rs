@@ -2,7 +2,7 @@
 
 use super::votes::Votes;
 use super::{Ballot, Batch, Bytes, Limits, StopSign, Values};
-use crate::replicated::{ENTRY_BYTES, size};
+use crate::replicated::{ENTRY_BYTES, discard, size};
 use proofmark_core::Part;
 use serde::{Deserialize, Serialize};
 
@@ -192,8 +192,13 @@ impl<C: Part> Log<C> {
         if snapshot.slot >= self.chosen {
             (self.chosen, self.stop) = (snapshot.slot, snapshot.stop.clone());
         }
-        self.snapshot = snapshot;
+        discard(std::mem::replace(&mut self.snapshot, snapshot));
         self.advance();
+    }
+
+    /// Replaces the bytes of the snapshot, and returns the old ones.
+    pub(super) fn replace_snapshot(&mut self, bytes: Bytes) -> Bytes {
+        std::mem::replace(&mut self.snapshot.bytes, bytes)
     }
 
     /// Removes the votes after [`Self::accepted`]. Only a planted bug does that.

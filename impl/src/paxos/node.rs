@@ -2,7 +2,7 @@
 
 use super::snapshots::Incoming;
 use super::{Bug, Bytes, Config, Leader, Log, Members, Message, Outbox, Record, Reply, Report, Request, Timer};
-use crate::replicated::{ReplicatedLog, Status};
+use crate::replicated::{ReplicatedLog, SnapshotStorage, Status};
 use proofmark_core::{Core, Effects, Input, NodeId, Part, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -185,5 +185,9 @@ impl<C: Part> ReplicatedLog<C> for Paxos<C> {
         let forgotten =
             if self.config.pre_vote { self.step(now, Input::Fired(Timer::Election)) } else { Effects::none() };
         forgotten.arm(Timer::Election, wait)
+    }
+
+    fn snapshot_storage(&mut self) -> Option<&mut dyn SnapshotStorage<Message<C>, Record<C>>> {
+        Some(self)
     }
 }

@@ -2,7 +2,7 @@
 
 use super::progress::Flow;
 use super::{Bug, Bytes, Limits, Log, Message, Outbox, Paxos, Progress, Record, Reply, Role, Snapshot};
-use crate::replicated::Parts;
+use crate::replicated::{Assembly, Parts, SnapshotStorage};
 use proofmark_core::{NodeId, Part};
 use std::ops::Range;
 
@@ -10,7 +10,7 @@ use std::ops::Range;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Incoming {
     slot: u64,
-    bytes: Vec<u8>,
+    parts: Assembly,
 }
 
 impl<C: Part> Paxos<C> {
@@ -47,6 +47,10 @@ impl<C: Part> Paxos<C> {
         out.write(Record::Snapshot(Box::new(snapshot.clone())));
         self.log.trim(snapshot);
         mutate!(self.config, SnapshotDropsVotes => self.log.drop_later_votes());
+        self.restart_transfers();
+    }
+
+    fn restart_transfers(&mut self) {
         if let Role::Leader(leader) = &mut self.role {
             for peer in &mut leader.progress {
                 peer.parts = Parts::default();
@@ -97,19 +101,68 @@ impl<C: Part> Paxos<C> {
         if self.incoming.as_ref().is_some_and(|old| old.slot > slot) {
             return;
         }
-        let mut bytes = self.incoming.take().filter(|old| old.slot == slot).map_or(Vec::new(), |old| old.bytes);
-        let had = bytes.len() as u64;
-        if offset == had {
-            bytes.extend_from_slice(&part.bytes);
-        }
+        let mut parts = self.incoming.take().filter(|old| old.slot == slot).map(|old| old.parts).unwrap_or_default();
+        let had = parts.received();
         if offset == had && is_last {
-            let bytes = Bytes::from(bytes);
+            let bytes = parts.complete(&part.bytes);
             self.trim(Snapshot { bytes: bytes.clone(), ..part }, out);
             out.reply(Reply::Restored { index: slot, snapshot: bytes });
             return self.acknowledge(from, out);
         }
+        if offset == had {
+            parts.push(&part.bytes, &self.config.limits);
+        }
         let (ballot, gap) = (self.log.promised(), offset > had);
-        out.send_early(from, Message::NextPart { ballot, slot, offset: bytes.len() as u64, gap });
-        self.incoming = Some(Incoming { slot, bytes });
+        out.send_early(from, Message::NextPart { ballot, slot, offset: parts.received(), gap });
+        self.incoming = Some(Incoming { slot, parts });
+    }
+}
+
+impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Paxos<C> {
+    fn current(&self) -> (u64, &Bytes) {
+        (self.log.start(), &self.log.snapshot().bytes)
+    }
+
+    fn deferred(&self) -> Option<u64> {
+        self.deferred.as_ref().map(|(slot, _)| *slot)
+    }
+
+    fn bytes_after(&self, slot: u64) -> u64 {
+        self.log.bytes(slot, self.log.accepted())
+    }
+
+    fn replace(&mut self, snapshot: Bytes) -> Bytes {
+        self.restart_transfers();
+        self.log.replace_snapshot(snapshot)
+    }
+
+    fn is_request(&self, message: &Message<C>) -> bool {
+        matches!(message, Message::NextPart { slot, .. } if *slot == self.log.start())
+    }
+
+    fn preview(&mut self, message: &Message<C>) -> Option<(u64, Bytes)> {
+        let &Message::Snapshot { ballot, ref part, offset, is_last: true } = message else { return None };
+        let is_needed = ballot == self.log.promised() && part.slot > self.log.accepted();
+        let incoming = self.incoming.as_mut().filter(|_| is_needed)?;
+        let is_next = (incoming.slot, incoming.parts.received()) == (part.slot, offset);
+        is_next.then(|| (part.slot, incoming.parts.complete(&part.bytes)))
+    }
+
+    fn withhold(&self) -> fn(&mut Message<C>) {
+        |message| {
+            if let Message::Snapshot { part, is_last: is_last @ true, .. } = message {
+                (part.bytes, *is_last) = (Bytes::new(), false);
+            }
+        }
+    }
+
+    fn fill(&self) -> fn(&mut [Record<C>], &Bytes) {
+        |records, bytes| {
+            for record in records {
+                if let Record::Snapshot(snapshot) = record {
+                    snapshot.bytes.clone_from(bytes);
+                }
+            }
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Votes by slot. They share their values with the records and messages that carry them, so a batch is never copied.
 
 use super::{Ballot, Value};
+use crate::replicated::discard;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -94,9 +95,15 @@ impl<C: Clone> Votes<C> {
     }
 
     /// Removes the votes up to a slot.
-    pub(super) fn trim(&mut self, slot: u64) {
+    pub(super) fn trim(&mut self, slot: u64)
+    where
+        C: Send + Sync + 'static,
+    {
         let count = self.split(slot);
-        self.runs.drain(..count);
+        // The log will grow to its old length again.
+        let mut rest = Vec::with_capacity(self.runs.len());
+        rest.extend(self.runs.drain(count..));
+        discard(std::mem::replace(&mut self.runs, rest));
         self.start = slot;
     }
 

@@ -1,7 +1,7 @@
 //! A server's log in memory.
 
 use super::Membership;
-use crate::replicated::{ENTRY_BYTES, size};
+use crate::replicated::{ENTRY_BYTES, discard, size};
 use serde::{Deserialize, Serialize};
 
 /// An entry of the replicated log.
@@ -146,13 +146,19 @@ impl<C: Clone + Serialize> Log<C> {
 
     /// Takes a snapshot up to the entry at `index` of that term, with the members there. Entries after it stay if the
     /// log has that entry. Returns false, and changes nothing, if the log begins after a later snapshot.
-    pub(super) fn begin_after(&mut self, index: u64, term: u64, members: IndexedMembership) -> bool {
+    pub(super) fn begin_after(&mut self, index: u64, term: u64, members: IndexedMembership) -> bool
+    where
+        C: Send + 'static,
+    {
         if index < self.start {
             return false;
         }
         let has_entry = index <= self.last() && self.term(index) == term;
         let replaced = if has_entry { (index - self.start) as usize } else { self.entries.len() };
-        self.entries.drain(..replaced);
+        // The log will grow to its old length again.
+        let mut rest = Vec::with_capacity(self.entries.len());
+        rest.extend(self.entries.drain(replaced..));
+        discard(std::mem::replace(&mut self.entries, rest));
         let freed = self.ends.drain(..replaced).next_back().unwrap_or_default();
         self.ends.iter_mut().for_each(|end| *end -= freed);
         (self.start, self.start_term) = (index, term);

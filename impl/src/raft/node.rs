@@ -5,7 +5,7 @@ use super::{
     Bug, Bytes, Config, FollowerReads, IndexedMembership, Log, Membership, Message, Outbox, Progress, Reads, Record,
     Reply, Request, Timer,
 };
-use crate::replicated::{ReplicatedLog, Status};
+use crate::replicated::{ReplicatedLog, SnapshotStorage, Status};
 use proofmark_core::{Core, Effects, Input, NodeId, Part, Symmetric, Time, Wait};
 use std::collections::BTreeSet;
 
@@ -285,6 +285,10 @@ impl<C: Part> ReplicatedLog<C> for Raft<C> {
             return Effects::none();
         }
         self.step(now, Input::Fired(Timer::Silence)).disarm(Timer::Silence).arm(Timer::Election, wait)
+    }
+
+    fn snapshot_storage(&mut self) -> Option<&mut dyn SnapshotStorage<Message<C>, Record<C>>> {
+        Some(self)
     }
 }
 

@@ -5,7 +5,7 @@
 
 use super::replication::SendIf;
 use super::{Bug, Bytes, IndexedMembership, Message, Outbox, ProgressState, Raft, Record, Reply, Role, Stamp};
-use crate::replicated::Parts;
+use crate::replicated::{Assembly, Parts, SnapshotStorage, discard};
 use proofmark_core::{NodeId, Part};
 use std::ops::Range;
 
@@ -15,7 +15,7 @@ pub(super) struct Incoming {
     /// The term of its sender. The snapshots of two leaders may differ, although they have the same index.
     term: u64,
     index: u64,
-    parts: Vec<u8>,
+    parts: Assembly,
 }
 
 /// A part of a snapshot, with the fields of [`Message::InstallSnapshot`].
@@ -68,18 +68,24 @@ impl<C: Part> Raft<C> {
         let (term, members) = (self.log.term(index), self.log.membership_at(index).clone());
         self.begin_after(index, term, &members, &snapshot);
         out.write(Record::Snapshot { index, term, members: Box::new(members), snapshot });
+        self.restart_transfers();
+        if matches!(self.role, Role::Leader(_)) {
+            self.notify_when_durable(out);
+        }
+    }
+
+    fn restart_transfers(&mut self) {
         if let Role::Leader(progress) = &mut self.role {
             for peer in progress {
                 peer.parts = Parts::default();
             }
-            self.notify_when_durable(out);
         }
     }
 
     /// Replaces the entries up to `index` in memory.
     fn begin_after(&mut self, index: u64, term: u64, members: &IndexedMembership, snapshot: &Bytes) {
         self.log.begin_after(index, term, members.clone());
-        self.snapshot = snapshot.clone();
+        discard(std::mem::replace(&mut self.snapshot, snapshot.clone()));
         self.deferred.take_if(|(deferred, _)| *deferred <= index);
     }
 
@@ -120,7 +126,7 @@ impl<C: Part> Raft<C> {
         out: &mut Outbox<C>,
     ) {
         let SnapshotPart { term, index, last_term, .. } = *part;
-        if index <= self.commit || self.log.get(index).is_some_and(|entry| entry.term == last_term) {
+        if self.has_entry(index, last_term) {
             self.incoming.take_if(|incoming| incoming.index <= index);
             self.follow_leader(from, term, out);
             self.commit_to(index.min(self.log.last()), out);
@@ -135,6 +141,10 @@ impl<C: Part> Raft<C> {
             self.restore(index, last_term, members, snapshot, out);
         }
         out.send(from, Message::Match { term, index: self.commit, stamp: Stamp::default() });
+    }
+
+    fn has_entry(&self, index: u64, term: u64) -> bool {
+        index <= self.commit || self.log.get(index).is_some_and(|entry| entry.term == term)
     }
 
     /// Continues from the leader's snapshot.
@@ -167,19 +177,71 @@ impl<C: Part> Raft<C> {
             mutate!(self.config, SnapshotsMixed => is_same = true);
             is_same
         };
-        let mut incoming = self.incoming.take().filter(is_same).unwrap_or(Incoming { term, index, parts: Vec::new() });
-        if part.offset == incoming.parts.len() as u64 {
-            incoming.parts.extend_from_slice(&part.bytes);
+        let new = Incoming { term, index, parts: Assembly::default() };
+        let mut incoming = self.incoming.take().filter(is_same).unwrap_or(new);
+        if part.offset == incoming.parts.received() {
             if part.is_last {
-                return Ok(incoming.parts.into());
+                return Ok(incoming.parts.complete(&part.bytes));
             }
+            incoming.parts.push(&part.bytes, &self.config.limits);
         }
-        Err(self.incoming.insert(incoming).parts.len() as u64)
+        Err(self.incoming.insert(incoming).parts.received())
     }
 
     /// Frees the parts from the leader of an earlier term, which cannot be completed.
     pub(super) fn drop_old_parts(&mut self) {
         mutate!(self.config, SnapshotsMixed => return);
         self.incoming.take_if(|incoming| incoming.term < self.term);
+    }
+}
+
+impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Raft<C> {
+    fn current(&self) -> (u64, &Bytes) {
+        (self.log.start(), &self.snapshot)
+    }
+
+    fn deferred(&self) -> Option<u64> {
+        self.deferred.as_ref().map(|(index, _)| *index)
+    }
+
+    fn bytes_after(&self, index: u64) -> u64 {
+        self.log.bytes(index.max(self.log.start()), self.log.last())
+    }
+
+    fn replace(&mut self, snapshot: Bytes) -> Bytes {
+        self.restart_transfers();
+        std::mem::replace(&mut self.snapshot, snapshot)
+    }
+
+    fn is_request(&self, message: &Message<C>) -> bool {
+        matches!(message, Message::NextPart { index, .. } if *index == self.log.start())
+    }
+
+    fn preview(&mut self, message: &Message<C>) -> Option<(u64, Bytes)> {
+        let &Message::InstallSnapshot { term, index, last_term, offset, ref part, is_last: true, .. } = message else {
+            return None;
+        };
+        let is_needed = term >= self.term && !self.has_entry(index, last_term);
+        let incoming = self.incoming.as_mut().filter(|_| is_needed)?;
+        let is_next = (incoming.term, incoming.index, incoming.parts.received()) == (term, index, offset);
+        is_next.then(|| (index, incoming.parts.complete(part)))
+    }
+
+    fn withhold(&self) -> fn(&mut Message<C>) {
+        |message| {
+            if let Message::InstallSnapshot { part, is_last: is_last @ true, .. } = message {
+                (*part, *is_last) = (Bytes::new(), false);
+            }
+        }
+    }
+
+    fn fill(&self) -> fn(&mut [Record<C>], &Bytes) {
+        |records, bytes| {
+            for record in records {
+                if let Record::Snapshot { snapshot, .. } = record {
+                    snapshot.clone_from(bytes);
+                }
+            }
+        }
     }
 }

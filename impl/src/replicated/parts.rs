@@ -1,8 +1,8 @@
-//! Flow control for the parts of a snapshot.
+//! The parts of a snapshot: flow control at the leader, and their assembly at the follower.
 //!
 //! The window begins with one part and grows with each answer. So heartbeats do not wait behind a burst on a slow link.
 
-use super::Limits;
+use super::{Bytes, Limits, discard};
 use std::ops::Range;
 
 /// The state of a snapshot that a leader sends to a follower.
@@ -14,6 +14,14 @@ pub(crate) struct Parts {
     sent: u64,
     /// The number of parts by which the window has grown since the last loss.
     grown: u64,
+}
+
+/// The bytes of a snapshot that a follower has received.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Assembly {
+    bytes: Vec<u8>,
+    /// After a preview: the number of bytes that were received, and the whole snapshot, into which they have moved.
+    previewed: Option<(usize, Bytes)>,
 }
 
 impl Parts {
@@ -44,5 +52,78 @@ impl Parts {
         } else if offset > self.received {
             *self = Self { received: offset, sent: self.sent.max(offset), grown: self.grown + 1 };
         }
+    }
+}
+
+impl Assembly {
+    /// Returns the number of bytes that were received.
+    pub(crate) fn received(&self) -> u64 {
+        self.previewed.as_ref().map_or(self.bytes.len(), |(received, _)| *received) as u64
+    }
+
+    /// Adds the next part.
+    pub(crate) fn push(&mut self, part: &[u8], limits: &Limits) {
+        if self.bytes.capacity() == 0 && self.previewed.is_none() && !part.is_empty() {
+            // Pages take no memory until they are written. If the system refuses, the buffer grows as usual.
+            let _ = self.bytes.try_reserve_exact(limits.snapshot_bytes as usize);
+        }
+        self.append(part);
+    }
+
+    /// Returns the snapshot that a last part completes. That part does not count as received, and a second call with it
+    /// copies nothing.
+    pub(crate) fn complete(&mut self, last: &[u8]) -> Bytes {
+        if let Some((received, whole)) = &self.previewed
+            && whole[*received..] == *last
+        {
+            return whole.clone();
+        }
+        let received = self.received() as usize;
+        self.undo_preview();
+        self.append(last);
+        self.previewed.insert((received, std::mem::take(&mut self.bytes).into())).1.clone()
+    }
+
+    fn append(&mut self, part: &[u8]) {
+        if !part.is_empty() {
+            self.undo_preview();
+            self.bytes.extend_from_slice(part);
+        }
+    }
+
+    /// Only a leader that cuts its snapshot into other parts than before causes this copy.
+    fn undo_preview(&mut self) {
+        if let Some((received, whole)) = self.previewed.take() {
+            self.bytes = whole[..received].to_vec();
+        }
+    }
+}
+
+impl Drop for Assembly {
+    fn drop(&mut self) {
+        if self.received() > 0 {
+            discard((std::mem::take(&mut self.bytes), self.previewed.take()));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_preview_changes_nothing_that_the_leader_can_see() {
+        let (mut assembly, limits) = (Assembly::default(), Limits { snapshot_bytes: 64, ..Limits::default() });
+        assembly.push(b"ab", &limits);
+        let place = assembly.bytes.as_ptr();
+        assembly.push(b"cdefghijklm", &limits);
+        assert_eq!(assembly.complete(b"no"), b"abcdefghijklmno"[..]);
+        assembly.push(b"", &limits);
+        assert_eq!((assembly.received(), assembly.complete(b"no").as_ptr()), (13, place));
+
+        assert_eq!(assembly.complete(b""), b"abcdefghijklm"[..]);
+        assembly.push(b"n", &limits);
+        assert_eq!(assembly.received(), 14);
+        assert_eq!(assembly.complete(b"o"), b"abcdefghijklmno"[..]);
     }
 }

@@ -1,10 +1,16 @@
 //! A node of a replicated log with its state machine.
 
-use super::nested;
-use super::{Batch, Bytes, ReplicatedLog, Reply, Request, Service, StateMachine, Status};
+mod background;
+
+pub use background::Prepared;
+
+use super::nested::{self, Names};
+use super::{Batch, Bytes, ReplicatedLog, Reply, Request, Service, StateMachine, Status, Task, discard};
+use background::Snapshots;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Time, Wait};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::identity;
 use std::fmt::Debug;
 
 /// A node of a replicated log with its state machine.
@@ -25,6 +31,8 @@ pub struct Server<L, S: StateMachine> {
     saved: u64,
     /// The size of the last snapshot. The first one is read back, unless one was restored.
     snapshot_bytes: Option<usize>,
+    /// The work on snapshots in the background, if the log, the state machine and the configuration allow it.
+    snapshots: Option<Box<Snapshots<S>>>,
     /// The operations of clients that wait for an answer from this node.
     waiting: BTreeSet<u64>,
     /// Operations that change nothing and wait until the log confirms that this node leads.
@@ -113,11 +121,13 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Core for Server
     /// # Panics
     /// If the configuration of the log is invalid, or is that of another node.
     fn recover(config: &Self::Config, records: &[Self::Record]) -> (Self, Effects<Self>) {
-        let (log, effects) = L::recover(&config.log, records);
+        let (mut log, effects) = L::recover(&config.log, records);
         // Two servers with one identifier would answer their clients with the results of each other's operations.
         if let Some(other) = log.node_id().filter(|id| *id != config.id) {
             panic!("invalid server configuration: `id` is {}, but `log` is for node {other}; use the same", config.id);
         }
+        // A server that takes snapshots by itself writes them as records, so its log must hold no placeholder.
+        let in_background = S::CLONES_CHEAPLY && config.snapshot_every == u64::MAX && log.snapshot_storage().is_some();
         let mut server = Self {
             id: config.id,
             snapshot_every: config.snapshot_every,
@@ -126,6 +136,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Core for Server
             applied: 0,
             saved: 0,
             snapshot_bytes: None,
+            snapshots: in_background.then(Box::default),
             waiting: BTreeSet::new(),
             queries: BTreeMap::new(),
         };
@@ -187,12 +198,35 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
 
     fn checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Vec<Self::Record> {
         let (index, snapshot) = (self.applied, self.snapshot());
-        let compacted = self.log.step(now, Input::Request(Request::Compact { index, snapshot: snapshot.clone() }));
-        // The records of this step are left out. Until the checkpoint is durable, the disk keeps the entries instead.
-        let mut outputs = Effects::none();
-        compacted.release(&mut MemoryLog::new()).into_iter().flatten().for_each(|output| outputs.push(output));
-        self.carry_out(outputs, effects);
+        self.compact_in_memory(now, snapshot.clone(), effects);
         self.log.checkpoint(index, snapshot)
+    }
+
+    fn begin_checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Task<Vec<Self::Record>> {
+        self.checkpoint_task(now, effects).unwrap_or_else(|| {
+            let records = self.checkpoint(now, effects);
+            Box::new(|| records)
+        })
+    }
+
+    fn postpones_checkpoint(&self) -> bool {
+        self.snapshots.as_deref().is_some_and(Snapshots::keeps_log)
+    }
+
+    fn maintain(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Prepared<L::Message>>> {
+        self.maintain_snapshots(now, effects)
+    }
+
+    fn screen(&mut self, now: Time, from: NodeId, message: &mut L::Message) -> Option<Task<Prepared<L::Message>>> {
+        self.screen_message(now, from, message)
+    }
+
+    fn finish(&mut self, prepared: Prepared<L::Message>) -> Option<(NodeId, L::Message)> {
+        self.finish_task(prepared)
+    }
+
+    fn take_installed(&mut self) -> Option<Vec<L::Record>> {
+        self.installed_checkpoint()
     }
 
     fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool {
@@ -266,20 +300,42 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         let buffer = Vec::with_capacity(self.snapshot_bytes.map_or(0, |bytes| bytes + bytes / 4));
         let snapshot = postcard::to_extend(&self.machine, buffer).expect("a state machine can be serialised");
         if self.snapshot_bytes.replace(snapshot.len()).is_none() {
-            postcard::from_bytes::<S>(&snapshot).expect("postcard can read the state machine: see `StateMachine`");
+            read_back::<S>(&snapshot);
         }
         snapshot.into()
     }
 
+    /// Gives the log a snapshot of the last applied entry. The records of that step are left out: until a checkpoint is
+    /// durable, the disk keeps the entries instead.
+    fn compact_in_memory(&mut self, now: Time, snapshot: Bytes, effects: &mut Effects<Self>) {
+        let compacted = self.log.step(now, Input::Request(Request::Compact { index: self.applied, snapshot }));
+        let mut outputs = Effects::none();
+        compacted.release(&mut MemoryLog::new()).into_iter().flatten().for_each(|output| outputs.push(output));
+        self.carry_out(outputs, effects);
+        self.drop_old_clones();
+    }
+
     /// Passes the effects of the log on, and applies what is committed.
     fn carry_out(&mut self, of_log: Effects<L>, effects: &mut Effects<Self>) {
-        nested::pass_on(of_log, effects, |timer| timer, |reply, effects| self.take_reply(reply, effects));
+        let filter = self.placeholder_filter();
+        let message = |mut message| {
+            if let Some(withhold) = filter {
+                withhold(&mut message);
+            }
+            message
+        };
+        let names = Names { message, record: identity, timer: identity };
+        nested::pass_on_as(of_log, effects, &names, |reply, effects| self.take_reply(reply, effects));
     }
 
     fn take_reply(&mut self, reply: Reply<ProposalOf<S>>, effects: &mut Effects<Self>) {
         match reply {
             Reply::Restored { index, snapshot } => {
-                self.machine = postcard::from_bytes(&snapshot).expect("the snapshot is of this state machine");
+                let machine = match &mut self.snapshots {
+                    Some(snapshots) => snapshots.restore(index, &snapshot),
+                    None => decode(&snapshot),
+                };
+                discard(std::mem::replace(&mut self.machine, machine));
                 (self.applied, self.saved, self.snapshot_bytes) = (index, index, Some(snapshot.len()));
             }
             Reply::Committed { first, commands } => {
@@ -329,4 +385,12 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
             effects.push_early_reply(Response::Done { id, output });
         }
     }
+}
+
+fn decode<S: StateMachine>(snapshot: &[u8]) -> S {
+    postcard::from_bytes(snapshot).expect("the snapshot is of this state machine")
+}
+
+fn read_back<S: StateMachine>(snapshot: &[u8]) {
+    postcard::from_bytes::<S>(snapshot).expect("postcard can read the state machine: see `StateMachine`");
 }

@@ -1,8 +1,11 @@
 //! The interface between a replicated service and its driver.
 
-use super::{Operation, Response, Status};
+use super::{Operation, Prepared, Response, Status};
 use proofmark_core::{Core, Effects, NodeId, Part, Time, Wait};
 use std::collections::BTreeMap;
+
+/// Slow work that does not need the node, so that a driver can do it on another thread.
+pub type Task<T> = Box<dyn FnOnce() -> T + Send + Sync>;
 
 /// A node of a replicated service, such as a [`Server`](super::Server). It answers each operation exactly once, unless
 /// it crashes. Drivers never use 0 as the identifier of an operation.
@@ -26,6 +29,53 @@ pub trait Service:
     /// Compacts the log in memory, and returns records that can replace those of all steps so far. No output waits for
     /// them, so a driver can write them in the background, or not at all.
     fn checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Vec<Self::Record>;
+
+    /// Does the same as [`Self::checkpoint`], but may leave the slow part to a task. Its records replace those of all
+    /// steps up to this call, whenever it runs.
+    ///
+    /// A driver that calls this must also call [`Self::maintain`] and [`Self::screen`], and give the results of their
+    /// tasks to [`Self::finish`]. Otherwise no follower gets a snapshot.
+    fn begin_checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Task<Vec<Self::Record>> {
+        let records = self.checkpoint(now, effects);
+        Box::new(|| records)
+    }
+
+    /// Returns whether a checkpoint that is not urgent should wait, because the node needs its memory for a follower.
+    fn postpones_checkpoint(&self) -> bool {
+        false
+    }
+
+    /// Compacts the log in memory if it has grown, and returns a task if a follower needs a snapshot. Call it about ten
+    /// times a second, while no write is in flight.
+    fn maintain(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Prepared<Self::Message>>> {
+        let _ = (now, effects);
+        None
+    }
+
+    /// Looks at a message of another node before the step that takes it. If the message would complete a snapshot, it
+    /// becomes one that does not, and the task decodes the snapshot.
+    fn screen(
+        &mut self,
+        now: Time,
+        from: NodeId,
+        message: &mut Self::Message,
+    ) -> Option<Task<Prepared<Self::Message>>> {
+        let _ = (now, from, message);
+        None
+    }
+
+    /// Takes the result of a task. If it returns a message and its sender, the next step must take that without
+    /// [`Self::screen`], and [`Self::take_installed`] must follow.
+    fn finish(&mut self, prepared: Prepared<Self::Message>) -> Option<(NodeId, Self::Message)> {
+        drop(prepared);
+        None
+    }
+
+    /// Returns a checkpoint if the message from [`Self::finish`] has installed a snapshot. A driver may write it instead
+    /// of the records of all steps so far, of which one has the whole snapshot. The outputs then wait for it.
+    fn take_installed(&mut self) -> Option<Vec<Self::Record>> {
+        None
+    }
 
     /// Begins to transfer the leadership to one of these nodes. Returns false if this one does not lead, or none can.
     fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool;

@@ -7,6 +7,7 @@
 use super::{StateMachine, size};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// A state machine with sessions. They are part of the state, so every node answers a repeated command alike.
 ///
@@ -28,8 +29,8 @@ pub struct Sessions<S: StateMachine> {
 /// The session of a client.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 struct Session<O> {
-    /// The number of its last command, with the answer.
-    last: Option<(u64, O)>,
+    /// The number of its last command, with the answer, which clones share.
+    last: Option<(u64, Arc<O>)>,
     /// The number of commands that all clients had applied when it was last used.
     used: u64,
     /// The size of the answer.
@@ -135,6 +136,8 @@ impl<S: StateMachine> StateMachine for Sessions<S> {
     type Command = SessionCommand<S::Command>;
     type Output = SessionOutput<S::Output>;
 
+    const CLONES_CHEAPLY: bool = S::CLONES_CHEAPLY;
+
     fn apply(&mut self, command: &Self::Command) -> Self::Output {
         self.applied += 1;
         match command {
@@ -150,11 +153,11 @@ impl<S: StateMachine> StateMachine for Sessions<S> {
                 self.by_use.insert(self.applied, *id);
                 session.used = self.applied;
                 match &session.last {
-                    Some((last, output)) if last == number => SessionOutput::Done(output.clone()),
+                    Some((last, output)) if last == number => SessionOutput::Done(S::Output::clone(output)),
                     Some((last, _)) if last > number => SessionOutput::Outdated,
                     _ => {
                         let output = self.machine.apply(command);
-                        session.last = Some((*number, output.clone()));
+                        session.last = Some((*number, Arc::new(output.clone())));
                         let bytes = size(&output);
                         self.bytes = self.bytes - std::mem::replace(&mut session.bytes, bytes) + bytes;
                         self.evict(usize::MAX);

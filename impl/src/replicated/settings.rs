@@ -27,6 +27,9 @@ pub struct Limits {
     pub keep_bytes: u64,
     /// Bytes of a snapshot in a message.
     pub snapshot_part_bytes: u64,
+    /// Bytes of the largest snapshot that is expected. A follower reserves that much address space for the parts, so
+    /// that it need not copy them as they grow. Larger snapshots work too.
+    pub snapshot_bytes: u64,
     /// Unanswered reads at which a server refuses more. The last request may exceed it.
     pub reads: u64,
 }
@@ -49,6 +52,7 @@ impl Default for Limits {
             keep_entries: 65_536,
             keep_bytes: 64 * MIB,
             snapshot_part_bytes: MIB / 4,
+            snapshot_bytes: 0,
             reads: 65_536,
         }
     }

@@ -1,6 +1,6 @@
 //! The locked directory of a log: atomic creation, reading and deletion of files, and poisoning.
 
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
@@ -26,6 +26,9 @@ pub(super) struct Directory {
     syncing: Mutex<()>,
     _lock: Lock,
 }
+
+/// A function that writes the contents of a file after its header.
+pub(crate) type Body<'a> = dyn Fn(&mut dyn Write) -> io::Result<()> + 'a;
 
 impl Directory {
     pub(super) fn open(path: &Path, options: Options) -> Result<Self, Error> {
@@ -78,13 +81,8 @@ impl Directory {
     }
 
     /// Creates or replaces a file atomically and durably. Lack of space empties the pool; other errors poison the log.
-    pub(super) fn create<'a>(
-        &self,
-        name: Name,
-        header: &FileHeader,
-        body: &(impl Iterator<Item = &'a [u8]> + Clone),
-    ) -> Result<Box<dyn File>, Error> {
-        let write = || self.write_and_rename(name, header, body.clone());
+    pub(super) fn create(&self, name: Name, header: &FileHeader, body: &Body) -> Result<Box<dyn File>, Error> {
+        let write = || self.write_and_rename(name, header, body);
         self.pool.with_space(self, || self.install(name.temporary(), name, write))
     }
 
@@ -117,25 +115,14 @@ impl Directory {
         Ok(file)
     }
 
-    fn write_and_rename<'a>(
-        &self,
-        name: Name,
-        header: &FileHeader,
-        body: impl Iterator<Item = &'a [u8]>,
-    ) -> io::Result<Box<dyn File>> {
+    fn write_and_rename(&self, name: Name, header: &FileHeader, body: &Body) -> io::Result<Box<dyn File>> {
         let temporary = self.path(name.temporary());
         let mut file = self.file_system.create(&temporary)?;
         file.write(0, &header.encode(name))?;
-        let (mut written, mut synced) = (FILE_HEADER_BYTES, 0);
-        for chunk in body {
-            if written - synced >= BULK_SYNC_BYTES {
-                file.sync()?;
-                synced = written;
-            }
-            file.write(written as u64, chunk)?;
-            written += chunk.len();
-        }
-        assert_eq!(written, header.file_bytes);
+        let mut out = BulkWriter { file: file.as_mut(), written: FILE_HEADER_BYTES, synced: 0, error: None };
+        let result = body(&mut out);
+        out.error.map_or(result, Err)?;
+        assert_eq!(out.written, header.file_bytes);
         mutate!(self, SnapshotRenamedBeforeSync if name == Name::Snapshot => return self.rename_now(file, &temporary));
         file.sync()?;
         self.file_system.rename(&temporary, &self.path(name))?;
@@ -183,6 +170,41 @@ impl Directory {
 
     pub(super) fn corrupt(&self, name: Name, offset: usize, damage: Damage) -> Error {
         Error::Corrupt { path: self.path(name), offset: offset as u64, damage }
+    }
+}
+
+/// Appends to a new file, with a sync after every [`BULK_SYNC_BYTES`].
+struct BulkWriter<'a> {
+    file: &'a mut dyn File,
+    written: usize,
+    synced: usize,
+    /// The first error. The file is not touched after it, and an encoder cannot hide its cause.
+    error: Option<io::Error>,
+}
+
+impl BulkWriter<'_> {
+    fn append(&mut self, chunk: &[u8]) -> io::Result<()> {
+        if self.written - self.synced >= BULK_SYNC_BYTES {
+            self.file.sync()?;
+            self.synced = self.written;
+        }
+        self.file.write(self.written as u64, chunk)?;
+        self.written += chunk.len();
+        Ok(())
+    }
+}
+
+impl Write for BulkWriter<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let chunk = &bytes[..bytes.len().min(BULK_SYNC_BYTES)];
+        if self.error.is_none() {
+            self.error = self.append(chunk).err();
+        }
+        if self.error.is_some() { Err(ErrorKind::Other.into()) } else { Ok(chunk.len()) }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
     }
 }
 

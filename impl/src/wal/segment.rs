@@ -1,7 +1,8 @@
 //! A segment that is open for writing.
 
 use std::borrow::Cow;
-use std::{fmt, io};
+use std::fmt;
+use std::io::{self, Write};
 
 use super::directory::Directory;
 use super::format::{FILE_HEADER_BYTES, FileHeader, Frame, Name, Position, SALT_MARK, SEAL_BYTES, SECTOR_BYTES};
@@ -35,8 +36,10 @@ impl Segment {
     /// Creates a file of zeros.
     fn allocate(directory: &Directory, start: Position, file_bytes: usize) -> Result<Self, Error> {
         // `fallocate` would leave unwritten extents, and each sync that converts one would commit the journal.
-        let zeros =
-            (start.offset..file_bytes).step_by(ZEROS.len()).map(|at| &ZEROS[..ZEROS.len().min(file_bytes - at)]);
+        let zeros = |out: &mut dyn Write| {
+            let mut offsets = (start.offset..file_bytes).step_by(ZEROS.len());
+            offsets.try_for_each(|at| out.write_all(&ZEROS[..ZEROS.len().min(file_bytes - at)]))
+        };
         let header = FileHeader { data_checksum: 0, file_bytes, start };
         let file = directory.create(Name::Segment(start.segment), &header, &zeros)?;
         Ok(Self { file, capacity: file_bytes, is_reused: false, synced: start, group: Vec::new() })

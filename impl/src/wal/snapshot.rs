@@ -1,9 +1,10 @@
 //! Snapshots and compaction.
 
+use std::io::{self, BufWriter, Write};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use super::directory::{BULK_SYNC_BYTES, Directory};
+use super::directory::{BULK_SYNC_BYTES, Body, Directory};
 use super::format::{FILE_HEADER_BYTES, FileHeader, Name, Position};
 use super::{Bug, Damage, Error};
 
@@ -32,18 +33,53 @@ impl SnapshotWriter {
     ///
     /// [`Error::Full`] does not change the log and leaves no temporary file. Other errors poison the log.
     pub fn write(self, data: &[u8]) -> Result<(), Error> {
+        self.write_from(&|out| out.write_all(data)).map(drop)
+    }
+
+    /// Does the same as [`Self::write`] with the data that a function writes, and returns its size. The function runs
+    /// several times, first for the checksum. It must write the same bytes each time, and fail only if `out` does.
+    pub(crate) fn write_from(self, data: &Body) -> Result<u64, Error> {
         mutate!(self.directory, DeletesBeforeSnapshot => self.directory.remove_segments_before(self.start.segment)?);
-        let file_bytes = FILE_HEADER_BYTES + data.len();
-        let header = FileHeader { data_checksum: crc32fast::hash(data), file_bytes, start: self.start };
-        self.directory.create(Name::Snapshot, &header, &data.chunks(BULK_SYNC_BYTES))?;
+        let buffered = |out: &mut dyn Write| {
+            let mut out = BufWriter::with_capacity(BULK_SYNC_BYTES, out);
+            data(&mut out).and_then(|()| out.flush())
+        };
+        let mut summary = Summary::default();
+        buffered(&mut summary).expect("the data of a snapshot can be encoded");
+        let (data_checksum, file_bytes) = (summary.checksum.finalize(), FILE_HEADER_BYTES + summary.bytes);
+        self.directory.create(
+            Name::Snapshot,
+            &FileHeader { data_checksum, file_bytes, start: self.start },
+            &buffered,
+        )?;
         self.directory.pool.refill(&self.directory, self.start.segment)?;
-        self.directory.remove_segments_before(self.start.segment)
+        self.directory.remove_segments_before(self.start.segment)?;
+        Ok(summary.bytes as u64)
     }
 }
 
 impl Drop for SnapshotWriter {
     fn drop(&mut self) {
         self.directory.has_snapshot_writer.store(false, Ordering::Release);
+    }
+}
+
+/// The size and the checksum of the bytes that were written to it.
+#[derive(Default)]
+struct Summary {
+    bytes: usize,
+    checksum: crc32fast::Hasher,
+}
+
+impl Write for Summary {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.bytes += bytes.len();
+        self.checksum.update(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
     }
 }
 

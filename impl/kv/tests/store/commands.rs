@@ -96,7 +96,7 @@ async fn wrong_settings_are_refused_before_any_file_is_written(protocol: Protoco
         ("--id 1 --peers 1=@ --probe-period 1ms", "between 10 ms and 60 s"),
         ("--id 1 --peers 1=@ --election-timeout 0s", "between 50 ms and 60 s"),
         ("--id 1 --peers 1=@ --cert file", "needs all of"),
-        ("--cluster 3 --quota 1TB", "at most 512 MiB"),
+        ("--cluster 3 --quota 1TB", "at most 2 GiB"),
         ("--cluster 3 --restore /dev/null", "not a snapshot"),
     ] {
         assert_has(&shell.run(&format!("serve --protocol {protocol} {}", arguments.replace('@', &at)), 2).await, cause);

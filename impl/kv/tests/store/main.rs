@@ -22,6 +22,7 @@ macro_rules! with_each_protocol {
 }
 
 mod api;
+mod catch_up;
 mod cluster;
 mod commands;
 mod connections;

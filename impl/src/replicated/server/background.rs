@@ -1,0 +1,248 @@
+//! Snapshots of a state machine that clones cheaply. They are encoded and decoded in the background, and are in memory
+//! only while they are needed.
+//!
+//! The log is compacted with an empty placeholder, and the server keeps a clone of the state machine for it. A leader
+//! sends the placeholder as an empty first part. When a follower answers that, the clone is encoded, and the log holds
+//! the bytes until no follower needs them.
+//!
+//! A follower withholds the last part from its log until the snapshot is decoded. So its state machine never lags
+//! behind its log.
+
+use super::{ProposalOf, Server};
+use crate::replicated::{Bytes, ReplicatedLog, SnapshotStorage, StateMachine, Status, Task, discard, encode_snapshot};
+use proofmark_core::{Core, Effects, NodeId, Time};
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The result of a task, for [`Service::finish`](crate::replicated::Service::finish). `M` is the type of messages.
+pub struct Prepared<M> {
+    index: u64,
+    contents: Contents<M>,
+}
+
+enum Contents<M> {
+    Encoded(Bytes),
+    Decoded { machine: Box<dyn Any + Send + Sync>, from: NodeId, last_part: M },
+}
+
+/// The state of a server's work on snapshots.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Snapshots<S> {
+    /// The state machine at the index of each snapshot that the log holds.
+    clones: BTreeMap<u64, S>,
+    /// The followers that catch up by a snapshot, with the time at which each last asked for a part.
+    receivers: BTreeMap<NodeId, Time>,
+    /// Whether the log is not compacted, because they need its entries next.
+    keeps_log: bool,
+    is_encoding: bool,
+    /// The index of the snapshot that the log holds for them.
+    encoded: Option<u64>,
+    /// The size of the last such snapshot.
+    encoded_bytes: u64,
+    incoming: Incoming<S>,
+}
+
+/// The progress of a snapshot whose last part has arrived.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+enum Incoming<S> {
+    #[default]
+    None,
+    Decoding,
+    /// The next step takes the last part of the snapshot with this index.
+    Decoded(u64, S),
+    /// The last step has continued from the snapshot.
+    Installed,
+}
+
+type Storage<'a, L> = dyn SnapshotStorage<<L as Core>::Message, <L as Core>::Record> + 'a;
+
+impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
+    /// Returns a task that returns the records of a checkpoint as of now, unless snapshots are taken in the foreground.
+    pub(super) fn checkpoint_task(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Vec<L::Record>>> {
+        let (snapshots, storage) = self.snapshots()?;
+        let fill = storage.fill();
+        if !snapshots.keeps_log {
+            self.trim(now, effects);
+        }
+        let (mut records, machine) = (self.log.checkpoint(self.applied, Bytes::new()), self.machine.clone());
+        let is_first = self.snapshot_bytes.is_none();
+        self.snapshot_bytes.get_or_insert(0);
+        Some(Box::new(move || {
+            let snapshot = encode_snapshot(&machine);
+            drop(machine);
+            if is_first {
+                super::read_back::<S>(&snapshot);
+            }
+            fill(&mut records, &snapshot);
+            records
+        }))
+    }
+
+    /// Compacts the log if it has grown enough, frees a snapshot that no follower needs, and returns a task that
+    /// encodes one that is needed.
+    pub(super) fn maintain_snapshots(
+        &mut self,
+        now: Time,
+        effects: &mut Effects<Self>,
+    ) -> Option<Task<Prepared<L::Message>>> {
+        let (status, saved, applied) = (self.log.status(), self.saved, self.applied);
+        let (snapshots, storage) = self.snapshots()?;
+        snapshots.update_receivers::<L>(now, &status, storage);
+        if !snapshots.keeps_log && memory::<L>(storage, saved, applied) >= TRIM_BYTES {
+            self.trim(now, effects);
+        }
+
+        let (snapshots, storage) = self.snapshots()?;
+        let (index, snapshot) = storage.current();
+        let lacks = |id| status.match_index.get(id).is_some_and(|&matched| matched < index);
+        let is_needed = snapshots.receivers.keys().any(lacks);
+        let machine = snapshots.clones.get(&index)?;
+        if is_needed && snapshots.encoded == Some(index) {
+            return None;
+        }
+        // Bytes from a disk or another node are not sent. A transfer may resume after the next encoding, which could
+        // differ from them.
+        if !snapshot.is_empty() {
+            discard(storage.replace(Bytes::new()));
+        }
+        snapshots.encoded = None;
+        if !is_needed || std::mem::replace(&mut snapshots.is_encoding, true) {
+            return None;
+        }
+        let machine = machine.clone();
+        Some(Box::new(move || Prepared { index, contents: Contents::Encoded(encode_snapshot(&machine)) }))
+    }
+
+    /// Notes a request for a part of the snapshot. Withholds a last part, and returns a task that decodes its snapshot.
+    pub(super) fn screen_message(
+        &mut self,
+        now: Time,
+        from: NodeId,
+        message: &mut L::Message,
+    ) -> Option<Task<Prepared<L::Message>>> {
+        let (snapshots, storage) = self.snapshots()?;
+        if storage.is_request(message) {
+            snapshots.receivers.insert(from, now);
+        }
+        let (index, snapshot) = storage.preview(message)?;
+        let last_part = message.clone();
+        storage.withhold()(message);
+        if !matches!(snapshots.incoming, Incoming::None) {
+            return None;
+        }
+        snapshots.incoming = Incoming::Decoding;
+        Some(Box::new(move || {
+            let machine = Box::new(super::decode::<S>(&snapshot));
+            Prepared { index, contents: Contents::Decoded { machine, from, last_part } }
+        }))
+    }
+
+    /// Takes the result of a task. Returns the last part of a snapshot that is now decoded.
+    pub(super) fn finish_task(&mut self, prepared: Prepared<L::Message>) -> Option<(NodeId, L::Message)> {
+        let (Prepared { index, contents }, (snapshots, storage)) = (prepared, self.snapshots()?);
+        match contents {
+            Contents::Encoded(snapshot) => {
+                snapshots.is_encoding = false;
+                if storage.current().0 == index {
+                    (snapshots.encoded, snapshots.encoded_bytes) = (Some(index), snapshot.len() as u64);
+                    discard(storage.replace(snapshot));
+                } else {
+                    discard(snapshot);
+                }
+                None
+            }
+            Contents::Decoded { machine, from, last_part } => {
+                snapshots.incoming = Incoming::Decoded(index, *machine.downcast().expect("the task is of this server"));
+                Some((from, last_part))
+            }
+        }
+    }
+
+    /// Returns a checkpoint with the snapshot that the last step has installed, and frees the log's copy.
+    pub(super) fn installed_checkpoint(&mut self) -> Option<Vec<L::Record>> {
+        let (snapshots, storage) = self.snapshots()?;
+        let incoming = std::mem::take(&mut snapshots.incoming);
+        if !matches!(incoming, Incoming::Installed) {
+            // The log has ignored the last part, for example because the leader has changed.
+            discard(incoming);
+            return None;
+        }
+        let (index, snapshot) = (storage.current().0, storage.replace(Bytes::new()));
+        Some(self.log.checkpoint(index, snapshot))
+    }
+
+    /// Returns a function that keeps the log from sending a placeholder as a whole snapshot, if it holds one.
+    pub(super) fn placeholder_filter(&mut self) -> Option<fn(&mut L::Message)> {
+        let (snapshots, storage) = self.snapshots()?;
+        let (index, snapshot) = storage.current();
+        // The encoding of a state without data is empty too.
+        let is_placeholder = index > 0 && snapshot.is_empty() && snapshots.encoded != Some(index);
+        (is_placeholder && snapshots.clones.contains_key(&index)).then(|| storage.withhold())
+    }
+
+    /// Drops the clones whose snapshots the log no longer holds.
+    pub(super) fn drop_old_clones(&mut self) {
+        let Some((snapshots, storage)) = self.snapshots() else { return };
+        let is_old = |index: &u64, _: &mut S| *index != storage.current().0 && Some(*index) != storage.deferred();
+        snapshots.clones.extract_if(.., is_old).for_each(discard);
+    }
+
+    /// Compacts the log up to the last applied entry, with a placeholder.
+    fn trim(&mut self, now: Time, effects: &mut Effects<Self>) {
+        if let Some(snapshots) = &mut self.snapshots {
+            snapshots.clones.entry(self.applied).or_insert_with(|| self.machine.clone());
+        }
+        self.saved = self.applied;
+        self.compact_in_memory(now, Bytes::new(), effects);
+    }
+
+    #[inline]
+    fn snapshots(&mut self) -> Option<(&mut Snapshots<S>, &mut Storage<'_, L>)> {
+        Some((self.snapshots.as_deref_mut()?, self.log.snapshot_storage()?))
+    }
+}
+
+impl<S: StateMachine> Snapshots<S> {
+    pub(super) fn keeps_log(&self) -> bool {
+        self.keeps_log
+    }
+
+    /// Returns the state machine of the snapshot from which the log continues.
+    pub(super) fn restore(&mut self, index: u64, snapshot: &[u8]) -> S {
+        let machine = match std::mem::replace(&mut self.incoming, Incoming::Installed) {
+            Incoming::Decoded(decoded, machine) if decoded == index => machine,
+            // The server is recovering, or the snapshot has only one part.
+            other => {
+                self.incoming = other;
+                super::decode(snapshot)
+            }
+        };
+        discard(std::mem::replace(&mut self.clones, [(index, machine.clone())].into()));
+        machine
+    }
+
+    /// Forgets the followers that have caught up or are silent, and decides whether to keep the log for the others.
+    fn update_receivers<L: Core>(&mut self, now: Time, status: &Status, storage: &Storage<L>) {
+        let (start, commit) = (storage.current().0, status.commit_index);
+        let lags = |&matched: &u64| matched < start || memory::<L>(storage, matched, commit) >= TRIM_BYTES;
+        self.receivers.retain(|id, asked| now - *asked < PATIENCE && status.match_index.get(id).is_some_and(lags));
+        // A log that outgrows the snapshot is not worth sending after it.
+        let fits = self.is_encoding || memory::<L>(storage, start, commit) < self.encoded_bytes + SLACK_BYTES;
+        self.keeps_log = !self.receivers.is_empty() && fits;
+    }
+}
+
+/// Estimates the memory of the entries after one index, up to another.
+fn memory<L: Core>(storage: &Storage<L>, after: u64, last: u64) -> u64 {
+    storage.bytes_after(after).saturating_sub(storage.bytes_after(last)) + last.saturating_sub(after) * ENTRY_MEMORY
+}
+
+/// The memory of an entry besides its encoded size.
+const ENTRY_MEMORY: u64 = 256;
+/// The memory of new entries at which the log is compacted.
+const TRIM_BYTES: u64 = 64 << 20;
+/// The memory by which the log may exceed the snapshot that is being sent. It covers what the log held before.
+const SLACK_BYTES: u64 = 512 << 20;
+/// The time after its last request for which a follower is waited for. It is silent while it writes the snapshot.
+const PATIENCE: Duration = Duration::from_mins(1);

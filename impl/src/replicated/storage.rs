@@ -1,0 +1,34 @@
+//! Access to the snapshots in a log's memory, so that a server can encode and decode them in the background.
+
+use super::Bytes;
+
+/// The snapshots that a log with messages `M` and records `R` holds in memory.
+///
+/// None of this is a step of the protocol. To the protocol, a part that is [withheld](Self::withhold) is a part that
+/// the network has lost or delayed.
+pub trait SnapshotStorage<M, R> {
+    /// Returns the index of the last entry that the snapshot replaces, and the snapshot.
+    fn current(&self) -> (u64, &Bytes);
+
+    /// Returns the index of a later snapshot that waits because a follower needs its entries.
+    fn deferred(&self) -> Option<u64>;
+
+    /// Returns the size of the entries in memory after an index.
+    fn bytes_after(&self, index: u64) -> u64;
+
+    /// Replaces the bytes of the current snapshot, and returns the old ones. Transfers ask again where to continue.
+    fn replace(&mut self, snapshot: Bytes) -> Bytes;
+
+    /// Returns whether a message asks for a part of the current snapshot.
+    fn is_request(&self, message: &M) -> bool;
+
+    /// Returns the index and the bytes of the snapshot that a message would complete, if earlier messages began it.
+    fn preview(&mut self, message: &M) -> Option<(u64, Bytes)>;
+
+    /// Returns a function that turns the last part of a snapshot into an empty one that is not the last. The receiver
+    /// answers that with the number of bytes that it has. The function changes no other message.
+    fn withhold(&self) -> fn(&mut M);
+
+    /// Returns a function that sets the bytes of the snapshot in the records of a checkpoint.
+    fn fill(&self) -> fn(&mut [R], &Bytes);
+}

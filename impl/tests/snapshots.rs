@@ -1,0 +1,262 @@
+//! Servers whose state machine clones cheaply, so that snapshots are encoded and decoded by tasks.
+
+use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
+use proofmark_impl::paxos::{self, Paxos};
+use proofmark_impl::raft::{self, Raft};
+use proofmark_impl::replicated::{
+    Bytes, Config, Limits, Operation, Prepared, Proposal, ReplicatedLog, Server, Service, StateMachine, Task,
+};
+use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
+use std::time::Duration;
+
+/// The sizes of the commands so far.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+struct Sizes(Vec<usize>);
+
+impl StateMachine for Sizes {
+    type Command = Bytes;
+    type Output = ();
+
+    const CLONES_CHEAPLY: bool = true;
+
+    fn apply(&mut self, command: &Bytes) {
+        self.0.push(command.len());
+    }
+}
+
+trait Protocol: ReplicatedLog<Proposal<Bytes>> {
+    const ELECTION: Self::Timer;
+    const HEARTBEAT: Self::Timer;
+
+    fn configure(id: NodeId, limits: Limits) -> Self::Config;
+
+    /// Returns the index of the last entry that is no longer in memory.
+    fn start(&self) -> u64;
+}
+
+impl Protocol for Raft<Proposal<Bytes>> {
+    const ELECTION: raft::Timer = raft::Timer::Election;
+    const HEARTBEAT: raft::Timer = raft::Timer::Heartbeat;
+
+    fn configure(id: NodeId, limits: Limits) -> raft::Config {
+        let mut config = raft::Config::new(id, raft::Membership::new((0..3).map(NodeId), []));
+        (config.limits, config.pre_vote, config.check_quorum) = (limits, false, false);
+        config
+    }
+
+    fn start(&self) -> u64 {
+        self.log().start()
+    }
+}
+
+impl Protocol for Paxos<Proposal<Bytes>> {
+    const ELECTION: paxos::Timer = paxos::Timer::Election;
+    const HEARTBEAT: paxos::Timer = paxos::Timer::Heartbeat;
+
+    fn configure(id: NodeId, limits: Limits) -> paxos::Config {
+        let mut config = paxos::Config::new(id, paxos::Members::new((0..3).map(NodeId), []));
+        (config.limits, config.pre_vote) = (limits, false);
+        config
+    }
+
+    fn start(&self) -> u64 {
+        self.log().start()
+    }
+}
+
+/// Three servers with instant disks and messages. Tasks run only when a test says so.
+struct Cluster<L: Protocol> {
+    nodes: [Server<L, Sizes>; 3],
+    tasks: [VecDeque<Task<Prepared<L::Message>>>; 3],
+    leader: usize,
+    is_cut_off: bool,
+    now: Time,
+}
+
+impl<L: Protocol> Cluster<L> {
+    /// Returns a cluster whose leader has compacted ten commands that [`LATE`] lacks, because it is cut off.
+    fn new() -> Self {
+        let nodes = [0, 1, 2].map(|id| Server::recover(&config::<L>(id), &[]).0);
+        let mut cluster = Self { nodes, tasks: Default::default(), leader: 0, is_cut_off: true, now: Time::default() };
+        cluster.take(0, Input::Fired(L::ELECTION));
+        (0..10).for_each(|size| cluster.write(&vec![0; size].into()));
+        cluster.heartbeat();
+        for at in [0, 1] {
+            drop(cluster.step(at, Server::begin_checkpoint));
+            assert_eq!(cluster.nodes[at].log().start(), cluster.nodes[at].status().commit_index);
+        }
+        cluster
+    }
+
+    fn write(&mut self, command: &Bytes) {
+        let id = self.nodes[self.leader].status().last_index + 1;
+        self.take(self.leader, Input::Request(Operation { id, command: command.clone() }));
+    }
+
+    /// Lets the leader send heartbeats, and then maintains all servers.
+    fn heartbeat(&mut self) {
+        for _ in 0..3 {
+            self.take(self.leader, Input::Fired(L::HEARTBEAT));
+        }
+        for at in 0..3 {
+            let task = self.step(at, Server::maintain);
+            self.tasks[at].extend(task);
+        }
+    }
+
+    /// Runs the only task of a server. Returns the checkpoint if that has installed a snapshot.
+    fn run_task(&mut self, at: usize) -> Option<Vec<L::Record>> {
+        assert_eq!(self.tasks[at].len(), 1);
+        let (from, message) = self.nodes[at].finish(self.tasks[at].pop_front()?())?;
+        self.step(at, |node, now, effects| {
+            node.step_into(now, Input::Receive { from, message }, effects);
+            node.take_installed()
+        })
+    }
+
+    /// Connects [`LATE`], and sends it all parts of the leader's snapshot.
+    fn send_snapshot(&mut self) {
+        self.is_cut_off = false;
+        self.heartbeat();
+        assert!(self.run_task(self.leader).is_none());
+        self.heartbeat();
+    }
+
+    fn take(&mut self, at: usize, input: Input<Server<L, Sizes>>) {
+        self.step(at, |node, now, effects| node.step_into(now, input, effects));
+    }
+
+    /// Takes a step, and delivers all messages that follow.
+    fn step<T>(
+        &mut self,
+        at: usize,
+        step: impl FnOnce(&mut Server<L, Sizes>, Time, &mut Effects<Server<L, Sizes>>) -> T,
+    ) -> T {
+        let mut effects = Effects::none();
+        let result = step(&mut self.nodes[at], self.now, &mut effects);
+        let mut queue = VecDeque::from([(NodeId(at as u16), effects)]);
+        while let Some((from, effects)) = queue.pop_front() {
+            for output in effects.release(&mut MemoryLog::new()).unwrap() {
+                let Output::Send { to, mut message } = output else { continue };
+                if !(self.is_cut_off && [from.index(), to.index()].contains(&LATE)) {
+                    let node = &mut self.nodes[to.index()];
+                    self.tasks[to.index()].extend(node.screen(self.now, from, &mut message));
+                    queue.push_back((to, node.step(self.now, Input::Receive { from, message })));
+                }
+            }
+        }
+        result
+    }
+
+    fn assert_caught_up(&mut self) {
+        self.heartbeat();
+        assert_eq!(self.nodes[LATE].machine(), self.nodes[self.leader].machine());
+        assert!(self.tasks.iter().all(VecDeque::is_empty));
+    }
+}
+
+fn config<L: Protocol>(id: u16) -> Config<L::Config> {
+    let mut limits = Limits::default();
+    (limits.keep_entries, limits.snapshot_part_bytes) = (0, 3);
+    Config { id: NodeId(id), log: L::configure(NodeId(id), limits), snapshot_every: u64::MAX }
+}
+
+macro_rules! with_each_protocol {
+    ($test:ident) => {
+        mod $test {
+            #[test]
+            fn raft() {
+                super::$test::<super::Raft<_>>();
+            }
+
+            #[test]
+            fn paxos() {
+                super::$test::<super::Paxos<_>>();
+            }
+        }
+    };
+}
+
+with_each_protocol!(a_checkpoint_has_the_state_at_its_beginning);
+fn a_checkpoint_has_the_state_at_its_beginning<L: Protocol>() {
+    let mut cluster = Cluster::<L>::new();
+    cluster.write(&"before".into());
+    let expected = cluster.nodes[0].clone().checkpoint(cluster.now, &mut Effects::none());
+    let task = cluster.step(0, Server::begin_checkpoint);
+    cluster.write(&"after".into());
+    assert_eq!(task(), expected);
+}
+
+with_each_protocol!(a_snapshot_is_encoded_on_request_and_installed_once_it_is_decoded);
+fn a_snapshot_is_encoded_on_request_and_installed_once_it_is_decoded<L: Protocol>() {
+    let mut cluster = Cluster::<L>::new();
+    let compacted = cluster.nodes[0].machine().clone();
+    cluster.write(&"later".into());
+    cluster.heartbeat();
+    assert!(cluster.tasks[0].is_empty(), "a snapshot is encoded for a node that does not answer");
+
+    cluster.send_snapshot();
+    // The leader repeats the last part with each heartbeat.
+    cluster.heartbeat();
+    assert_eq!(cluster.nodes[LATE].status().commit_index, 0);
+    let checkpoint = cluster.run_task(LATE).unwrap();
+    assert_eq!(*Server::<L, Sizes>::recover(&config::<L>(2), &checkpoint).0.machine(), compacted);
+    cluster.assert_caught_up();
+}
+
+with_each_protocol!(the_leader_keeps_its_log_until_a_receiver_has_caught_up_or_is_silent);
+fn the_leader_keeps_its_log_until_a_receiver_has_caught_up_or_is_silent<L: Protocol>() {
+    let large = Bytes::from(vec![0; 40 << 20]);
+    for is_silent in [false, true] {
+        let mut cluster = Cluster::<L>::new();
+        let start = cluster.nodes[0].log().start();
+        cluster.send_snapshot();
+        (0..2).for_each(|_| cluster.write(&large));
+        cluster.heartbeat();
+        // No checkpoint was needed for the other follower to compact its log.
+        assert_eq!([0, 1].map(|at| cluster.nodes[at].log().start()), [start, start + 2]);
+        assert!(cluster.nodes[0].postpones_checkpoint());
+        drop(cluster.step(0, Server::begin_checkpoint));
+        assert_eq!(cluster.nodes[0].log().start(), start);
+
+        if is_silent {
+            (cluster.is_cut_off, cluster.now) = (true, cluster.now + Duration::from_mins(1));
+            cluster.heartbeat();
+        } else {
+            assert!(cluster.run_task(LATE).is_some());
+            cluster.assert_caught_up();
+        }
+        assert_eq!((cluster.nodes[0].log().start(), cluster.nodes[0].postpones_checkpoint()), (start + 2, false));
+    }
+}
+
+with_each_protocol!(a_snapshot_of_a_former_leader_is_not_installed);
+fn a_snapshot_of_a_former_leader_is_not_installed<L: Protocol>() {
+    let mut cluster = Cluster::<L>::new();
+    cluster.send_snapshot();
+    cluster.leader = 1;
+    cluster.take(1, Input::Fired(L::ELECTION));
+    cluster.send_snapshot();
+    assert!(cluster.run_task(LATE).is_none());
+    assert_eq!(*cluster.nodes[LATE].machine(), Sizes::default());
+
+    cluster.heartbeat();
+    assert!(cluster.run_task(LATE).is_some());
+    cluster.assert_caught_up();
+}
+
+with_each_protocol!(a_server_sends_the_snapshot_that_it_has_recovered);
+fn a_server_sends_the_snapshot_that_it_has_recovered<L: Protocol>() {
+    let mut cluster = Cluster::<L>::new();
+    let checkpoint = cluster.step(0, Server::begin_checkpoint)();
+    cluster.nodes[0] = Server::recover(&config::<L>(0), &checkpoint).0;
+    cluster.take(0, Input::Fired(L::ELECTION));
+    cluster.heartbeat();
+    cluster.send_snapshot();
+    assert!(cluster.run_task(LATE).is_some());
+    cluster.assert_caught_up();
+}
+
+/// The server that needs a snapshot.
+const LATE: usize = 2;
