@@ -58,6 +58,7 @@
 
 mod accept;
 mod bug;
+mod certificate;
 mod connection;
 mod detector;
 mod dial;
@@ -69,7 +70,8 @@ mod handshake;
 pub mod host;
 mod network;
 mod pauses;
-mod pool;
+#[doc(hidden)]
+pub mod pool;
 mod storage;
 mod tasks;
 mod tcp;
@@ -78,10 +80,14 @@ mod tls;
 mod wire;
 
 pub use bug::Bug;
+#[doc(hidden)]
+pub use certificate::Certificate;
 pub(crate) use connection::Backoff;
 pub use connection::Connection;
 pub use driver::{Driver, Options};
 pub use handle::{Answer, COMMAND_BYTES, Handle, Refusal};
+#[cfg(feature = "kv")]
+pub(crate) use handle::{Gate, Gates};
 pub use handshake::{Hello, Peer, VERSIONS, Welcome};
 pub use network::{InProcess, Network, Ping};
 pub use storage::{Blank, ClusterId, Identity, Opened, Storage};

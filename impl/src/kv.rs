@@ -5,6 +5,7 @@
 //! such a node with a [`Protocol`], a disk and a network. [`Client`] talks to a cluster of them. The same cluster runs
 //! the [lock service](crate::locks::service).
 
+mod access;
 mod advertise;
 mod api;
 mod backup;
@@ -25,6 +26,7 @@ mod transact;
 mod validate;
 mod watches;
 
+pub use access::{Permissions, Right, Roles};
 pub use api::*;
 pub use backup::Backup;
 pub use bug::Bug;

@@ -292,4 +292,5 @@ Exit codes:
    3  the store rejected the request
    4  the cluster is unavailable; the request has no effect
    5  the request may or may not take effect
+   6  the certificate does not permit the request
   74  a file could not be read or written";

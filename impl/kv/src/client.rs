@@ -14,7 +14,10 @@ use std::io::{self, Read, Write};
 use std::time::Duration;
 
 pub(crate) async fn run(Kv { command, connection }: Kv) -> Result {
-    let (client, format) = (Client::new(connection.endpoints(), connection.options()?), connection.format);
+    let mut options = connection.options()?;
+    options.is_operator =
+        matches!(command, Command::Status | Command::Member(_) | Command::MoveLeader { .. } | Command::Snapshot(_));
+    let (client, format) = (Client::new(connection.endpoints(), options), connection.format);
     let result = match command {
         Command::Put(arguments) => put(&client, arguments, format).await,
         Command::Get(arguments) => get(&client, arguments, format).await,

@@ -8,7 +8,7 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
-#[derive(clap::Args)]
+#[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Mutual TLS")]
 pub(crate) struct Certificates {
     /// Certificate of the authority that signs all others (PEM)

@@ -14,7 +14,7 @@ mod listener;
 mod locks;
 mod watch;
 
-use crate::{Exit, Failure};
+use crate::serve::descriptors::Budget;
 use body::{Body, Memory, json_response, text_response};
 use decode::{BodyError, Input};
 use encode::Header;
@@ -23,9 +23,9 @@ use hyper::body::Bytes;
 use hyper::header::{ALLOW, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, StatusCode};
-use listener::Permissions;
+use listener::Listener;
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Client, Request, Response, ServeOptions, StatusResponse};
+use proofmark_impl::kv::{Client, Permissions, Request, Response, ServeOptions, StatusResponse};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -81,25 +81,22 @@ struct Caller {
 }
 
 /// Starts the gateway if the flags ask for it. It answers once the node with these options runs.
-pub(crate) fn start(flags: &Flags, options: &mut ServeOptions) -> crate::Result {
+pub(crate) fn start(flags: &Flags, options: &mut ServeOptions, budget: &Budget) -> crate::Result {
     let Some(address) = flags.http else { return Ok(()) };
-    if options.network.tls.is_some() || !(address.ip().is_loopback() || flags.http_insecure) {
-        return Err(crate::usage("--http has no TLS, so it needs a loopback address or --http-insecure"));
-    }
-    let listener = std::net::TcpListener::bind(address);
-    let listener =
-        listener.map_err(|error| Failure(Exit::Io, format!("--http: cannot listen on {address}: {error}")))?;
-    let url = flags.http_url.clone().unwrap_or(format!("http://{}", listener.local_addr()?));
-    options.client_url = Some(url.clone());
+    let listener = Listener::bind(address, flags, options, budget)?;
+    options.client_url = Some(listener.url.clone());
     options.validate().map_err(crate::usage)?;
-    let gateway = Arc::new(Gateway::new(options, url));
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    listener.set_nonblocking(true)?;
-    let listener = {
-        let _runtime = runtime.enter();
-        tokio::net::TcpListener::from_std(listener)?
+    let gateway = Arc::new(Gateway::new(options, listener.url.clone()));
+    let handle = move |request, permissions| {
+        let gateway = gateway.clone();
+        async move { gateway.handle(request, permissions).await }
     };
-    let serve = move || runtime.block_on(listener::serve(listener, gateway));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let connections = {
+        let _runtime = runtime.enter();
+        listener.serve(handle)?
+    };
+    let serve = move || runtime.block_on(connections);
     std::thread::Builder::new().name("http".to_owned()).spawn(serve)?;
     Ok(())
 }

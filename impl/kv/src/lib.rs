@@ -3,6 +3,7 @@
 
 mod admin;
 mod args;
+mod certificates;
 mod client;
 #[cfg(unix)]
 mod fence;
@@ -50,6 +51,7 @@ enum Exit {
     Rejected = 3,
     Unavailable = 4,
     Unknown = 5,
+    Denied = 6,
     /// A file, the disk or the system has failed.
     Io = 74,
     /// The codes of `lock` and `fence` keep clear of those that commands usually have.
@@ -153,6 +155,7 @@ impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Self {
         let exit = match error {
             ClientError::Refused(Refusal::Invalid(_)) => Exit::Usage,
+            ClientError::Refused(Refusal::Denied(_)) => Exit::Denied,
             ClientError::Refused(_) | ClientError::Rejected(_) => Exit::Rejected,
             ClientError::Unavailable(_) => Exit::Unavailable,
             _ => Exit::Unknown,

@@ -2,6 +2,7 @@
 
 use crate::args::ENDPOINTS;
 use crate::files::failed;
+use crate::serve::reload::Hangups;
 use crate::serve::{Peers, Serve, config, peer_list, signal};
 use crate::{Exit, Failure, Result, note, program, quote, usage};
 use proofmark_core::NodeId;
@@ -23,7 +24,7 @@ struct Cluster<'a> {
     exits: JoinSet<(NodeId, io::Result<ExitStatus>)>,
 }
 
-pub(crate) async fn run(settings: &Serve, size: u16) -> Result {
+pub(crate) async fn run(settings: &Serve, size: u16, hangups: Hangups) -> Result {
     let peers: Peers = (1..=size).map(|id| (NodeId(id), format!("127.0.0.1:{}", settings.port + id - 1))).collect();
     settings.options(NodeId(1), &peers)?;
     for address in peers.values() {
@@ -40,6 +41,7 @@ pub(crate) async fn run(settings: &Serve, size: u16) -> Result {
     let result = tokio::select! {
         biased;
         () = signal()? => Ok(()),
+        () = hangups.until_terminal_closes() => Ok(()),
         result = cluster.run() => result,
     };
     cluster.inputs.clear();

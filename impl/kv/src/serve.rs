@@ -1,8 +1,10 @@
 //! `serve`: runs a node.
 
 pub(crate) mod config;
-mod descriptors;
+pub(crate) mod descriptors;
 mod metrics;
+pub(crate) mod reload;
+mod roles;
 
 use crate::args::{address, node};
 use crate::files::{self, Certificates};
@@ -34,7 +36,7 @@ pub(crate) struct Serve {
     pub(crate) given: config::Settings,
     /// Run this many nodes on this machine, each in its own process
     #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=9), group = "nodes")]
-    #[arg(conflicts_with_all = ["peers", "listen", "join", "metrics", "cacert", "cert", "private_key"])]
+    #[arg(conflicts_with_all = ["peers", "listen", "join", "metrics", "cacert", "cert", "private_key", "roles"])]
     cluster: Option<u16>,
     /// With --cluster: port of the first node; the others follow it
     #[arg(long, default_value_t = 7001, value_parser = value_parser!(u16).range(1..65_527), conflicts_with = "id")]
@@ -73,6 +75,12 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "SIZE", default_value_t = ByteSize(Limits::default().history_bytes))]
     #[arg(value_parser = history)]
     history: ByteSize,
+    /// Greatest number of connections of clients, and of HTTP clients; operators and members have more
+    #[arg(long, value_name = "N", default_value_t = 1_024, value_parser = value_parser!(u32).range(1..=100_000))]
+    max_clients: u32,
+    /// Rights of clients, in lines such as `patroni read,write /service/`; SIGHUP reloads them and the certificates
+    #[arg(long, value_name = "FILE")]
+    roles: Option<PathBuf>,
     /// Serve metrics for Prometheus at this address, under /metrics
     #[arg(long, value_name = "IP:PORT")]
     metrics: Option<SocketAddr>,
@@ -92,9 +100,10 @@ pub(crate) type Peers = BTreeMap<NodeId, String>;
 
 impl Serve {
     pub(crate) async fn run(self) -> Result {
+        let hangups = reload::Hangups::catch()?;
         match (self.id, &self.peers) {
-            (Some(id), Some(peers)) => self.run_node(self.options(id, peers)?).await,
-            _ => local::run(&self, self.cluster.unwrap_or(1)).await,
+            (Some(id), Some(peers)) => self.run_node(self.options(id, peers)?, hangups).await,
+            _ => local::run(&self, self.cluster.unwrap_or(1), hangups).await,
         }
     }
 
@@ -106,6 +115,8 @@ impl Serve {
         options.probe_period = self.probe_period;
         options.limits = Limits { quota_bytes: self.quota.0, history_bytes: self.history.0 };
         options.network.tls = self.certificates.read()?;
+        options.network.max_clients = self.max_clients as usize;
+        options.roles = self.roles.as_deref().map(roles::read).transpose().map_err(usage)?;
         options.validate().map_err(usage)?;
         options.start = match &self.restore {
             Some(file) => Start::Restore(files::read_snapshot(file)?),
@@ -144,11 +155,11 @@ impl Serve {
         ));
     }
 
-    async fn run_node(&self, mut options: ServeOptions) -> Result {
+    async fn run_node(&self, mut options: ServeOptions, hangups: reload::Hangups) -> Result {
         // A log file on a full disk must not stop the node.
         let log = tracing_subscriber::fmt().with_writer(io::stderr).log_internal_errors(false);
         log.with_max_level(self.log_level).with_ansi(false).with_target(false).init();
-        let max_scrapers = descriptors::divide(&mut options.network)?;
+        let budget = descriptors::divide(&mut options.network, self.http.http.is_some())?;
         self.warn_of_new_cluster(&[options.id]);
         let own = self.listen.or(options.network.addresses[&options.id].replace("localhost:", "[::1]:").parse().ok());
         if options.network.tls.is_none() && !own.is_some_and(|address| address.ip().is_loopback()) {
@@ -157,9 +168,10 @@ impl Serve {
             );
         }
         if let Some(address) = self.metrics {
-            metrics::start(address, max_scrapers).await?;
+            metrics::start(address, budget.metrics).await?;
         }
-        http::start(&self.http, &mut options)?;
+        reload::start(hangups, &self.certificates, self.roles.clone(), &options)?;
+        http::start(&self.http, &mut options, &budget)?;
         let (signal, supervised) = (signal()?, self.supervised);
         let stop = async move {
             let closed = async { tokio::task::spawn_blocking(|| io::copy(&mut io::stdin(), &mut io::sink())).await };

@@ -1,59 +1,49 @@
 //! Connections from peers and clients. An error closes only its own connection.
 //!
-//! Handshakes, peers and clients each have their own limit, so that no kind of connection can keep another out.
+//! Handshakes, peers, operators and clients each have their own limit, so that no kind of connection can keep another out.
 
-use super::handle::{COMMAND_BYTES, Route};
+use super::handle::{Adapter, COMMAND_BYTES, Gate, Route};
 use super::host::{Listener, Stream};
 use super::pool::{Pool, Slot};
 use super::tcp::{Frame, Heard, Shared};
 use super::wire::{Wire, in_time, invalid};
-use super::{Handle, Hello, Peer, TcpOptions, Welcome};
+use super::{Handle, Hello, Peer, Refusal, TcpOptions, Welcome};
 use crate::replicated::Service;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
-use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
-use tracing::Instrument;
 
 /// The other side of a connection.
-enum Guest {
+enum Guest<S: Service> {
     /// A peer, with the version that both sides speak.
     Peer(Peer, u16),
-    Client,
+    /// A client, with the version and the check of its commands.
+    Client(u16, Option<ClientGate<S>>),
 }
+
+type ClientGate<S> = Arc<dyn Gate<<S as Service>::Command, <S as Service>::Output>>;
 
 /// The slots for connections that have finished their handshake.
 #[derive(Clone)]
 struct Pools {
     peers: Arc<Pool>,
+    operators: Arc<Pool>,
     clients: Arc<Pool>,
 }
 
 pub(super) async fn run<S: Service>(listener: Box<dyn Listener>, shared: Arc<Shared>, handle: Handle<S>) {
-    let TcpOptions { max_clients, max_peers, max_handshakes, .. } = shared.options;
-    let grace = HANDSHAKE_GRACE_PER_SLOT * max_handshakes.clamp(1, 256) as u32;
-    let handshakes = Pool::new("unfinished handshakes", max_handshakes, grace);
+    let TcpOptions { max_clients, max_operators, max_peers, max_handshakes, .. } = shared.options;
     let pools = Pools {
-        peers: Pool::new("peers", max_peers, PEER_GRACE),
-        clients: Pool::new("clients", max_clients, CLIENT_GRACE),
+        peers: Pool::new("peer", "peers", max_peers, PEER_GRACE),
+        operators: Pool::new("operator", "operators and members", max_operators, CLIENT_GRACE),
+        clients: Pool::new("client", "clients", max_clients, CLIENT_GRACE),
     };
-    let mut connections = JoinSet::new();
     metrics::counter!(BAD_CONNECTIONS).increment(0);
-    loop {
-        while connections.try_join_next().is_some() {}
-        match listener.accept().await {
-            Ok((stream, from)) => {
-                let connection = serve(stream, handshakes.enter().await, shared.clone(), handle.clone(), pools.clone());
-                connections.spawn(connection.instrument(tracing::info_span!("connection", %from)));
-            }
-            Err(error) => {
-                tracing::warn!("cannot accept a connection: {error}");
-                tokio::time::sleep(Duration::from_millis(100)).await;
-            }
-        }
-    }
+    Pool::for_handshakes("handshake", "unfinished handshakes", max_handshakes)
+        .accept(listener, move |stream, slot| serve(stream, slot, shared.clone(), handle.clone(), pools.clone()))
+        .await;
 }
 
 async fn serve<S: Service>(
@@ -63,13 +53,15 @@ async fn serve<S: Service>(
     handle: Handle<S>,
     pools: Pools,
 ) {
-    let greeted = handshake.run(in_time("no handshake", Box::pin(greet(stream, &shared, &pools)))).await;
+    let greeted = handshake.run(in_time("no handshake", Box::pin(greet(stream, &shared, &handle, &pools)))).await;
     drop(handshake);
     let result = match greeted {
         Ok((wire, Guest::Peer(peer, version), slot)) => {
             slot.run(serve_peer(wire, &slot, &peer, version, &shared, &handle)).await
         }
-        Ok((wire, Guest::Client, slot)) => slot.run(serve_client(wire, &slot, &handle)).await,
+        Ok((wire, Guest::Client(version, gate), slot)) => {
+            slot.run(serve_client(wire, &slot, version, gate, &handle)).await
+        }
         Err(error) => Err(error),
     };
     match result {
@@ -82,29 +74,56 @@ async fn serve<S: Service>(
     }
 }
 
-async fn greet(stream: Box<dyn Stream>, shared: &Shared, pools: &Pools) -> io::Result<(Wire, Guest, Slot)> {
+async fn greet<S: Service>(
+    stream: Box<dyn Stream>,
+    shared: &Shared,
+    handle: &Handle<S>,
+    pools: &Pools,
+) -> io::Result<(Wire, Guest<S>, Slot)> {
     let (mut wire, certificate) = match &shared.options.tls {
         Some(tls) => tls.accept(stream).await.map(|(stream, certificate)| (Wire::new(stream), Some(certificate)))?,
         None => (Wire::new(stream), None),
     };
     let hello = Hello::read(&mut wire.reader).await?;
     let admit = async {
-        let version = hello.check(shared.cluster, shared.node, &shared.protocol)?;
-        let (guest, pool) = if let Some(peer) = hello.peer {
-            certificate.map_or(Ok(()), |certificate| certificate.check_node(peer.from))?;
-            shared.check_incarnation(peer.from, peer.incarnation)?;
-            (Guest::Peer(peer, version), &pools.peers)
+        let version = hello.check(shared.cluster, shared.node, &shared.protocol).map_err(invalid)?;
+        let (guest, slot) = if let Some(peer) = hello.peer {
+            certificate.map_or(Ok(()), |certificate| certificate.check_node(peer.from)).map_err(invalid)?;
+            shared.check_incarnation(peer.from, peer.incarnation).map_err(invalid)?;
+            (Guest::Peer(peer, version), enter(&pools.peers).await?)
         } else {
-            (Guest::Client, &pools.clients)
+            let gate = handle.gates.as_ref().map(|gates| gates(certificate.as_ref()));
+            let is_operator = hello.is_operator && gate.as_ref().is_none_or(|gate| gate.is_operator());
+            (Guest::Client(version, gate), pools.enter_client(is_operator).await?)
         };
-        let slot = pool.try_enter().await?;
         let addresses = shared.peers.lock().clone();
         Ok((Welcome { version, cluster: shared.cluster, addresses, protocol: shared.protocol.clone() }, guest, slot))
     };
-    let admitted: Result<_, String> = admit.await;
-    wire.writer.write(&admitted.as_ref().map(|(welcome, ..)| welcome)).await?;
-    let (_, guest, slot) = admitted.map_err(invalid)?;
-    Ok((wire, guest, slot))
+    let admitted: io::Result<_> = admit.await;
+    let answer = admitted.as_ref().map(|(welcome, ..)| welcome).map_err(ToString::to_string);
+    wire.writer.write(&answer).await?;
+    admitted.map(|(_, guest, slot)| (wire, guest, slot))
+}
+
+impl Pools {
+    async fn enter_client(&self, is_operator: bool) -> io::Result<Slot> {
+        if !is_operator {
+            return enter(&self.clients).await;
+        }
+        match self.operators.try_enter().await {
+            Some(slot) => Ok(slot),
+            None => self.clients.try_enter().await.ok_or_else(|| refuse(&self.operators)),
+        }
+    }
+}
+
+async fn enter(pool: &Arc<Pool>) -> io::Result<Slot> {
+    pool.try_enter().await.ok_or_else(|| refuse(pool))
+}
+
+/// The pool counts and logs this, so it does not count as a bad connection too.
+fn refuse(pool: &Pool) -> io::Error {
+    io::Error::new(ErrorKind::ConnectionRefused, pool.refuse())
 }
 
 async fn serve_peer<S: Service>(
@@ -134,19 +153,27 @@ async fn serve_peer<S: Service>(
 }
 
 async fn serve_client<S: Service>(
-    Wire { mut reader, mut writer }: Wire,
+    Wire { mut reader, mut writer, .. }: Wire,
     slot: &Slot,
+    version: u16,
+    gate: Option<ClientGate<S>>,
     handle: &Handle<S>,
 ) -> io::Result<()> {
     let (answers, mut queue) = mpsc::channel(CALLS);
     let room = Arc::new(handle.room_for_connection());
+    let adapter = gate.clone().map(|gate| Arc::new(move |output: &mut _| gate.adapt(output)) as Adapter<S::Output>);
     let read = async {
         // A client that reads no answers gets no more places, so its requests stay in its socket.
         while let Ok(place) = answers.clone().reserve_owned().await
-            && let Some((number, command)) = reader.read(CLIENT_FRAME_BYTES).await?
+            && let Some((number, mut command)) = reader.read(CLIENT_FRAME_BYTES).await?
         {
             slot.touch();
-            handle.submit(command, Route::Remote { number, place, room: room.clone() });
+            let route = Route::Remote { number, place, room: room.clone(), adapter: adapter.clone() };
+            match gate.as_ref().map_or(Ok(()), |gate| gate.admit(&mut command)) {
+                Ok(()) => handle.submit(command, route),
+                Err(refusal) if version < DENIED_VERSION => route.refuse(Refusal::Invalid(refusal.to_string())),
+                Err(refusal) => route.refuse(refusal),
+            }
         }
         Ok(())
     };
@@ -158,9 +185,8 @@ async fn serve_client<S: Service>(
 }
 
 const BAD_CONNECTIONS: &str = "proofmark_bad_connections_total";
-/// The age at which a handshake gives way to a new one, divided by their limit. So with any limit, 250 connections per
-/// second leave the kernel's queue of 128, and a peer does not wait there for long.
-const HANDSHAKE_GRACE_PER_SLOT: Duration = Duration::from_millis(4);
+/// The first version whose clients can read [`Refusal::Denied`].
+const DENIED_VERSION: u16 = 4;
 /// The silence after which a peer gives way to a new one. A running peer sends ten pings per second.
 const PEER_GRACE: Duration = Duration::from_secs(1);
 /// The silence after which a peer's connection is closed.

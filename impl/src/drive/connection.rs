@@ -8,12 +8,13 @@ use proofmark_core::Part;
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::sync::{mpsc, oneshot};
 
 /// A connection for commands of type `C` with results of type `O`. Concurrent calls share it. It repeats nothing.
 pub struct Connection<C, O> {
     welcome: Welcome,
+    expiry: Option<SystemTime>,
     queue: mpsc::Sender<(u64, C)>,
     calls: Arc<Mutex<Calls<O>>>,
 }
@@ -31,16 +32,34 @@ impl<C: Part, O: Part> Connection<C, O> {
     /// # Errors
     /// If the node cannot be reached, or rejects the client.
     pub async fn open(address: &str, tls: Option<&Tls>, cluster: Option<ClusterId>) -> io::Result<Self> {
-        let (wire, welcome) = Box::pin(Hello::new(cluster, None).connect(address, tls)).await?;
+        Self::open_with(Hello::new(cluster, None), address, tls).await
+    }
+
+    /// Like [`open`](Self::open), but may use the room that a node reserves for operators and for other members.
+    ///
+    /// # Errors
+    /// If the node cannot be reached, or rejects the client.
+    pub async fn open_as_operator(address: &str, tls: Option<&Tls>, cluster: Option<ClusterId>) -> io::Result<Self> {
+        Self::open_with(Hello::of_client(cluster, true), address, tls).await
+    }
+
+    pub(crate) async fn open_with(hello: Hello, address: &str, tls: Option<&Tls>) -> io::Result<Self> {
+        let (wire, welcome) = Box::pin(hello.connect(address, tls)).await?;
+        let expiry = wire.expiry;
         let (queue, commands) = mpsc::channel(QUEUE);
         let calls = Arc::new(Mutex::new(Calls { last: 0, waiting: BTreeMap::new(), error: None }));
         tokio::spawn(exchange(wire, commands, calls.clone()));
-        Ok(Self { welcome, queue, calls })
+        Ok(Self { welcome, expiry, queue, calls })
     }
 
     /// Returns the node's answer to the handshake.
     pub fn welcome(&self) -> &Welcome {
         &self.welcome
+    }
+
+    /// Returns the time at which the node's certificate, or an intermediate one, expires. It is `None` without TLS.
+    pub fn certificate_expiry(&self) -> Option<SystemTime> {
+        self.expiry
     }
 
     /// Returns whether the connection has ended.
@@ -71,7 +90,7 @@ impl<C: Part, O: Part> Connection<C, O> {
 }
 
 async fn exchange<C: Part, O: Part>(wire: Wire, mut commands: mpsc::Receiver<(u64, C)>, calls: Arc<Mutex<Calls<O>>>) {
-    let Wire { mut reader, mut writer } = wire;
+    let Wire { mut reader, mut writer, .. } = wire;
     let read = async {
         while let Some((number, answer)) = reader.read::<(u64, _)>(ANSWER_BYTES).await? {
             if let Some(caller) = calls.lock().waiting.remove(&number) {

@@ -1,5 +1,6 @@
 //! The queues of a node, and their limits.
 
+use super::Certificate;
 use crate::failure_detector;
 use crate::replicated::{Service, size};
 use proofmark_core::NodeId;
@@ -18,7 +19,26 @@ pub struct Handle<S: Service> {
     pub(super) busy: metrics::Counter,
     pub(super) messages: mpsc::Sender<(NodeId, S::Message)>,
     probes: mpsc::Sender<(NodeId, failure_detector::Message)>,
+    pub(super) gates: Option<Gates<S::Command, S::Output>>,
 }
+
+/// Checks the commands of one remote client.
+pub(crate) trait Gate<C, O>: Send + Sync {
+    /// Returns whether the client may use the room that is reserved for operators.
+    fn is_operator(&self) -> bool;
+
+    /// Refuses a command, or prepares it for the node.
+    fn admit(&self, command: &mut C) -> Result<(), Refusal>;
+
+    /// Prepares an output for the client.
+    fn adapt(&self, output: &mut O);
+}
+
+/// Returns the gate for a client with this certificate.
+pub(crate) type Gates<C, O> = Arc<dyn Fn(Option<&Certificate>) -> Arc<dyn Gate<C, O>> + Send + Sync>;
+
+/// [`Gate::adapt`] of a connection.
+pub(super) type Adapter<O> = Arc<dyn Fn(&mut O) + Send + Sync>;
 
 /// The answer of a node to a command.
 pub type Answer<O> = Result<O, Refusal>;
@@ -42,6 +62,9 @@ pub enum Refusal {
     /// The node has stopped, lost the leadership, or has too many unsent answers. The command may take effect.
     #[error("the node has stopped, lost the leadership, or has too many unsent answers")]
     Unknown,
+    /// The client's certificate does not allow the command. Before version 4, a client gets `Invalid` instead.
+    #[error("permission denied: {0}")]
+    Denied(String),
 }
 
 /// The node's ends of the queues.
@@ -67,6 +90,7 @@ pub(super) enum Route<O> {
         number: u64,
         place: mpsc::OwnedPermit<Outgoing<O>>,
         room: Arc<Room>,
+        adapter: Option<Adapter<O>>,
     },
 }
 
@@ -95,6 +119,7 @@ impl<S: Service> Handle<S> {
             busy: metrics::counter!("proofmark_busy_total"),
             messages: messages.0,
             probes,
+            gates: None,
         };
         (handle, Inbox { calls: calls.1, messages: messages.1 })
     }
@@ -119,6 +144,12 @@ impl<S: Service> Handle<S> {
         let _ = self.probes.try_send((from, message));
     }
 
+    /// Returns a handle whose remote clients pass these gates.
+    #[cfg(feature = "kv")]
+    pub(crate) fn with_gates(self, gates: Option<Gates<S::Command, S::Output>>) -> Self {
+        Self { gates, ..self }
+    }
+
     pub(super) fn room_for_connection(&self) -> Room {
         Room { connection: Arc::new(Semaphore::new(CONNECTION_ANSWER_BYTES as usize)), node: self.answers.clone() }
     }
@@ -127,7 +158,7 @@ impl<S: Service> Handle<S> {
         match self.admit(&command) {
             // If the node has stopped, the caller learns that from its closed channel or connection.
             Ok(share) => drop(self.calls.send((command, Caller { route, _share: Some(share) }))),
-            Err(refusal) => Caller { route, _share: None }.answer(Err(refusal)),
+            Err(refusal) => route.refuse(refusal),
         }
     }
 
@@ -141,11 +172,20 @@ impl<S: Service> Handle<S> {
     }
 }
 
+impl<O: Serialize> Route<O> {
+    pub(super) fn refuse(self, refusal: Refusal) {
+        Caller { route: self, _share: None }.answer(Err(refusal));
+    }
+}
+
 impl<O: Serialize> Caller<O> {
-    pub(super) fn answer(self, answer: Answer<O>) {
+    pub(super) fn answer(self, mut answer: Answer<O>) {
         match self.route {
             Route::Local(sender) => drop(sender.send(answer)),
-            Route::Remote { number, place, room } => {
+            Route::Remote { number, place, room, adapter } => {
+                if let (Some(adapt), Ok(output)) = (adapter, &mut answer) {
+                    adapt(output);
+                }
                 let bytes = size(&answer);
                 let (answer, taken) = match (bytes > SMALL_ANSWER_BYTES).then(|| room.take(bytes)) {
                     Some(None) => (Err(Refusal::Unknown), None),

@@ -26,6 +26,9 @@ pub struct Hello {
     /// The consensus protocol of a peer. It is sent only after [`MAGIC_WITH_PROTOCOL`].
     #[serde(skip_deserializing, default = "unnamed", skip_serializing_if = "is_unnamed")]
     protocol: String,
+    /// Whether a client asks for the room that is reserved for operators and members. It is sent only if it is true.
+    #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_operator: bool,
 }
 
 /// A node that connects to another.
@@ -58,7 +61,11 @@ pub struct Welcome {
 impl Hello {
     /// Returns the first frame of this version.
     pub fn new(cluster: Option<ClusterId>, peer: Option<Peer>) -> Self {
-        Self { magic: MAGIC, versions: VERSIONS, cluster, peer, protocol: unnamed() }
+        Self { magic: MAGIC, versions: VERSIONS, cluster, peer, protocol: unnamed(), is_operator: false }
+    }
+
+    pub(crate) fn of_client(cluster: Option<ClusterId>, is_operator: bool) -> Self {
+        Self { is_operator, ..Self::new(cluster, None) }
     }
 
     /// Sets the consensus protocol of a peer. The default is `raft`.
@@ -73,6 +80,8 @@ impl Hello {
         let (mut hello, rest) = take::<Self>(&frame)?;
         if hello.magic == MAGIC_WITH_PROTOCOL {
             hello.protocol = take_protocol(rest)?;
+        } else if hello.peer.is_none() {
+            hello.is_operator = rest.first() == Some(&1);
         }
         Ok(hello)
     }

@@ -36,6 +36,9 @@ pub struct TcpOptions {
     pub tls: Option<Tls>,
     /// The number of client connections at which a new one replaces an idle one, or is rejected.
     pub max_clients: usize,
+    /// The same for further connections that are [reserved](super::Connection::open_as_operator) for operators and for
+    /// members that act as clients.
+    pub max_operators: usize,
     /// The same for connections from peers. The node also opens one connection to each peer.
     pub max_peers: usize,
     /// The number of unfinished handshakes at which a new one replaces the oldest. It must not be zero.
@@ -81,9 +84,17 @@ struct Link<M> {
 }
 
 impl TcpOptions {
-    /// Returns settings without TLS, for up to 1,024 clients, 256 peers and 256 handshakes.
+    /// Returns settings without TLS, for up to 1,024 clients, 48 operators, 256 peers and 256 handshakes.
     pub fn new(addresses: BTreeMap<NodeId, String>) -> Self {
-        Self { addresses, tls: None, max_clients: 1_024, max_peers: 256, max_handshakes: 256, planted: Planted::none() }
+        Self {
+            addresses,
+            tls: None,
+            max_clients: 1_024,
+            max_operators: 48,
+            max_peers: 256,
+            max_handshakes: 256,
+            planted: Planted::none(),
+        }
     }
 }
 

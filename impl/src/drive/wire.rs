@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use socket2::{SockRef, TcpKeepalive};
 use std::io::{self, ErrorKind};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
@@ -17,6 +17,8 @@ use tokio_util::codec::{Decoder, LengthDelimitedCodec};
 pub(super) struct Wire {
     pub(super) reader: Reader,
     pub(super) writer: Writer,
+    /// The expiry of the node's certificate, for the side that has connected.
+    pub(super) expiry: Option<SystemTime>,
 }
 
 pub(super) struct Reader {
@@ -38,15 +40,15 @@ impl Wire {
         Self {
             reader: Reader { stream: read, buffer: BytesMut::new(), codec },
             writer: Writer { stream: write, buffer: Vec::new() },
+            expiry: None,
         }
     }
 
     pub(super) async fn connect(address: &str, tls: Option<&Tls>) -> io::Result<Self> {
         let stream = host::connect(address).await?;
-        Ok(Self::new(match tls {
-            Some(tls) => tls.connect(address, stream).await?,
-            None => stream,
-        }))
+        let Some(tls) = tls else { return Ok(Self::new(stream)) };
+        let (stream, certificate) = tls.connect(address, stream).await?;
+        Ok(Self { expiry: certificate.expiry(), ..Self::new(stream) })
     }
 }
 

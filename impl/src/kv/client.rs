@@ -52,6 +52,8 @@ pub struct ClientOptions {
     pub timeout: Duration,
     /// The time after which the client tries another node. The default is 2 seconds.
     pub attempt_timeout: Duration,
+    /// Whether the client may use the few connections that a node reserves for operators. Applications leave this off.
+    pub is_operator: bool,
 }
 
 /// The reason why a call has failed. Except with `Unknown`, it has not taken effect and never will.
@@ -61,7 +63,7 @@ pub enum ClientError {
     /// The request does not fit the state of the store.
     #[error(transparent)]
     Rejected(#[from] Rejection),
-    /// The request is invalid, or a disk is full.
+    /// The request is invalid or not permitted, or a disk is full.
     #[error(transparent)]
     Refused(#[from] Refusal),
     /// No node has accepted the request in time.
@@ -100,7 +102,12 @@ impl ClientError {
 
 impl Default for ClientOptions {
     fn default() -> Self {
-        Self { tls: None, timeout: Duration::from_secs(10), attempt_timeout: Duration::from_secs(2) }
+        Self {
+            tls: None,
+            timeout: Duration::from_secs(10),
+            attempt_timeout: Duration::from_secs(2),
+            is_operator: false,
+        }
     }
 }
 

@@ -4,7 +4,7 @@ use super::advertise::advertise;
 use super::client::statuses;
 use super::validate::check_url;
 use super::{
-    Backup, Bug, Client, ClientOptions, Config, Consensus, Entry, Limits, LogSettings, Node, Protocol, Role,
+    Backup, Bug, Client, ClientOptions, Config, Consensus, Entry, Limits, LogSettings, Node, Protocol, Role, Roles,
     check_address, members,
 };
 use crate::drive::host::{self, Listener};
@@ -50,6 +50,8 @@ pub struct ServeOptions {
     pub limits: Limits,
     /// The addresses and the certificates.
     pub network: TcpOptions,
+    /// The rights of clients, which need TLS. Without roles, each client may do everything.
+    pub roles: Option<Roles>,
     /// The settings of the driver.
     pub driver: drive::Options,
     /// An observer of the node, if it runs Raft.
@@ -164,7 +166,8 @@ pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), Serve
     // The task ends when the set is dropped.
     let mut tasks = JoinSet::new();
     tasks.spawn(advertise(client, options.id, options.client_url).in_current_span());
-    let network = Tcp::start_on(listener, driver.handle(), &identity, options.network);
+    let handle = driver.handle().with_gates(options.roles.map(Roles::gates));
+    let network = Tcp::start_on(listener, handle, &identity, options.network);
     tracing::info!(cluster = %identity.cluster, protocol = %identity.protocol, "listening on {address}");
     Ok(driver.run(network, stop).await?)
 }
@@ -187,6 +190,7 @@ impl ServeOptions {
             probe_period: None,
             limits: Limits::default(),
             network: TcpOptions::new(addresses),
+            roles: None,
             driver: drive::Options::default(),
             raft_observer: None,
             paxos_observer: None,
@@ -227,6 +231,7 @@ impl ServeOptions {
                 self.probe_period.is_none_or(|period| period.is_zero() || (10..=60_000).contains(&period.as_millis())),
                 "the probe period must be between 10 ms and 60 s, or 0 to turn the failure detector off",
             ),
+            (self.roles.is_none() || self.network.tls.is_some(), "roles need TLS, since certificates name the clients"),
             (self.network.max_handshakes > 0, "the node must allow at least one handshake"),
             (self.limits.quota_bytes <= 2 << 30, "the quota can be at most 2 GiB"),
             (self.limits.history_bytes <= 128 << 20, "the history can be at most 128 MiB"),

@@ -6,13 +6,13 @@ use hyper::server::conn::http1;
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 use metrics_exporter_prometheus::PrometheusBuilder;
-use std::collections::VecDeque;
+use proofmark_impl::drive::host::Stream;
+use proofmark_impl::drive::pool::{Pool, Slot};
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
-use tokio::net::{TcpListener, TcpStream};
-use tokio::task::JoinHandle;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::net::TcpListener;
+use tokio::time::{sleep, timeout};
 
 /// Starts to record metrics, and to serve them to at most `limit` connections at a time.
 pub(super) async fn start(address: SocketAddr, limit: usize) -> Result {
@@ -30,43 +30,17 @@ pub(super) async fn start(address: SocketAddr, limit: usize) -> Result {
         }
     });
     let routes = Router::new().route("/metrics", axum::routing::get(move || std::future::ready(metrics.render())));
-    tokio::spawn(accept(listener, routes, limit));
+    let pool = Pool::new("metrics", "connections to --metrics", limit, GRACE_PER_SLOT * limit as u32);
+    tokio::spawn(pool.accept(Box::new(listener), move |stream, slot| answer(stream, slot, routes.clone())));
     Ok(())
 }
 
-/// Accepts connections. At the limit, the oldest one is closed, so that idle ones cannot keep a scraper out.
-async fn accept(listener: TcpListener, routes: Router, limit: usize) {
-    let mut connections: VecDeque<(Instant, JoinHandle<()>)> = VecDeque::new();
-    loop {
-        let stream = match listener.accept().await {
-            Ok((stream, _)) => stream,
-            Err(error) => {
-                tracing::warn!("--metrics: cannot accept a connection: {error}");
-                sleep(Duration::from_secs(1)).await;
-                continue;
-            }
-        };
-        connections.retain(|(_, task)| !task.is_finished());
-        if connections.len() >= limit
-            && let Some((accepted, mut oldest)) = connections.pop_front()
-            && timeout_at(accepted + GRACE_PER_SLOT * limit as u32, &mut oldest).await.is_err()
-        {
-            oldest.abort();
-            // Its socket is closed only when the task has ended.
-            let _ = oldest.await;
-        }
-        connections.push_back((Instant::now(), tokio::spawn(answer(stream, routes.clone()))));
-    }
-}
-
-/// Answers one request, and closes the connection.
-async fn answer(stream: TcpStream, routes: Router) {
+/// Answers one request, and closes the connection. At the limit the oldest gives way, so none can keep a scraper out.
+async fn answer(stream: Box<dyn Stream>, slot: Slot, routes: Router) {
     let service = TowerToHyperService::new(routes);
     let exchange = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
-    match timeout(TIMEOUT, exchange).await {
-        Ok(Ok(())) => {}
-        Ok(Err(error)) => tracing::debug!("--metrics: closed a connection: {error}"),
-        Err(_) => tracing::debug!("--metrics: closed a connection that took too long"),
+    if let Err(error) = slot.run(async { timeout(TIMEOUT, exchange).await?.map_err(io::Error::other) }).await {
+        tracing::debug!("--metrics: closed a connection: {error}");
     }
 }
 

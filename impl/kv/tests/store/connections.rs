@@ -1,12 +1,12 @@
 //! Idle connections neither stop a node that has few file descriptors, nor keep others out.
 
-use crate::cluster::{address, assert_has, in_time, patient, wait_for, wait_until};
+use crate::cluster::{Cluster, address, assert_has, in_time, patient, wait_for, wait_until};
 use crate::process::{Process, Shell};
-use crate::tls::{Authority, tls};
+use crate::tls::{Authority, save, tls};
 use crate::wire::hello;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Connection, Peer};
-use proofmark_impl::kv::{Call, Client, Outcome, Protocol, Request};
+use proofmark_impl::kv::{Call, Client, Outcome, Protocol, Request, Right, Roles};
 use rustix::process::Signal;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -63,6 +63,14 @@ async fn assert_stops_cleanly(mut node: Process) {
     assert!(!node.output().contains("Too many open files"), "{}", node.output());
 }
 
+/// Returns the metrics, or as much of them as arrives.
+pub(crate) async fn scrape(address: &str) -> String {
+    let (mut stream, mut page) = (TcpStream::connect(address).await.unwrap(), String::new());
+    let _ = stream.write_all(b"GET /metrics HTTP/1.1\r\nHost: node\r\n\r\n").await;
+    let _ = stream.read_to_string(&mut page).await;
+    page
+}
+
 async fn open(address: &str) -> std::io::Result<Connection<Call, Outcome>> {
     Connection::open(address, None, None).await
 }
@@ -75,12 +83,7 @@ async fn idle_connections_to_the_metrics_stop_neither_the_log_nor_a_scraper() {
     client.put("a", "").await.unwrap();
     let flood = flood(&metrics).await;
     fill_segments(&client).await;
-    wait_until(async || {
-        let (mut stream, mut page) = (TcpStream::connect(&metrics).await.unwrap(), String::new());
-        let _ = stream.write_all(b"GET /metrics HTTP/1.1\r\nHost: node\r\n\r\n").await;
-        stream.read_to_string(&mut page).await.is_ok() && page.contains("proofmark_is_leader 1")
-    })
-    .await;
+    wait_until(async || scrape(&metrics).await.contains("proofmark_is_leader 1")).await;
     drop(flood);
     // No connection takes the place of the last ones, so these must time out.
     for stream in idle_connections(&metrics, b"GET /metr").await {
@@ -102,12 +105,9 @@ async fn unfinished_tls_handshakes_stop_neither_the_log_nor_a_peer() {
 async fn peer_joins_during_a_flood(authority: Option<Authority>) {
     let (first, second, shell) = (address(), address(), Shell::new(&[]));
     let serve = |id| {
-        let files = authority.iter().flat_map(|authority| authority.issue(&format!("node-{id}")));
-        let flags = ["cacert", "cert", "key"].into_iter().zip(files).map(|(flag, contents)| {
-            std::fs::write(shell.directory.path().join(format!("{flag}-{id}")), contents).unwrap();
-            format!("--{flag} {flag}-{id}")
-        });
-        format!("serve --id {id} --peers 1={first},2={second} {}", flags.collect::<Vec<_>>().join(" "))
+        let name = format!("node-{id}");
+        let flags = authority.as_ref().map(|authority| save(&shell, &name, &authority.issue(&name)));
+        format!("serve --id {id} --peers 1={first},2={second} {}", flags.unwrap_or_default())
     };
     let node = shell.start_with_files(FILES, &serve(1));
     node.prints("listening on").await;
@@ -170,4 +170,73 @@ async fn a_node_refuses_to_start_without_descriptors_for_its_log() {
     assert_eq!(node.exit().await, Some(2));
     assert_has(&node.output(), "the limit of 32 open files");
     assert!(!shell.directory.path().join("proofmark-data").exists());
+}
+
+/// Returns a client that stays active, as one with a watch does, until the result is dropped.
+fn keep_active(client: Connection<Call, Outcome>) -> JoinSet<()> {
+    JoinSet::from_iter([async move {
+        while client.call(Request::Status.into()).await.is_ok() {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }])
+}
+
+#[tokio::test]
+async fn operators_and_members_get_in_when_active_clients_fill_all_nodes() {
+    let mut local = std::sync::Mutex::new(Vec::new());
+    let cluster = Cluster::start(Protocol::Raft, 3, |node| {
+        node.network.max_clients = 1;
+        local.lock().unwrap().push(node.client());
+    });
+    let addresses: Vec<_> = cluster.nodes.values().map(|node| node.address().to_owned()).collect();
+    let mut active = Vec::new();
+    for at in &addresses {
+        active.push(keep_active(wait_for(async || open(at).await.ok()).await));
+    }
+    // Two of these are forwarded.
+    for client in local.get_mut().unwrap() {
+        client.put("a", "").await.unwrap();
+    }
+    let shell = Shell::new(&addresses);
+    let learner = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let add = format!("member add 4 {} --learner", learner.local_addr().unwrap());
+    for command in ["move-leader 2", &add, "member remove 4", "move-leader 3"] {
+        shell.kv(command).await;
+    }
+    wait_until(async || shell.start("kv status").exit().await == Some(0)).await;
+    let cause = "the node is busy: it has 1 clients, which is its limit, and none is idle";
+    wait_until(async || shell.run("kv put a 1 --timeout 1s", 4).await.contains(cause)).await;
+}
+
+#[tokio::test]
+async fn only_an_administrator_gets_the_room_for_operators() {
+    let authority = Authority::new();
+    let rights = [("ops".to_owned(), Right::Administer), ("app".to_owned(), Right::Write("".into()))];
+    let cluster = Cluster::start(Protocol::Raft, 1, |node| {
+        (node.network.tls, node.roles) = (Some(tls(&authority.issue("node-1"))), Some(Roles::new(rights.clone())));
+        node.network.max_clients = 0;
+    });
+    let open = async |name| {
+        let tls = tls(&authority.issue(name));
+        Connection::<Call, Outcome>::open_as_operator(cluster.nodes[&1].address(), Some(&tls), None).await
+    };
+    wait_until(async || open("ops").await.is_ok() && open("node-2").await.is_ok()).await;
+    assert_has(&open("app").await.err().unwrap(), "it has 0 clients");
+}
+
+#[tokio::test]
+async fn the_metrics_count_connections_and_refusals() {
+    let (at, metrics, shell) = (address(), address(), Shell::new(&[]));
+    let node = shell.start(&format!("serve --id 1 --peers 1={at} --metrics {metrics} --max-clients 1"));
+    let active = keep_active(wait_for(async || open(&at).await.ok()).await);
+    for _ in 0..3 {
+        assert!(open(&at).await.is_err());
+    }
+    let page = scrape(&metrics).await;
+    for (name, value) in [("connections", 1), ("connections_limit", 1), ("refused_connections_total", 3)] {
+        assert_has(&page, &format!("proofmark_{name}{{kind=\"client\"}} {value}\n"));
+    }
+    assert_eq!(node.output().matches("the limit of 1 clients is reached").count(), 1);
+    drop(active);
+    wait_until(async || scrape(&metrics).await.contains("proofmark_connections{kind=\"client\"} 0\n")).await;
 }

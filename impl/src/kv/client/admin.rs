@@ -143,7 +143,10 @@ pub(in crate::kv) async fn statuses(
     for (id, address) in addresses {
         let ClientOptions { tls, attempt_timeout, .. } = options.clone();
         let ask = async move {
-            Connection::<Call, Outcome>::open(&address, tls.as_ref(), cluster).await?.call(Request::Status.into()).await
+            Connection::<Call, Outcome>::open_as_operator(&address, tls.as_ref(), cluster)
+                .await?
+                .call(Request::Status.into())
+                .await
         };
         tasks.spawn(async move {
             let status = match timeout(attempt_timeout, ask).await {

@@ -1,7 +1,7 @@
 //! Finds a node that takes a call, and repeats the call until one does.
 
 use super::{ClientError, ClientOptions, Result, after};
-use crate::drive::{Answer, Backoff, ClusterId, Connection, Identity, Refusal};
+use crate::drive::{Answer, Backoff, ClusterId, Connection, Hello, Identity, Refusal};
 use crate::kv::serve::Boxed;
 use crate::kv::{Call, LOCKS_VERSION, Outcome, Rejection, Request, Response, watches};
 use crate::locks::service;
@@ -159,7 +159,8 @@ impl Router {
     }
 
     async fn connect(&self, address: &str) -> std::result::Result<Connection<Call, Outcome>, String> {
-        let open = Connection::open(address, self.options.tls.as_ref(), self.cluster());
+        let hello = Hello::of_client(self.cluster(), self.options.is_operator || self.is_local);
+        let open = Connection::open_with(hello, address, self.options.tls.as_ref());
         let connection = open.await.map_err(|error| error.to_string())?;
         let (welcome, mut state) = (connection.welcome(), self.state.lock());
         if *state.cluster.get_or_insert(welcome.cluster) != welcome.cluster {

@@ -1,6 +1,7 @@
 //! Drives a [`Session`]: sends its requests, and renews its lease.
 
 use super::{Error, POLL, Result, Status, call, clock};
+use crate::drive::Refusal;
 use crate::locks::service::{Bug, Request, Response, Session, Ticket};
 use crate::{Planted, kv};
 use parking_lot::Mutex;
@@ -65,6 +66,7 @@ impl Keeper {
                 let next_poll = Instant::now() + POLL;
                 match self.send(request).await {
                     Ok(Response::Queued(_)) => sleep_until(next_poll).await,
+                    denied @ Err(Error::Cluster(kv::ClientError::Refused(Refusal::Denied(_)))) => return denied,
                     Err(Error::Cluster(_)) if persists => sleep_until(next_poll).await,
                     result => return result,
                 }
