@@ -51,6 +51,10 @@ pub const SUITES: &[Suite] = &[
         .taking(TIMED)
         .needing(&[Need::Unix, ETCD])
         .building("proofmark-kv", "--server"),
+    Suite::new("http", "the HTTP API, against etcd's gateway", "--profile store -p proofmark-store-benches -- http")
+        .taking(TIMED)
+        .needing(&[Need::Unix, ETCD])
+        .building("proofmark-kv", "--server"),
     Suite::new(
         "locks",
         "the lock service, against etcd and Redis",

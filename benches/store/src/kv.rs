@@ -1,6 +1,7 @@
-//! Three durable nodes on loopback, compared with etcd.
+//! Three durable nodes on loopback, compared with etcd, through their own protocols or through HTTP.
 
 mod etcd;
+mod http;
 pub mod locks;
 mod nodes;
 mod proofmark;
@@ -10,6 +11,7 @@ use crate::results::{self, Sample, name};
 use crate::{load, log};
 use anyhow::{Context, Result, ensure};
 use clap::{ValueEnum, value_parser};
+use http::Http;
 use nodes::{Addresses, Nodes};
 use proofmark_impl::replicated::Bytes;
 use proofmark_measurement::{Measurement, json};
@@ -19,10 +21,28 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
-use workload::{KEYS, Operation, Workload};
+use workload::{FILLING_CLIENTS, KEYS, Operation, Workload};
 
 #[derive(clap::Args)]
-pub struct Options {
+pub struct NativeOptions {
+    #[command(flatten)]
+    common: Options,
+    /// Number of connections that the clients share
+    #[arg(long, default_value = "1")]
+    connections: NonZeroUsize,
+}
+
+#[derive(clap::Args)]
+pub struct HttpOptions {
+    #[command(flatten)]
+    common: Options,
+    /// Nodes to which the clients connect
+    #[arg(long, value_delimiter = ',', default_value = "leader,follower")]
+    nodes: Vec<Role>,
+}
+
+#[derive(clap::Args)]
+struct Options {
     /// Our server: proofmark-kv or proofmark
     #[arg(long, value_name = "PROGRAM", default_value = "target/release/proofmark-kv")]
     server: PathBuf,
@@ -39,9 +59,6 @@ pub struct Options {
     #[arg(long, value_delimiter = ',', default_value = "1,16,64")]
     #[arg(value_parser = value_parser!(u16).range(1..=i64::from(KEYS)))]
     clients: Vec<u16>,
-    /// Number of connections that the clients share
-    #[arg(long, default_value = "1")]
-    connections: NonZeroUsize,
     /// Length of a run of puts; gets run for a quarter of it
     #[arg(long, default_value_t = 5_000, value_parser = value_parser!(u32).range(1..))]
     milliseconds: u32,
@@ -62,6 +79,21 @@ enum Contender {
     Etcd,
 }
 
+#[derive(Clone, Copy, ValueEnum)]
+enum Role {
+    Leader,
+    Follower,
+}
+
+/// The way in which the clients reach the store.
+#[derive(Clone, Copy)]
+enum Route {
+    /// The store's own protocol, over this many connections to the leader.
+    Native(NonZeroUsize),
+    /// HTTP, over one connection for each client.
+    Http(Role),
+}
+
 /// A connection to a store, and the way to run its servers. Clones share the connection.
 trait Store: Clone + Send + 'static {
     /// Name of the metric that is 1 on the leader.
@@ -73,6 +105,11 @@ trait Store: Clone + Send + 'static {
 
     /// Adds the arguments for the node at `index` to a server's command.
     fn configure(command: &mut Command, index: usize, nodes: &[Addresses], directory: &Path);
+
+    /// Like `configure`, for a node that serves HTTP at its client address.
+    fn configure_http(command: &mut Command, index: usize, nodes: &[Addresses], directory: &Path) {
+        Self::configure(command, index, nodes, directory);
+    }
 
     async fn connect(address: SocketAddr) -> Result<Self>;
 
@@ -94,8 +131,18 @@ struct Runs {
 
 type Results = BTreeMap<(Operation, u16, Contender), Runs>;
 
-/// Runs the suite and prints its measurements.
-pub fn run(options: &Options) -> Result<()> {
+/// Runs the suite `kv` and prints its measurements.
+pub fn run_native(options: &NativeOptions) -> Result<()> {
+    run::<proofmark::Connection, etcd::Connection>(&options.common, Route::Native(options.connections))
+}
+
+/// Runs the suite `http` and prints its measurements.
+pub fn run_http(options: &HttpOptions) -> Result<()> {
+    let at = |&role| run::<Http<proofmark::Connection>, Http<etcd::Connection>>(&options.common, Route::Http(role));
+    options.nodes.iter().try_for_each(at)
+}
+
+fn run<Ours: Store, Etcd: Store>(options: &Options, route: Route) -> Result<()> {
     for contender in results::turns(&options.only, NonZeroUsize::MIN) {
         eprintln!("{}", options.version(contender)?);
     }
@@ -104,12 +151,12 @@ pub fn run(options: &Options) -> Result<()> {
         let runtime = load::runtime()?;
         match contender {
             Contender::Proofmark | Contender::ProofmarkPaxos => {
-                runtime.block_on(turn::<proofmark::Connection>(options, contender, &mut results))
+                runtime.block_on(turn::<Ours>(options, route, contender, &mut results))
             }
-            Contender::Etcd => runtime.block_on(turn::<etcd::Connection>(options, contender, &mut results)),
+            Contender::Etcd => runtime.block_on(turn::<Etcd>(options, route, contender, &mut results)),
         }?;
     }
-    print(results, options.connections);
+    print(results, route);
     Ok(())
 }
 
@@ -137,17 +184,29 @@ impl Options {
 }
 
 /// Starts a new cluster, and runs each case once on it.
-async fn turn<S: Store>(options: &Options, contender: Contender, results: &mut Results) -> Result<()> {
+async fn turn<S: Store>(options: &Options, route: Route, contender: Contender, results: &mut Results) -> Result<()> {
     let flags: &[_] = if contender == Contender::ProofmarkPaxos { &["--protocol", "paxos"] } else { &[] };
     let nodes = Nodes::start::<S>(options.program(contender), flags, &options.directory)?;
-    let result = measure::<S>(options, contender, &nodes, results).await;
+    let result = measure::<S>(options, route, contender, &nodes, results).await;
     result
         .with_context(|| format!("{} failed; the logs of its nodes end with:\n{}cause", name(&contender), nodes.logs()))
 }
 
-async fn measure<S: Store>(options: &Options, contender: Contender, nodes: &Nodes, all: &mut Results) -> Result<()> {
+async fn measure<S: Store>(
+    options: &Options,
+    route: Route,
+    contender: Contender,
+    nodes: &Nodes,
+    all: &mut Results,
+) -> Result<()> {
     let leader = load::retry(async || nodes.leader(S::IS_LEADER)).await?;
-    let workload = Workload::<S>::prepare(leader, options.connections.get()).await?;
+    let most_clients = options.clients.iter().copied().fold(FILLING_CLIENTS, u16::max).into();
+    let workload = match route {
+        Route::Native(connections) => Workload::<S>::prepare(leader, connections.get()),
+        Route::Http(Role::Leader) => Workload::prepare(leader, most_clients),
+        Route::Http(Role::Follower) => Workload::prepare(nodes.other_than(leader), most_clients),
+    };
+    let workload = workload.await?;
     for &operation in &options.operations {
         // Gets cause no periodic work such as checkpoints, so a shorter run is representative.
         let divisor = if operation == Operation::Get { 4 } else { 1 };
@@ -176,12 +235,19 @@ async fn measure<S: Store>(options: &Options, contender: Contender, nodes: &Node
     workload.visit_all_keys(Operation::Get).await
 }
 
-fn print(results: Results, connections: NonZeroUsize) {
+fn print(results: Results, route: Route) {
     for ((operation, clients, contender), Runs { samples, syncs, raw_syncs }) in results {
         let subject = name(&contender);
-        let params = json!({ "operation": name(&operation), "clients": clients, "connections": connections });
-        results::print("kv", &subject, &params, "operations/s", &samples);
-        let print = |metric, values| Measurement::of("kv", &subject, params.clone(), metric, values).print();
+        let (suite, params) = match route {
+            Route::Native(connections) => {
+                ("kv", json!({ "operation": name(&operation), "clients": clients, "connections": connections }))
+            }
+            Route::Http(role) => {
+                ("http", json!({ "operation": name(&operation), "clients": clients, "node": name(&role) }))
+            }
+        };
+        results::print(suite, &subject, &params, "operations/s", &samples);
+        let print = |metric, values| Measurement::of(suite, &subject, params.clone(), metric, values).print();
         if operation == Operation::Put {
             print("syncs per node and operation", syncs);
         }

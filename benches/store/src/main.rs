@@ -21,7 +21,9 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[derive(Parser)]
 enum Suite {
     /// Three durable nodes on loopback, compared with etcd
-    Kv(kv::Options),
+    Kv(kv::NativeOptions),
+    /// The same nodes through their HTTP API, compared with etcd's gateway
+    Http(kv::HttpOptions),
     /// The lock service on three durable nodes, compared with etcd and Redis
     Locks(kv::locks::Options),
     /// Three nodes in one process, compared with openraft
@@ -33,7 +35,8 @@ enum Suite {
 fn main() -> ExitCode {
     let suite = Suite::parse();
     let result = interrupt::listen().and_then(|()| match suite {
-        Suite::Kv(options) => kv::run(&options),
+        Suite::Kv(options) => kv::run_native(&options),
+        Suite::Http(options) => kv::run_http(&options),
         Suite::Locks(options) => kv::locks::run(&options),
         Suite::Cluster(options) => cluster::run(&options),
         Suite::Log(options) => log::run(&options),

@@ -46,6 +46,11 @@ impl Nodes {
         Ok(self.addresses[index.context("no node is the leader")?].client)
     }
 
+    /// Returns the client address of another node.
+    pub fn other_than(&self, client: SocketAddr) -> SocketAddr {
+        self.addresses[usize::from(self.addresses[0].client == client)].client
+    }
+
     /// Returns the mean of each metric over the nodes.
     pub fn means<const N: usize>(&self, metrics: [&str; N]) -> Result<[f64; N]> {
         let pages = self.scrape()?;

@@ -22,6 +22,12 @@ impl Store for Connection {
         command.args(["--metrics", &nodes[index].metrics.to_string(), "--data-dir"]).arg(directory);
     }
 
+    fn configure_http(command: &mut Command, index: usize, nodes: &[Addresses], directory: &Path) {
+        let native: Vec<_> = nodes.iter().map(|node| Addresses { client: node.peer, ..*node }).collect();
+        Self::configure(command, index, &native, directory);
+        command.args(["--http", &nodes[index].client.to_string()]);
+    }
+
     async fn connect(address: SocketAddr) -> Result<Self> {
         let client = Client::new([address.to_string()], ClientOptions::default());
         client.status().await?;

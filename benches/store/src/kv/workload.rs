@@ -24,11 +24,11 @@ pub struct Workload<S> {
 }
 
 impl<S: Store> Workload<S> {
-    /// Connects to the leader of an empty cluster, and creates all keys.
-    pub async fn prepare(leader: SocketAddr, connections: usize) -> Result<Self> {
+    /// Connects to a node of an empty cluster, and creates all keys.
+    pub async fn prepare(node: SocketAddr, connections: usize) -> Result<Self> {
         let mut workload = Self { connections: Vec::new(), versions: (0..KEYS).map(|_| AtomicU64::new(0)).collect() };
         for _ in 0..connections {
-            workload.connections.push(S::connect(leader).await?);
+            workload.connections.push(S::connect(node).await?);
         }
         workload.visit_all_keys(Operation::Put).await?;
         Ok(workload)
@@ -41,7 +41,7 @@ impl<S: Store> Workload<S> {
 
     /// Applies an operation to each key once.
     pub async fn visit_all_keys(&self, operation: Operation) -> Result<()> {
-        let tasks = self.workers(operation, 64).map(|mut worker| async move {
+        let tasks = self.workers(operation, FILLING_CLIENTS).map(|mut worker| async move {
             while let Some(key) = worker.keys.pop() {
                 worker.apply(key).await?;
             }
@@ -97,4 +97,6 @@ fn value(key: u16, version: u64) -> Bytes {
 }
 
 pub const KEYS: u16 = 4_096;
+/// Number of clients that create the keys, and that read them back.
+pub const FILLING_CLIENTS: u16 = 64;
 const VALUE_BYTES: usize = 256;
