@@ -6,19 +6,23 @@ use crate::serve::reload::Hangups;
 use crate::serve::{Peers, Serve, config, peer_list, signal};
 use crate::{Exit, Failure, Result, note, program, quote, usage};
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Client, ClientOptions};
+use proofmark_impl::kv::{Client, ClientError, ClientOptions, Request, Response};
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::net::TcpListener;
+use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
+use std::time::Duration;
 use tokio::process::{ChildStdin, Command};
 use tokio::task::JoinSet;
 
 struct Cluster<'a> {
     settings: &'a Serve,
     peers: Peers,
+    /// The address of each node for `--http`, or none.
+    http: BTreeMap<NodeId, SocketAddr>,
     /// The nodes stop when these are closed.
     inputs: Vec<Option<ChildStdin>>,
     exits: JoinSet<(NodeId, io::Result<ExitStatus>)>,
@@ -27,17 +31,15 @@ struct Cluster<'a> {
 pub(crate) async fn run(settings: &Serve, size: u16, hangups: Hangups) -> Result {
     let peers: Peers = (1..=size).map(|id| (NodeId(id), format!("127.0.0.1:{}", settings.port + id - 1))).collect();
     settings.options(NodeId(1), &peers)?;
-    for address in peers.values() {
-        TcpListener::bind(address).map_err(|error| {
-            Failure(Exit::Io, format!("cannot listen on {address}: {error}; choose another --port"))
-        })?;
-    }
+    let http = http_addresses(settings, size)?;
+    peers.values().try_for_each(|address| check_free(address, "--port"))?;
+    http.values().try_for_each(|address| check_free(&address.to_string(), "--http"))?;
     remember(settings, size)?;
     let ids: Vec<_> = peers.keys().copied().collect();
     settings.warn_of_new_cluster(&ids);
     let found = if settings.has_data(&ids) { "Recovering the data" } else { "Found no data" };
     note(&format!("{found} in {}.", settings.data_dir().display()));
-    let mut cluster = Cluster { settings, peers, inputs: Vec::new(), exits: JoinSet::new() };
+    let mut cluster = Cluster { settings, peers, http, inputs: Vec::new(), exits: JoinSet::new() };
     let result = tokio::select! {
         biased;
         () = signal()? => Ok(()),
@@ -46,8 +48,26 @@ pub(crate) async fn run(settings: &Serve, size: u16, hangups: Hangups) -> Result
     };
     cluster.inputs.clear();
     // Nodes that take longer, such as paused ones, are killed.
-    let _ = tokio::time::timeout(std::time::Duration::from_secs(5), cluster.exits.join_all()).await;
+    let _ = tokio::time::timeout(Duration::from_secs(5), cluster.exits.join_all()).await;
     result
+}
+
+/// Gives the first node the port of `--http`, and the others the following ones.
+fn http_addresses(settings: &Serve, size: u16) -> Result<BTreeMap<NodeId, SocketAddr>> {
+    let Some(first) = settings.http.http else { return Ok(BTreeMap::new()) };
+    if first.port() == 0 || first.port().checked_add(size - 1).is_none() {
+        return Err(usage(format!("with --cluster {size}, --http needs a port from 1 to {}", u16::MAX - (size - 1))));
+    }
+    if first.port().abs_diff(settings.port) < size {
+        let (first, last) = (settings.port, settings.port + size - 1);
+        return Err(usage(format!("the nodes use ports {first} to {last} already; choose another --http or --port")));
+    }
+    Ok((0..size).map(|index| (NodeId(index + 1), SocketAddr::new(first.ip(), first.port() + index))).collect())
+}
+
+fn check_free(address: &str, flag: &str) -> Result {
+    let taken = |error| Failure(Exit::Io, format!("cannot listen on {address}: {error}; choose another {flag}"));
+    TcpListener::bind(address).map(drop).map_err(taken)
 }
 
 /// Refuses a directory of a cluster with other nodes or ports, since the members are stored with the data.
@@ -72,7 +92,7 @@ impl Cluster<'_> {
     async fn run(&mut self) -> Result {
         let nodes = self.peers.clone().into_keys().map(|id| self.start(id)).collect::<Result<String>>()?;
         tokio::select! {
-            () = wait_for_leader(&self.peers) => {}
+            () = wait_until_ready(&self.peers, !self.http.is_empty()) => {}
             Some(Ok((id, status))) = self.exits.join_next() => {
                 let log = fs::read_to_string(self.log(id)).unwrap_or_default();
                 let reason = log.lines().last().unwrap_or_default().trim_start_matches("error: ");
@@ -107,17 +127,19 @@ impl Cluster<'_> {
             command.arg("--restore").arg(std::path::absolute(file)?);
         }
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log).kill_on_drop(true).spawn()?;
-        let line =
-            format!("node {id}: {}, process {}, log {}\n", self.peers[&id], child.id().unwrap_or(0), path.display());
+        let http = self.http.get(&id).map(|address| format!(", {}", url(*address))).unwrap_or_default();
+        let (address, process) = (&self.peers[&id], child.id().unwrap_or(0));
+        let line = format!("node {id}: {address}{http}, process {process}, log {}\n", path.display());
         self.inputs.push(child.stdin.take());
         self.exits.spawn(async move { (id, child.wait().await) });
         Ok(line)
     }
 
     fn arguments(&self, id: NodeId) -> Vec<OsString> {
-        let words = format!("serve --id {id} --peers {} --data-dir", peer_list(&self.peers));
+        let http = self.http.get(&id).map(|address| format!(" --http {address}")).unwrap_or_default();
+        let words = format!("serve --id {id} --peers {}{http} --data-dir", peer_list(&self.peers));
         let own = words.split(' ').map(OsString::from).chain([self.settings.data_dir().into()]);
-        own.chain(self.settings.given.flags_except(&["cluster", "port", "data-dir", "restore"])).collect()
+        own.chain(self.settings.given.flags_except(&["cluster", "port", "http", "data-dir", "restore"])).collect()
     }
 
     fn log(&self, id: NodeId) -> PathBuf {
@@ -134,13 +156,46 @@ impl Cluster<'_> {
         for command in ["put greeting hello", "get greeting", "status"] {
             writeln!(out, "  {program} kv {command}")?;
         }
+        if let Some(url) = self.http.values().next().copied().map(url) {
+            writeln!(out, "\nThe same through etcd's HTTP API, which has keys and values in Base64:\n")?;
+            writeln!(out, r#"  curl {url}/v3/kv/put -d '{{"key": "Z3JlZXRpbmc=", "value": "aGVsbG8="}}'"#)?;
+            writeln!(out, r#"  curl {url}/v3/kv/range -d '{{"key": "Z3JlZXRpbmc="}}'"#)?;
+        }
         writeln!(out, "\nCtrl-C stops the nodes. Their data stays in {}.", self.settings.data_dir().display())
     }
 }
 
-async fn wait_for_leader(peers: &Peers) {
+fn url(address: SocketAddr) -> String {
+    if address.ip().is_unspecified() {
+        format!("http://127.0.0.1:{}", address.port())
+    } else {
+        format!("http://{address}")
+    }
+}
+
+/// Waits until the commands that [`Cluster::print_usage`] suggests work.
+async fn wait_until_ready(peers: &Peers, has_http: bool) {
     let client = Client::new(peers.values(), ClientOptions::default());
     while let Err(error) = client.revision().await {
         note(&format!("waiting for a leader: {error}"));
     }
+    let announced = async {
+        while serves_http(&client, peers).await != Ok(true) {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    if has_http && tokio::time::timeout(Duration::from_secs(30), announced).await.is_err() {
+        note("warning: the HTTP API may not work yet, since it needs all members once; see `kv status`");
+    }
+}
+
+/// Returns whether the nodes that are still members run and have announced their URLs. The first announcement also
+/// lets the cluster take the writes of the HTTP API.
+async fn serves_http(client: &Client, peers: &Peers) -> std::result::Result<bool, ClientError> {
+    let Response::ClientUrls(urls) = client.call(Request::ClientUrls { serializable: false }).await? else {
+        return Ok(false);
+    };
+    let mut view = client.member_list().await?;
+    view.members.retain(|id, _| peers.contains_key(id));
+    Ok(client.member_statuses(&view).await.iter().all(|(id, status)| status.is_ok() && urls.contains_key(id)))
 }

@@ -1,13 +1,14 @@
 //! Settings from a file and the environment, the forms of endpoints, and the metrics of the store.
 
-use crate::cluster::{Cluster, address, assert_has, patient, ports, wait_until};
+use crate::cluster::{Cluster, address, assert_has, in_time, patient, ports, wait_until};
+use crate::connections::scrape;
 use crate::process::{Process, Shell, send, suggested};
 use proofmark_impl::kv::{Client, Protocol};
 use rustix::process::Signal;
 use std::fs;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
+use tokio::net::{TcpListener, TcpStream};
 
 fn start_with(shell: &Shell, variables: &[(&str, &str)], line: &str) -> Process {
     let mut command = Shell::with_default_signals();
@@ -15,13 +16,21 @@ fn start_with(shell: &Shell, variables: &[(&str, &str)], line: &str) -> Process 
     shell.start_with(command, line)
 }
 
+/// Sends a request as curl does, and returns the response.
+async fn http(address: &str, request: &str, body: &str) -> String {
+    let (mut stream, mut response) = (TcpStream::connect(address).await.unwrap(), String::new());
+    let headers = format!("Host: {address}\r\nConnection: close\r\nContent-Type: application/x-www-form-urlencoded");
+    let request = format!("{request} HTTP/1.1\r\n{headers}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+    stream.write_all(request.as_bytes()).await.unwrap();
+    in_time(stream.read_to_string(&mut response)).await.unwrap();
+    response
+}
+
 /// Waits until the metrics have all of these lines.
 async fn wait_for_metrics(address: &str, lines: &[&str]) {
     wait_until(async || {
-        let (mut stream, mut page) = (TcpStream::connect(address).await.unwrap(), String::new());
-        stream.write_all(b"GET /metrics HTTP/1.1\r\nHost: node\r\n\r\n").await.unwrap();
-        let has = |page: &str, line| page.contains(&format!("\nproofmark_{line}"));
-        stream.read_to_string(&mut page).await.is_ok() && lines.iter().all(|line| has(&page, line))
+        let page = scrape(address).await;
+        lines.iter().all(|line| page.contains(&format!("\nproofmark_{line}")))
     })
     .await;
 }
@@ -96,13 +105,35 @@ async fn endpoints_may_be_urls_and_have_a_trailing_comma() {
 }
 
 #[tokio::test]
-async fn a_client_says_that_an_endpoint_speaks_http() {
-    let (at, metrics, shell) = (address(), address(), Shell::new(&[]));
-    let node = shell.start(&format!("serve --id 1 --peers 1={at} --metrics {metrics}"));
-    node.prints("listening on").await;
-    wait_until(async || {
-        let output = shell.run(&format!("kv get a --timeout 500ms --endpoints http://{metrics}"), 4).await;
-        output.contains(&format!("{metrics}: this is an HTTP port"))
-    })
-    .await;
+async fn a_local_cluster_serves_http_on_three_ports_and_its_examples_work() {
+    let (port, first) = (ports(), ports());
+    let shell = Shell::new(&[format!("127.0.0.1:{port}")]);
+    let serve = |http: u16| format!("serve --cluster 3 --port {port} --election-timeout 400ms --http 127.0.0.1:{http}");
+    let taken = TcpListener::bind(("127.0.0.1", ports() + 2)).await.unwrap();
+    let last = taken.local_addr().unwrap();
+    let output = shell.run(&serve(last.port() - 2), 74).await;
+    assert!(output.contains(&format!("cannot listen on {last}")) && output.contains("another --http"), "{output}");
+    for (http, cause) in [(0, "from 1 to 65533"), (65_534, "from 1 to 65533"), (port - 2, "the nodes use ports")] {
+        assert_has(&shell.run(&serve(http), 2).await, cause);
+    }
+    assert!(!shell.directory.path().join("proofmark-data").exists());
+
+    let cluster = shell.start(&serve(first));
+    let output = cluster.prints("Ctrl-C").await;
+    for node in 0..3 {
+        let at = format!("127.0.0.1:{}", first + node);
+        assert_has(&output, &format!("node {}: 127.0.0.1:{}, http://{at}, ", node + 1, port + node));
+        assert_has(&http(&at, "GET /version", "").await, "etcdserver");
+    }
+    let mut response = String::new();
+    for example in output.lines().filter_map(|line| line.strip_prefix("  curl http://")) {
+        let words = shlex::split(example).unwrap();
+        let (at, path) = words[0].split_once('/').unwrap();
+        response = http(at, &format!("POST /{path}"), &words[2]).await;
+    }
+    assert_has(&response, "aGVsbG8=");
+    assert_eq!(shell.kv("get greeting").await, "hello\n");
+
+    let wrong_port = format!("kv get a --timeout 500ms --endpoints http://127.0.0.1:{first}");
+    wait_until(async || shell.run(&wrong_port, 4).await.contains("this is an HTTP port")).await;
 }

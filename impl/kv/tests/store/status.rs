@@ -43,7 +43,9 @@ async fn followers_are_healthy_when_only_this_client_cannot_use_the_leader(proto
     for address in &addresses[1..] {
         Client::new([address], patient()).status().await.unwrap();
     }
-    let _leader = founder(protocol, 1, &addresses, |options| options.network.max_clients = 0);
+    let _leader = founder(protocol, 1, &addresses, |options| {
+        (options.network.max_clients, options.network.max_operators) = (0, 0);
+    });
     let shell = Shell::new(&addresses);
     let members = wait_for(async || {
         Some(members(&shell).await.0).filter(|members| members[1..].iter().all(|member| member["error"].is_null()))

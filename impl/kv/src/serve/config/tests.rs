@@ -52,6 +52,14 @@ fn variables_of_clients_and_of_kubernetes_are_not_settings() {
 }
 
 #[test]
+fn a_flag_without_a_value_is_true_or_false() {
+    assert_eq!(file("http-insecure = true").unwrap(), "--http-insecure");
+    assert_eq!(collect("--config HERE/node.toml", "HTTP_INSECURE=FALSE", "http-insecure = true").unwrap(), "");
+    assert_eq!(collect("--http-insecure", "HTTP_INSECURE=0", "").unwrap(), "--http-insecure");
+    assert_refused(collect("", "HTTP_INSECURE=maybe", ""), &["PROOFMARK_HTTP_INSECURE", "true or false"]);
+}
+
+#[test]
 fn peers_are_a_text_a_list_or_a_table() {
     for peers in ["peers = '1=a:1,2=b:2'", "peers = ['1=a:1', '2=b:2']", "[peers]\n1 = 'a:1'\n2 = 'b:2'"] {
         assert_eq!(file(peers).unwrap(), "--peers=1=a:1,2=b:2");
