@@ -43,6 +43,8 @@ impl Survey {
         let mut view = client.status().await?;
         let (start, mut committed, mut outdated) = (Instant::now(), None, BTreeMap::new());
         loop {
+            // A member that hangs delays a round so long that the other answers are out of date at its end.
+            let is_last = start.elapsed() >= PATIENCE;
             let answers = client.member_statuses(&view).await;
             let rank = |status: &&StatusResponse| (leads(status), status.log.term, status.log.commit_index);
             let latest = answers.values().flatten().max_by_key(rank).unwrap_or(&view).clone();
@@ -52,7 +54,7 @@ impl Survey {
             let mut survey = Self { view: latest, answers, committed, outdated };
             let is_healthy = survey.answers.values().flatten().all(|status| survey.problem_of(status).is_none());
             // Followers may still name a leader that has just failed.
-            if is_complete && is_healthy && leads(&survey.view) || start.elapsed() >= PATIENCE {
+            if is_complete && is_healthy && leads(&survey.view) || is_last {
                 survey.view.members = view.members;
                 return Ok(survey);
             }
