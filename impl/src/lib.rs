@@ -18,6 +18,8 @@ pub mod raft;
 pub mod replicated;
 pub mod sharding;
 mod sync;
+#[cfg_attr(not(feature = "kv"), allow(dead_code, reason = "only the store needs positions and weights"))]
+mod tree;
 pub mod two_phase;
 #[cfg(feature = "wal")]
 pub mod wal;

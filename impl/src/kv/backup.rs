@@ -1,11 +1,15 @@
 //! Snapshots for operators: their file format, and their transfer in parts.
 
+mod encoder;
+
 use super::history::History;
-use super::{Outcome, Rejection, Response, SnapshotResponse, Store};
+use super::{Outcome, Rejection, Response, SnapshotResponse, Store, leases};
 use crate::locks::service::Locks;
 use crate::replicated::Bytes;
+use encoder::Encoder;
 use proofmark_core::Time;
 use std::collections::BTreeMap;
+use std::io::{self, BufRead, Read};
 use std::time::Duration;
 
 /// The keys, leases and locks' data of a store at one revision, read from a snapshot file.
@@ -15,37 +19,71 @@ pub struct Backup {
     pub(super) checksum: u32,
 }
 
-/// The snapshots that clients are downloading from a node, with the time of the last request.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Downloads(BTreeMap<u64, (Bytes, Time)>);
+/// The snapshots that clients are downloading from a node.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Downloads {
+    by_id: BTreeMap<u64, Download>,
+    /// The greatest size of a part.
+    pub(super) part_bytes: usize,
+}
+
+/// A snapshot that is encoded as its parts are asked for.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Download {
+    encoder: Encoder,
+    /// The bytes from the start of the latest part on. A client asks for that part again if the answer is lost.
+    buffer: Vec<u8>,
+    /// The number of bytes before the buffer.
+    offset: u64,
+    /// The time of the latest request.
+    used: Time,
+}
 
 impl Backup {
-    /// The greatest size of a snapshot file.
-    pub const MAX_BYTES: u64 = 1 << 30;
+    /// The greatest size of a snapshot file. It has room for the greatest quota and the data of the locks.
+    pub const MAX_BYTES: u64 = 3 << 30;
 
     /// Reads the contents of a snapshot file.
     ///
     /// # Errors
     /// If they are not a snapshot, are damaged, or have an unknown version.
     pub fn read(file: &[u8]) -> Result<Self, String> {
-        let damaged = || "the snapshot is damaged or incomplete".to_owned();
-        let rest = file.strip_prefix(MAGIC).ok_or("this is not a snapshot of the store")?;
-        let (&version, rest) = rest.split_first().ok_or_else(damaged)?;
-        if ![VERSION, VERSION_WITH_LOCKS].contains(&version) {
-            return Err(format!("the snapshot has version {version}, but this program reads versions 1 and 2"));
-        }
+        let damaged = || DAMAGED.to_owned();
+        let (version, rest) = split_header(file)?;
         let (body, checksum) = rest.split_last_chunk().ok_or_else(damaged)?;
-        let checksum = u32::from_le_bytes(*checksum);
-        if checksum != crc32fast::hash(&file[..file.len() - 4]) {
+        if crc32fast::hash(file) != CRC_RESIDUE {
             return Err(damaged());
         }
         let ((changes, keys, leases), rest) = postcard::take_from_bytes(body).map_err(|_| damaged())?;
+        let leases = leases::Decoded::with_keys(leases, &keys);
         let mut store = Box::new(Store { changes, keys, leases, ..Store::default() });
         store.history = History::after(store.revision());
         if version == VERSION_WITH_LOCKS {
             store.tail.locks = Locks::restore(postcard::from_bytes(rest).map_err(|_| damaged())?);
         }
-        Ok(Self { store, checksum })
+        Ok(Self { store, checksum: u32::from_le_bytes(*checksum) })
+    }
+
+    /// Verifies the checksum of a snapshot file without keeping it in memory. Returns its revision and its number of
+    /// keys.
+    ///
+    /// # Errors
+    /// If reading fails, or with [`io::ErrorKind::InvalidData`] for the same reasons as [`Self::read`].
+    pub fn verify(mut file: impl BufRead) -> io::Result<(u64, u64)> {
+        let invalid = |problem| io::Error::new(io::ErrorKind::InvalidData, problem);
+        let (mut start, mut hasher) = (Vec::new(), crc32fast::Hasher::new());
+        file.by_ref().take(START_BYTES).read_to_end(&mut start)?;
+        let (_, rest) = split_header(&start).map_err(invalid)?;
+        hasher.update(&start);
+        while let bytes @ [_, ..] = file.fill_buf()? {
+            let count = bytes.len();
+            hasher.update(bytes);
+            file.consume(count);
+        }
+        match postcard::take_from_bytes::<(u64, u64)>(rest) {
+            Ok(((changes, keys), _)) if hasher.finalize() == CRC_RESIDUE => Ok((changes.saturating_add(1), keys)),
+            _ => Err(invalid(DAMAGED.to_owned())),
+        }
     }
 
     /// Returns the revision.
@@ -61,48 +99,151 @@ impl Backup {
 
 impl Downloads {
     pub(super) fn is_full(&self) -> bool {
-        self.0.len() >= DOWNLOADS
+        self.by_id.len() >= DOWNLOADS
     }
 
     /// Takes a snapshot, and returns its first part.
     pub(super) fn start(&mut self, id: u64, now: Time, store: &Store) -> Outcome {
-        self.0.insert(id, (encode(store).into(), now));
+        self.by_id.insert(id, Download { encoder: Encoder::new(store), buffer: Vec::new(), offset: 0, used: now });
         self.part(id, 0, now)
     }
 
+    /// Returns the next part, or the latest one again. The exact number of remaining bytes is known only near the end.
+    /// Before that, the answer has a lower bound that is not 0.
     pub(super) fn part(&mut self, id: u64, offset: u64, now: Time) -> Outcome {
-        let (file, _) = self.0.remove(&id).ok_or(Rejection::SnapshotNotFound)?;
-        let rest = file.get(offset as usize..).ok_or(Rejection::SnapshotNotFound)?;
-        let blob = file.slice_ref(&rest[..rest.len().min(PART_BYTES)]);
-        let remaining_bytes = (rest.len() - blob.len()) as u64;
-        if remaining_bytes > 0 {
-            self.0.insert(id, (file, now));
+        let download = self.by_id.get_mut(&id).ok_or(Rejection::SnapshotNotFound)?;
+        let Download { encoder, buffer, .. } = download;
+        let received = offset.checked_sub(download.offset).filter(|received| *received <= buffer.len() as u64);
+        buffer.drain(..received.ok_or(Rejection::SnapshotNotFound)? as usize);
+        (download.offset, download.used) = (offset, now);
+        encoder.fill(buffer, self.part_bytes);
+        let (part, rest) = buffer.split_at(buffer.len().min(self.part_bytes));
+        let (blob, mut remaining_bytes) = (Bytes::copy_from_slice(part), rest.len() as u64);
+        if !encoder.is_done() {
+            remaining_bytes += encoder.least_bytes().saturating_sub(offset + buffer.len() as u64).max(1);
+        }
+        if remaining_bytes == 0 {
+            self.by_id.remove(&id).into_iter().for_each(|download| download.encoder.discard());
         }
         Ok(Response::Snapshot(SnapshotResponse { id, blob, remaining_bytes }))
     }
 
     /// Drops the snapshots whose clients have gone.
     pub(super) fn expire(&mut self, now: Time) {
-        self.0.retain(|_, (_, used)| now - *used < IDLE);
+        let idle = self.by_id.extract_if(.., |_, download| now - download.used >= IDLE);
+        idle.for_each(|(_, download)| download.encoder.discard());
+    }
+}
+
+impl Default for Downloads {
+    fn default() -> Self {
+        Self { by_id: BTreeMap::new(), part_bytes: 1 << 20 }
     }
 }
 
 /// Returns the contents of a snapshot file.
 pub(super) fn encode(store: &Store) -> Vec<u8> {
-    let version = if store.locks().is_unused() { VERSION } else { VERSION_WITH_LOCKS };
-    let contents = (MAGIC, version, store.changes, &store.keys, &store.leases);
-    let mut file = postcard::to_allocvec(&contents).expect("postcard can write the store");
-    if version == VERSION_WITH_LOCKS {
-        file = postcard::to_extend(&store.locks().save(), file).expect("postcard can write the locks");
+    let (mut encoder, mut file) = (Encoder::new(store), Vec::new());
+    while !encoder.is_done() {
+        encoder.fill(&mut file, usize::MAX);
     }
-    file.extend(crc32fast::hash(&file).to_le_bytes());
     file
+}
+
+/// Returns the version of a snapshot file, and the bytes after it.
+fn split_header(file: &[u8]) -> Result<(u8, &[u8]), String> {
+    match file.strip_prefix(MAGIC).ok_or("this is not a snapshot of the store")?.split_first().ok_or(DAMAGED)? {
+        (&version @ (VERSION | VERSION_WITH_LOCKS), rest) => Ok((version, rest)),
+        (version, _) => Err(format!("the snapshot has version {version}, but this program reads versions 1 and 2")),
+    }
 }
 
 const MAGIC: &[u8; 8] = b"PMKVSNAP";
 /// Commit `9568bec` reads and writes only this version.
 const VERSION: u8 = 1;
 const VERSION_WITH_LOCKS: u8 = 2;
+/// The first bytes of a file, which have its revision and its number of keys.
+const START_BYTES: u64 = 32;
+/// The CRC-32 of any bytes that end with the CRC-32 of those before.
+const CRC_RESIDUE: u32 = 0x2144_DF1C;
+const DAMAGED: &str = "the snapshot is damaged or incomplete";
 const DOWNLOADS: usize = 2;
-const PART_BYTES: usize = 1 << 20;
 const IDLE: Duration = Duration::from_secs(5);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kv::{Command, KeyRange, PutRequest, Request};
+    use crate::locks::service;
+    use crate::replicated::StateMachine;
+    use fastrand::Rng;
+
+    fn execute(store: &mut Store, request: Request) {
+        store.apply(&Command::Client(request.into())).unwrap();
+    }
+
+    /// Returns a store with locks, and with keys in several leases.
+    fn store(keys: u16) -> Store {
+        let mut store = Store::default();
+        execute(&mut store, Request::Lock(service::Request::Open { nonce: 1, lease_ms: 1_000 }));
+        (0..9).for_each(|_| execute(&mut store, Request::LeaseGrant { ttl_ms: 1_000 }));
+        for number in 0..keys {
+            let (key, lease) = (Bytes::from(number.to_string()), u64::from(number % 4));
+            execute(&mut store, Request::Put(PutRequest { value: key.clone(), key, lease }));
+        }
+        store
+    }
+
+    fn part(outcome: Outcome) -> SnapshotResponse {
+        let Ok(Response::Snapshot(part)) = outcome else { panic!("{outcome:?}") };
+        part
+    }
+
+    #[test]
+    fn the_parts_are_the_file_of_the_first_request_although_some_are_repeated() {
+        for (seed, (keys, part_bytes)) in (0..).zip([(0, 1), (50, 1), (50, 7), (2_000, 999), (20_000, 1 << 20)]) {
+            let (mut rng, mut store, now) = (Rng::with_seed(seed), store(keys), Time::default());
+            let contents = (MAGIC, 2_u8, store.changes, &store.keys, &store.leases, store.locks().save());
+            let mut expected = postcard::to_allocvec(&contents).unwrap();
+            expected.extend(crc32fast::hash(&expected).to_le_bytes());
+
+            let (mut downloads, mut file) = (Downloads { part_bytes, ..Downloads::default() }, Vec::new());
+            let mut next = part(downloads.start(1, now, &store));
+            execute(&mut store, Request::DeleteRange(KeyRange::prefix("")));
+            while next.remaining_bytes > 0 {
+                assert!((1..=part_bytes).contains(&next.blob.len()));
+                assert!(file.len() + next.blob.len() + next.remaining_bytes as usize <= expected.len());
+                let is_lost = rng.u8(..4) == 0;
+                file.extend(if is_lost { &[] } else { &next.blob[..] });
+                next = part(downloads.part(1, file.len() as u64, now));
+            }
+            file.extend(next.blob);
+            assert!(file == expected && downloads.by_id.is_empty(), "{keys} keys in parts of {part_bytes} bytes");
+            assert_eq!(Backup::verify(&file[..]).unwrap(), (u64::from(keys) + 1, u64::from(keys)));
+        }
+    }
+
+    #[test]
+    fn a_wrong_offset_is_refused_but_only_silence_ends_a_download() {
+        let (mut downloads, now) = (Downloads { part_bytes: 100, ..Downloads::default() }, Time::default());
+        part(downloads.start(1, now, &store(100)));
+        let second = part(downloads.part(1, 100, now));
+        for offset in [0, 99, 1_000, u64::MAX] {
+            assert_eq!(downloads.part(1, offset, now), Err(Rejection::SnapshotNotFound));
+        }
+        downloads.expire(now + IDLE / 2);
+        assert_eq!(part(downloads.part(1, 100, now)), second);
+        downloads.expire(now + IDLE);
+        assert_eq!(downloads.part(1, 100, now), Err(Rejection::SnapshotNotFound));
+    }
+
+    #[test]
+    fn verification_refuses_each_damaged_or_shortened_file() {
+        let file = encode(&store(5));
+        for at in 0..file.len() {
+            let mut damaged = file.clone();
+            damaged[at] ^= 1 << (at % 8);
+            assert!(Backup::verify(&damaged[..]).is_err() && Backup::verify(&file[..at]).is_err(), "byte {at}");
+        }
+    }
+}

@@ -6,8 +6,10 @@
 
 use super::LeaseResponse;
 use super::leases::Leases;
+use super::store::StepKeys;
 use proofmark_core::Time;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 use std::time::Duration;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -18,20 +20,27 @@ pub(super) struct Expiry {
     queue: BTreeSet<(Time, u64)>,
     /// The latest renewal that has got a deadline.
     seen: u64,
+    /// The place in the queue at which the search for outdated renewals continues.
+    swept: (Time, u64),
 }
 
 impl Expiry {
-    /// Starts the time of new renewals.
+    /// Starts the time of new renewals, and forgets outdated ones. After a restart with millions of leases, this takes
+    /// many calls, and the last leases end that much later.
     pub(super) fn update(&mut self, now: Time, leases: &Leases) {
-        for (renewal, ttl_ms) in leases.renewals_after(self.seen) {
+        for (renewal, ttl_ms) in leases.renewals_after(self.seen).take(STARTED) {
             let deadline = now + Duration::from_millis(ttl_ms);
             self.deadlines.insert(renewal, deadline);
             self.queue.insert((deadline, renewal));
             self.seen = renewal;
         }
-        if self.deadlines.len() > 2 * leases.len() {
-            self.deadlines.retain(|renewal, _| leases.renewed_by(*renewal).is_some());
-            self.queue.retain(|(_, renewal)| self.deadlines.contains_key(renewal));
+        if self.queue.len() > 2 * leases.len() {
+            let end = self.queue.range(self.swept..).nth(EXAMINED).copied();
+            let range = (Bound::Included(self.swept), end.map_or(Bound::Unbounded, Bound::Excluded));
+            for (_, renewal) in self.queue.extract_if(range, |(_, renewal)| leases.renewed_by(*renewal).is_none()) {
+                self.deadlines.remove(&renewal);
+            }
+            self.swept = end.unwrap_or_default();
         }
     }
 
@@ -44,8 +53,20 @@ impl Expiry {
 
     /// Removes and returns renewals whose time is over.
     pub(super) fn take(&mut self, now: Time, leases: &Leases) -> Vec<u64> {
-        let due = self.queue.extract_if(..=(now, u64::MAX), |_| true).map(|(_, renewal)| renewal);
-        due.filter(|&renewal| leases.renewed_by(renewal).is_some()).take(BATCH).collect()
+        let (mut expired, mut keys) = (Vec::new(), 0);
+        for (_, renewal) in self.queue.extract_if(..=(now, u64::MAX), |_| true).take(EXAMINED) {
+            let Some(id) = leases.renewed_by(renewal) else {
+                self.deadlines.remove(&renewal);
+                continue;
+            };
+            expired.push(renewal);
+            // The end of a lease with more keys only hides them.
+            keys += Some(leases.most_keys(id)).filter(|keys| *keys <= StepKeys::default().0).unwrap_or(0);
+            if expired.len().max(keys) >= BATCH {
+                break;
+            }
+        }
+        expired
     }
 
     /// Returns the milliseconds that a lease has left.
@@ -56,5 +77,43 @@ impl Expiry {
 }
 
 const RETRY: Duration = Duration::from_millis(500);
-/// The number of leases that end with one tick, so that clients are served in between.
+/// The number of leases, or of their keys, that end with one tick, so that clients are served in between.
 const BATCH: usize = 4_096;
+/// The number of renewals that get their deadlines with one tick.
+const STARTED: usize = 16_384;
+/// The number of renewals that one search examines. If half of them are outdated, it keeps up with the new ones.
+const EXAMINED: usize = 2 * STARTED;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn many_leases_end_in_batches_and_none_ends_early() {
+        let (mut leases, mut expiry, mut now) = (Leases::default(), Expiry::default(), Time::default());
+        (0..STARTED + 10).for_each(|_| assert!(leases.grant(1_000).is_ok()));
+        expiry.update(now, &leases);
+        assert_eq!(expiry.deadlines.len(), STARTED);
+        for tick in 1..=15 {
+            now = now + Duration::from_millis(100);
+            expiry.update(now, &leases);
+            let expired = expiry.expired(now, &leases);
+            assert!(expired.len() <= if tick < 10 { 0 } else { BATCH });
+            assert!(expired.into_iter().all(|id| leases.revoke(id).is_ok()));
+        }
+        expiry.update(now, &leases);
+        assert_eq!((leases.len(), expiry.queue.len(), expiry.deadlines.len()), (0, 0, 0));
+    }
+
+    #[test]
+    fn outdated_renewals_are_forgotten_in_steps() {
+        let (mut leases, mut expiry, now) = (Leases::default(), Expiry::default(), Time::default());
+        (0..EXAMINED + 10).for_each(|_| assert!(leases.grant(1_000).is_ok()));
+        (0..3).for_each(|_| expiry.update(now, &leases));
+        (2..=leases.len() as u64).for_each(|id| assert!(leases.revoke(id).is_ok()));
+        expiry.update(now, &leases);
+        assert_eq!(expiry.deadlines.len(), 11);
+        expiry.update(now, &leases);
+        assert!(expiry.deadlines.keys().eq(&[1]) && expiry.queue.len() == 1);
+    }
+}

@@ -1,18 +1,49 @@
 //! The latest changes of keys, for watches.
+//!
+//! A change keeps the keys that it has replaced or deleted. Each of them was either in the store before the oldest
+//! change, or put by a change that is still there. So the store and its history together hold at most the quota, the
+//! history's limit and one revision.
 
-use super::keyspace::{Page, size};
-use super::{Event, Rejection, WatchRequest, WatchResponse};
-use serde::{Deserialize, Serialize};
-use std::collections::VecDeque;
+use super::contents::{Seq, compare_by};
+use super::keyspace::{Keys, Keyspace};
+use super::size::{Page, Size};
+use super::{ANSWER_BYTES, Event, KeyRange, KeyValue, Rejection, WatchRequest, WatchResponse};
+use crate::tree::{Tree, Weight};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::sync::Arc;
 
 /// The events of the latest revisions. It is part of the state machine, so a watch can continue at any node.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Default)]
 pub(super) struct History {
-    events: VecDeque<Event>,
+    /// The changes by their revision and their number.
+    changes: Tree<(u64, u64), Change, Size>,
+    next_number: u64,
+    /// The oldest revision that can be watched.
+    oldest: u64,
+    /// The first revision that has not come from a snapshot. Snapshots lack the previous keys.
+    oldest_with_previous: u64,
+}
+
+/// The effect of one operation.
+#[derive(Clone)]
+pub(super) enum Change {
+    /// A key, and the same key as it was before.
+    Put(Arc<KeyValue>, Option<Arc<KeyValue>>),
+    /// The deleted keys, as they were before. Their events are made when a watch needs them.
+    Delete(Arc<Keyspace>),
+}
+
+/// The format in snapshots.
+#[derive(Serialize, Deserialize)]
+#[serde(rename = "History")]
+struct Stored<E> {
+    events: E,
     bytes: u64,
-    /// The oldest revision whose events are all there.
     oldest: u64,
 }
+
+/// For each event of an answer, the key as it was before.
+pub(super) type Previous = Vec<Option<Arc<KeyValue>>>;
 
 impl History {
     /// Returns a history without the revisions up to this one.
@@ -20,42 +51,166 @@ impl History {
         Self { oldest: revision + 1, ..Self::default() }
     }
 
-    /// Adds an event, and drops the oldest ones beyond `limit` bytes. The latest revision stays whole, so that a large
-    /// deletion does not end the watches that are up to date.
-    pub(super) fn push(&mut self, event: Event, limit: u64) {
-        self.bytes += size(event.kv());
-        let latest = event.kv().mod_revision;
-        self.events.push_back(event);
-        while self.bytes > limit
-            && let Some(dropped) = self.events.pop_front_if(|oldest| oldest.kv().mod_revision < latest)
+    /// Adds a change, and drops the oldest revisions while the events exceed `limit` bytes. The latest revision stays,
+    /// so that a large deletion does not end the watches that are up to date.
+    pub(super) fn push(&mut self, revision: u64, change: Change, limit: u64) {
+        self.append(revision, change);
+        let excess = self.changes.weight().bytes().saturating_sub(limit);
+        if excess > 0
+            && let Some((&(last, _), _)) = self.changes.at(self.changes.position_by_weight(|sum| sum.bytes() >= excess))
         {
-            self.bytes -= size(dropped.kv());
-            self.oldest = dropped.kv().mod_revision + 1;
+            let kept = revision.min(last + 1);
+            if !self.changes.drain(0..self.changes.rank(&(kept, 0))).is_empty() {
+                self.oldest = kept;
+            }
         }
+    }
+
+    fn append(&mut self, revision: u64, change: Change) {
+        self.changes.insert((revision, self.next_number), change);
+        self.next_number += 1;
     }
 
     pub(super) fn oldest(&self) -> u64 {
         self.oldest
     }
 
-    /// Returns the next events of a watch, in a store at `revision`. An answer has all events of a revision or none.
-    pub(super) fn watch(&self, watch: &WatchRequest, revision: u64) -> Result<WatchResponse, Rejection> {
-        if watch.start_revision < self.oldest {
-            return Err(Rejection::Compacted { oldest: self.oldest });
+    /// Returns the next events of a watch, in a store at `revision`. An answer has all events of a revision or none. If
+    /// they count more than `revision_bytes`, or have more values than any answer, the revision is compacted for this
+    /// watch.
+    pub(super) fn watch(
+        &self,
+        WatchRequest { range, start_revision }: &WatchRequest,
+        with_previous: bool,
+        revision: u64,
+        revision_bytes: u64,
+    ) -> Result<(WatchResponse, Previous), Rejection> {
+        let oldest = self.oldest.max(if with_previous { self.oldest_with_previous } else { 0 });
+        if *start_revision < self.oldest {
+            return Err(Rejection::Compacted { oldest });
         }
-        let first = self.events.partition_point(|event| event.kv().mod_revision < watch.start_revision);
-        let (mut events, mut page, mut last) = (Vec::new(), Page::new(0), 0);
-        for (scanned, event) in self.events.range(first..).enumerate() {
-            let (next_revision, matches) = (event.kv().mod_revision, watch.range.contains(&event.kv().key));
-            if (matches && !page.take(event.kv()) || scanned >= SCAN) && next_revision > last {
-                return Ok(WatchResponse { events, next_revision });
+        let mut next_revision = (revision + 1).max(*start_revision);
+        let (mut events, mut previous, mut page) = (Vec::new(), Vec::new(), Page::new(0));
+        // The current revision, the number of events before it, and the size of its events.
+        let (mut current, mut before, mut total) = (0, 0, Size::default());
+        for (scanned, (&(revision, _), change)) in self.changes.iter_from(&(*start_revision, 0)).enumerate() {
+            if revision > current && (page.is_full() || scanned >= SCAN) {
+                next_revision = revision;
+                break;
+            } else if revision > current {
+                (current, before, total) = (revision, events.len(), Size::default());
             }
-            events.extend(matches.then(|| event.clone()));
-            last = next_revision;
+            let Some(size) = change.weigh(range, with_previous) else { continue };
+            total = total + size;
+            let is_too_large = total.bytes() > revision_bytes || total.value_bytes > ANSWER_BYTES;
+            if revision < oldest || is_too_large && before == 0 {
+                return Err(Rejection::Compacted { oldest: oldest.max(revision + 1) });
+            } else if is_too_large {
+                next_revision = revision;
+                events.truncate(before);
+                previous.truncate(before);
+                break;
+            }
+            page.take(size);
+            for (event, old) in change.events(revision, range) {
+                events.push(event);
+                previous.extend(with_previous.then(|| old.cloned()));
+            }
         }
-        Ok(WatchResponse { events, next_revision: watch.start_revision.max(revision + 1) })
+        Ok((WatchResponse { events, next_revision }, previous))
+    }
+
+    fn events(&self) -> impl Iterator<Item = Event> {
+        let events = self.changes.iter().flat_map(|(&(revision, _), change)| change.events(revision, &ALL));
+        events.map(|(event, _)| event)
     }
 }
 
-/// The number of events after which an answer ends, also if none matches. It limits the time of a step.
+impl Change {
+    /// Returns the size of its events in a range, if there are any. Their previous values count if they are wanted.
+    fn weigh(&self, range: &KeyRange, with_previous: bool) -> Option<Size> {
+        let (events, previous) = match self {
+            Self::Put(kv, _) if !range.contains(&kv.key) => return None,
+            Self::Put(kv, old) => (Size::of(kv), old.as_ref().map_or_else(Size::default, Size::of)),
+            Self::Delete(keys) => {
+                let deleted = keys.weigh(range);
+                (Size { value_bytes: 0, ..deleted }, deleted)
+            }
+        };
+        let value_bytes = events.value_bytes + if with_previous { previous.value_bytes } else { 0 };
+        (events.keys > 0).then_some(Size { value_bytes, ..events })
+    }
+
+    /// Returns its events in a range, each with the key as it was before.
+    fn events(
+        &self,
+        mod_revision: u64,
+        range: &KeyRange,
+    ) -> impl Iterator<Item = (Event, Option<&Arc<KeyValue>>)> + use<'_> {
+        let (put, deleted) = match self {
+            Self::Put(kv, old) => (range.contains(&kv.key).then(|| (Event::Put(kv.clone()), old.as_ref())), None),
+            Self::Delete(keys) => (None, Some(keys.range(range))),
+        };
+        put.into_iter().chain(deleted.into_iter().flatten().map(move |old| {
+            (Event::Delete(Arc::new(KeyValue { key: old.key.clone(), mod_revision, ..KeyValue::default() })), Some(old))
+        }))
+    }
+}
+
+impl Weight<Change> for Size {
+    fn of(change: &Change) -> Self {
+        match change {
+            Change::Put(kv, _) => Self::of(kv),
+            Change::Delete(keys) => Self { value_bytes: 0, ..keys.size() },
+        }
+    }
+
+    fn is_large(self) -> bool {
+        self.is_slow_to_free()
+    }
+}
+
+compare_by!(History, |history| (history.events(), history.oldest));
+
+impl Serialize for History {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let size = self.changes.weight();
+        let events = Seq(size.keys as usize, || self.events());
+        Stored { events, bytes: size.bytes(), oldest: self.oldest }.serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for History {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let Stored::<Vec<Event>> { events, oldest, .. } = Stored::deserialize(deserializer)?;
+        let oldest_with_previous = events.last().map_or(0, |last| last.kv().mod_revision.saturating_add(1));
+        let mut history = Self { oldest, oldest_with_previous, ..Self::default() };
+        // Earlier versions kept a part of the last compacted revision, which no watch could read.
+        let mut events = events.into_iter().filter(|event| event.kv().mod_revision >= oldest).peekable();
+        while let Some(event) = events.next() {
+            let revision = event.kv().mod_revision;
+            let mut last = match event {
+                Event::Put(kv) => {
+                    history.append(revision, Change::Put(kv, None));
+                    continue;
+                }
+                Event::Delete(kv) => kv,
+            };
+            // One change for a run of deletions lets a narrow watch skip millions of them.
+            let mut keys = Keys::default();
+            loop {
+                keys.insert(last.key.clone(), last.clone());
+                let continues = |next: &Event| matches!(next, Event::Delete(next) if next.mod_revision == revision && next.key > last.key);
+                let Some(Event::Delete(next)) = events.next_if(continues) else { break };
+                last = next;
+            }
+            history.append(revision, Change::Delete(Arc::new(keys.into())));
+        }
+        Ok(history)
+    }
+}
+
+/// The range of all keys.
+static ALL: KeyRange = KeyRange { key: bytes::Bytes::new(), range_end: bytes::Bytes::from_static(&[0]) };
+/// The number of changes after which an answer ends, also if none matches. It limits the time of a step.
 const SCAN: usize = 4_096;

@@ -348,6 +348,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         self.end_watches(now, effects);
         self.downloads.expire(now);
         self.run_master(now, effects);
+        self.server.machine_mut().machine_mut().tick();
         let leases = &self.server.machine().machine().leases;
         self.expiry.update(now, leases);
         mutate!(self, ExpiredLeaseServed if !self.leads => self.expiry.take(now, leases));

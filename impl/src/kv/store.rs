@@ -1,25 +1,33 @@
 //! The state machine of the store.
 
-use super::history::History;
-use super::keyspace::{ITEM_BYTES, Keyspace, Page, size, size_of_pair};
-use super::leases::Leases;
+#[cfg(test)]
+mod tests;
+
+use super::contents::compare_by;
+use super::history::{Change, History, Previous};
+use super::keyspace::Keyspace;
+use super::leases::{self, Leases};
 use super::members::Members;
+use super::size::{ITEM_BYTES, Page, Size};
 use super::tail::Tail;
 use super::{
-    Bug, DeleteRangeResponse, Event, KeyRange, KeyValue, Outcome, PutRequest, RangeRequest, RangeResponse, Rejection,
+    ANSWER_BYTES, Bug, DeleteRangeResponse, KeyRange, Outcome, PutRequest, RangeRequest, RangeResponse, Rejection,
     Request, RequestOp, Response, ResponseOp, Role, SnapshotResponse, TRANSACT_VERSION, TxnRequest, TxnResponse,
     WatchRequest, WatchResponse,
 };
 use crate::Planted;
 use crate::locks::service::{self, Locks};
-use crate::replicated::{Bytes, StateMachine};
+use crate::replicated::StateMachine;
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The state machine of the store. Its revision begins at 1, and grows by 1 with each command that changes keys.
+///
+/// A clone shares the keys, leases, events and locks, so it is cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(from = "Decoded")]
 pub struct Store {
     /// The number of commands that have changed keys.
     pub(super) changes: u64,
@@ -31,6 +39,26 @@ pub struct Store {
     pub(super) tail: Tail,
     #[serde(skip)]
     pub(super) planted: Planted<Bug>,
+    #[serde(skip)]
+    pub(super) step_keys: StepKeys,
+}
+
+/// The number of keys that a deletion handles at once. Larger ones are purged in steps. It changes no result, so it is
+/// no part of the state.
+#[derive(Clone, Copy)]
+pub(super) struct StepKeys(pub(super) usize);
+
+/// The fields of a snapshot, before the leases get their keys.
+#[derive(Deserialize)]
+#[serde(rename = "Store")]
+struct Decoded {
+    changes: u64,
+    keys: Keyspace,
+    leases: leases::Decoded,
+    history: History,
+    members: Members,
+    limits: Limits,
+    tail: Tail,
 }
 
 /// The limits of the store. They decide the results of commands, so the leader puts them into the log.
@@ -73,6 +101,20 @@ impl Default for Limits {
     }
 }
 
+impl Default for StepKeys {
+    fn default() -> Self {
+        Self(512)
+    }
+}
+
+compare_by!(StepKeys, |_| (std::iter::empty::<()>(), ()));
+
+impl From<Decoded> for Store {
+    fn from(Decoded { changes, keys, leases, history, members, limits, tail }: Decoded) -> Self {
+        Self { changes, leases: leases.with_keys(&keys), keys, history, members, limits, tail, ..Self::default() }
+    }
+}
+
 impl StateMachine for Store {
     type Command = Command;
     type Output = Outcome;
@@ -80,6 +122,8 @@ impl StateMachine for Store {
     const CLONES_CHEAPLY: bool = true;
 
     fn apply(&mut self, command: &Command) -> Outcome {
+        // Commands help, so that deleted keys leave faster than new ones come.
+        self.purge(self.step_keys.0 / 64);
         match command {
             Command::Client(request) => return self.execute(request),
             Command::Configure { founders, incarnation, limits } => {
@@ -121,7 +165,7 @@ impl Store {
 
     /// Returns the bytes that count against the quota.
     pub fn size(&self) -> u64 {
-        self.keys.bytes() + self.leases.len() as u64 * ITEM_BYTES
+        self.keys.size().bytes() + self.leases.len() as u64 * ITEM_BYTES
     }
 
     /// Returns the state of the lock service.
@@ -129,22 +173,27 @@ impl Store {
         &self.tail.locks
     }
 
-    pub(super) fn watch(&self, watch: &WatchRequest) -> Result<WatchResponse, Rejection> {
-        self.history.watch(watch, self.revision())
+    /// Does a part of the work that large deletions have left. A node calls this with each tick.
+    pub(super) fn tick(&mut self) {
+        self.purge(8 * self.step_keys.0);
     }
 
-    /// The history does not keep previous keys.
-    fn watch_with_previous(&self, watch: &WatchRequest) -> Outcome {
-        match self.watch(watch)? {
-            response if response.events.is_empty() => Ok(Response::WatchWithPrevious(response, Vec::new())),
-            _ => Err(Rejection::Compacted { oldest: self.revision() + 1 }),
-        }
+    fn purge(&mut self, mut keys: usize) {
+        self.keys.purge(&mut keys);
+        self.leases.purge(&mut keys);
+    }
+
+    fn watch(&self, watch: &WatchRequest, with_previous: bool) -> Result<(WatchResponse, Previous), Rejection> {
+        // A huge answer pauses the node. It is given only where earlier versions gave it too.
+        let is_as_before = !with_previous && self.limits.quota_bytes <= FORMER_QUOTA_BYTES;
+        let revision_bytes = if is_as_before { FORMER_QUOTA_BYTES + ANSWER_BYTES } else { ANSWER_BYTES };
+        self.history.watch(watch, with_previous, self.revision(), revision_bytes)
     }
 
     pub(super) fn read(&self, request: &Request) -> Outcome {
         Ok(match request {
             Request::Range(range) => Response::Range(self.range(range)),
-            Request::Watch(watch) => Response::Watch(self.watch(watch)?),
+            Request::Watch(watch) => Response::Watch(self.watch(watch, false)?.0),
             Request::Txn(txn) => {
                 let ((succeeded, ops), mut page) = (self.choose(txn), Page::new(0));
                 let ranges =
@@ -153,7 +202,10 @@ impl Store {
                 Response::Txn(TxnResponse { revision: self.revision(), succeeded, responses })
             }
             Request::Transact(transaction) => Response::Transact(self.read_transaction(transaction)?),
-            Request::WatchWithPrevious(watch) => self.watch_with_previous(watch)?,
+            Request::WatchWithPrevious(watch) => {
+                let (response, previous) = self.watch(watch, true)?;
+                Response::WatchWithPrevious(response, previous)
+            }
             Request::LeaseList => Response::LeaseList(self.leases.ids()?),
             Request::ClientUrls { .. } => Response::ClientUrls(self.tail.urls.clone()),
             // The node completes these four answers, and answers the other requests itself.
@@ -250,8 +302,9 @@ impl Store {
     /// Checks all puts of a request before the first one changes anything.
     pub(super) fn check_puts<'a>(&self, puts: impl Iterator<Item = &'a PutRequest> + Clone) -> Result<(), Rejection> {
         puts.clone().filter(|put| put.lease != 0).try_for_each(|put| self.leases.get(put.lease).map(drop))?;
-        let new = |put: &PutRequest| size_of_pair(&put.key, &put.value);
-        let growth = |put: &PutRequest| new(put).saturating_sub(self.keys.get(&put.key).map_or(0, size));
+        let new = |put: &PutRequest| Size::of_pair(&put.key, &put.value).bytes();
+        let old = |put: &PutRequest| self.keys.get(&put.key).map_or(0, |kv| Size::from(kv).bytes());
+        let growth = |put: &PutRequest| new(put).saturating_sub(old(put));
         mutate!(self, QuotaCheckedPerPut => return puts.map(growth).try_for_each(|bytes| self.check_growth(bytes)));
         // The old values are looked up only near the quota.
         self.check_growth(puts.clone().map(new).sum()).or_else(|_| self.check_growth(puts.map(growth).sum()))
@@ -263,36 +316,41 @@ impl Store {
     }
 
     pub(super) fn put(&mut self, put: &PutRequest, revision: u64) {
-        let (kv, old_lease) = self.keys.put(put, revision);
-        self.leases.move_key(&put.key, old_lease, put.lease);
-        self.record(Event::Put(kv));
+        let (kv, old) = self.keys.put(put, revision);
+        old.iter().filter(|old| old.lease != kv.lease).for_each(|old| self.leases.detach(old));
+        self.leases.attach(&kv);
+        self.record(revision, Change::Put(kv, old));
     }
 
     pub(super) fn delete_range(&mut self, range: &KeyRange, revision: u64) -> u64 {
-        let keys: Vec<_> = self.keys.range(range).map(|kv| kv.key.clone()).collect();
-        let deleted = keys.len() as u64;
-        self.delete(keys, revision);
-        deleted
+        let deleted = self.keys.remove_range(range);
+        self.leases.detach_range(range, &deleted, self.step_keys.0);
+        self.record_deletion(revision, deleted)
     }
 
     fn revoke(&mut self, lease: u64) -> Result<(), Rejection> {
-        let keys = self.leases.revoke(lease)?;
-        self.delete(keys, self.revision() + 1);
+        let (keys, revision) = (self.leases.revoke(lease)?, self.revision() + 1);
+        self.keys.remove_leased(lease, &keys, revision, self.step_keys.0);
+        self.record_deletion(revision, keys.into());
         Ok(())
     }
 
-    fn delete(&mut self, keys: impl IntoIterator<Item = Bytes>, mod_revision: u64) {
-        for key in keys {
-            if let Some(old) = self.keys.remove(&key) {
-                self.leases.move_key(&key, old.lease, 0);
-                self.record(Event::Delete(Arc::new(KeyValue { key, mod_revision, ..KeyValue::default() })));
-            }
+    /// Returns the number of keys. Without any, nothing has changed.
+    fn record_deletion(&mut self, revision: u64, deleted: Keyspace) -> u64 {
+        let count = deleted.size().keys;
+        if count > 0 {
+            self.record(revision, Change::Delete(Arc::new(deleted)));
         }
+        count
     }
 
-    /// Adds an event to the history, and makes its revision the current one.
-    fn record(&mut self, event: Event) {
-        self.changes = event.kv().mod_revision - 1;
-        self.history.push(event, self.limits.history_bytes);
+    /// Adds a change to the history, and makes its revision the current one.
+    fn record(&mut self, revision: u64, change: Change) {
+        self.changes = revision - 1;
+        self.history.push(revision, change, self.limits.history_bytes);
     }
 }
+
+/// The greatest quota of commit `23e537b`. The events of a deletion take less than a third of the bytes that they count,
+/// so those of such a store fit into the 256 MiB that a client accepts.
+const FORMER_QUOTA_BYTES: u64 = 512 << 20;

@@ -249,7 +249,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         &self.machine
     }
 
-    /// Returns the state machine, so that a bug can be planted in it.
+    /// Returns the state machine, for work that changes no result, or to plant a bug.
     #[cfg(feature = "kv")]
     pub(crate) fn machine_mut(&mut self) -> &mut S {
         &mut self.machine

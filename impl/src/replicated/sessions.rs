@@ -95,7 +95,7 @@ impl<S: StateMachine> Sessions<S> {
         &self.machine
     }
 
-    /// Returns the state machine, so that a bug can be planted in it.
+    /// Returns the state machine, for work that changes no result, or to plant a bug.
     #[cfg(feature = "kv")]
     pub(crate) fn machine_mut(&mut self) -> &mut S {
         &mut self.machine

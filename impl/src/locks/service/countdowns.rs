@@ -1,13 +1,13 @@
 //! The leases and lock-delays that are running, as the log has them.
 
 use super::Name;
+use crate::tree::Tree;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 /// The running countdowns. Each has a new number, so a command for one that was replaced has no effect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) struct Countdowns {
-    running: BTreeMap<u64, Countdown>,
+    running: Tree<u64, Countdown>,
     last: u64,
 }
 
@@ -40,7 +40,9 @@ impl Countdowns {
     }
 
     pub(super) fn checkpoint(&mut self, number: u64, left_ms: u64) {
-        self.running.entry(number).and_modify(|countdown| countdown.left_ms = countdown.left_ms.min(left_ms));
+        if let Some(countdown) = self.running.get_mut(&number) {
+            countdown.left_ms = countdown.left_ms.min(left_ms);
+        }
     }
 
     pub(super) fn get(&self, number: u64) -> Option<&Countdown> {
@@ -48,7 +50,7 @@ impl Countdowns {
     }
 
     pub(super) fn after(&self, number: u64) -> impl Iterator<Item = (u64, &Countdown)> {
-        self.running.range(number + 1..).map(|(number, countdown)| (*number, countdown))
+        self.running.iter_from(&(number + 1)).map(|(number, countdown)| (*number, countdown))
     }
 
     pub(super) fn len(&self) -> usize {

@@ -7,15 +7,16 @@ use super::{Acquire, Bug, Mode, Name, Request, Response, SessionId, Subject, Tic
 use crate::Planted;
 use crate::locks::table::OwnerId;
 use crate::replicated::{Bytes, StateMachine};
+use crate::tree::Tree;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The state machine of the lock service.
+/// The state machine of the lock service. A clone shares its sessions and locks, so it is cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Locks {
-    sessions: BTreeMap<u64, Session>,
+    sessions: Tree<u64, Session>,
     /// The locks that are held, awaited or delayed, or have data.
-    pub(super) by_name: BTreeMap<Name, Lock>,
+    pub(super) by_name: Tree<Name, Lock>,
     pub(super) countdowns: Countdowns,
     last_session: u64,
     /// The greatest sequencer so far.
@@ -180,7 +181,10 @@ impl Locks {
         if self.attempts >= ATTEMPTS {
             return Response::Full;
         }
-        let lock = self.by_name.entry(name.clone()).or_default();
+        if self.by_name.get(&name).is_none() {
+            self.by_name.insert(name.clone(), Lock::default());
+        }
+        let lock = self.by_name.get_mut(&name).expect("the lock exists");
         let mut is_open = lock.delay.is_none();
         mutate!(self, GrantsInLockDelay => is_open = true);
         if !(is_open && lock.try_grant(ticket.owner(), mode, &mut self.generation)) {
@@ -309,7 +313,7 @@ impl Locks {
 
     /// Returns whether a session is open.
     pub fn is_open(&self, id: SessionId) -> bool {
-        mutate!(self, NonceIgnored => return self.sessions.contains_key(&id.number));
+        mutate!(self, NonceIgnored => return self.sessions.get(&id.number).is_some());
         self.session(id.number) == Some(id)
     }
 
