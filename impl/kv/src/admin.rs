@@ -3,9 +3,9 @@
 use crate::args::{Member, Snapshot};
 use crate::output::{Format, keys};
 use crate::serve::peer_list;
-use crate::{Exit, Failure, Result, files, program, quote, status, usage};
+use crate::{Result, files, program, quote, status, usage};
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Backup, Client, Protocol, Role, salvage};
+use proofmark_impl::kv::{Client, Protocol, Role};
 use serde_json::json;
 
 pub(crate) async fn member(client: &Client, command: Member, format: Format) -> Result {
@@ -42,19 +42,15 @@ pub(crate) async fn move_leader(client: &Client, id: NodeId, format: Format) -> 
 
 pub(crate) async fn snapshot(client: &Client, command: Snapshot, format: Format) -> Result {
     let (Snapshot::Save { file, .. } | Snapshot::Status { file }) = &command;
-    let backup = match &command {
-        Snapshot::Status { .. } => files::read_snapshot(file)?,
+    let (revision, count) = match &command {
+        Snapshot::Status { .. } => {
+            files::read_snapshot(file).map(|backup| (backup.revision(), backup.keys() as u64))?
+        }
         Snapshot::Save { .. } if file.exists() => {
             return Err(usage(format!("{} exists; name a new file", file.display())));
         }
-        Snapshot::Save { from, .. } => {
-            let contents = if let Some(directory) = from { salvage(directory)? } else { client.snapshot().await? };
-            let backup = Backup::read(&contents).map_err(|problem| Failure(Exit::Io, problem))?;
-            files::create(file, &contents)?;
-            backup
-        }
+        Snapshot::Save { from, .. } => files::save_snapshot(file, client, from.as_deref()).await?,
     };
-    let (revision, count) = (backup.revision(), backup.keys() as u64);
     let json = json!({ "revision": revision, "keys": count });
     format.print(&format!("{} has {} at revision {revision}", file.display(), keys(count)), &json)
 }

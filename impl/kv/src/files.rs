@@ -3,10 +3,11 @@
 use crate::{Exit, Failure, Result, usage};
 use bytesize::ByteSize;
 use proofmark_impl::drive::Tls;
-use proofmark_impl::kv::Backup;
+use proofmark_impl::kv::{Backup, Client, salvage};
 use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::{self, BufReader, Read, Seek, Write};
 use std::path::{Path, PathBuf};
+use tempfile::NamedTempFile;
 
 #[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Mutual TLS")]
@@ -40,17 +41,39 @@ pub(crate) fn read_snapshot(path: &Path) -> Result<Backup> {
     Backup::read(&read(path, Backup::MAX_BYTES)?).map_err(|problem| usage(format!("{}: {problem}", path.display())))
 }
 
+/// Creates a snapshot file from a cluster, or from the directory of a stopped node. Returns its revision and its number
+/// of keys.
+pub(crate) async fn save_snapshot(path: &Path, client: &Client, from: Option<&Path>) -> Result<(u64, u64)> {
+    let temporary = NamedTempFile::new_in(directory_of(path)).map_err(failed(path))?;
+    let mut file = temporary.as_file();
+    let mut write = |offset, part: &[u8]| {
+        let start = if offset == 0 { file.set_len(0).and_then(|()| file.rewind()) } else { Ok(()) };
+        start.and_then(|()| file.write_all(part)).map_err(failed(path))
+    };
+    match from {
+        Some(directory) => write(0, &salvage(directory)?)?,
+        None => client.snapshot_in_parts(write).await?,
+    }
+    let summary = file.rewind().and_then(|()| Backup::verify(BufReader::new(file))).map_err(failed(path))?;
+    persist(temporary, path).map_err(failed(path))?;
+    Ok(summary)
+}
+
 /// Creates a file atomically and durably. It replaces none.
 pub(crate) fn create(path: &Path, contents: &[u8]) -> Result {
-    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let write = || {
-        let mut file = tempfile::NamedTempFile::new_in(directory)?;
-        file.write_all(contents)?;
-        file.as_file().sync_all()?;
-        file.persist_noclobber(path)?;
-        if cfg!(unix) { File::open(directory)?.sync_all() } else { Ok(()) }
-    };
-    write().map_err(failed(path))
+    let mut file = NamedTempFile::new_in(directory_of(path)).map_err(failed(path))?;
+    file.write_all(contents).and_then(|()| persist(file, path)).map_err(failed(path))
+}
+
+/// Gives a complete file its name, durably.
+fn persist(file: NamedTempFile, path: &Path) -> io::Result<()> {
+    file.as_file().sync_all()?;
+    file.persist_noclobber(path)?;
+    if cfg!(unix) { File::open(directory_of(path))?.sync_all() } else { Ok(()) }
+}
+
+fn directory_of(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
 fn read(path: &Path, limit: u64) -> Result<Vec<u8>> {

@@ -104,20 +104,37 @@ impl Client {
 
     /// Returns the contents of a snapshot file with all writes that were acknowledged before this call.
     pub async fn snapshot(&self) -> Result<Vec<u8>> {
-        let (mut file, mut request, mut attempts) = (Vec::new(), Request::Snapshot, 1);
+        let mut file = Vec::new();
+        let append = |offset, part: &[u8]| {
+            file.truncate(offset as usize);
+            file.extend_from_slice(part);
+            Result::Ok(())
+        };
+        self.snapshot_in_parts(append).await?;
+        Ok(file)
+    }
+
+    /// Like [`Self::snapshot`], but passes each part to `write`, with the number of bytes before it. If that is 0
+    /// again, the download has started over, and the earlier parts must be dropped.
+    pub async fn snapshot_in_parts<E: From<ClientError>>(
+        &self,
+        mut write: impl FnMut(u64, &[u8]) -> std::result::Result<(), E>,
+    ) -> std::result::Result<(), E> {
+        let (mut offset, mut request, mut attempts) = (0, Request::Snapshot, 1);
         loop {
-            let part = async { call!(self, request, Response::Snapshot(part) => part) }.await;
+            let part: Result<_> = async { call!(self, request, Response::Snapshot(part) => part) }.await;
             // Only one node has the snapshot, and the client may have moved to another.
             if part == Err(Rejection::SnapshotNotFound.into()) && attempts < SNAPSHOT_ATTEMPTS {
-                (file, request, attempts) = (Vec::new(), Request::Snapshot, attempts + 1);
+                (offset, request, attempts) = (0, Request::Snapshot, attempts + 1);
                 continue;
             }
             let part = part?;
-            file.extend_from_slice(&part.blob);
+            write(offset, &part.blob)?;
             if part.remaining_bytes == 0 {
-                return Ok(file);
+                return Ok(());
             }
-            request = Request::SnapshotPart { id: part.id, offset: file.len() as u64 };
+            offset += part.blob.len() as u64;
+            request = Request::SnapshotPart { id: part.id, offset };
         }
     }
 
