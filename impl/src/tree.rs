@@ -12,6 +12,7 @@ mod node;
 #[cfg(test)]
 mod tests;
 
+use crate::replicated::discard;
 use node::Subtree;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -21,11 +22,11 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
 use std::ops::{Add, Range, Sub};
-use std::sync::{LazyLock, mpsc};
 
 /// An ordered map. It is compared, hashed, printed and serialised like a `BTreeMap`, whatever the shape of its nodes.
 ///
-/// The *position* of an entry is the number of entries before it. A large tree is freed by a background thread.
+/// The *position* of an entry is the number of entries before it. A large tree is discarded when it is dropped, so
+/// that the driver frees it on another thread.
 #[derive(Clone)]
 pub(crate) struct Tree<K: Key, V: Value, W: Weight<V> = Unweighted> {
     /// No subtree is empty.
@@ -159,21 +160,11 @@ impl<K: Key, V: Value> Tree<K, V> {
     }
 }
 
-/// Drops a value on a background thread, or here if none can be started. Freeing millions of keys takes a second.
-pub(crate) fn drop_in_background(value: impl Send + 'static) {
-    static QUEUE: LazyLock<mpsc::Sender<Box<dyn Send>>> = LazyLock::new(|| {
-        let (sender, receiver) = mpsc::channel();
-        let _ = std::thread::Builder::new().name("free".to_owned()).spawn(|| receiver.into_iter().for_each(drop));
-        sender
-    });
-    let _ = QUEUE.send(Box::new(value));
-}
-
 impl<K: Key, V: Value, W: Weight<V>> Drop for Tree<K, V, W> {
     fn drop(&mut self) {
         let root = self.root.take_if(|root| root.len >= LARGE || root.weight.is_large());
         if let Some(node) = root.and_then(Subtree::into_unshared) {
-            drop_in_background(node);
+            discard(node);
         }
     }
 }
@@ -352,5 +343,5 @@ impl Sub for Unweighted {
     }
 }
 
-/// The number of entries from which a tree is freed in the background.
+/// The number of entries from which a tree is discarded.
 const LARGE: usize = 8_192;

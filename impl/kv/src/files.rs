@@ -44,6 +44,24 @@ pub(crate) fn read_snapshot(path: &Path) -> Result<Backup> {
 /// Creates a snapshot file from a cluster, or from the directory of a stopped node. Returns its revision and its number
 /// of keys.
 pub(crate) async fn save_snapshot(path: &Path, client: &Client, from: Option<&Path>) -> Result<(u64, u64)> {
+    // A download can take minutes, and an interruption must not leave its temporary file behind.
+    #[cfg(unix)]
+    if from.is_none() {
+        use crate::signals::{Signals, die_by};
+        use nix::sys::signal::Signal::{SIGHUP, SIGINT, SIGTERM};
+
+        let mut signals = Signals::catch([SIGINT, SIGTERM, SIGHUP].map(|signal| signal as i32))?;
+        let signal = tokio::select! {
+            result = write_snapshot(path, client, from) => return result,
+            signal = signals.next() => signal,
+        };
+        die_by(signal);
+        return Err(Failure(Exit::Io, "the download was interrupted".to_owned()));
+    }
+    write_snapshot(path, client, from).await
+}
+
+async fn write_snapshot(path: &Path, client: &Client, from: Option<&Path>) -> Result<(u64, u64)> {
     let temporary = NamedTempFile::new_in(directory_of(path)).map_err(failed(path))?;
     let mut file = temporary.as_file();
     let mut write = |offset, part: &[u8]| {

@@ -5,7 +5,7 @@ mod encoder;
 use super::history::History;
 use super::{Outcome, Rejection, Response, SnapshotResponse, Store, leases};
 use crate::locks::service::Locks;
-use crate::replicated::Bytes;
+use crate::replicated::{Bytes, discard};
 use encoder::Encoder;
 use proofmark_core::Time;
 use std::collections::BTreeMap;
@@ -123,15 +123,14 @@ impl Downloads {
             remaining_bytes += encoder.least_bytes().saturating_sub(offset + buffer.len() as u64).max(1);
         }
         if remaining_bytes == 0 {
-            self.by_id.remove(&id).into_iter().for_each(|download| download.encoder.discard());
+            discard(self.by_id.remove(&id));
         }
         Ok(Response::Snapshot(SnapshotResponse { id, blob, remaining_bytes }))
     }
 
     /// Drops the snapshots whose clients have gone.
     pub(super) fn expire(&mut self, now: Time) {
-        let idle = self.by_id.extract_if(.., |_, download| now - download.used >= IDLE);
-        idle.for_each(|(_, download)| download.encoder.discard());
+        self.by_id.extract_if(.., |_, download| now - download.used >= IDLE).for_each(discard);
     }
 }
 

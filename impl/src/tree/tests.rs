@@ -3,7 +3,6 @@ use fastrand::Rng;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
-use std::time::Duration;
 
 type Weighted = Tree<u16, u8, u64>;
 type Model = BTreeMap<u16, u8>;
@@ -119,20 +118,13 @@ fn removing_a_range_from_a_shared_tree_copies_two_paths() {
     assert!(Arc::strong_count(&shared) < 5_050);
 }
 
+#[cfg(feature = "drive")]
 #[test]
-fn a_large_tree_is_freed_by_another_thread() {
-    struct Reporter(mpsc::Sender<std::thread::ThreadId>);
-
-    impl Drop for Reporter {
-        fn drop(&mut self) {
-            self.0.send(std::thread::current().id()).unwrap();
-        }
-    }
-
-    for (len, is_freed_here) in [(LARGE - 1, true), (LARGE, false)] {
-        let (sender, receiver) = mpsc::channel();
-        drop((0..len).zip(std::iter::repeat_n(Arc::new(Reporter(sender)), len)).collect::<Tree<_, _>>());
-        let thread = receiver.recv_timeout(Duration::from_mins(1)).unwrap();
-        assert_eq!(thread == std::thread::current().id(), is_freed_here);
+fn a_large_tree_is_left_for_the_driver_to_free() {
+    for (len, left) in [(LARGE - 1, 0), (LARGE, LARGE)] {
+        let shared = Arc::new(());
+        let tree: Tree<_, _> = (0..len).map(|key| (key, shared.clone())).collect();
+        let ((), _garbage) = crate::replicated::garbage::collect(|| drop(tree));
+        assert_eq!(Arc::strong_count(&shared), 1 + left);
     }
 }

@@ -111,13 +111,6 @@ impl Encoder {
             }
         }
     }
-
-    /// Drops the clone. It may be the last owner of millions of keys in small leases.
-    pub(super) fn discard(self) {
-        if self.store.keys.size().is_slow_to_free() {
-            crate::tree::drop_in_background(self);
-        }
-    }
 }
 
 /// Appends at least one item, if there is any, and at most a batch. Returns their number.
