@@ -82,11 +82,13 @@ impl Store {
     /// Fills in the value and the lease that a put keeps.
     fn complete_put(&self, put: &PutOp) -> Result<PutRequest> {
         let old = || self.keys.get(&put.key).ok_or(Rejection::KeyNotFound);
-        Ok(PutRequest {
-            key: put.key.clone(),
-            value: put.value.clone().map_or_else(|| old().map(|old| old.value.clone()), Ok)?,
-            lease: put.lease.map_or_else(|| old().map(|old| old.lease), Ok)?,
-        })
+        let value = put.value.clone().map_or_else(|| old().map(|old| old.value.clone()), Ok)?;
+        let lease = put.lease.map_or_else(|| old().map(|old| old.lease), Ok)?;
+        // As in etcd, the first put that fails gives the reason.
+        if lease != 0 {
+            self.leases.get(lease)?;
+        }
+        Ok(PutRequest { key: put.key.clone(), value, lease })
     }
 
     fn read_plan(&self, plan: &Plan, budget: &mut Budget) -> Result<TransactionResult> {
