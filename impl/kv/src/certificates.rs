@@ -1,12 +1,13 @@
 //! The check of a node's own certificate, and the warning before it expires.
 
+use proofmark_core::NodeId;
 use proofmark_impl::drive::Tls;
 use proofmark_impl::kv::ServeOptions;
 use std::time::{Duration, SystemTime};
 
 /// The node for which a certificate must be valid.
 pub(crate) struct Owner {
-    id: proofmark_core::NodeId,
+    id: NodeId,
     address: String,
     has_peers: bool,
 }

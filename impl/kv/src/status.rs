@@ -1,14 +1,15 @@
 //! `kv status`: asks each member for its own view, and names what is wrong with it.
 
+use crate::certificates::{date, warning};
 use crate::output::{Format, escape};
-use crate::{Exit, Failure, Result};
+use crate::{Exit, Failure, Result, note};
 use bytesize::ByteSize;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Client, Role, StatusResponse};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 /// The answers of all members.
 struct Survey {
@@ -27,12 +28,17 @@ pub(crate) async fn run(client: &Client, format: Format) -> Result {
     let protocol = client.protocol().unwrap_or_default();
     let width = survey.view.members.values().map(|member| member.address.len()).max().unwrap_or(0);
     let head = format!("{:5}  {:width$}  ROLE           TERM   REVISION        SIZE  VERSION", "NODE", "ADDRESS");
-    let (rows, members): (Vec<_>, Vec<_>) = survey.answers.keys().map(|&id| survey.row(id, width)).unzip();
+    let expiries = client.certificate_expiries(survey.reachable()).await;
+    let row = |&id| survey.row(id, width, expiries.get(&id).copied());
+    let (rows, members): (Vec<_>, Vec<_>) = survey.answers.keys().map(row).unzip();
     let lines = [vec![format!("cluster {cluster} ({protocol})"), head], rows].concat();
     let json =
         json!({ "cluster": cluster, "protocol": protocol, "leader": survey.view.log.leader, "members": members });
     // A closed pipe must not hide the failure.
     let printed = format.print(&lines.join("\n"), &json);
+    for (id, warning) in expiries.iter().filter_map(|(id, expiry)| Some((id, warning(*expiry)?))) {
+        note(&format!("warning: node {id}: {warning}"));
+    }
     survey.verdict().map_or(printed, |verdict| Err(Failure(Exit::No, verdict)))
 }
 
@@ -66,8 +72,14 @@ impl Survey {
         }
     }
 
+    /// Returns the addresses of the members that have answered.
+    fn reachable(&self) -> BTreeMap<NodeId, String> {
+        let answered = self.answers.iter().filter(|(_, answer)| answer.is_ok());
+        answered.map(|(id, _)| (*id, self.view.members[id].address.clone())).collect()
+    }
+
     /// Returns a member's line and its JSON.
-    fn row(&self, id: NodeId, width: usize) -> (String, Value) {
+    fn row(&self, id: NodeId, width: usize, expiry: Option<SystemTime>) -> (String, Value) {
         let (address, role, problem) = (&self.view.members[&id].address, self.role(id), self.problem(id));
         let (mut text, mut json) = (String::new(), json!({}));
         if let Ok(StatusResponse { version, revision, db_size, log, .. }) = &self.answers[&id] {
@@ -79,6 +91,9 @@ impl Survey {
         (json["id"], json["address"], json["role"], json["error"]) =
             (json!(id), json!(address), json!(role), json!(problem));
         json["outdated"] = json!(self.outdated.contains_key(&id));
+        if let Some(expiry) = expiry {
+            json["certificate_expiry"] = json!(date(expiry));
+        }
         (line.trim_end().to_owned(), json)
     }
 

@@ -1,6 +1,7 @@
 //! The client of the store.
 
 mod admin;
+mod certificates;
 mod router;
 
 pub(super) use admin::statuses;

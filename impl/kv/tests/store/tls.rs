@@ -212,7 +212,16 @@ async fn sighup_replaces_the_authority_for_peers_and_clients_and_keeps_it_after_
     assert_has(&page, "proofmark_reload_failures_total 6\n");
     // A write needs the connections between the nodes in both directions.
     let _peer = shell.start(&serve(2, &new));
-    shell.kv(&format!("put a 1 {}", save(&shell, "client", &new.issue("client")))).await;
+    let flags = save(&shell, "client", &new.issue("client"));
+    shell.kv(&format!("put a 1 {flags}")).await;
+    let status = wait_for(async || {
+        let mut command = shell.start(&format!("kv status --format json {flags}"));
+        (command.exit().await == Some(0)).then(|| command.output())
+    })
+    .await;
+    assert_has(&status, &format!(r#""certificate_expiry":"{}""#, humantime::format_rfc3339_seconds(expiry)));
+    assert_has(&status, "warning: node 1: the certificate expires in 1 day");
+    assert!(!status.contains("node 2"), "{status}");
 }
 
 #[tokio::test]
