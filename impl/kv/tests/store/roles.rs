@@ -74,7 +74,7 @@ async fn a_name_has_only_its_rights(protocol: Protocol) {
     assert_denied(a.put("b/1", "3").await, r#"the certificate of a may not write "b/1""#);
     assert_denied(a.delete_range(KeyRange::prefix("")).await, "may not write all keys");
     assert_denied(a.watch(KeyRange::prefix("a"), 1).next().await, "may not read all keys");
-    assert_denied(a.move_leader(NodeId(2)).await, "may not administer");
+    assert_denied(a.call(Request::MoveLeader(NodeId(2))).await, "may not administer");
     assert_denied(stranger.status().await, "has no role");
     assert_eq!(cluster.client.get("b/1").await.unwrap().unwrap().value, "2");
 
