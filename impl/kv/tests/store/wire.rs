@@ -55,8 +55,8 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
         node.prints(cause).await;
         assert!(matches!(good.call(Request::Status.into()).await, Ok(Ok(Ok(_)))), "{cause}");
     }
-    // A later program offers more versions and appends fields. It is accepted with version 3.
-    assert_eq!(exchange(&at, &frame(b"PMRK\x01\x05\0\0more")).await[4..6], [0, 3]);
+    // A later program offers more versions and appends fields. It is accepted with version 4.
+    assert_eq!(exchange(&at, &frame(b"PMRK\x01\x05\0\0more")).await[4..6], [0, 4]);
     assert_eq!(exchange(&at, &frame(b"PMRK\x01\x01\0\0")).await[4..6], [0, 1]);
     Client::new([&at], patient()).put("a", "").await.unwrap();
     let (mut stream, mut page) = (TcpStream::connect(&metrics).await.unwrap(), String::new());
