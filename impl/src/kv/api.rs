@@ -560,5 +560,5 @@ pub(super) const LOCKS_VERSION: u16 = 2;
 pub(super) const TRANSACT_VERSION: u16 = 4;
 /// The number of keys or leases that a request of version 4 may examine. It limits the time of a step.
 pub(super) const ANSWER_KEYS: u64 = 100_000;
-/// The bytes of keys and values that it may compare or return.
+/// The bytes of keys and values that it may compare, keep or return.
 pub(super) const ANSWER_BYTES: u64 = 32 << 20;

@@ -58,7 +58,7 @@ pub struct Node<L> {
     master_ran: Time,
     /// The latest version of the protocol that it shares with its peers.
     version: u16,
-    /// The versions of the peers that are up. Without a driver that reports them, all count as current.
+    /// The versions of the peers that are up. Without a driver that reports them, all have `version`.
     peer_versions: Option<BTreeMap<NodeId, u16>>,
     planted: Planted<Bug>,
     planted_in_locks: Planted<service::Bug>,

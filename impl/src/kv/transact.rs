@@ -20,7 +20,7 @@ enum Step<'a> {
     Txn(Plan<'a>),
 }
 
-/// The keys that a transaction may still examine, and the bytes that it may still compare or return.
+/// The keys that a transaction may still examine, and the bytes that it may still compare, keep or return.
 struct Budget {
     keys: u64,
     bytes: u64,
@@ -57,7 +57,7 @@ impl Store {
         }
         let steps = if succeeded { &transaction.success } else { &transaction.failure }.iter().map(|op| match op {
             Op::Range(range) => Ok(Step::Range(range)),
-            Op::Put(put) => Ok(Step::Put { put: self.complete_put(put)?, prev_kv: put.prev_kv }),
+            Op::Put(put) => Ok(Step::Put { put: self.complete_put(put, budget)?, prev_kv: put.prev_kv }),
             Op::Delete(delete) => Ok(Step::Delete(delete)),
             Op::Txn(nested) => self.plan(nested, budget).map(Step::Txn),
         });
@@ -80,10 +80,12 @@ impl Store {
     }
 
     /// Fills in the value and the lease that a put keeps.
-    fn complete_put(&self, put: &PutOp) -> Result<PutRequest> {
+    fn complete_put(&self, put: &PutOp, budget: &mut Budget) -> Result<PutRequest> {
         let old = || self.keys.get(&put.key).ok_or(Rejection::KeyNotFound);
         let value = put.value.clone().map_or_else(|| old().map(|old| old.value.clone()), Ok)?;
         let lease = put.lease.map_or_else(|| old().map(|old| old.lease), Ok)?;
+        // A kept value is not in the request, but its event has it, outside the quota.
+        budget.take(0, if put.value.is_none() { value.len() } else { 0 })?;
         // As in etcd, the first put that fails gives the reason.
         if lease != 0 {
             self.leases.get(lease)?;

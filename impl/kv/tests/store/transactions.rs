@@ -67,6 +67,9 @@ fn a_transaction_whose_answer_is_too_large_changes_nothing() {
     let before = postcard::to_allocvec(&store).unwrap();
     let rejected = apply(&mut store, vec![put("large/more", large), read("large/", |_| {})]);
     assert_eq!(rejected, Err(Rejection::AnswerTooLarge));
+    let mut keeps = PutOp::default();
+    keeps.key = "large/0".into();
+    assert_eq!(apply(&mut store, vec![Op::Put(keeps); 33]), Err(Rejection::AnswerTooLarge));
     assert!(postcard::to_allocvec(&store).unwrap() == before);
 }
 

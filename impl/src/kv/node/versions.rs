@@ -21,8 +21,11 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
 
     /// Returns a member that may run an earlier version. One that has never started holds nothing up.
     fn outdated_member(&self) -> Option<NodeId> {
-        let (versions, members) = (self.peer_versions.as_ref()?, &self.store().members);
-        members.addresses(&self.status()).into_keys().filter(|id| *id != self.id).find(|id| match versions.get(id) {
+        let members = &self.store().members;
+        // Earlier drivers report only the least version of all peers.
+        let version_of =
+            |id: &NodeId| self.peer_versions.as_ref().map_or(Some(&self.version), |versions| versions.get(id));
+        members.addresses(&self.status()).into_keys().filter(|id| *id != self.id).find(|id| match version_of(id) {
             Some(version) => *version < TRANSACT_VERSION,
             None => members.0[id].has_started,
         })
