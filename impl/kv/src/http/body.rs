@@ -210,3 +210,28 @@ impl hyper::body::Body for Body {
 const OWN_BYTES: usize = 64 << 10;
 /// The unsent bytes of all larger answers.
 const SHARED_BYTES: usize = 256 << 20;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use http_body_util::BodyExt;
+    use tokio::sync::oneshot;
+
+    #[tokio::test]
+    async fn a_message_keeps_its_room_until_it_is_written_and_holds_up_only_large_ones_of_others() {
+        let (memory, (sender, output)) = (Memory::new(), oneshot::channel());
+        let write = async |output: Output| {
+            output.send([vec![b'x'; OWN_BYTES], b"\ny\n".to_vec()].concat()).await;
+            sender.send(output).map_err(|_| unreachable!())
+        };
+        let (mut body, output) = (memory.stream(write).await.into_body(), output.await.unwrap());
+        let _others = memory.try_reserve(SHARED_BYTES - 2 * OWN_BYTES).unwrap();
+        for length in [OWN_BYTES + 1, 2] {
+            let chunk = body.frame().await.unwrap().unwrap().into_data().unwrap();
+            assert_eq!(chunk.len(), length);
+            assert!(output.try_reserve(1).is_none() && memory.try_reserve(OWN_BYTES + 1).is_none());
+            assert!(memory.try_reserve(OWN_BYTES).is_some());
+        }
+        assert!(output.try_reserve(2 * OWN_BYTES).is_some());
+    }
+}

@@ -136,7 +136,7 @@ impl Scanner {
 }
 
 /// Parses a message. As in etcd, an empty text is a message with default values.
-pub(super) fn parse<T: DeserializeOwned + Default>(text: &[u8]) -> Result<T> {
+fn parse<T: DeserializeOwned + Default>(text: &[u8]) -> Result<T> {
     check_size(text.len())?;
     match text.trim_ascii_start() {
         [] => Ok(T::default()),
@@ -199,31 +199,7 @@ impl<'de> Deserialize<'de> for Flag {
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for List<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Read<Self, D::Error> {
-        deserializer.deserialize_any(Reader::<Self>(PhantomData))
-    }
-}
-
-impl<'de, T: Deserialize<'de>> Visitor<'de> for Reader<List<T>> {
-    type Value = List<T>;
-
-    fn expecting(&self, f: &mut fmt::Formatter) -> fmt::Result {
-        f.write_str("a list")
-    }
-
-    fn visit_unit<E>(self) -> Read<List<T>, E> {
-        Ok(List::default())
-    }
-
-    /// No valid list is longer than a branch of a transaction. One more item is enough to refuse it, and a million
-    /// empty objects then take no memory.
-    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Read<List<T>, A::Error> {
-        let mut items = Vec::new();
-        while let Some(item) = list.next_element()? {
-            if items.len() <= LIST_ITEMS {
-                items.push(item);
-            }
-        }
-        Ok(List(items))
+        Ok(Self(Option::deserialize(deserializer)?.unwrap_or_default()))
     }
 }
 
@@ -334,5 +310,118 @@ impl<T: Variants> Visitor<'_> for Reader<Enum<T>> {
     }
 }
 
-/// The greatest length of a list in a request. It is etcd's default for `--max-txn-ops`.
-pub(super) const LIST_ITEMS: usize = 128;
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::http::body::Body as Chunks;
+    use crate::http::keys::Txn;
+    use crate::http::watch::Message;
+    use hyper::body::Frame;
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+    use proptest::sample::Index;
+    use proptest::test_runner::{Config, RngSeed};
+    use serde_json::{Value, json};
+    use std::convert::Infallible;
+    use std::pin::Pin;
+    use std::task::{Context, Poll, Waker};
+
+    /// A body that arrives in parts of one size.
+    struct Parts(Bytes, usize);
+
+    impl Body for Parts {
+        type Data = Bytes;
+        type Error = Infallible;
+
+        fn poll_frame(mut self: Pin<&mut Self>, _: &mut Context) -> Poll<Option<Read<Frame<Bytes>, Infallible>>> {
+            let size = self.1.min(self.0.len());
+            Poll::Ready((size > 0).then(|| Ok(Frame::data(self.0.split_to(size)))))
+        }
+    }
+
+    fn input(text: impl Into<Bytes>, part: usize) -> Input {
+        Input::new(Parts(text.into(), part))
+    }
+
+    fn now<T>(work: impl Future<Output = T>) -> T {
+        let Poll::Ready(result) = std::pin::pin!(work).poll(&mut Context::from_waker(Waker::noop())) else {
+            panic!("the body is complete")
+        };
+        result
+    }
+
+    /// Replaces some bytes of a text by pieces of JSON.
+    fn damaged(text: &'static str) -> impl Strategy<Value = Vec<u8>> {
+        let piece = prop_oneof![
+            r#"[\[\]{}":,\\ 0-9-]{0,2}|null|-1|1e999|"-9223372036854775808""#.prop_map(String::into_bytes),
+            any::<u8>().prop_map(|byte| vec![byte]),
+        ];
+        vec((any::<Index>(), 0..4_usize, piece), 1..3).prop_map(move |edits| {
+            let mut text = text.as_bytes().to_vec();
+            for (place, length, piece) in edits {
+                let start = place.index(text.len());
+                text.splice(start..text.len().min(start + length), piece);
+            }
+            text
+        })
+    }
+
+    proptest! {
+        #![proptest_config(Config { rng_seed: RngSeed::Fixed(1), cases: 1_000, ..Config::default() })]
+
+        #[test]
+        fn a_stream_has_the_same_messages_wherever_it_is_cut(
+            texts in vec(r#"[{}"\\ aé\n]{0,6}"#, 0..4),
+            separator in "[ \r\n]{0,2}",
+            part in 1..40_usize,
+        ) {
+            let messages: Vec<_> = texts.iter().map(|text| json!({"outer": {text: [text]}})).collect();
+            let mut input = input(messages.iter().map(|message| message.to_string() + &separator).collect::<String>(), part);
+            let read: Vec<Value> = std::iter::from_fn(|| now(input.next()).unwrap()).collect();
+            assert_eq!(read, messages);
+        }
+
+        #[test]
+        fn a_damaged_transaction_is_refused_unless_it_is_json(text in damaged(TXN), part in 1..400_usize) {
+            let is_json = serde_json::from_slice::<de::IgnoredAny>(&text).is_ok();
+            match now(input(text, part).only::<Txn>()).and_then(|txn| txn.transaction()) {
+                Ok(_) => assert!(is_json),
+                Err(error) => assert_eq!(error.status(), 400),
+            }
+        }
+
+        #[test]
+        fn a_damaged_stream_ends(text in damaged(WATCH), part in 1..40_usize) {
+            let mut input = input(text, part);
+            assert!(std::iter::from_fn(|| now(input.next::<Message>()).ok()?).take(6).count() < 6);
+        }
+    }
+
+    #[test]
+    fn the_texts_that_are_damaged_are_valid() {
+        assert!(parse::<Txn>(TXN.as_bytes()).unwrap().transaction().is_ok());
+        let mut input = input(WATCH, 7);
+        assert_eq!(std::iter::from_fn(|| now(input.next::<Message>()).unwrap()).count(), 3);
+    }
+
+    #[test]
+    fn input_beyond_the_limits_or_in_another_encoding_is_refused_with_its_cause() {
+        let error = |text: Vec<u8>| {
+            let whole = now(Input::new(Chunks::from(text.clone())).only::<Txn>()).err().unwrap();
+            assert_eq!(now(input(text.clone(), 1 << 20).only::<Txn>()).err(), Some(whole.clone()));
+            assert_eq!(now(input(text, 1 << 20).next::<Txn>()).err(), Some(whole.clone()));
+            format!("{whole:?}")
+        };
+        assert!(error(b"\xef\xbb\xbf{}".to_vec()).contains("byte order mark"));
+        assert!(error(b"{\0}\0".to_vec()).contains("UTF-16"));
+        assert!(error(vec![b'{'; MESSAGE_BYTES + 1]).contains("request is too large"));
+        assert!(error(r#"{"success": [{"request_txn": "#.repeat(1_000).into()).contains("recursion limit"));
+    }
+
+    const TXN: &str = r#"{"compare": [{"key": "YQ==", "rangeEnd": [0], "target": 2, "result": "LESS", "mod_revision": 77}],
+        "success": [{"request_put": {"key": "YQ==", "lease": "-12", "prev_kv": true}}, {"request_txn": {"failure": [
+        {"request_delete_range": {"key": "Yg==", "range_end": "Yw=="}}]}}],
+        "failure": [{"request_range": {"key": "Y\nQ==", "limit": 10, "max_mod_revision": 55, "sort_order": null}}]}"#;
+    const WATCH: &str = r#"{"create_request": {"key": "YQ==", "filters": ["NOPUT", 1], "start_revision": "12"}}
+        {"progress_request": {}}{"cancel_request": {"watch_id": 3}}"#;
+}

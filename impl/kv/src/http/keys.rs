@@ -6,7 +6,7 @@ pub(super) use request::{Delete, Put, Range, Txn};
 
 use super::Caller;
 use super::encode::{Header, Json};
-use super::error::{COMPACTED, FUTURE_REVISION, Result, TOO_MANY_REQUESTS, wrong_response};
+use super::error::{COMPACTED, FUTURE_REVISION, KEY_NOT_FOUND, Result, TOO_MANY_REQUESTS, wrong_response};
 use hyper::body::Bytes;
 use proofmark_impl::kv::{KeysResult, Op, OpResult, PutRequest, Request, Response, Transaction, TransactionResult};
 use request::Operation;
@@ -31,7 +31,13 @@ impl Caller {
             let Response::Put { revision } = self.call(request).await? else { return Err(wrong_response()) };
             keys_result(revision, 0)
         } else {
-            only_keys(self.transact(Op::Put(op).into()).await?)?
+            let lease = op.lease.filter(|&lease| lease != 0);
+            let result = self.transact(Op::Put(op).into()).await;
+            // Outside a transaction, etcd reports a missing lease before a missing key.
+            if let Some(lease) = lease.filter(|_| result.as_ref().is_err_and(|error| error.is(&KEY_NOT_FOUND))) {
+                self.call(Request::LeaseTimeToLive(lease)).await?;
+            }
+            only_keys(result?)?
         };
         let header = self.gateway.header(result.revision).await;
         self.hold(Json::message(|json| write_put(json.header(header), &result)), true)

@@ -1,9 +1,9 @@
 //! `/v3/watch`: a stream with any number of watches. Each is a task that asks the node for the next changes.
 
 use super::body::{Output, Room, Task};
-use super::decode::{Blob, Empty, Enum, Flag, Input, Int, LIST_ITEMS, List, Object, Variants};
+use super::decode::{Blob, Empty, Enum, Flag, Input, Int, List, Object, Variants};
 use super::encode::{Header, Json};
-use super::error::{Error, NO_LEADER, Result, TOO_MANY_REQUESTS, wrong_response};
+use super::error::{Error, NO_LEADER, Result, TOO_LARGE, TOO_MANY_REQUESTS, wrong_response};
 use super::{Caller, RETRY};
 use hyper::body::Bytes;
 use proofmark_impl::drive::COMMAND_BYTES;
@@ -108,10 +108,10 @@ impl Stream {
         Ok(())
     }
 
-    async fn create(&mut self, options: Create) -> Result {
-        if options.filters.0.len() > LIST_ITEMS {
-            return Err(Error::invalid(format!("a watch can have {LIST_ITEMS} filters")));
-        }
+    async fn create(&mut self, mut options: Create) -> Result {
+        // A watch may last long, so it keeps each filter only once.
+        let is_given = |filter: &Filter| options.filters.0.iter().any(|given| given.0 == *filter);
+        options.filters = List([Filter::NoPut, Filter::NoDelete].into_iter().filter(is_given).map(Enum).collect());
         let gateway = self.caller.gateway.clone();
         if self.needs_leader && gateway.status().await.is_none_or(|status| status.log.leader.is_none()) {
             return Err(NO_LEADER);
@@ -150,6 +150,9 @@ impl Stream {
         self.caller.check(&request).map_err(|error| error.cancel_reason())?;
         if !range.contains(&range.key) {
             return Err("mvcc: watcher range is empty".to_owned());
+        }
+        if range.key.len().max(range.range_end.len()) > KEY_BYTES {
+            return Err(TOO_LARGE.cancel_reason());
         }
         if wanted != 0 && self.watches.contains_key(&wanted) {
             return Err("mvcc: duplicate watch ID provided on the WatchStream".to_owned());
@@ -299,6 +302,8 @@ impl Variants for Filter {
 
 /// The ID in a message that belongs to no single watch.
 const NO_WATCH: i64 = -1;
+/// The store's limit on a key, which also bounds the memory of a watch.
+const KEY_BYTES: usize = 16 << 10;
 /// The silence after which a watch with `progress_notify` reports its revision. It is etcd's default.
 const PROGRESS_PERIOD: Duration = Duration::from_mins(10);
 /// The time for which a `progress_request` waits until all watches are up to date.

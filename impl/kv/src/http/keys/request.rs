@@ -1,6 +1,6 @@
 //! etcd's requests for keys, its checks of them, and their translation into the store's.
 
-use crate::http::decode::{Blob, Enum, Flag, Int, LIST_ITEMS, List, Object, Variants};
+use crate::http::decode::{Blob, Enum, Flag, Int, List, Object, Variants};
 use crate::http::error::{
     COMPACTED, DUPLICATE_KEY, EMPTY_KEY, Error, KEY_NOT_FOUND, LEASE_PROVIDED, Result, TOO_MANY_OPS, VALUE_PROVIDED,
 };
@@ -180,8 +180,8 @@ impl Delete {
 
 impl Txn {
     /// Checks and translates an outermost transaction. The checks come in etcd's order, so the errors are the same.
-    pub(super) fn transaction(&self) -> Result<Transaction> {
-        let mut transaction = self.translate(LIST_ITEMS)?;
+    pub(in crate::http) fn transaction(&self) -> Result<Transaction> {
+        let mut transaction = self.translate(TXN_OPS)?;
         Changes::of(&transaction.success)?;
         Changes::of(&transaction.failure)?;
         // The revision of a read is checked after the transaction, which is too late if that has written something.
@@ -346,3 +346,6 @@ impl Variants for Field {
         ("LEASE", Self::Lease),
     ];
 }
+
+/// etcd's default for `--max-txn-ops`.
+const TXN_OPS: usize = 128;
