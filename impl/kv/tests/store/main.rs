@@ -31,6 +31,7 @@ mod faults;
 mod fence_command;
 mod formats;
 mod gaps;
+mod http;
 mod http_access;
 mod in_doubt;
 mod lock_command;
