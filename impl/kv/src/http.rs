@@ -200,6 +200,8 @@ impl Caller {
             "lock/unlock" => self.unlock(input.only().await?).await,
             "cluster/member/list" => self.members(input.only().await?).await,
             "maintenance/status" => self.status(input.only().await?).await,
+            // A stream has no time limit, so a certificate without a role must not open one.
+            "lease/keepalive" | "watch" if let Err(denied) = self.check(&Request::Status) => Err(denied),
             "lease/keepalive" => {
                 let (first, memory) = (input.next().await.map_err(Error::without_code)?, self.gateway.memory.clone());
                 return Ok(memory.stream(|output| self.keep_alive(first, input, output)).await);

@@ -120,6 +120,14 @@ impl History {
         Ok((WatchResponse { events, next_revision }, previous))
     }
 
+    /// Returns whether the next answer to a watch may have many events of one deletion.
+    pub(super) fn has_large_deletion(&self, WatchRequest { range, start_revision }: &WatchRequest) -> bool {
+        let is_large = |size: Size| size.keys > LARGE_DELETION;
+        self.changes.iter_from(&(*start_revision, 0)).take(SCAN).any(|(_, change)| {
+                matches!(change, Change::Delete(keys) if is_large(keys.size()) && is_large(keys.weigh(range)))
+            })
+    }
+
     fn events(&self) -> impl Iterator<Item = Event> {
         let events = self.changes.iter().flat_map(|(&(revision, _), change)| change.events(revision, &ALL));
         events.map(|(event, _)| event)
@@ -212,5 +220,7 @@ impl<'de> Deserialize<'de> for History {
 
 /// The range of all keys.
 static ALL: KeyRange = KeyRange { key: bytes::Bytes::new(), range_end: bytes::Bytes::from_static(&[0]) };
+/// The number of events whose making takes about a millisecond.
+const LARGE_DELETION: u64 = 10_000;
 /// The number of changes after which an answer ends, also if none matches. It limits the time of a step.
 const SCAN: usize = 4_096;

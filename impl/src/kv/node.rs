@@ -346,6 +346,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             self.watches.end_oldest(now);
         }
         self.end_watches(now, effects);
+        if let Some((id, output)) = self.watches.take_turn() {
+            effects.push_early_reply(Reply::Done { id, output });
+        }
         self.downloads.expire(now);
         self.run_master(now, effects);
         self.server.machine_mut().machine_mut().tick();

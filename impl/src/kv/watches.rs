@@ -2,15 +2,21 @@
 //!
 //! A client asks again after each answer. So a slow client takes no memory here, and needs nothing but its next
 //! revision to continue at another node.
+//!
+//! The events of a large deletion are made for each watch anew. So only one watch gets them with each tick.
 
 use super::{Bug, Outcome, Request, Response, Store, WatchRequest};
 use crate::Planted;
+use crate::replicated::discard;
 use proofmark_core::Time;
+use std::collections::VecDeque;
 use std::time::Duration;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Watches {
     waiting: Vec<Watch>,
+    /// The watches that wait for their turn, each with the store that has its events.
+    large: VecDeque<(Watch, Store)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -23,11 +29,11 @@ struct Watch {
 
 impl Watches {
     pub(super) fn len(&self) -> usize {
-        self.waiting.len()
+        self.waiting.len() + self.large.len()
     }
 
     pub(super) fn is_full(&self) -> bool {
-        self.waiting.len() >= MOST
+        self.len() >= MOST
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -44,6 +50,10 @@ impl Watches {
         store: &Store,
     ) -> Option<Outcome> {
         let mut watch = Watch { id, request, with_previous, deadline: now + WAIT };
+        if store.history.has_large_deletion(&watch.request) {
+            self.large.push_back((watch, store.clone()));
+            return None;
+        }
         let outcome = watch.poll(store);
         self.waiting.extend(outcome.is_none().then_some(watch));
         outcome
@@ -63,10 +73,20 @@ impl Watches {
 
     /// Answers the watches that have events.
     pub(super) fn poll(&mut self, store: &Store, planted: Planted<Bug>, mut answer: impl FnMut(u64, Outcome)) {
+        let large = self.waiting.extract_if(.., |watch| store.history.has_large_deletion(&watch.request));
+        self.large.extend(large.map(|watch| (watch, store.clone())));
         self.waiting.retain_mut(|watch| {
             mutate!(in planted, WatchSkipsEvents => watch.skip_to(store.revision()));
             watch.poll(store).map(|outcome| answer(watch.id, outcome)).is_none()
         });
+    }
+
+    /// Answers the next watch of a large deletion.
+    pub(super) fn take_turn(&mut self) -> Option<(u64, Outcome)> {
+        let (watch, store) = self.large.pop_front()?;
+        let outcome = store.read(&watch.to_request());
+        discard(store);
+        Some((watch.id, outcome))
     }
 }
 

@@ -6,7 +6,7 @@ pub(super) use request::{Delete, Put, Range, Txn};
 
 use super::Caller;
 use super::encode::{Header, Json};
-use super::error::{COMPACTED, FUTURE_REVISION, KEY_NOT_FOUND, Result, TOO_MANY_REQUESTS, wrong_response};
+use super::error::{COMPACTED, Error, FUTURE_REVISION, KEY_NOT_FOUND, Result, TOO_MANY_REQUESTS, wrong_response};
 use hyper::body::Bytes;
 use proofmark_impl::kv::{KeysResult, Op, OpResult, PutRequest, Request, Response, Transaction, TransactionResult};
 use request::Operation;
@@ -46,7 +46,9 @@ impl Caller {
     pub(super) async fn delete(&self, delete: Delete) -> Result<Bytes> {
         let op = delete.op()?;
         let result = if op.prev_kv {
-            only_keys(self.transact(Op::Delete(op).into()).await?)?
+            let transaction = Op::Delete(op).into();
+            self.check_room(&transaction)?;
+            only_keys(self.transact(transaction).await?)?
         } else {
             let Response::DeleteRange(done) = self.call(Request::DeleteRange(op.range)).await? else {
                 return Err(wrong_response());
@@ -60,6 +62,7 @@ impl Caller {
     pub(super) async fn txn(&self, txn: Txn) -> Result<Bytes> {
         let transaction = txn.transaction()?;
         let writes = transaction.writes();
+        self.check_room(&transaction)?;
         let result = self.transact(transaction).await?;
         check_revisions(&txn, &result)?;
         let header = self.gateway.header(result.revision).await;
@@ -86,14 +89,38 @@ impl Caller {
         Ok(result)
     }
 
+    /// Refuses a write whose answer may not fit into the memory for slow readers. Afterwards, that would be too late.
+    fn check_room(&self, transaction: &Transaction) -> Result {
+        let may_be_large = transaction.writes() && returns_ranges(transaction);
+        if may_be_large && self.gateway.memory.try_reserve(LARGEST_ANSWER_BYTES).is_none() {
+            Err(no_room())
+        } else {
+            Ok(())
+        }
+    }
+
     /// Counts an answer against the memory for slow readers. The answer to a write is sent in any case.
     pub(super) fn hold(&self, answer: Vec<u8>, has_written: bool) -> Result<Bytes> {
         match self.gateway.memory.try_reserve(answer.len()) {
             Some(room) => Ok(room.fill(answer)),
             None if has_written => Ok(answer.into()),
-            None => Err(TOO_MANY_REQUESTS.because("too many large answers wait for their readers")),
+            None => Err(no_room()),
         }
     }
+}
+
+fn no_room() -> Error {
+    TOO_MANY_REQUESTS.because("too many large answers wait for their readers")
+}
+
+/// Returns whether any operation can return more than one key.
+fn returns_ranges(transaction: &Transaction) -> bool {
+    transaction.success.iter().chain(&transaction.failure).any(|op| match op {
+        Op::Range(read) => !read.range.range_end.is_empty() && !read.count_only && read.limit != 1,
+        Op::Delete(delete) => !delete.range.range_end.is_empty() && delete.prev_kv,
+        Op::Txn(nested) => returns_ranges(nested),
+        _ => false,
+    })
 }
 
 /// Returns the result of a transaction's last operation.
@@ -159,3 +186,6 @@ fn write_txn(json: &mut Json, txn: &Txn, result: &TransactionResult) {
         json.object(name, |json| write(json.header(Header::inner(keys.revision)), keys));
     });
 }
+
+/// The size of the store's largest answer as JSON.
+const LARGEST_ANSWER_BYTES: usize = 64 << 20;

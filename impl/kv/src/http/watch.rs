@@ -93,6 +93,7 @@ impl Stream {
     /// Serves the stream until there are no more requests and all watches have ended.
     pub(super) async fn run(mut self, mut next: Option<Message>, mut input: Input) -> Result {
         while let Some(Message { create, cancel, progress }) = next {
+            self.caller.check(&Request::Status)?;
             match (create.0, cancel.0, progress.0) {
                 (Some(create), None, None) => self.create(create).await?,
                 (None, Some(Cancel { watch_id }), None) => self.cancel(watch_id.0).await,

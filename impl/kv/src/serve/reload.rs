@@ -68,9 +68,11 @@ impl Reloader {
 
     fn reload_certificates(&self, files: &Certificates, current: &Tls) -> std::result::Result<String, String> {
         let new = files.read().map_err(|Failure(_, problem)| problem)?.ok_or("there are no files")?;
-        // At a start, a doubtful certificate is better than none. Here, the old one is better.
-        let known = self.owner.check(current).unwrap_or_default();
-        if let Some(problem) = self.owner.check(&new)?.into_iter().find(|problem| !known.contains(problem)) {
+        // At a start, a doubtful certificate is better than none. Here, the old one is better, unless it has expired.
+        let problems = self.owner.check(&new)?;
+        if let Ok(known) = self.owner.check(current)
+            && let Some(problem) = problems.into_iter().find(|problem| !known.contains(problem))
+        {
             return Err(problem);
         }
         current.replace(&new);

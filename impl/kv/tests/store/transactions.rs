@@ -113,6 +113,19 @@ async fn nesting_is_limited() {
     }
 }
 
+#[tokio::test]
+async fn each_watch_gets_a_large_deletion_in_its_turn() {
+    let (cluster, keys) = (Cluster::start(Protocol::Raft, 1, |_| {}), KeyRange::prefix("k"));
+    for batch in 0..101 {
+        let puts = (0..100).map(|key| put(format!("k{batch}/{key}"), "")).collect();
+        cluster.client.transact(Transaction::new(Vec::new(), puts, Vec::new())).await.unwrap();
+    }
+    let [mut early, mut other, mut late] = [(); 3].map(|()| cluster.client.watch(keys.clone(), 103));
+    let (first, second, deleted) = tokio::join!(early.next(), other.next(), cluster.client.delete_range(keys));
+    assert_eq!(deleted, Ok(DeleteRangeResponse { revision: 103, deleted: 10_100 }));
+    assert_eq!([first, second, late.next().await].map(|events| events.unwrap().len()), [10_100; 3]);
+}
+
 #[test]
 fn requests_answers_and_the_state_keep_their_bytes() {
     let (mut store, mut values) = (Store::default(), Vec::new());
