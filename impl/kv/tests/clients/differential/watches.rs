@@ -1,0 +1,167 @@
+//! Streams of watches, which stay open while other requests change the keys.
+
+use super::{Answer, Generator, Pair};
+use crate::http::{Response, number};
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The same stream at etcd and at one of our nodes.
+pub(super) struct Stream {
+    request: String,
+    node: usize,
+    watches: Vec<Watch>,
+    readers: [Reader; 2],
+}
+
+struct Watch {
+    id: i64,
+    key: Value,
+    start_revision: i64,
+    has_puts: bool,
+    has_deletions: bool,
+}
+
+/// Sorts the messages of a stream, since neither the order of different watches nor the batches of events are defined.
+struct Reader {
+    response: Response,
+    /// The messages without events that have not been compared.
+    replies: Vec<Value>,
+    events: BTreeMap<i64, Vec<Value>>,
+}
+
+impl Stream {
+    /// Creates some watches, and compares the replies.
+    pub(super) fn open(pair: &mut Pair, random: &mut Generator) -> Self {
+        let (mut request, mut watches) = (String::new(), Vec::new());
+        for _ in 0..=random.below(3) {
+            let (message, watch) = Watch::random(random);
+            // Go's server discards the body once it has answered, and etcd reads 512 bytes at a time.
+            if request.len() + message.len() < 400 {
+                request += &message;
+                request += random.pick(&["", "\n"]);
+                watches.push(watch);
+            }
+        }
+        let mut replies = watches.len();
+        if random.one_in(4) {
+            request += r#"{"create_request":{"key":"eA==","watch_id":99}}{"cancel_request":{"watch_id":99}}"#;
+            replies += 2;
+        }
+        if random.one_in(4) {
+            request += r#"{"progress_request":{}}"#;
+            replies += 1;
+        }
+        pair.catch_up();
+        let mut readers = pair.call_both("watch", &request).map(|call| Reader::new(call.response().unwrap()));
+        let [expected, ours] = readers.each_mut().map(|reader| {
+            reader.read_until(|reader| reader.replies.len() >= replies);
+            reader.take_replies()
+        });
+        for (watch, reply) in watches.iter_mut().zip(&expected.messages) {
+            watch.id = number(&reply["result"]["watch_id"]);
+        }
+        watches.retain(|watch| watch.id != REFUSED);
+        pair.compare("watch", &request, expected, ours);
+        Self { request, node: pair.node, watches, readers }
+    }
+
+    /// Makes a last change for each watch, and compares its events up to that one.
+    pub(super) fn close(mut self, pair: &mut Pair) {
+        pair.node = self.node;
+        for watch in &self.watches {
+            let last = watch.change_key(pair);
+            pair.last_request = format!("watch {}", self.request);
+            let [mut expected, mut ours] = self.readers.each_mut().map(|reader| {
+                reader.read_until(|reader| reader.last_revision(watch.id) >= last);
+                let mut answer = reader.take_replies();
+                answer.messages.extend(reader.events.remove(&watch.id).unwrap_or_default());
+                answer
+            });
+            // A report starts at the first difference.
+            let common = expected.messages.iter().zip(&ours.messages).take_while(|(left, right)| left == right).count();
+            expected.messages.drain(..common);
+            ours.messages.drain(..common);
+            pair.compare("watch", &format!("{}, events of watch {}", self.request, watch.id), expected, ours);
+        }
+    }
+}
+
+impl Watch {
+    fn random(random: &mut Generator) -> (String, Self) {
+        let (id, now) = (random.pick(&[0, 0, 0, 1, 2, i64::MAX]), random.revision);
+        let start_revision = random.pick(&[0, 0, 0, 1, (now - 20).max(1), now, now + 1, now + 5]);
+        let (has_puts, has_deletions, key) = (!random.one_in(4), !random.one_in(4), random.key());
+        let filters = [has_puts, has_deletions].into_iter().enumerate().filter(|(_, is_wanted)| !is_wanted);
+        let fields = [
+            ("key", key.clone()),
+            ("range_end", random.range_end(4)),
+            ("start_revision", random.integer(start_revision)),
+            ("filters", filters.map(|(index, _)| random.variant(index, &["NOPUT", "NODELETE"])).collect()),
+            ("prev_kv", random.one_in(2).into()),
+            ("watch_id", random.integer(id)),
+            ("fragment", random.one_in(8).into()),
+        ];
+        let create = random.message(fields);
+        // A watch without a key is one of the least key.
+        let key = if key.is_null() { "AA==".into() } else { key };
+        let watch = Self { id, key, start_revision, has_puts, has_deletions };
+        (random.message([("create_request", create)]).to_string(), watch)
+    }
+
+    /// Puts and deletes the first key of the range. Returns the revision of the last event that the watch gets, or 0.
+    fn change_key(&self, pair: &mut Pair) -> i64 {
+        let request = json!({ "key": self.key }).to_string();
+        for _ in 0..(self.start_revision - pair.revision).max(1) {
+            pair.send("kv/put", &request);
+        }
+        let put = pair.revision;
+        pair.send("kv/deleterange", &request);
+        match (self.has_puts, self.has_deletions) {
+            (_, true) => pair.revision,
+            (true, false) => put,
+            (false, false) => 0,
+        }
+    }
+}
+
+impl Reader {
+    fn new(response: Response) -> Self {
+        Self { response, replies: Vec::new(), events: BTreeMap::new() }
+    }
+
+    fn read_until(&mut self, is_enough: impl Fn(&Self) -> bool) {
+        while !is_enough(self) {
+            let Some(message) = self.response.message() else { return };
+            let Some(events) = message["result"]["events"].as_array() else {
+                self.replies.push(message);
+                continue;
+            };
+            let id = number(&message["result"]["watch_id"]);
+            assert!(revision(events.first()) > self.last_revision(id), "a revision is split or repeated: {message}");
+            assert!(revision(events.last()) <= number(&message["result"]["header"]["revision"]), "{message}");
+            let (all, mut changed) = (self.events.entry(id).or_default(), BTreeSet::new());
+            for mut event in events.iter().cloned() {
+                // The second change of a key in one revision has an intended difference.
+                if !changed.insert((revision(Some(&event)), event["kv"]["key"].to_string())) {
+                    event["prev_kv"] = Value::Null;
+                }
+                all.push(event);
+            }
+        }
+    }
+
+    fn last_revision(&self, id: i64) -> i64 {
+        revision(self.events.get(&id).and_then(|events| events.last()))
+    }
+
+    fn take_replies(&mut self) -> Answer {
+        Answer { status: self.response.status, messages: std::mem::take(&mut self.replies) }
+    }
+}
+
+fn revision(event: Option<&Value>) -> i64 {
+    event.map_or(0, |event| number(&event["kv"]["mod_revision"]))
+}
+
+/// The ID in the reply to a watch that was not created.
+const REFUSED: i64 = -1;
