@@ -58,7 +58,8 @@ impl Backup {
         let leases = leases::Decoded::with_keys(leases, &keys);
         let mut store = Box::new(Store { changes, keys, leases, ..Store::default() });
         store.history = History::after(store.revision());
-        if version == VERSION_WITH_LOCKS {
+        store.tail.uses_version_4 = version == VERSION_WITH_CHOSEN_IDS;
+        if version >= VERSION_WITH_LOCKS {
             store.tail.locks = Locks::restore(postcard::from_bytes(rest).map_err(|_| damaged())?);
         }
         Ok(Self { store, checksum: u32::from_le_bytes(*checksum) })
@@ -149,11 +150,22 @@ pub(super) fn encode(store: &Store) -> Vec<u8> {
     file
 }
 
+/// Returns the earliest version of the file that can hold a store.
+fn version_for(store: &Store) -> u8 {
+    if store.leases.has_future_id() {
+        VERSION_WITH_CHOSEN_IDS
+    } else if store.locks().is_unused() {
+        VERSION
+    } else {
+        VERSION_WITH_LOCKS
+    }
+}
+
 /// Returns the version of a snapshot file, and the bytes after it.
 fn split_header(file: &[u8]) -> Result<(u8, &[u8]), String> {
     match file.strip_prefix(MAGIC).ok_or("this is not a snapshot of the store")?.split_first().ok_or(DAMAGED)? {
-        (&version @ (VERSION | VERSION_WITH_LOCKS), rest) => Ok((version, rest)),
-        (version, _) => Err(format!("the snapshot has version {version}, but this program reads versions 1 and 2")),
+        (&version @ VERSION..=VERSION_WITH_CHOSEN_IDS, rest) => Ok((version, rest)),
+        (version, _) => Err(format!("the snapshot has version {version}, but this program reads versions 1 to 3")),
     }
 }
 
@@ -161,6 +173,9 @@ const MAGIC: &[u8; 8] = b"PMKVSNAP";
 /// Commit `9568bec` reads and writes only this version.
 const VERSION: u8 = 1;
 const VERSION_WITH_LOCKS: u8 = 2;
+/// It has the same contents as version 2. Commit `23e537b` must refuse it, since it would grant a lease whose identifier
+/// a client has already chosen.
+const VERSION_WITH_CHOSEN_IDS: u8 = 3;
 /// The first bytes of a file, which have its revision and its number of keys.
 const START_BYTES: u64 = 32;
 /// The CRC-32 of any bytes that end with the CRC-32 of those before.
@@ -234,6 +249,18 @@ mod tests {
         assert_eq!(part(downloads.part(1, 100, now)), second);
         downloads.expire(now + IDLE);
         assert_eq!(downloads.part(1, 100, now), Err(Rejection::SnapshotNotFound));
+    }
+
+    #[test]
+    fn a_lease_that_an_earlier_program_would_grant_again_needs_version_3() {
+        for (id, version) in [(1, 1), (2, 3)] {
+            let mut store = Store::default();
+            execute(&mut store, Request::LeaseGrantId { id, ttl_ms: 1_000 });
+            let file = encode(&store);
+            let restored = Backup::read(&file).unwrap().store;
+            assert_eq!((file[8], restored.tail.uses_version_4), (version, version == 3));
+            assert_eq!(restored.leases, store.leases);
+        }
     }
 
     #[test]

@@ -4,9 +4,8 @@
 //! ends early by the client's count, unless clocks run at different rates. Followers count too, so a new leader
 //! does not extend leases unless it has restarted.
 
-use super::LeaseResponse;
 use super::leases::Leases;
-use super::store::StepKeys;
+use super::{LeaseResponse, Store};
 use proofmark_core::Time;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -45,27 +44,36 @@ impl Expiry {
     }
 
     /// Returns renewals whose time is over. A proposal can be lost, so each comes again until its lease is gone.
-    pub(super) fn expired(&mut self, now: Time, leases: &Leases) -> Vec<u64> {
-        let expired = self.take(now, leases);
+    pub(super) fn expired(&mut self, now: Time, store: &Store) -> Vec<u64> {
+        let expired = self.take(now, store);
         self.queue.extend(expired.iter().map(|&renewal| (now + RETRY, renewal)));
         expired
     }
 
-    /// Removes and returns renewals whose time is over.
-    pub(super) fn take(&mut self, now: Time, leases: &Leases) -> Vec<u64> {
-        let (mut expired, mut keys) = (Vec::new(), 0);
+    /// Removes and returns renewals whose time is over. The end of a lease with many keys only hides them, which slows
+    /// reads down until they are purged. So such leases wait while too many others are hidden.
+    pub(super) fn take(&mut self, now: Time, store: &Store) -> Vec<u64> {
+        let (mut expired, mut waiting) = (Vec::new(), Vec::new());
+        let (mut removed_keys, mut hidden_leases) = (0, store.keys.hidden_leases());
         for (_, renewal) in self.queue.extract_if(..=(now, u64::MAX), |_| true).take(EXAMINED) {
-            let Some(id) = leases.renewed_by(renewal) else {
+            let Some(id) = store.leases.renewed_by(renewal) else {
                 self.deadlines.remove(&renewal);
                 continue;
             };
+            match store.leases.most_keys(id) {
+                keys if keys <= store.step_keys.0 => removed_keys += keys,
+                _ if hidden_leases < HIDDEN_LEASES => hidden_leases += 1,
+                _ => {
+                    waiting.push((now + RETRY, renewal));
+                    continue;
+                }
+            }
             expired.push(renewal);
-            // The end of a lease with more keys only hides them.
-            keys += Some(leases.most_keys(id)).filter(|keys| *keys <= StepKeys::default().0).unwrap_or(0);
-            if expired.len().max(keys) >= BATCH {
+            if expired.len().max(removed_keys) >= BATCH {
                 break;
             }
         }
+        self.queue.extend(waiting);
         expired
     }
 
@@ -79,6 +87,8 @@ impl Expiry {
 const RETRY: Duration = Duration::from_millis(500);
 /// The number of leases, or of their keys, that end with one tick, so that clients are served in between.
 const BATCH: usize = 4_096;
+/// The number of leases with hidden keys at which no more of them expire.
+const HIDDEN_LEASES: usize = 64;
 /// The number of renewals that get their deadlines with one tick.
 const STARTED: usize = 16_384;
 /// The number of renewals that one search examines. If half of them are outdated, it keeps up with the new ones.
@@ -87,6 +97,9 @@ const EXAMINED: usize = 2 * STARTED;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::kv::store::StepKeys;
+    use crate::kv::{Command, PutRequest};
+    use crate::replicated::StateMachine;
 
     #[test]
     fn many_leases_end_in_batches_and_none_ends_early() {
@@ -97,12 +110,35 @@ mod tests {
         for tick in 1..=15 {
             now = now + Duration::from_millis(100);
             expiry.update(now, &leases);
-            let expired = expiry.expired(now, &leases);
+            let expired = expiry.expired(now, &Store { leases: leases.clone(), ..Store::default() });
             assert!(expired.len() <= if tick < 10 { 0 } else { BATCH });
             assert!(expired.into_iter().all(|id| leases.revoke(id).is_ok()));
         }
         expiry.update(now, &leases);
         assert_eq!((leases.len(), expiry.queue.len(), expiry.deadlines.len()), (0, 0, 0));
+    }
+
+    #[test]
+    fn leases_with_many_keys_expire_as_fast_as_they_are_purged_and_delay_no_others() {
+        let mut store = Store { step_keys: StepKeys(1), ..Store::default() };
+        let (mut expiry, mut now) = (Expiry::default(), Time::default());
+        for keys in [2; 200].into_iter().chain([1]) {
+            let lease = store.leases.grant(1).unwrap().id;
+            for number in 0..keys {
+                let key = format!("{lease}/{number}").into();
+                store.put(&PutRequest { key, lease, ..PutRequest::default() }, store.revision() + 1);
+            }
+        }
+        expiry.update(now, &store.leases);
+        for _ in 0..50 {
+            now = now + Duration::from_millis(100);
+            store.tick();
+            for renewal in expiry.expired(now, &store) {
+                store.apply(&Command::Expire(renewal)).unwrap();
+            }
+            assert!(store.keys.hidden_leases() <= HIDDEN_LEASES && store.leases.get(201).is_err());
+        }
+        assert_eq!(store.size(), 0);
     }
 
     #[test]

@@ -98,6 +98,11 @@ impl Keyspace {
         compare.result.accepts(order)
     }
 
+    /// Returns the number of leases whose keys are hidden. A count takes that many searches.
+    pub(super) fn hidden_leases(&self) -> usize {
+        self.hidden.0.len()
+    }
+
     /// Returns all keys, including the hidden ones.
     pub(super) fn with_hidden(&self) -> &Keys {
         &self.all

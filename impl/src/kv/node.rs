@@ -352,11 +352,11 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         self.downloads.expire(now);
         self.run_master(now, effects);
         self.server.machine_mut().machine_mut().tick();
-        let leases = &self.server.machine().machine().leases;
-        self.expiry.update(now, leases);
-        mutate!(self, ExpiredLeaseServed if !self.leads => self.expiry.take(now, leases));
+        let store = self.server.machine().machine();
+        self.expiry.update(now, &store.leases);
+        mutate!(self, ExpiredLeaseServed if !self.leads => self.expiry.take(now, store));
         if self.leads {
-            let mut commands: Vec<_> = self.expiry.expired(now, leases).into_iter().map(Command::Expire).collect();
+            let mut commands: Vec<_> = self.expiry.expired(now, store).into_iter().map(Command::Expire).collect();
             mutate!(self, RevokesRenewedLease => self.revoke_instead(&mut commands));
             self.propose(now, commands, effects);
             self.change_members(now, effects);

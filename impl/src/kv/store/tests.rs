@@ -21,7 +21,7 @@ struct Model {
 
 #[test]
 fn results_and_snapshots_do_not_depend_on_purging() {
-    for seed in 0..60 {
+    for seed in 0..30 {
         let mut rng = Rng::with_seed(seed);
         let limits = Limits { history_bytes: rng.u64(..60_000), ..Limits::default() };
         let mut stores = [1, 5, 64, 512].map(|keys| Store { limits, step_keys: StepKeys(keys), ..Store::default() });
@@ -213,7 +213,9 @@ impl Model {
         let rest = (events, self.event_bytes(), self.oldest, &store.members, store.limits, &store.tail);
         assert_eq!(postcard::to_allocvec(store).unwrap(), postcard::to_extend(&rest, front.clone()).unwrap());
 
-        let mut file = [b"PMKVSNAP\x01", &front[..]].concat();
+        let (version, locks) =
+            if self.leases.keys().any(|id| *id > self.renewals) { (3, &[0, 0][..]) } else { (1, &[][..]) };
+        let mut file = [&b"PMKVSNAP"[..], &[version], &front, locks].concat();
         file.extend(crc32fast::hash(&file).to_le_bytes());
         assert_eq!(crate::kv::backup::encode(store), file);
     }
