@@ -3,7 +3,7 @@
 use super::detector::Hosted;
 use super::disk::{Checkpoint, Disk, Job, Report};
 use super::handle::{Call, Caller, Inbox, MESSAGES};
-use super::pauses::Pauses;
+use super::pauses::{Pauses, Start};
 use super::tasks::{Tasks, free_in_background};
 use super::timers::Timers;
 use super::{Bug, Error, Handle, Network, Observer, Ping, Refusal, Storage};
@@ -206,9 +206,13 @@ impl<S: Service> Driver<S> {
     /// Takes inputs. It is safe to cancel.
     async fn run_until(&mut self, network: &mut dyn Network<S>, is_done: impl Fn(&Self) -> bool) -> io::Result<()> {
         let (mut calls, mut messages) = (Vec::new(), Vec::new());
-        self.work(|driver| driver.flush(network))?;
+        self.work(|driver, _| driver.flush(network))?;
         while !is_done(self) {
-            requeue().await;
+            if messages.is_empty() {
+                requeue().await;
+            } else {
+                tokio::task::yield_now().await;
+            }
             // Peers wait while the disk is far behind. Clients can still read.
             let has_room = self.effects.outputs() < HELD_OUTPUTS;
             let (mut report, mut timer, mut has_probed) = (None, None, false);
@@ -218,7 +222,9 @@ impl<S: Service> Driver<S> {
                     if !has_room {
                         std::future::pending::<()>().await;
                     }
-                    self.inbox.messages.recv_many(&mut messages, BATCH).await;
+                    if messages.is_empty() {
+                        self.inbox.messages.recv_many(&mut messages, BATCH).await;
+                    }
                 }),
                 pin!(async { _ = self.inbox.calls.recv_many(&mut calls, BATCH).await }),
                 pin!(self.tasks.ended()),
@@ -230,14 +236,16 @@ impl<S: Service> Driver<S> {
             ])
             .await;
             self.now = Instant::now();
-            self.work(|driver| {
+            self.work(|driver, start| {
                 if let Some(report) = report {
                     driver.take_report(report?, network);
                 }
                 if has_probed {
                     driver.flush_detector(network);
                 }
-                messages.drain(..).for_each(|(from, message)| driver.screen_and_receive(from, message));
+                // A follower that catches up applies a thousand entries for each message.
+                let in_time = messages.extract_if(.., |_| !start.is_some_and(Start::is_long));
+                in_time.for_each(|(from, message)| driver.screen_and_receive(from, message));
                 if !calls.is_empty() {
                     driver.submit(&mut calls);
                 }
@@ -253,9 +261,9 @@ impl<S: Service> Driver<S> {
     }
 
     /// Does the work between two waits, and measures it.
-    fn work<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
+    fn work<T>(&mut self, work: impl FnOnce(&mut Self, Option<Start>) -> T) -> T {
         let start = Pauses::begin();
-        let result = free_in_background(|| work(self));
+        let result = free_in_background(|| work(self, start));
         if let Some(start) = start {
             self.pauses.end(start);
         }

@@ -45,6 +45,13 @@ impl Pauses {
     }
 }
 
+impl Start {
+    /// Returns whether the pause is so long that further messages should wait for the next one.
+    pub(super) fn is_long(self) -> bool {
+        self.at.elapsed() >= Duration::from_millis(10)
+    }
+}
+
 /// Returns the processor time of this thread, if the system tells it.
 fn thread_time() -> Option<Duration> {
     cfg_select! {
