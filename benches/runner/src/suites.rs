@@ -63,6 +63,14 @@ pub const SUITES: &[Suite] = &[
     .taking(TIMED)
     .needing(&[Need::Unix, ETCD, REDIS])
     .building("proofmark-kv", "--server"),
+    Suite::new(
+        "stalls",
+        "pauses, memory and restarts with a full quota",
+        "--profile store -p proofmark-store-benches -- stalls",
+    )
+    .taking(&["--runs"])
+    .needing(&[Need::Linux])
+    .building("proofmark-kv", "--server"),
     Suite::new("lock-table", "the lock table, against other tables", "--release -p proofmark-benches --")
         .with_parts()
         .taking(&["--runs", "--milliseconds", "--large", "--svg", "--markdown"]),

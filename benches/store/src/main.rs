@@ -7,6 +7,7 @@ mod kv;
 mod load;
 mod log;
 mod results;
+mod stalls;
 
 use anyhow::{Context, Result};
 use clap::Parser;
@@ -30,6 +31,8 @@ enum Suite {
     Cluster(cluster::Options),
     /// The write-ahead log, compared with a raw file, okaywal, raft-engine and redb
     Log(log::Options),
+    /// Pauses, memory and restarts of three nodes with a full quota
+    Stalls(stalls::Options),
 }
 
 fn main() -> ExitCode {
@@ -40,6 +43,7 @@ fn main() -> ExitCode {
         Suite::Locks(options) => kv::locks::run(&options),
         Suite::Cluster(options) => cluster::run(&options),
         Suite::Log(options) => log::run(&options),
+        Suite::Stalls(options) => stalls::run(&options),
     });
     if let Err(error) = interrupt::check().and(result) {
         eprintln!("error: {error:#}");

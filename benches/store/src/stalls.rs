@@ -1,0 +1,207 @@
+//! Pauses, memory and restarts of three nodes with a full quota.
+
+mod nodes;
+
+use crate::results::name;
+use crate::{interrupt, load};
+use anyhow::{Context, Result, bail, ensure};
+use clap::{ValueEnum, value_parser};
+use nodes::Nodes;
+use proofmark_impl::kv::{Client, KeyRange, Op, OpResult, RangeOp};
+use proofmark_impl::replicated::Bytes;
+use proofmark_measurement::{Measurement, json};
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+
+#[derive(clap::Args)]
+pub struct Options {
+    /// Our server: proofmark-kv or proofmark
+    #[arg(long, value_name = "PROGRAM", default_value = "target/release/proofmark-kv")]
+    server: PathBuf,
+    /// Quotas in MiB; the nodes together need up to nine times as much memory
+    #[arg(long, value_delimiter = ',', default_value = "200", value_parser = value_parser!(u64).range(200..=2_048))]
+    quotas: Vec<u64>,
+    /// Sizes of values
+    #[arg(long, value_delimiter = ',', default_value = "small,large")]
+    values: Vec<Values>,
+    /// Consensus protocol
+    #[arg(long, default_value = "raft", value_parser = ["raft", "paxos"])]
+    protocol: String,
+    /// Number of runs of each case
+    #[arg(long, default_value = "1")]
+    runs: NonZeroUsize,
+    /// Directory on the disk to measure
+    #[arg(long, default_value = ".")]
+    directory: PathBuf,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Values {
+    /// 100 bytes, from 256 clients
+    Small,
+    /// 1 MiB, from 4 clients
+    Large,
+}
+
+/// One run on a new cluster.
+struct Run<'a> {
+    nodes: &'a mut Nodes,
+    client: Client,
+    values: Values,
+    keys: u64,
+    /// The term of the first leader.
+    term: u64,
+    /// The names and values of the metrics so far.
+    figures: Vec<(String, f64)>,
+}
+
+/// Runs the suite and prints its measurements.
+pub fn run(options: &Options) -> Result<()> {
+    for (&quota, &values) in options.quotas.iter().flat_map(|quota| options.values.iter().map(move |it| (quota, it))) {
+        let runs = (0..options.runs.get()).map(|_| run_once(options, quota, values)).collect::<Result<Vec<_>>>()?;
+        let params = json!({ "quota MiB": quota, "values": name(&values), "protocol": options.protocol });
+        for (index, (metric, _)) in runs[0].iter().enumerate() {
+            let figures = runs.iter().map(|run| run[index].1).collect();
+            Measurement::of("stalls", "proofmark", params.clone(), metric, figures).print();
+        }
+    }
+    Ok(())
+}
+
+fn run_once(options: &Options, quota: u64, values: Values) -> Result<Vec<(String, f64)>> {
+    eprintln!("{quota} MiB of {} values", name(&values));
+    let flags = ["--quota", &format!("{quota}MiB"), "--protocol", &options.protocol].map(String::from);
+    let mut nodes = Nodes::start(&options.server, flags.into(), &options.directory)?;
+    let result = load::runtime()?.block_on(async {
+        let (client, keys) = (nodes.client(0..nodes::COUNT), (quota << 20) / (values.bytes() + KEY_BYTES));
+        let term = client.member_list().await?.log.term;
+        Run { nodes: &mut nodes, client, values, keys, term, figures: Vec::new() }.measure().await
+    });
+    result.with_context(|| format!("the run failed; the logs of its nodes end with:\n{}cause", nodes.logs()))
+}
+
+impl Run<'_> {
+    async fn measure(mut self) -> Result<Vec<(String, f64)>> {
+        self.phase("fill", async |run| run.put_all().await).await?;
+        // The follower is left with a full store, and lacks more entries than the others keep.
+        let follower = self.follower().await?;
+        let (first_pause, first_peak) = (self.nodes.longest_pause(follower)?, self.nodes.peak_memory(follower)?);
+        self.nodes.kill(follower);
+        self.phase("overwrite", async |run| run.put_all().await).await?;
+        self.phase("catch up", async |run| run.start_again(follower).await).await?;
+        self.phase("save a snapshot", async |run| run.nodes.save_snapshot().await).await?;
+        self.phase("count", async |run| run.count().await).await?;
+
+        // The log has entries after the last checkpoint again. A node that restarts applies them in one step.
+        self.phase("overwrite again", async |run| run.put_all().await).await?;
+        let (pause, peak) = (self.nodes.highest(Nodes::longest_pause)?, self.nodes.highest(Nodes::peak_memory)?);
+        let follower = self.follower().await?;
+        self.nodes.kill(follower);
+        self.phase("restart", async |run| run.start_again(follower).await).await?;
+        self.add("longest pause at a restart, milliseconds", self.nodes.longest_pause(follower)?);
+        let peak = peak.max(self.nodes.peak_memory(follower)?);
+        self.nodes.kill(follower);
+
+        self.phase("delete all", async |run| run.delete_all().await).await?;
+        // The nodes free the keys after they have answered.
+        sleep(Duration::from_secs(5)).await;
+        self.add("longest pause, milliseconds", self.nodes.highest(Nodes::longest_pause)?.max(pause).max(first_pause));
+        self.add("peak memory of a node, MiB", self.nodes.highest(Nodes::peak_memory)?.max(peak).max(first_peak));
+        self.add("new terms", (self.client.member_list().await?.log.term - self.term) as f64);
+        Ok(self.figures)
+    }
+
+    /// Runs and times a phase. Its line on standard error shows which phase has raised a maximum.
+    async fn phase(&mut self, name: &str, phase: impl AsyncFnOnce(&mut Self) -> Result<()>) -> Result<()> {
+        let start = Instant::now();
+        phase(self).await.with_context(|| format!("cannot {name}"))?;
+        let seconds = start.elapsed().as_secs_f64();
+        let (pauses, peaks) = (self.nodes.each(Nodes::longest_pause)?, self.nodes.each(Nodes::peak_memory)?);
+        let terms = self.client.member_list().await?.log.term - self.term;
+        eprintln!("  {name}: {seconds:.2} s; so far pauses of {pauses:.0?} ms, {peaks:.0?} MiB, {terms} new terms");
+        self.add(&format!("{name}, seconds"), seconds);
+        Ok(())
+    }
+
+    fn add(&mut self, metric: &str, figure: f64) {
+        self.figures.push((metric.to_owned(), figure));
+    }
+
+    /// Writes each key once, in an order that touches all parts of the store's index.
+    async fn put_all(&self) -> Result<()> {
+        let (keys, clients) = (self.keys, self.values.clients());
+        let value: Bytes = (0..self.values.bytes()).map(|_| fastrand::u8(..)).collect();
+        let mut tasks: JoinSet<Result<()>> = JoinSet::new();
+        for first in 0..clients {
+            let (client, value) = (self.client.clone(), value.clone());
+            tasks.spawn(async move {
+                for number in (first as u64..keys).step_by(clients) {
+                    interrupt::check()?;
+                    client.put(format!("{:016x}", number.reverse_bits()), value.clone()).await?;
+                }
+                Ok(())
+            });
+        }
+        tasks.join_all().await.into_iter().collect()
+    }
+
+    async fn follower(&self) -> Result<usize> {
+        let leader = self.client.member_list().await?.log.leader.context("no node leads")?;
+        Ok((leader.index() + 1) % nodes::COUNT)
+    }
+
+    /// Starts a node, and waits until it has the latest revision and the leader knows that.
+    async fn start_again(&mut self, index: usize) -> Result<()> {
+        let (revision, start) = (self.client.put(format!("{:016x}", 0), "").await?, Instant::now());
+        self.nodes.spawn(index)?;
+        let node = self.nodes.client(index..=index);
+        loop {
+            interrupt::check()?;
+            if node.status().await.is_ok_and(|status| status.revision >= revision) {
+                let log = self.client.member_list().await?.log;
+                if log.match_index.values().all(|&matched| matched >= log.commit_index) {
+                    return Ok(());
+                }
+            }
+            ensure!(start.elapsed() < nodes::PATIENCE, "node {index} does not catch up");
+            sleep(Duration::from_millis(20)).await;
+        }
+    }
+
+    async fn count(&self) -> Result<()> {
+        let mut range = RangeOp::from(KeyRange::prefix(""));
+        range.count_only = true;
+        match &self.client.transact(Op::Range(range).into()).await?.results[..] {
+            [OpResult::Keys(found)] if found.count == self.keys => Ok(()),
+            results => bail!("{} keys were written, but the answer is {results:?}", self.keys),
+        }
+    }
+
+    async fn delete_all(&self) -> Result<()> {
+        let deleted = self.client.delete_range(KeyRange::prefix("")).await?.deleted;
+        ensure!(deleted == self.keys, "{} keys were written, but {deleted} were deleted", self.keys);
+        Ok(())
+    }
+}
+
+impl Values {
+    fn bytes(self) -> u64 {
+        match self {
+            Self::Small => 100,
+            Self::Large => 1 << 20,
+        }
+    }
+
+    fn clients(self) -> usize {
+        match self {
+            Self::Small => 256,
+            Self::Large => 4,
+        }
+    }
+}
+
+/// The bytes that a key with a name of 16 bytes counts against the quota, besides its value.
+const KEY_BYTES: u64 = 3 * 16 + 256;
