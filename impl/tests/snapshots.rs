@@ -71,6 +71,8 @@ struct Cluster<L: Protocol> {
     tasks: [VecDeque<Task<Prepared<L::Message>>>; 3],
     leader: usize,
     is_cut_off: bool,
+    /// Whether [`LATE`] is cut off again after its next message.
+    is_link_failing: bool,
     now: Time,
 }
 
@@ -78,7 +80,14 @@ impl<L: Protocol> Cluster<L> {
     /// Returns a cluster whose leader has compacted ten commands that [`LATE`] lacks, because it is cut off.
     fn new() -> Self {
         let nodes = [0, 1, 2].map(|id| Server::recover(&config::<L>(id), &[]).0);
-        let mut cluster = Self { nodes, tasks: Default::default(), leader: 0, is_cut_off: true, now: Time::default() };
+        let mut cluster = Self {
+            nodes,
+            tasks: Default::default(),
+            leader: 0,
+            is_cut_off: true,
+            is_link_failing: false,
+            now: Time::default(),
+        };
         cluster.take(0, Input::Fired(L::ELECTION));
         (0..10).for_each(|size| cluster.write(&vec![0; size].into()));
         cluster.heartbeat();
@@ -140,6 +149,7 @@ impl<L: Protocol> Cluster<L> {
             for output in effects.release(&mut MemoryLog::new()).unwrap() {
                 let Output::Send { to, mut message } = output else { continue };
                 if !(self.is_cut_off && [from.index(), to.index()].contains(&LATE)) {
+                    self.is_cut_off |= self.is_link_failing && from.index() == LATE;
                     let node = &mut self.nodes[to.index()];
                     self.tasks[to.index()].extend(node.screen(self.now, from, &mut message));
                     queue.push_back((to, node.step(self.now, Input::Receive { from, message })));
@@ -229,6 +239,22 @@ fn the_leader_keeps_its_log_until_a_receiver_has_caught_up_or_is_silent<L: Proto
         }
         assert_eq!((cluster.nodes[0].log().start(), cluster.nodes[0].postpones_checkpoint()), (start + 2, false));
     }
+}
+
+with_each_protocol!(the_leader_waits_longer_for_a_receiver_that_acknowledges_entries);
+fn the_leader_waits_longer_for_a_receiver_that_acknowledges_entries<L: Protocol>() {
+    let (mut cluster, large) = (Cluster::<L>::new(), Bytes::from(vec![0; 40 << 20]));
+    let start = cluster.nodes[0].log().start();
+    cluster.send_snapshot();
+    (0..2).for_each(|_| cluster.write(&large));
+    (cluster.is_link_failing, cluster.now) = (true, cluster.now + Duration::from_secs(50));
+    assert!(cluster.run_task(LATE).is_some());
+    let starts = [(); 3].map(|()| {
+        cluster.heartbeat();
+        cluster.now = cluster.now + Duration::from_secs(50);
+        cluster.nodes[0].log().start()
+    });
+    assert_eq!(starts, [start, start, start + 2]);
 }
 
 with_each_protocol!(a_snapshot_of_a_former_leader_is_not_installed);

@@ -14,8 +14,6 @@ pub enum Bug {
     NoReconnect,
     /// The identifiers of operations begin again at each start, so a client can get the answer to an earlier one.
     OperationIdsRestart,
-    /// A snapshot from the leader is written like any checkpoint, after it was acknowledged.
-    SnapshotWrittenLate,
     /// A snapshot from the leader is acknowledged and never written.
     SnapshotNotWritten,
 }

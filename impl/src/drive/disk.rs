@@ -79,6 +79,7 @@ impl<S: Service> Disk<S> {
             is_full: false,
             checkpoint: None,
             ask_from: Some(Instant::now()),
+            install_from: Instant::now(),
             sync_seconds: histogram!("proofmark_wal_sync_seconds"),
             written_bytes: counter!("proofmark_wal_bytes_total"),
         };
@@ -145,6 +146,8 @@ struct Writer<S: Service> {
     checkpoint: Option<Background<Result<Sizes, wal::Error>>>,
     /// The time from which it may ask for a checkpoint; `None` while one is requested or running.
     ask_from: Option<Instant>,
+    /// The time from which an installed snapshot that did not fit is tried again.
+    install_from: Instant,
     sync_seconds: Histogram,
     written_bytes: Counter,
 }
@@ -184,7 +187,7 @@ impl<S: Service> Writer<S> {
 
     /// Waits for the checkpoint, and reports the first error.
     fn finish(&mut self, result: io::Result<()>) {
-        if let Err(error) = result.and(self.join_checkpoint()) {
+        if let Err(error) = result.and(self.end_checkpoint()) {
             let _ = self.reports.send(Err(error));
         }
     }
@@ -212,7 +215,6 @@ impl<S: Service> Writer<S> {
     /// the disk is full.
     fn try_append(&mut self, job: &Job<S>) -> io::Result<bool> {
         self.number = job.number;
-        mutate!(self.options, SnapshotWrittenLate if job.checkpoint.is_some() => self.join_checkpoint()?);
         if let Some(Checkpoint::Installed(records)) = &job.checkpoint {
             return self.try_install(records);
         }
@@ -235,10 +237,18 @@ impl<S: Service> Writer<S> {
 
     /// Writes a checkpoint on this thread. Returns false if the disk is full.
     fn try_install(&mut self, records: &[S::Record]) -> io::Result<bool> {
-        mutate!(self.options, SnapshotWrittenLate | SnapshotNotWritten => return Ok(true));
+        mutate!(self.options, SnapshotNotWritten => return Ok(true));
+        let start = Instant::now();
+        if start < self.install_from && !self.reports.is_closed() {
+            return Ok(false);
+        }
         match self.wal.begin_snapshot().and_then(|file| write_checkpoint(file, &self.identity, records)) {
             Ok(checkpoint) => self.count_checkpoint(Sizes { checkpoint, frames: self.sizes.frames }),
-            Err(error) => return self.wait_for_space(error),
+            Err(error) => {
+                // An attempt reads the whole snapshot and fills the disk, so it gets a tenth of the time.
+                self.install_from = Instant::now() + (9 * start.elapsed()).min(LONGEST_RETRY);
+                return self.wait_for_space(error);
+            }
         }
         Ok(true)
     }
@@ -257,14 +267,7 @@ impl<S: Service> Writer<S> {
         let _span = tracing::debug_span!("write", number, records = effects.writes()).entered();
         let outputs = effects.release(self)?;
         self.report(Report::Released(outputs));
-        match checkpoint {
-            Some(Checkpoint::Background(task)) => self.begin_checkpoint(task)?,
-            Some(Checkpoint::Installed(records)) => {
-                mutate!(self.options, SnapshotWrittenLate => self.begin_checkpoint(Box::new(|| records))?);
-            }
-            None => {}
-        }
-        Ok(())
+        if let Some(Checkpoint::Background(task)) = checkpoint { self.begin_checkpoint(task) } else { Ok(()) }
     }
 
     fn begin_checkpoint(&mut self, task: Task<Vec<S::Record>>) -> io::Result<()> {
@@ -281,12 +284,6 @@ impl<S: Service> Writer<S> {
     }
 
     fn end_checkpoint(&mut self) -> io::Result<()> {
-        self.join_checkpoint()?;
-        self.report(Report::CheckpointEnded);
-        Ok(())
-    }
-
-    fn join_checkpoint(&mut self) -> io::Result<()> {
         let Some(thread) = self.checkpoint.take() else { return Ok(()) };
         match thread.join().map_err(|_| io::Error::other("the checkpoint's thread has panicked"))? {
             Ok(sizes) => self.count_checkpoint(sizes),
@@ -296,6 +293,7 @@ impl<S: Service> Writer<S> {
             }
             Err(error) => return Err(io::Error::other(error)),
         }
+        self.report(Report::CheckpointEnded);
         Ok(())
     }
 
@@ -345,3 +343,5 @@ impl<S: Service> Log<S::Record> for Writer<S> {
 const POLL: Duration = Duration::from_millis(100);
 /// The time after which a checkpoint that did not fit is tried again.
 const RETRY: Duration = Duration::from_secs(3);
+/// The longest time after which an installed snapshot that did not fit is tried again.
+const LONGEST_RETRY: Duration = Duration::from_secs(30);

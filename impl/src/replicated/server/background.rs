@@ -31,8 +31,8 @@ enum Contents<M> {
 pub(super) struct Snapshots<S> {
     /// The state machine at the index of each snapshot that the log holds.
     clones: BTreeMap<u64, S>,
-    /// The followers that catch up by a snapshot, with the time at which each last asked for a part.
-    receivers: BTreeMap<NodeId, Time>,
+    /// The followers that catch up by a snapshot.
+    receivers: BTreeMap<NodeId, Receiver>,
     /// Whether the log is not compacted, because they need its entries next.
     keeps_log: bool,
     is_encoding: bool,
@@ -41,6 +41,14 @@ pub(super) struct Snapshots<S> {
     /// The size of the last such snapshot.
     encoded_bytes: u64,
     incoming: Incoming<S>,
+}
+
+/// The progress of a follower that catches up by a snapshot.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Receiver {
+    /// The time at which it last asked for a part or acknowledged more entries.
+    active: Time,
+    matched: u64,
 }
 
 /// The progress of a snapshot whose last part has arrived.
@@ -123,7 +131,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
     ) -> Option<Task<Prepared<L::Message>>> {
         let (snapshots, storage) = self.snapshots()?;
         if storage.is_request(message) {
-            snapshots.receivers.insert(from, now);
+            snapshots.receivers.entry(from).or_default().active = now;
         }
         let (index, snapshot) = storage.preview(message)?;
         let last_part = message.clone();
@@ -225,8 +233,15 @@ impl<S: StateMachine> Snapshots<S> {
     /// Forgets the followers that have caught up or are silent, and decides whether to keep the log for the others.
     fn update_receivers<L: Core>(&mut self, now: Time, status: &Status, storage: &Storage<L>) {
         let (start, commit) = (storage.current().0, status.commit_index);
-        let lags = |&matched: &u64| matched < start || memory::<L>(storage, matched, commit) >= TRIM_BYTES;
-        self.receivers.retain(|id, asked| now - *asked < PATIENCE && status.match_index.get(id).is_some_and(lags));
+        // A follower is silent while it writes the snapshot.
+        let patience = PATIENCE + Duration::from_secs(self.encoded_bytes / SLOW_DISK_BYTES);
+        self.receivers.retain(|id, receiver| {
+            let Some(&matched) = status.match_index.get(id) else { return false };
+            if matched > receiver.matched {
+                *receiver = Receiver { active: now, matched };
+            }
+            now - receiver.active < patience && (matched < start || memory::<L>(storage, matched, commit) >= TRIM_BYTES)
+        });
         // A log that outgrows the snapshot is not worth sending after it.
         let fits = self.is_encoding || memory::<L>(storage, start, commit) < self.encoded_bytes + SLACK_BYTES;
         self.keeps_log = !self.receivers.is_empty() && fits;
@@ -244,5 +259,7 @@ const ENTRY_MEMORY: u64 = 256;
 const TRIM_BYTES: u64 = 64 << 20;
 /// The memory by which the log may exceed the snapshot that is being sent. It covers what the log held before.
 const SLACK_BYTES: u64 = 512 << 20;
-/// The time after its last request for which a follower is waited for. It is silent while it writes the snapshot.
+/// The time for which a follower without progress is waited for, besides that of writing the snapshot.
 const PATIENCE: Duration = Duration::from_mins(1);
+/// The bytes that a slow disk writes in a second.
+const SLOW_DISK_BYTES: u64 = 10 << 20;
