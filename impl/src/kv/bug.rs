@@ -30,4 +30,22 @@ pub enum Bug {
     QuotaCheckedPerPut,
     /// A new leader does not repeat its `Configure` if its log is busy.
     ConfiguresOnce,
+    /// The conditions of a nested transaction see the operations before it.
+    NestedConditionsSeeWrites,
+    /// A condition on a range is evaluated only for its first key.
+    ConditionChecksFirstKey,
+    /// The count of a range is at most its limit.
+    CountCutByLimit,
+    /// A range is cut at its limit before it is sorted.
+    LimitBeforeSort,
+    /// A put returns the new key as the previous one.
+    PreviousReadAfterPut,
+    /// The leader begins to use version 4 while a member is down.
+    UpgradeIgnoresDownMember,
+    /// The leader checks the versions of the members before each write of version 4, not only before the first.
+    UpgradeCheckedAgain,
+    /// A new leader refuses version 4 before it has applied the entries that may have used it.
+    UpgradeJudgedEarly,
+    /// A node forwards the writes of its own client without their sessions.
+    ForwardsWithoutSession,
 }

@@ -9,10 +9,11 @@ pub(super) use admin::statuses;
 use super::serve::Boxed;
 use super::validate::validate;
 use super::{
-    Call, Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange, KeyValue, LeaseResponse,
+    Bug, Call, Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange, KeyValue, LeaseResponse,
     Outcome, PutRequest, RangeRequest, RangeResponse, Rejection, Request, RequestOp, Response, Transaction,
     TransactionResult, TxnRequest, TxnResponse, WatchRequest,
 };
+use crate::Planted;
 use crate::drive::{Answer, Identity, Refusal, Tls};
 use crate::replicated::Bytes;
 use parking_lot::Mutex;
@@ -122,8 +123,8 @@ impl Client {
     }
 
     /// Returns a client inside a node's process. Its calls wait until the node is attached.
-    pub(super) fn local(options: ClientOptions) -> Self {
-        Self { router: Arc::new(Router::local(options)), sessions: Arc::default() }
+    pub(super) fn local(options: ClientOptions, planted: Planted<Bug>) -> Self {
+        Self { router: Arc::new(Router::local(options, planted)), sessions: Arc::default() }
     }
 
     /// Gives a local client the function that calls its node.

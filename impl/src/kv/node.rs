@@ -422,6 +422,8 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             }
         });
         mutate!(self, LastVoterRemoved | RemovedIdReused | QuotaCheckedPerPut => self.plant_in_store());
+        mutate!(self, NestedConditionsSeeWrites | ConditionChecksFirstKey | CountCutByLimit => self.plant_in_store());
+        mutate!(self, LimitBeforeSort | PreviousReadAfterPut => self.plant_in_store());
         self.update_master(now, effects);
         if self.revision != self.store().revision() {
             self.revision = self.store().revision();

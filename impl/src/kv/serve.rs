@@ -207,7 +207,7 @@ impl ServeOptions {
     /// takes effect once. For that the client uses the node's certificates, so set them before this call.
     pub fn client(&mut self) -> Client {
         let options = ClientOptions { tls: self.network.tls.clone(), ..ClientOptions::default() };
-        self.client.get_or_insert_with(|| Client::local(options)).clone()
+        self.client.get_or_insert_with(|| Client::local(options, self.planted)).clone()
     }
 
     /// Checks the settings, without touching the disk or the network.

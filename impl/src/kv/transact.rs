@@ -1,8 +1,8 @@
 //! Executes a [`Transaction`]: first it chooses the branches, then it checks the puts, and then it changes the store.
 
 use super::{
-    ANSWER_BYTES, ANSWER_KEYS, CompareResult, CompareTarget, Condition, DeleteOp, KeyRange, KeyValue, KeysResult, Op,
-    OpResult, PutOp, PutRequest, RangeOp, Rejection, SortTarget, Store, Transaction, TransactionResult,
+    ANSWER_BYTES, ANSWER_KEYS, Bug, CompareResult, CompareTarget, Condition, DeleteOp, KeyRange, KeyValue, KeysResult,
+    Op, OpResult, PutOp, PutRequest, RangeOp, Rejection, SortTarget, Store, Transaction, TransactionResult,
 };
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -41,6 +41,7 @@ impl Store {
         let plan = self.plan(transaction, &mut budget)?;
         let steps = plan.flatten();
         self.check_puts(steps.iter().filter_map(|step| step.put()))?;
+        mutate!(self, NestedConditionsSeeWrites => return self.execute_in_turn(transaction, plan, revision));
         // The size of the answer depends on the changes. A copy shares the keys, but makes the next changes slower.
         let before = (!budget.is_enough_for(&steps)).then(|| self.clone());
         let result = self.execute_plan(&plan, revision, &mut budget);
@@ -75,6 +76,7 @@ impl Store {
             if !condition.holds_for(kv) {
                 return Ok(false);
             }
+            mutate!(self, ConditionChecksFirstKey => break);
         }
         Ok(true)
     }
@@ -107,8 +109,9 @@ impl Store {
         let results = plan.steps.iter().map(|step| match step {
             Step::Range(range) => self.read_range(range, budget).map(OpResult::Keys),
             Step::Put { put, prev_kv } => {
-                let before = self.read_before_write(KeyRange::key(put.key.clone()), *prev_kv, budget)?;
+                let mut before = self.read_before_write(KeyRange::key(put.key.clone()), *prev_kv, budget)?;
                 self.put(put, revision);
+                mutate!(self, PreviousReadAfterPut => self.refresh(&mut before.kvs));
                 Ok(OpResult::Keys(KeysResult { revision, ..before }))
             }
             Step::Delete(delete) => {
@@ -127,13 +130,16 @@ impl Store {
     }
 
     fn read_range(&self, read: &RangeOp, budget: &mut Budget) -> Result<KeysResult> {
-        let count = self.keys.count(&read.range);
+        let mut count = self.keys.count(&read.range);
         let limit = if read.limit == 0 { usize::MAX } else { read.limit as usize };
+        mutate!(self, CountCutByLimit => count = count.min(limit as u64));
+        let mut most_sorted = usize::MAX;
+        mutate!(self, LimitBeforeSort => most_sorted = limit);
         let mut kvs = match read.sort_by {
             _ if read.count_only => Vec::new(),
             SortTarget::Key if read.descending => read.select(self.keys.range(&read.range).rev(), limit, budget)?,
             SortTarget::Key => read.select(self.keys.range(&read.range), limit, budget)?,
-            _ => read.sort(read.select(self.keys.range(&read.range), usize::MAX, budget)?, budget)?,
+            _ => read.sort(read.select(self.keys.range(&read.range), most_sorted, budget)?, budget)?,
         };
         let more = kvs.len() > limit;
         kvs.truncate(limit);
@@ -258,6 +264,28 @@ impl Budget {
     fn is_enough_for(&self, steps: &[&Step]) -> bool {
         let keys = steps.iter().map(|step| step.most_keys()).fold(0, u64::saturating_add);
         keys <= self.keys && keys * 2 * crate::drive::COMMAND_BYTES as u64 <= self.bytes
+    }
+}
+
+/// Code that only planted bugs call.
+impl Store {
+    /// Executes a plan, but chooses the branch of each nested transaction again when its turn comes.
+    fn execute_in_turn(&mut self, transaction: &Transaction, plan: Plan, revision: u64) -> Result<TransactionResult> {
+        let (Plan { succeeded, steps }, mut results) = (plan, Vec::new());
+        for (op, step) in if succeeded { &transaction.success } else { &transaction.failure }.iter().zip(steps) {
+            let step = if let Op::Txn(nested) = op { Step::Txn(self.plan(nested, &mut Budget::new())?) } else { step };
+            results.extend(
+                self.execute_plan(&Plan { succeeded, steps: vec![step] }, revision, &mut Budget::new())?.results,
+            );
+        }
+        Ok(TransactionResult { revision: self.revision(), succeeded, results })
+    }
+
+    /// Replaces keys by their current state.
+    fn refresh(&self, kvs: &mut [Arc<KeyValue>]) {
+        for kv in kvs {
+            *kv = Arc::new(self.keys.get(&kv.key).cloned().unwrap_or_default());
+        }
     }
 }
 

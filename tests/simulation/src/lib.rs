@@ -7,6 +7,7 @@ mod holders;
 mod host;
 mod locks;
 mod nodes;
+mod relay;
 mod store;
 
 use proofmark_sim::{Simulation, Verdict};

@@ -2,7 +2,7 @@
 
 use crate::holders::{EXCLUSION, Grant, HELD_AT_RETURN, Holders};
 use crate::host::{self, FAST_DISK};
-use crate::nodes::{self, IRRELEVANT_FAULTS};
+use crate::nodes::{self, ALONE, ANY_SIZE, Bugs, IRRELEVANT_FAULTS};
 use crate::{EVIDENCE, SEEDS, assert_killed, pick, violation};
 use proofmark_impl::Planted;
 use proofmark_impl::kv::Protocol;
@@ -51,7 +51,8 @@ fn simulation(protocol: Protocol, mutant: Option<(Bug, &'static str)>) -> Simula
         EVIDENCE.set(mutant.map(|(_, property)| property));
         // A slow disk would leave no time to renew the shortest lease.
         host::install(cluster.seed(), &[FAST_DISK]);
-        let addresses = nodes::add(cluster, protocol, Planted::none(), mutant.is_some());
+        let sizes = if mutant.is_some() { ALONE } else { ANY_SIZE };
+        let addresses = nodes::add(cluster, protocol, Bugs::default(), sizes).addresses;
         let (sessions, holders) = Default::default();
         let lockers = Rc::new(Lockers { addresses, planted, locks: pick(&[1, 4]), sessions, holders });
         let observer = Rc::clone(&lockers);

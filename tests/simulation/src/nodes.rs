@@ -1,16 +1,18 @@
 //! The servers of a run. Each runs `kv::serve` on the log's simulated disk, which gets the plan's faults of disks.
 
 use crate::pick;
+use crate::relay::Relay;
 use proofmark_core::NodeId;
 use proofmark_impl::Planted;
-use proofmark_impl::drive::{self, Bug};
-use proofmark_impl::kv::{Limits, Protocol, ServeError, ServeOptions, serve};
+use proofmark_impl::drive;
+use proofmark_impl::kv::{self, Limits, Protocol, ServeError, ServeOptions, serve};
 use proofmark_impl::wal::testing::{Fault as DiskFault, SimulatedDisk};
 use proofmark_sim::{Cluster, FaultKind, disk_fault, now, violation};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::future::pending;
 use std::io::ErrorKind;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -18,11 +20,26 @@ use tokio::time::sleep;
 /// The kinds of fault that cannot affect a node. It sends no datagrams, and its disk tears writes at any crash.
 pub(crate) const IRRELEVANT_FAULTS: [FaultKind; 2] = [FaultKind::Loss, FaultKind::TornWrite];
 
-/// Adds one to five nodes with random settings, and returns their addresses. A node that is alone replays its whole log
-/// at each start. Its runs are fast, and no other node can hide its mistakes.
-pub(crate) fn add(cluster: &mut Cluster, protocol: Protocol, planted: Planted<Bug>, is_alone: bool) -> Vec<String> {
+/// The bugs of the driver and of the store.
+pub(crate) type Bugs = (Planted<drive::Bug>, Planted<kv::Bug>);
+
+/// The numbers of nodes from which a run draws.
+pub(crate) const ANY_SIZE: &[u16] = &[1, 2, 3, 3, 3, 3, 4, 5];
+/// A node that is always alone replays its whole log at each start. Its runs are fast, and no other node can hide its
+/// mistakes.
+pub(crate) const ALONE: &[u16] = &[1];
+
+/// The ways to reach the nodes of a run.
+pub(crate) struct Nodes {
+    pub(crate) addresses: Vec<String>,
+    pub(crate) relays: Vec<Rc<Relay>>,
+}
+
+/// Adds nodes with random settings. Their number is one of `sizes`.
+pub(crate) fn add(cluster: &mut Cluster, protocol: Protocol, (planted, in_store): Bugs, sizes: &[u16]) -> Nodes {
     let name = |id: NodeId| format!("node-{id}");
-    let count = if is_alone { 1 } else { pick(&[1, 2, 3, 3, 3, 3, 4, 5]) };
+    let is_alone = sizes == ALONE;
+    let count = if is_alone { 1 } else { pick(sizes) };
     let ids = (1..=count).map(NodeId);
     let addresses: BTreeMap<_, _> = ids.map(|id| (id, format!("{}:{PORT}", name(id)))).collect();
     let mut options = ServeOptions::new(NodeId(1), addresses.clone(), "/data");
@@ -36,14 +53,17 @@ pub(crate) fn add(cluster: &mut Cluster, protocol: Protocol, planted: Planted<Bu
     options.driver.checkpoint_bytes = if is_alone { 1 << 20 } else { pick(&[1 << 10, 8 << 10, 1 << 20]) };
     // The smaller queue has room for only a few commands, so the node is often busy.
     options.driver.queue_bytes = pick(&[64 << 10, options.driver.queue_bytes]);
-    (options.driver.planted, options.network.planted) = (planted, planted);
+    (options.driver.planted, options.network.planted, options.planted) = (planted, planted, in_store);
+    let mut relays = Vec::new();
     for &id in addresses.keys() {
         let disk = RefCell::new(SimulatedDisk::new(fastrand::u64(..)));
-        let mut node = Node { name: name(id), options: options.clone(), disk, started: Cell::default() };
+        let mut node =
+            Node { name: name(id), options: options.clone(), disk, started: Cell::default(), relay: Rc::default() };
         node.options.id = id;
+        relays.push(Rc::clone(&node.relay));
         cluster.server(name(id), async move || node.run().await);
     }
-    addresses.into_values().collect()
+    Nodes { addresses: addresses.into_values().collect(), relays }
 }
 
 /// The state of a server that outlasts its process.
@@ -53,6 +73,7 @@ struct Node {
     disk: RefCell<SimulatedDisk>,
     /// The time of the last start.
     started: Cell<Duration>,
+    relay: Rc<Relay>,
 }
 
 impl Node {
@@ -62,8 +83,10 @@ impl Node {
             let disk = self.reopen_disk();
             let mut options = self.options.clone();
             options.wal.file_system = Arc::new(disk.clone());
+            let client = options.client();
             let error = tokio::select! {
                 biased;
+                () = self.relay.serve(client) => unreachable!("it never ends"),
                 () = self.inject_faults(&disk) => unreachable!("it never ends"),
                 result = serve(options, pending()) => result.expect_err("nothing stops the node"),
             };

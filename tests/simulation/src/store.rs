@@ -1,13 +1,14 @@
 //! Clients of the store read, write, compare-and-set and watch registers. The history must be linearizable.
 
 use crate::host::{self, FAST_DISK, SLOW_DISK};
-use crate::nodes::{self, IRRELEVANT_FAULTS};
+use crate::nodes::{self, ALONE, ANY_SIZE, Bugs, IRRELEVANT_FAULTS, Nodes};
+use crate::relay::Relay;
 use crate::{EVIDENCE, SEEDS, assert_killed, pick, violation};
 use proofmark_impl::Planted;
 use proofmark_impl::drive::Bug;
 use proofmark_impl::kv::{
-    Client, ClientError, ClientOptions, KeyRange, KeyValue, Protocol, PutRequest, RangeRequest, Rejection, RequestOp,
-    TxnRequest,
+    self, Client, ClientError, ClientOptions, KeyRange, KeyValue, Op, Protocol, PutRequest, RangeRequest, Rejection,
+    RequestOp, TxnRequest,
 };
 use proofmark_sim::{Error, FaultKind, Reply, Request, Simulation, Value, workload};
 use std::cell::RefCell;
@@ -18,19 +19,19 @@ use tokio::time::sleep;
 
 #[test]
 fn on_raft() {
-    simulation(Protocol::Raft, None, false).seeds(SEEDS).assert_ok();
+    simulation(Protocol::Raft, None, ANY_SIZE).seeds(SEEDS).assert_ok();
 }
 
 #[test]
 fn on_paxos() {
-    simulation(Protocol::Paxos, None, false).seeds(SEEDS).assert_ok();
+    simulation(Protocol::Paxos, None, ANY_SIZE).seeds(SEEDS).assert_ok();
 }
 
 /// A leader whose disk stalls steps down with commands in its log. So many writes take effect after their clients have
 /// given up, which is rare in a few seeds with all kinds of fault.
 #[test]
 fn on_one_node_with_a_slow_disk() {
-    simulation(Protocol::Raft, None, true).faults([FaultKind::SlowDisk, FaultKind::Kill]).seeds(4 * SEEDS).assert_ok();
+    simulation(Protocol::Raft, None, ALONE).faults([FaultKind::SlowDisk, FaultKind::Kill]).seeds(4 * SEEDS).assert_ok();
 }
 
 #[test]
@@ -43,34 +44,70 @@ fn mutant_late_sync() {
     kill(Bug::LateSync, FaultKind::Crash, "not-linearizable");
 }
 
-/// Checks that a kind of fault makes a bug violate a property.
-#[track_caller]
-fn kill(bug: Bug, fault: FaultKind, property: &'static str) {
-    assert_killed(simulation(Protocol::Raft, Some((bug, property)), true).faults([fault]), property);
+/// A reset loses the leader's answer, and the node forwards the write again.
+#[test]
+fn mutant_forwards_without_session() {
+    let bugs = (Planted::none(), Planted::some(kv::Bug::ForwardsWithoutSession));
+    assert_killed(simulation(Protocol::Raft, Some((bugs, ONCE)), &[2]).faults([FaultKind::Reset]), ONCE);
 }
 
-fn simulation(protocol: Protocol, mutant: Option<(Bug, &'static str)>, is_alone: bool) -> Simulation {
-    let planted = mutant.map_or(Planted::none(), |(bug, _)| Planted::some(bug));
+/// Checks that a kind of fault makes a bug of the driver violate a property.
+#[track_caller]
+fn kill(bug: Bug, fault: FaultKind, property: &'static str) {
+    let bugs = (Planted::some(bug), Planted::none());
+    assert_killed(simulation(Protocol::Raft, Some((bugs, property)), ALONE).faults([fault]), property);
+}
+
+fn simulation(protocol: Protocol, mutant: Option<(Bugs, &'static str)>, sizes: &'static [u16]) -> Simulation {
+    let planted = mutant.map(|(bugs, _)| bugs).unwrap_or_default();
     let simulation = Simulation::new(move |cluster| {
         EVIDENCE.set(mutant.map(|(_, property)| property));
         host::install(cluster.seed(), if mutant.is_some() { &[SLOW_DISK] } else { &[FAST_DISK, FAST_DISK, SLOW_DISK] });
-        let addresses = nodes::add(cluster, protocol, planted, is_alone);
+        let nodes = nodes::add(cluster, protocol, planted, sizes);
         let (clients, revisions) = (RefCell::new(BTreeMap::new()), Rc::new(Revisions::default()));
         let shared = Rc::clone(&revisions);
         // A client outlasts an operation with an unknown outcome, so that it uses the session of that one again.
         let connect = async move |index: usize| {
-            Ok(clients.borrow_mut().entry(index).or_insert_with(|| start_client(&addresses, &shared)).clone())
+            Ok(clients.borrow_mut().entry(index).or_insert_with(|| start_client(&nodes, &shared)).clone())
         };
-        cluster.clients(CLIENTS, workload::cas_register(), connect, async move |client, request| {
-            execute(client, request, &revisions).await.or_else(classify)
-        });
+        let invoke = async move |access: &mut Access, request: &Request| match access {
+            Access::Remote(client) => execute(client, request, &revisions).await.or_else(classify),
+            Access::Local(relays) => {
+                let (request, revisions) = (request.clone(), Rc::clone(&revisions));
+                let work = async move |client| execute(&client, &request, &revisions).await.or_else(classify);
+                relays[fastrand::usize(..relays.len())].run(work).await?
+            }
+        };
+        // A repeated compare-and-set fails, and so would violate linearizability before any value is written twice.
+        if EVIDENCE.get() == Some(ONCE) {
+            cluster.clients(CLIENTS, workload::register(), connect, invoke);
+        } else {
+            cluster.clients(CLIENTS, workload::cas_register(), connect, invoke);
+        }
     });
     simulation.timeout(TIMEOUT).duration(6 * TIMEOUT).without(IRRELEVANT_FAULTS)
 }
 
-/// Returns a client with random settings. It may share its connection with a watcher.
-fn start_client(addresses: &[String], revisions: &Rc<Revisions>) -> Client {
-    let mut addresses = addresses.to_vec();
+/// The way in which a client reaches the store.
+#[derive(Clone)]
+enum Access {
+    Remote(Client),
+    /// Each request goes to the client inside a random node, as one over HTTP does.
+    Local(Vec<Rc<Relay>>),
+}
+
+/// Returns a client with random settings. It may share its connection with a watcher, or start one inside a node.
+fn start_client(Nodes { addresses, relays }: &Nodes, revisions: &Rc<Revisions>) -> Access {
+    if fastrand::bool() {
+        if fastrand::bool() {
+            tokio::task::spawn_local(watch_in_node(
+                Rc::clone(&relays[fastrand::usize(..relays.len())]),
+                Rc::clone(revisions),
+            ));
+        }
+        return Access::Local(relays.clone());
+    }
+    let mut addresses = addresses.clone();
     fastrand::shuffle(&mut addresses);
     let mut options = ClientOptions::default();
     // With the longer timeout, the simulator drops the call first.
@@ -80,7 +117,7 @@ fn start_client(addresses: &[String], revisions: &Rc<Revisions>) -> Client {
     if fastrand::u8(..4) == 0 {
         tokio::task::spawn_local(watch(client.clone(), Rc::clone(revisions)));
     }
-    client
+    Access::Remote(client)
 }
 
 /// Makes a request in one of the ways that the API has for it.
@@ -94,12 +131,16 @@ async fn execute(client: &Client, request: &Request, revisions: &Revisions) -> R
             Ok(Reply::ok(kvs.iter().find(|kv| kv.key == key).map_or(Value::NIL, |kv| revisions.read(kv))))
         }
         "write" => {
-            let revision = if fastrand::bool() {
-                client.put(key, encode(value)).await?
-            } else {
-                let success =
-                    vec![RequestOp::Put(PutRequest { key: key.into(), value: encode(value).into(), lease: 0 })];
-                client.txn(TxnRequest { success, ..TxnRequest::default() }).await?.revision
+            let put = PutRequest { key: key.into(), value: encode(value).into(), lease: 0 };
+            let revision = match fastrand::u8(..3) {
+                0 => client.put(put.key, put.value).await?,
+                1 => {
+                    client
+                        .txn(TxnRequest { success: vec![RequestOp::Put(put)], ..TxnRequest::default() })
+                        .await?
+                        .revision
+                }
+                _ => client.transact(Op::Put(put.into()).into()).await?.revision,
             };
             revisions.record(revision, value);
             Ok(Reply::ok(value.clone()))
@@ -145,6 +186,15 @@ async fn watch(client: Client, revisions: Rc<Revisions>) {
     }
 }
 
+/// Keeps a watcher running inside a node.
+async fn watch_in_node(relay: Rc<Relay>, revisions: Rc<Revisions>) {
+    loop {
+        let revisions = Rc::clone(&revisions);
+        _ = relay.run(async move |client| watch(client, revisions).await).await;
+        sleep(TIMEOUT / 8).await;
+    }
+}
+
 /// Pads one value in four with spaces, so that frames of the log have many sizes.
 fn encode(value: &Value) -> String {
     let number = value.as_int().expect("a value is a number");
@@ -157,7 +207,7 @@ fn all_keys() -> KeyRange {
 }
 
 /// The value that each revision has written, according to the answers so far. A history of registers does not show when
-/// a write gets the answer to another.
+/// a write gets the answer to another, and rarely when one is repeated. No two writes have the same value.
 #[derive(Default)]
 struct Revisions(RefCell<BTreeMap<u64, Value>>);
 
@@ -170,13 +220,24 @@ impl Revisions {
     }
 
     fn record(&self, revision: u64, value: &Value) {
-        if let Some(other) = self.0.borrow_mut().insert(revision, value.clone()).filter(|other| other != value) {
-            violation(OWN_ANSWER, format_args!("Two answers say that revision {revision} wrote {other} and {value}."));
+        let mut values = self.0.borrow_mut();
+        match values.insert(revision, value.clone()) {
+            Some(other) if other != *value => {
+                violation(
+                    OWN_ANSWER,
+                    format_args!("Two answers say that revision {revision} wrote {other} and {value}."),
+                );
+            }
+            None if let Some((other, _)) = values.iter().find(|&(at, other)| *at != revision && other == value) => {
+                violation(ONCE, format_args!("Revisions {other} and {revision} both wrote {value}."));
+            }
+            _ => {}
         }
     }
 }
 
 const OWN_ANSWER: &str = "each answer belongs to its request";
+const ONCE: &str = "a write takes effect once";
 const NO_GAPS: &str = "watches return exactly the changes";
 
 const CLIENTS: usize = 4;

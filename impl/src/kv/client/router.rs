@@ -1,9 +1,10 @@
 //! Finds a node that takes a call, and repeats the call until one does.
 
 use super::{ClientError, ClientOptions, Result, after};
+use crate::Planted;
 use crate::drive::{Answer, Backoff, ClusterId, Connection, Hello, Identity, Refusal};
 use crate::kv::serve::Boxed;
-use crate::kv::{Call, LOCKS_VERSION, Outcome, Rejection, Request, Response, watches};
+use crate::kv::{Bug, Call, LOCKS_VERSION, Outcome, Rejection, Request, Response, watches};
 use crate::locks::service;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, VecDeque};
@@ -16,6 +17,7 @@ pub(super) struct Router {
     pub(super) options: ClientOptions,
     /// Whether the client is in a node's process. Then each attempt begins there, and goes on to the leader if it must.
     is_local: bool,
+    planted: Planted<Bug>,
     state: Mutex<State>,
 }
 
@@ -54,11 +56,11 @@ struct Attempts {
 impl Router {
     pub(super) fn new(addresses: VecDeque<String>, options: ClientOptions) -> Self {
         let state = State { cluster: None, protocol: None, addresses, current: None, node: None };
-        Self { options, is_local: false, state: Mutex::new(state) }
+        Self { options, is_local: false, planted: Planted::none(), state: Mutex::new(state) }
     }
 
-    pub(super) fn local(options: ClientOptions) -> Self {
-        Self { is_local: true, ..Self::new(VecDeque::new(), options) }
+    pub(super) fn local(options: ClientOptions, planted: Planted<Bug>) -> Self {
+        Self { is_local: true, planted, ..Self::new(VecDeque::new(), options) }
     }
 
     pub(super) fn attach(&self, identity: &Identity, node: LocalNode) {
@@ -129,7 +131,9 @@ impl Router {
         *in_doubt -= u32::from(!matches!(answer, Err(Refusal::Unknown)));
         let Err(Refusal::NotLeader(Some(leader))) = answer else { return conclude(answer) };
         let route = self.route_to(leader);
-        let forwarded = self.attempt(&route, call, limit, in_doubt).await;
+        let mut call = call.clone();
+        mutate!(self, ForwardsWithoutSession => call.session = None);
+        let forwarded = self.attempt(&route, &call, limit, in_doubt).await;
         forwarded.map_err(|problem| format!("cannot forward to {}: {problem}", route.address))
     }
 

@@ -13,11 +13,11 @@ pub(crate) use coverage::{KINDS, LAST_VOTER, refuses_last_voter};
 
 use crate::recording::{Completion, Operation, Recording, violation};
 use crate::specification::{State, is_valid};
-use object::{Object, Step, unknown_lease};
+use object::{Object, Step, is_stale, renewed_lease};
 use proofmark_conform::history::{History, Linearizability, OperationId, Sequential, linearize};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use proofmark_impl::kv::{Rejection, Request, Response};
+use proofmark_impl::kv::{Rejection, Request};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -25,6 +25,7 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Level {
     Linearizable,
+    Snapshots,
     StaleReads,
     Watches,
     /// Below this level, leases may end at any time. It comes last because a watch may be the only witness of an end.
@@ -169,47 +170,61 @@ impl<'a> Search<'a> {
 fn level_of(operation: &Operation) -> Option<Level> {
     match (&operation.request, &operation.completion) {
         (_, Completion::Failed | Completion::Invalid) => None,
-        (Request::Watch(_), _) => Some(Level::Watches),
-        (Request::Range(range), _) if range.serializable => Some(Level::StaleReads),
+        (Request::Snapshot, _) => Some(Level::Snapshots),
+        (Request::Watch(_) | Request::WatchWithPrevious(_), _) => Some(Level::Watches),
+        (Request::ClientUrls { serializable: true }, _) => Some(Level::StaleReads),
+        (request, _) if is_stale(request) => Some(Level::StaleReads),
         _ => Some(Level::Linearizable),
     }
 }
 
-/// Returns the expiry of each lease as an operation. It is invoked when the time to live has passed since the
-/// invocation of the last successful renewal, and has completed when a client misses the lease.
-fn expiries(operations: &[Operation], level: Level) -> impl Iterator<Item = Interval<'_>> {
-    let (mut renewals, mut missed) = (BTreeMap::new(), BTreeMap::new());
+/// Returns the expiries of leases as operations, one for each grant or renewal that may be the last of its lease. It is
+/// invoked when the time to live has passed since the invocation of that request, and has completed when a client misses
+/// the lease. Clients can use an identifier again, so it may have several.
+fn expiries(operations: &[Operation], level: Level) -> Vec<Interval<'_>> {
+    let (mut renewals, mut misses) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
     for operation in operations {
-        match &operation.completion {
-            Completion::Answered(_, Ok(Response::Lease(lease))) => {
-                let ttl = Duration::from_millis(if level >= Level::LeaseTimes { lease.ttl_ms } else { 0 });
-                renewals.insert(lease.id, (operation, operation.invoked + ttl));
-            }
-            Completion::Answered(at, Err(Rejection::LeaseNotFound(lease))) if renewals.contains_key(lease) => {
-                missed.entry(*lease).or_insert(*at);
-            }
-            // No client knows this lease, but it counts against the quota.
-            Completion::Pending if matches!(operation.request, Request::LeaseGrant { .. }) => {
-                renewals.insert(unknown_lease(operation), (operation, operation.invoked));
-            }
-            _ => {}
+        if let Some(lease) = renewed_lease(operation) {
+            renewals.entry(lease.id).or_default().push((operation, lease.ttl_ms));
+        } else if let Some(Err(Rejection::LeaseNotFound(lease))) = operation.outcome() {
+            misses.entry(*lease).or_default().push(operation);
         }
     }
-    renewals.into_iter().filter_map(move |(lease, (renewal, earliest))| {
-        let latest = missed.get(&lease).copied();
-        // A lease that is missed earlier must have been revoked.
-        latest.is_none_or(|latest| latest >= earliest).then_some((Step::Expiry { lease, renewal }, earliest, latest))
-    })
+    let mut expiries = Vec::new();
+    for (&lease, renewals) in &renewals {
+        for &(renewal, ttl_ms) in renewals {
+            if is_renewed(renewal, renewals.iter().map(|&(other, _)| other)) {
+                continue;
+            }
+            let earliest = renewal.invoked + Duration::from_millis(if level >= Level::LeaseTimes { ttl_ms } else { 0 });
+            let later = misses.get(&lease).into_iter().flatten().filter(|miss| renewal.precedes(miss));
+            let latest = later.filter_map(|miss| miss.answered()).min();
+            // A lease that is missed earlier must have been revoked.
+            if latest.is_none_or(|latest| latest >= earliest) {
+                expiries.push((Step::Expiry { lease, renewal }, earliest, latest));
+            }
+        }
+    }
+    expiries
+}
+
+/// Returns whether a renewal of the same lease follows, given all grants and renewals of its identifier.
+fn is_renewed<'a>(renewal: &Operation, all: impl Iterator<Item = &'a Operation> + Clone) -> bool {
+    let is_grant = |operation: &&Operation| !matches!(operation.request, Request::LeaseKeepAlive(_));
+    let Some(next) = all.clone().find(|next| !is_grant(next) && renewal.precedes(next)) else { return false };
+    all.filter(is_grant).all(|grant| std::ptr::eq(grant, renewal) || grant.precedes(renewal) || next.precedes(grant))
 }
 
 pub(crate) const LINEARIZABLE: &str = "operations are linearizable";
 pub(crate) const LEASES_LAST: &str = "leases never end early";
 const VALIDITY: &str = "exactly the invalid requests are refused";
+pub(crate) const SNAPSHOTS: &str = "a snapshot holds the store at one revision";
 const STALE_READS: &str = "stale reads return a past revision";
 pub(crate) const WATCHES: &str = "watches return exactly the changes";
 
-const LEVELS: [(Level, &str); 4] = [
+const LEVELS: [(Level, &str); 5] = [
     (Level::Linearizable, LINEARIZABLE),
+    (Level::Snapshots, SNAPSHOTS),
     (Level::StaleReads, STALE_READS),
     (Level::Watches, WATCHES),
     (Level::LeaseTimes, LEASES_LAST),

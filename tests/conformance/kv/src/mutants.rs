@@ -2,6 +2,7 @@
 
 use crate::history::{LEASES_LAST, LINEARIZABLE, WATCHES};
 use crate::locks::history::{DELAY, EXCLUSION, FENCED};
+use crate::simulator::{NO_EARLY_USE, NO_NEEDLESS_REFUSAL};
 use crate::trace::RECOVERY;
 use crate::workload::{LEASES_END, PROGRESS};
 use proofmark_conform::links::Link;
@@ -41,7 +42,16 @@ pub(crate) fn protocol(name: &str) -> kv::Protocol {
 
 /// Returns whether the bug of a node or that of its lock service changes the results of commands.
 pub(crate) fn is_in_state_machine((of_node, of_locks): (Planted<kv::Bug>, Planted<service::Bug>)) -> bool {
-    let of_store = [kv::Bug::LastVoterRemoved, kv::Bug::RemovedIdReused, kv::Bug::QuotaCheckedPerPut];
+    let of_store = [
+        kv::Bug::LastVoterRemoved,
+        kv::Bug::RemovedIdReused,
+        kv::Bug::QuotaCheckedPerPut,
+        kv::Bug::NestedConditionsSeeWrites,
+        kv::Bug::ConditionChecksFirstKey,
+        kv::Bug::CountCutByLimit,
+        kv::Bug::LimitBeforeSort,
+        kv::Bug::PreviousReadAfterPut,
+    ];
     of_store.into_iter().any(|bug| of_node.is(bug))
         || [service::Bug::LatestDelayWins, service::Bug::NonceIgnored].into_iter().any(|bug| of_locks.is(bug))
 }
@@ -175,6 +185,54 @@ pub(crate) const OF_STORE: &[Mutant<kv::Bug>] = &[
         bug: kv::Bug::ConfiguresOnce,
         expected: (Link::L5, LINEARIZABLE),
         lesson: "A busy log refuses a leader's own commands too, such as the one that sets the quota.",
+    },
+    Mutant {
+        name: "nested-conditions-see-writes",
+        bug: kv::Bug::NestedConditionsSeeWrites,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "All conditions see the store before the first operation, also those of nested transactions.",
+    },
+    Mutant {
+        name: "condition-checks-first-key",
+        bug: kv::Bug::ConditionChecksFirstKey,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "A condition on a range must hold for each of its keys.",
+    },
+    Mutant {
+        name: "count-cut-by-limit",
+        bug: kv::Bug::CountCutByLimit,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "The count is that of the whole range, so that a client can ask for one key and the total.",
+    },
+    Mutant {
+        name: "limit-before-sort",
+        bug: kv::Bug::LimitBeforeSort,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "The first keys by a field can be anywhere in the range.",
+    },
+    Mutant {
+        name: "previous-read-after-put",
+        bug: kv::Bug::PreviousReadAfterPut,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "The previous key must be read before the write replaces it.",
+    },
+    Mutant {
+        name: "upgrade-ignores-down-member",
+        bug: kv::Bug::UpgradeIgnoresDownMember,
+        expected: (Link::L5, NO_EARLY_USE),
+        lesson: "A member that is down may come back with a program that cannot read the log.",
+    },
+    Mutant {
+        name: "upgrade-checked-again",
+        bug: kv::Bug::UpgradeCheckedAgain,
+        expected: (Link::L5, NO_NEEDLESS_REFUSAL),
+        lesson: "Once a version is in use, a member that is down must not stop its writes.",
+    },
+    Mutant {
+        name: "upgrade-judged-early",
+        bug: kv::Bug::UpgradeJudgedEarly,
+        expected: (Link::L5, NO_NEEDLESS_REFUSAL),
+        lesson: "A new leader knows that a version is in use only when it has applied the earlier entries.",
     },
 ];
 

@@ -90,6 +90,11 @@ impl Operation {
     pub(crate) fn answered(&self) -> Option<Duration> {
         if let Completion::Answered(at, _) = self.completion { Some(at) } else { None }
     }
+
+    /// Returns whether this operation has its answer when another one is invoked.
+    pub(crate) fn precedes(&self, other: &Self) -> bool {
+        self.answered().is_some_and(|answered| answered <= other.invoked)
+    }
 }
 
 impl fmt::Display for Operation {

@@ -11,7 +11,10 @@ mod lockers;
 mod random;
 mod settings;
 mod shrink;
+mod upgrade;
 mod world;
+
+pub(crate) use upgrade::{NO_EARLY_USE, NO_NEEDLESS_REFUSAL};
 
 use crate::history::LAST_VOTER;
 use crate::recording::{PAUSE, POWER_LOSS, REMOVAL, Recording};
@@ -86,7 +89,8 @@ fn run_part(part: &Part<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, Stri
         }
         Ok(Some(checked))
     };
-    let mut tally = Tally::new(part, &FAULTS, &[PAUSE, POWER_LOSS, REMOVAL, LAST_VOTER]);
+    let of_load: &[_] = if part.load == Load::Store { &OF_STORE } else { &[] };
+    let mut tally = Tally::new(part, &FAULTS, &[&[PAUSE, POWER_LOSS, REMOVAL, LAST_VOTER], of_load].concat());
     let (seeds, mut done) = (plan.seeds.end - plan.seeds.start, 0);
     let take = |runs: Vec<Option<Checked>>| {
         for run in runs.into_iter().flatten() {
@@ -136,6 +140,8 @@ fn run(faults: &proofmark_scenario::Plan, Part { protocol, load, plan, .. }: &Pa
 }
 
 const SEEDS: &str = "all seeds";
+/// The events that must occur with the clients of the store, and that only the simulator has.
+const OF_STORE: [&str; 3] = [upgrade::OUTDATED_MEMBER, upgrade::ABSENT_MEMBER, clients::URLS];
 const FAULTS: [Fault; 7] = [
     Fault::Loss,
     Fault::Duplication,

@@ -1,9 +1,11 @@
 //! The clients of a run, without I/O. Each has one operation at a time, and chooses the next from the answers so far.
 
+mod auditor;
 mod keys;
 mod leases;
 mod members;
 mod refusals;
+mod transactions;
 
 use crate::Load;
 use crate::recording::{Operation, violation};
@@ -41,8 +43,8 @@ pub(crate) struct Nodes {
     pub(crate) founders: BTreeMap<NodeId, String>,
     /// A node that runs, but is not a member yet.
     pub(crate) spare: Option<(NodeId, String)>,
-    /// Whether a client may remove all voters but one.
-    pub(crate) may_shrink: bool,
+    /// Whether a client may remove all voters but one, and set URLs. A real node resets its URL when it starts.
+    pub(crate) is_simulated: bool,
 }
 
 /// Returns the clients of a run. `pace` is the longest pause between two reads or writes of a client.
@@ -51,13 +53,14 @@ pub(crate) fn clients(seed: u64, load: Load, nodes: &Nodes, pace: Duration) -> V
         let rng = SimRng::of(seed, &format!("client {number}"));
         match number {
             0..4 => Box::new(keys::Writer::new(number, rng, pace)),
-            4..6 => Box::new(keys::Watcher::new(rng, pace)),
+            4..6 => Box::new(keys::Watcher::new(rng, pace, number == 5)),
             6..8 => Box::new(leases::Holder::new(rng)),
             8 => Box::new(members::Operator::new(rng, nodes)),
-            _ => Box::new(refusals::Prober::new(rng, load)),
+            9 => Box::new(refusals::Prober::new(rng, load)),
+            _ => Box::new(auditor::Auditor::new(rng, nodes)),
         }
     };
-    if load == Load::Store { 0..10 } else { 8..10 }.map(client).collect()
+    if load == Load::Store { 0..11 } else { 8..10 }.map(client).collect()
 }
 
 /// Draws the limits of the store. The smallest quota has room for five keys or leases, and the largest for all. The

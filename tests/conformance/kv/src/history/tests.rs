@@ -3,7 +3,8 @@
 use super::*;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{
-    Event, KeyRange, KeyValue, LeaseResponse, Outcome, PutRequest, RangeRequest, RangeResponse, WatchRequest,
+    CompareResult, CompareTarget, Condition, Event, KeyRange, KeyValue, KeysResult, LeaseResponse, Op, OpResult,
+    Outcome, PutRequest, RangeRequest, RangeResponse, Response, Transaction, TransactionResult, WatchRequest,
     WatchResponse,
 };
 use std::sync::Arc;
@@ -182,6 +183,77 @@ fn only_an_invalid_request_is_refused() {
     assert_eq!(delete("", Completion::Invalid), None);
     assert_eq!(delete("k", Completion::Invalid).unwrap(), VALIDITY);
     assert_eq!(delete("", answer(Ok(Response::Done))).unwrap(), VALIDITY);
+}
+
+#[test]
+fn a_lease_whose_identifier_is_used_again_has_its_own_time() {
+    let run = |second_ms| {
+        let grant = |ttl_ms| {
+            (Request::LeaseGrantId { id: 7, ttl_ms }, answer(Ok(Response::Lease(LeaseResponse { id: 7, ttl_ms }))))
+        };
+        let list = (Request::LeaseList, answer(Ok(Response::LeaseList(Vec::new()))));
+        violated([grant(1), grant(second_ms), list])
+    };
+    assert_eq!(run(11), None);
+    assert_eq!(run(12).unwrap(), LEASES_LAST);
+}
+
+#[test]
+fn an_identifier_is_taken_only_while_its_lease_exists() {
+    let grant = || Request::LeaseGrantId { id: 7, ttl_ms: 1_000 };
+    let granted = || answer(Ok(Response::Lease(LeaseResponse { id: 7, ttl_ms: 1_000 })));
+    let taken = || (grant(), answer(Err(Rejection::LeaseExists(7))));
+    assert_eq!(violated([(grant(), granted()), taken()]), None);
+    assert_eq!(violated([(grant(), Completion::Pending), taken()]), None);
+    assert_eq!(violated([taken()]).unwrap(), LINEARIZABLE);
+    // The first lease must have ended before the store chooses its identifier.
+    let automatic = (Request::LeaseGrant { ttl_ms: 1_000 }, granted());
+    assert_eq!(violated([(grant(), granted()), automatic]).unwrap(), LEASES_LAST);
+}
+
+#[test]
+fn a_nested_condition_sees_the_store_before_the_transaction() {
+    let run = |succeeded| {
+        let exists = Condition::new(KeyRange::prefix(""), CompareResult::Greater, CompareTarget::Version(0));
+        let put = Op::Put(PutRequest { key: "k".into(), value: "a".into(), lease: 0 }.into());
+        let ops = vec![put, Op::Txn(Transaction::new(vec![exists], Vec::new(), Vec::new()))];
+        let (mut keys, [mut inner, mut outer]) = (KeysResult::default(), <[TransactionResult; 2]>::default());
+        (keys.revision, inner.revision, inner.succeeded) = (2, 2, succeeded);
+        (outer.revision, outer.succeeded, outer.results) = (2, true, vec![OpResult::Keys(keys), OpResult::Txn(inner)]);
+        violated([(
+            Request::Transact(Transaction::new(Vec::new(), ops, Vec::new())),
+            answer(Ok(Response::Transact(outer))),
+        )])
+    };
+    assert_eq!(run(false), None);
+    assert_eq!(run(true).unwrap(), LINEARIZABLE);
+}
+
+#[test]
+fn a_watch_has_the_key_before_each_change() {
+    let run = |previous| {
+        let request = WatchRequest { range: KeyRange::key("k"), start_revision: 3 };
+        let response = WatchResponse { events: vec![Event::Put(kv("b", 3))], next_revision: 4 };
+        let watch = (Request::WatchWithPrevious(request), answer(Ok(Response::WatchWithPrevious(response, previous))));
+        violated([put("a", 2), put("b", 3), watch])
+    };
+    assert_eq!(run(vec![Some(kv("a", 2))]), None);
+    for previous in [vec![], vec![None], vec![Some(kv("b", 3))], vec![Some(kv("a", 2)), None]] {
+        assert_eq!(run(previous).unwrap(), WATCHES);
+    }
+}
+
+#[test]
+fn only_a_stale_list_may_have_an_earlier_url() {
+    let run = |serializable, seen: &str| {
+        let set =
+            |url: &str| (Request::SetClientUrl { id: NodeId(0), url: Some(url.into()) }, answer(Ok(Response::Done)));
+        let urls = answer(Ok(Response::ClientUrls([(NodeId(0), seen.to_owned())].into())));
+        violated([set("http://a:1"), set("http://b:1"), (Request::ClientUrls { serializable }, urls)])
+    };
+    assert_eq!((run(false, "http://b:1"), run(true, "http://a:1")), (None, None));
+    assert_eq!(run(false, "http://a:1").unwrap(), LINEARIZABLE);
+    assert_eq!(run(true, "http://c:1").unwrap(), STALE_READS);
 }
 
 const QUOTA: u64 = 1_000;

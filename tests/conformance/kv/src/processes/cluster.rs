@@ -67,7 +67,7 @@ impl Cluster {
     pub(super) fn first_nodes(&self) -> Nodes {
         let mut founders = self.addresses.clone();
         let spare = founders.remove_entry(&SPARE);
-        Nodes { founders, spare, may_shrink: false }
+        Nodes { founders, spare, is_simulated: false }
     }
 
     /// Starts the founders, or the spare node if it has a cluster to join.

@@ -11,7 +11,7 @@ use crate::{Load, mutants};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::FoundDivergence;
 use proofmark_impl::drive::Refusal;
-use proofmark_impl::kv::{Client, ClientError, ClientOptions, Request, StatusResponse};
+use proofmark_impl::kv::{Client, ClientError, ClientOptions, Request, Response, SnapshotResponse, StatusResponse};
 use proofmark_registry::service::Watch;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -147,7 +147,7 @@ impl Round {
         while let Some((pause, request)) = self.next_request(number, last) {
             sleep(pause).await;
             let index = self.recording.borrow_mut().invoke(number, request.clone(), self.started.elapsed());
-            let completion = match client.call(request).await {
+            let completion = match call(&client, request).await {
                 Ok(response) => Completion::Answered(self.started.elapsed(), Ok(response)),
                 Err(ClientError::Rejected(rejection)) => Completion::Answered(self.started.elapsed(), Err(rejection)),
                 Err(ClientError::Unknown(_)) => Completion::Pending,
@@ -170,6 +170,16 @@ impl Round {
         let last = last.map(|index| &recording.operations[index]);
         self.workloads.borrow_mut().get_mut(&number)?.next(last, self.faults_are_over.get())
     }
+}
+
+/// Makes a call. The answer to a request for a snapshot is the whole file.
+async fn call(client: &Client, request: Request) -> Result<Response, ClientError> {
+    if request != Request::Snapshot {
+        return client.call(request).await;
+    }
+    // Faults can interrupt each attempt of the download.
+    let file = client.snapshot().await.map_err(|error| ClientError::Unavailable(error.to_string()))?;
+    Ok(Response::Snapshot(SnapshotResponse { blob: file.into(), ..SnapshotResponse::default() }))
 }
 
 /// Waits until every member has applied all that is committed.

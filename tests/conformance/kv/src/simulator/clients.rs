@@ -7,7 +7,7 @@ use crate::history::{LAST_VOTER, refuses_last_voter};
 use crate::recording::{Completion, REMOVAL};
 use crate::workload::Workload;
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Call, Consensus, Node, Outcome, Request, Response};
+use proofmark_impl::kv::{Call, Consensus, Node, Outcome, Rejection, Request, Response, SnapshotResponse};
 use proofmark_impl::replicated::{Response as Reply, Service};
 use std::time::Duration;
 
@@ -25,21 +25,41 @@ pub(super) struct Client {
     node: Option<NodeId>,
     /// The serial number of the event that starts the next attempt.
     retry: u64,
+    /// The copies of the call that are on their way or may be in a log. A real client counts them by its connections.
+    in_doubt: usize,
+    /// The parts of a snapshot so far.
+    file: Vec<u8>,
 }
 
 #[derive(Clone)]
 pub(super) enum ClientEvent {
     Invoke(Request),
     Retry,
-    /// A reply to the call with this number.
-    Reply(u64, Reply<Outcome>),
+    /// A node's reply to the call with this number.
+    Reply(NodeId, u64, Reply<Outcome>),
     /// The timeout of the call with this number.
     GiveUp(u64),
 }
 
 impl Client {
     pub(super) fn new(workload: Box<dyn Workload>) -> Self {
-        Self { workload, has_finished: false, session: 0, number: 0, call: None, operation: None, node: None, retry: 0 }
+        let (has_finished, session, number, call, operation, node, retry, in_doubt, file) = Default::default();
+        Self { workload, has_finished, session, number, call, operation, node, retry, in_doubt, file }
+    }
+
+    /// Notes that a copy of a call can no longer take effect, if a node's reply says so.
+    pub(super) fn count_refusal(&mut self, number: u64, reply: &Reply<Outcome>) {
+        let is_refusal = matches!(
+            reply,
+            Reply::Busy { .. } | Reply::NotLeader { .. } | Reply::Done { output: Err(Rejection::NotUpgraded(_)), .. }
+        );
+        self.in_doubt -= usize::from(is_refusal && self.awaits(number));
+    }
+
+    /// Replaces the call by the next one.
+    fn begin(&mut self, request: Request) {
+        (self.number, self.in_doubt) = (self.number + 1, 0);
+        self.call = Some(Call { session: request.writes().then_some((self.session, self.number)), ..request.into() });
     }
 
     fn awaits(&self, number: u64) -> bool {
@@ -59,39 +79,78 @@ impl<L: Consensus> World<L> {
             ClientEvent::Invoke(request) => self.invoke(index, request),
             ClientEvent::Retry if client.retry == serial => self.attempt(index),
             ClientEvent::GiveUp(number) if client.awaits(number) => self.proceed(index),
-            ClientEvent::Reply(number, Reply::Done { output, .. }) if client.awaits(number) => {
-                if let Some(operation) = client.operation {
-                    self.recording.operations[operation].completion = Completion::Answered(self.now, output);
-                    if refuses_last_voter(&self.recording.operations[operation]) {
-                        self.recording.count(LAST_VOTER);
-                    }
-                } else if let Ok(Response::Session(session)) = output {
-                    client.session = session;
+            ClientEvent::Reply(from, number, reply) if client.awaits(number) => match reply {
+                // This rejection says nothing about other copies of the call.
+                Reply::Done { output: Err(Rejection::NotUpgraded(_)), .. } if client.in_doubt > 0 => {
+                    self.retry(index, None, BACKOFF)
                 }
-                self.proceed(index);
-            }
-            ClientEvent::Reply(number, refusal) if client.awaits(number) => {
-                client.node = if let Reply::NotLeader { leader, .. } = refusal { leader } else { None };
-                let pause = if client.node.is_some() { Duration::ZERO } else { BACKOFF };
-                self.clients[index].retry = self.schedule(pause, Event::Client(index, ClientEvent::Retry));
-            }
+                Reply::Done { output, .. } => self.take_answer(index, from, output),
+                Reply::NotLeader { leader: Some(leader), .. } => self.retry(index, Some(leader), Duration::ZERO),
+                _ => self.retry(index, None, BACKOFF),
+            },
             _ => {}
         }
     }
 
-    fn invoke(&mut self, index: usize, request: Request) {
+    fn retry(&mut self, index: usize, node: Option<NodeId>, pause: Duration) {
+        self.clients[index].node = node;
+        self.clients[index].retry = self.schedule(pause, Event::Client(index, ClientEvent::Retry));
+    }
+
+    fn take_answer(&mut self, index: usize, from: NodeId, mut outcome: Outcome) {
+        let Some(operation) = self.clients[index].operation else {
+            if let Ok(Response::Session(session)) = outcome {
+                self.clients[index].session = session;
+            }
+            return self.proceed(index);
+        };
+        if self.recording.operations[operation].request == Request::Snapshot {
+            let Some(whole) = self.download(index, from, outcome) else { return };
+            outcome = whole;
+        }
+        if matches!(&outcome, Ok(Response::ClientUrls(urls)) if !urls.is_empty()) {
+            self.recording.count(URLS);
+        }
+        self.recording.operations[operation].completion = Completion::Answered(self.now, outcome);
+        if refuses_last_voter(&self.recording.operations[operation]) {
+            self.recording.count(LAST_VOTER);
+        }
+        self.proceed(index);
+    }
+
+    /// Takes a part of a snapshot. Asks for the next one after a pause, or returns the whole file as one part.
+    fn download(&mut self, index: usize, from: NodeId, outcome: Outcome) -> Option<Outcome> {
         let client = &mut self.clients[index];
-        client.number += 1;
-        let (number, operation) = (client.number, self.recording.invoke(index, request.clone(), self.now));
-        let call = Call { session: request.writes().then_some((client.session, number)), ..request.into() };
+        match outcome {
+            Ok(Response::Snapshot(part)) => {
+                client.file.extend_from_slice(&part.blob);
+                if part.remaining_bytes == 0 {
+                    let blob = std::mem::take(&mut client.file).into();
+                    return Some(Ok(Response::Snapshot(SnapshotResponse { blob, ..part })));
+                }
+                client.begin(Request::SnapshotPart { id: part.id, offset: client.file.len() as u64 });
+            }
+            // The node has restarted, or a retry has gone to another.
+            Err(Rejection::SnapshotNotFound) => {
+                client.file.clear();
+                client.begin(Request::Snapshot);
+            }
+            _ => return Some(outcome),
+        }
+        self.retry(index, Some(from), BACKOFF);
+        None
+    }
+
+    fn invoke(&mut self, index: usize, request: Request) {
+        let (client, operation) = (&mut self.clients[index], self.recording.invoke(index, request.clone(), self.now));
+        client.begin(request);
         client.operation = Some(operation);
         // The driver asks this before it passes a call on to its node.
-        if Node::<L>::validate(&call).is_err() {
+        if client.call.as_ref().is_some_and(|call| Node::<L>::validate(call).is_err()) {
             self.recording.operations[operation].completion = Completion::Invalid;
             return self.proceed(index);
         }
-        client.call = Some(call);
-        if let Some(timeout) = client.workload.timeout() {
+        if let (Some(timeout), number) = (client.workload.timeout(), client.number) {
             self.schedule(timeout, Event::Client(index, ClientEvent::GiveUp(number)));
         }
         self.attempt(index);
@@ -103,7 +162,8 @@ impl<L: Consensus> World<L> {
         // A connection to a node that is down fails at once.
         let timeout = if self.hosts[node.index()].node().is_some() { ATTEMPT_TIMEOUT } else { BACKOFF };
         let call = HostEvent::Call(Caller::Client(index), self.clients[index].number, call);
-        self.transmit(Caller::Client(index).into(), Endpoint::Node(node), &Event::Host(node, call));
+        let copies = self.transmit(Caller::Client(index).into(), Endpoint::Node(node), &Event::Host(node, call));
+        self.clients[index].in_doubt += copies;
         self.clients[index].retry = self.schedule(timeout, Event::Client(index, ClientEvent::Retry));
     }
 
@@ -125,6 +185,8 @@ impl<L: Consensus> World<L> {
         }
     }
 }
+
+pub(super) const URLS: &str = "list of URLs";
 
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(150);
 const BACKOFF: Duration = Duration::from_millis(20);

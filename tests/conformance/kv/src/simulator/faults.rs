@@ -14,11 +14,15 @@ use proofmark_impl::kv::Consensus;
 use proofmark_scenario::{Fault, FaultKind, Nemesis, Plan, Rng};
 use std::time::Duration;
 
-/// The start or the end of the fault with this index in the plan.
+/// The start or the end of a fault.
 #[derive(Clone, Copy)]
 pub(super) enum FaultEvent {
+    /// The fault with this index in the plan.
     Start(usize),
     End(usize),
+    /// A crash of a leader that the plan does not have.
+    Failover(NodeId),
+    Restart,
 }
 
 /// A sender or a receiver of messages.
@@ -105,17 +109,28 @@ impl<L: Consensus> World<L> {
             FaultEvent::Start(index) => self.start_fault(index),
             FaultEvent::End(index) => {
                 self.active_faults.retain(|fault| fault.index != index);
-                for id in self.ids() {
-                    if !self.active_faults.iter().any(|fault| fault.affects_node(FaultKind::Crash, id)) {
-                        self.start(id);
-                    }
-                }
+                self.restart_nodes();
+            }
+            FaultEvent::Failover(id) => {
+                self.crash(id);
+                self.recording.note(self.now, format_args!("node {id} crashes after the first write of version 4"));
+                self.schedule(FAILOVER_DOWNTIME, Event::Fault(FaultEvent::Restart));
+            }
+            FaultEvent::Restart => self.restart_nodes(),
+        }
+    }
+
+    /// Starts the nodes that no fault of the plan keeps down.
+    fn restart_nodes(&mut self) {
+        for id in self.ids() {
+            if !self.active_faults.iter().any(|fault| fault.affects_node(FaultKind::Crash, id)) {
+                self.start(id);
             }
         }
     }
 
-    /// Sends an event through the network, which may lose, duplicate or delay it.
-    pub(super) fn transmit(&mut self, from: Endpoint, to: Endpoint, event: &Event<L>) {
+    /// Sends an event through the network, which may lose, duplicate or delay it. Returns the number of copies.
+    pub(super) fn transmit(&mut self, from: Endpoint, to: Endpoint, event: &Event<L>) -> usize {
         let mut latencies = vec![self.rng.wait(LATENCY)];
         for fault in self.active_faults.iter_mut().filter(|fault| fault.affects_link(from, to)) {
             let fired = match fault.kind {
@@ -131,12 +146,23 @@ impl<L: Consensus> World<L> {
             match fired {
                 Fired::Duplication => latencies.push(fault.rng.wait(LATENCY)),
                 Fired::Delay => latencies[0] += fault.rng.time_below(fault.amount),
-                _ => return,
+                _ => return 0,
             }
         }
-        for latency in latencies {
+        for &latency in &latencies {
             self.schedule(latency, event.clone());
         }
+        latencies.len()
+    }
+
+    /// Returns whether a partition separates two nodes, in either direction.
+    pub(super) fn are_partitioned(&self, one: NodeId, other: NodeId) -> bool {
+        let (one, other) = (Endpoint::Node(one), Endpoint::Node(other));
+        let mut partitions = self
+            .active_faults
+            .iter()
+            .filter(|fault| matches!(fault.kind, FaultKind::Partition | FaultKind::OneWayPartition));
+        partitions.any(|fault| fault.affects_link(one, other) || fault.affects_link(other, one))
     }
 
     /// Draws the time that a node's next sync takes.
@@ -212,6 +238,7 @@ const KINDS: [FaultKind; 13] = [
 /// A long election timeout. Faults last up to four times as long.
 const TIMEOUT_MS: u64 = 640;
 const DURATION_MS: u64 = 5_500;
+const FAILOVER_DOWNTIME: Duration = Duration::from_secs(1);
 pub(super) const LATENCY: Wait = Wait { least: Duration::from_micros(200), most: Duration::from_millis(5) };
 const LONGEST_SYNC: Duration = Duration::from_millis(12);
 
@@ -225,7 +252,8 @@ mod tests {
 
     /// Runs a cluster of three founders and a spare node for 3 s, with these faults.
     fn run(faults: &str) -> Recording {
-        let seed = (0..100).find(|&seed| Settings::draw(seed, Load::Store).node_count() == 4).unwrap();
+        let fits = |settings: Settings| settings.node_count() == 4 && settings.outdated.is_none();
+        let seed = (0..100).find(|&seed| fits(Settings::draw(seed, Load::Store))).unwrap();
         let text = format!(r#"{{"version":1,"seed":{seed},"duration_ms":3000,"faults":[{faults}]}}"#);
         World::<Raft<Entry>>::new(&Plan::from_json(&text).unwrap(), Load::Store, Bugs::default(), None).run()
     }

@@ -5,12 +5,14 @@ use super::faults::Endpoint;
 use super::lockers::LockerEvent;
 use super::random::Draw;
 use super::settings::Settings;
+use super::upgrade::Knowledge;
 use super::world::{Bugs, Caller, Event, World};
 use crate::recording::violation;
+use crate::specification::needs_version_4;
 use proofmark_conform::sim::{Fault, SAME_RECOVERY};
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::drive::Observer;
-use proofmark_impl::kv::{Call, Config, Consensus, LogSettings, Node, Timer};
+use proofmark_impl::kv::{Call, Config, Consensus, LogSettings, Node, Outcome, Timer};
 use proofmark_impl::replicated::{self, Operation, Response, Service};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -49,8 +51,9 @@ struct Process<L: Consensus> {
     writing: Option<Write<L>>,
     /// The serial number of the event of each armed timer.
     timers: BTreeMap<Timer<L::Timer>, u64>,
-    /// The client and the number of each unanswered call.
-    callers: BTreeMap<u64, (Caller, u64)>,
+    /// The client and the number of each unanswered call, and whether it is a write of version 4.
+    callers: BTreeMap<u64, (Caller, u64, bool)>,
+    versions: Knowledge,
 }
 
 /// A write that is not synced yet.
@@ -94,8 +97,10 @@ impl<L: Consensus> World<L> {
         let (node, effects) = Node::recover(&host.config, &host.disk);
         self.check_recovery(id);
         let recorder = self.new_recorder.map(|new| new(id, trace));
-        let (timers, callers) = Default::default();
-        let mut process = Process { id, node, started: self.now, recorder, effects, writing: None, timers, callers };
+        let (writing, timers, callers, versions) = Default::default();
+        let mut process =
+            Process { id, node, started: self.now, recorder, effects, writing, timers, callers, versions };
+        self.report_versions(id, &mut process.node, &mut process.versions);
         process.record(|recorder| recorder.started(&process.node));
         process.flush(self);
         self.hosts[id.index()].process = Some(Box::new(process));
@@ -129,6 +134,17 @@ impl<L: Consensus> World<L> {
         true
     }
 
+    fn send_reply(&mut self, from: NodeId, to: Caller, number: u64, reply: Response<Outcome>) {
+        let event = match to {
+            Caller::Client(client) => {
+                self.clients[client].count_refusal(number, &reply);
+                Event::Client(client, ClientEvent::Reply(from, number, reply))
+            }
+            Caller::Locker(locker) => Event::Locker(locker, LockerEvent::Reply(from, number, reply)),
+        };
+        self.transmit(Endpoint::Node(from), to.into(), &event);
+    }
+
     pub(super) fn host_event(&mut self, id: NodeId, serial: u64, event: HostEvent<L>) {
         if let Some(mut process) = self.hosts[id.index()].process.take() {
             // Like the driver, a host may take several messages before it carries out their effects.
@@ -154,12 +170,25 @@ impl<L: Consensus> Process<L> {
                 self.record(|recorder| recorder.receiving(from, &message));
                 self.step(world, Input::Receive { from, message });
             }
+            // The client sees the version in the handshake, and tries another node.
+            HostEvent::Call(Caller::Client(client), number, call)
+                if needs_version_4(&call.request) && world.is_outdated(self.id) =>
+            {
+                world.send_reply(self.id, Caller::Client(client), number, Response::Busy { id: serial });
+            }
             HostEvent::Call(client, number, command) => {
-                self.callers.insert(serial, (client, number));
+                let is_gated = needs_version_4(&command.request) && command.request.writes();
+                self.callers.insert(serial, (client, number, is_gated));
                 self.step(world, Input::Request(Operation { id: serial, command }));
+                if is_gated {
+                    world.check_first_use(self.id, &self.node, &self.versions);
+                }
             }
             HostEvent::Timer(timer) => {
                 if self.timers.get(&timer) == Some(&serial) {
+                    if timer == Timer::Tick {
+                        world.report_versions(self.id, &mut self.node, &mut self.versions);
+                    }
                     self.step(world, Input::Fired(timer));
                 }
             }
@@ -238,12 +267,12 @@ impl<L: Consensus> Process<L> {
                     | Response::Busy { id }
                     | Response::NotLeader { id, .. }
                     | Response::Unknown { id }) = reply;
-                    let (client, number) = self.callers.remove(&id).expect("a node answers each call only once");
-                    let event = match client {
-                        Caller::Client(client) => Event::Client(client, ClientEvent::Reply(number, reply)),
-                        Caller::Locker(locker) => Event::Locker(locker, LockerEvent::Reply(self.id, number, reply)),
-                    };
-                    world.transmit(Endpoint::Node(self.id), client.into(), &event);
+                    let (client, number, is_gated) =
+                        self.callers.remove(&id).expect("a node answers each call only once");
+                    if is_gated && let Response::Done { output, .. } = &reply {
+                        world.check_answer(self.id, output, &mut self.versions);
+                    }
+                    world.send_reply(self.id, client, number, reply);
                 }
                 Output::Arm { timer, wait } => {
                     let time = world.rng.wait(wait);

@@ -19,6 +19,10 @@ pub(super) struct Settings {
     pub(super) snapshot_every: u64,
     /// The share of writes, per mille, at which a checkpoint is due.
     pub(super) checkpoints: u64,
+    /// A founder that runs version 3 of the protocol, and the time of its upgrade.
+    pub(super) outdated: Option<(NodeId, Duration)>,
+    /// Whether the leader then crashes as soon as it has acknowledged the first write of version 4.
+    pub(super) fails_over: bool,
 }
 
 impl Settings {
@@ -28,14 +32,18 @@ impl Settings {
         let snapshot_every = 5 + rng.below(60);
         // The recorder of lock commands would miss those that one step commits and compacts.
         let takes_snapshots = load == Load::Store && rng.per_mille(300);
+        let founders = rng.one_of(&[1, 2, 3, 3, 3, 3, 3, 4, 5, 5]);
         Self {
-            founders: rng.one_of(&[1, 2, 3, 3, 3, 3, 3, 4, 5, 5]),
+            founders,
             election: Wait { least, most: least + Duration::from_millis(100 + rng.below(301)) },
             heartbeat: Wait::of(least / rng.one_of(&[3, 3, 5])),
             log: log_limits(rng),
             store: workload::limits(seed),
             snapshot_every: if takes_snapshots { snapshot_every } else { u64::MAX },
             checkpoints: rng.one_of(&[20, 80, 150]),
+            outdated: (load == Load::Store && founders > 1 && rng.per_mille(300))
+                .then(|| (NodeId(rng.below(founders.into()) as u16), rng.time_below(LATEST_UPGRADE))),
+            fails_over: rng.per_mille(500),
         }
     }
 
@@ -49,7 +57,7 @@ impl Settings {
     pub(super) fn nodes(&self) -> Nodes {
         let node = |id| (NodeId(id), format!("node{id}:1"));
         let spare = (self.founders < 5).then(|| node(self.founders));
-        Nodes { founders: (0..self.founders).map(node).collect(), spare, may_shrink: true }
+        Nodes { founders: (0..self.founders).map(node).collect(), spare, is_simulated: true }
     }
 }
 
@@ -77,3 +85,5 @@ fn log_limits(rng: &mut Rng) -> replicated::Limits {
     (limits.keep_entries, limits.snapshot_part_bytes) = (rng.below(20), rng.one_of(&[200, 512, 512, 8_000]));
     limits
 }
+
+const LATEST_UPGRADE: Duration = Duration::from_secs(4);

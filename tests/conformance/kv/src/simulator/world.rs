@@ -6,6 +6,7 @@ use super::hosts::{Host, HostEvent};
 use super::lockers::{Locker, LockerEvent};
 use super::random::{Draw, Stream};
 use super::settings::Settings;
+use super::upgrade::Upgrade;
 use crate::recording::Recording;
 use crate::specification::State;
 use crate::{Load, locks, mutants, workload};
@@ -40,6 +41,9 @@ pub(super) struct World<L: Consensus> {
     pub(super) new_recorder: Option<NewRecorder<L>>,
     /// It replays the log on a correct state machine, so it is left out if that has a planted bug.
     pub(super) compare_disks: Option<CompareDisks<L>>,
+    /// Returns the commands of a log after its snapshot.
+    pub(super) commands: fn(&L) -> Vec<Option<Entry>>,
+    pub(super) upgrade: Upgrade,
     /// The future events, by their time and a serial number.
     queue: BTreeMap<(Duration, u64), Event<L>>,
     serial: u64,
@@ -111,6 +115,8 @@ impl<L: Consensus> World<L> {
             new_recorder,
             compare_disks: (!mutants::is_in_state_machine(planted))
                 .then_some(compare_disks::<Node<L>, L, Sessions<Store>>),
+            commands: L::commands,
+            upgrade: Upgrade::Unused,
             queue: BTreeMap::new(),
             serial: 0,
         }

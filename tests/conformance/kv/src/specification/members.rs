@@ -1,7 +1,7 @@
 //! The members that operators have asked for. The log follows them after a while, so some answers have a choice.
 
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Member, Outcome, Rejection, Request, Role};
+use proofmark_impl::kv::{Member, Outcome, Rejection, Request, Response, Role};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The members of a cluster.
@@ -12,13 +12,19 @@ pub(super) struct Members {
     founders: BTreeSet<NodeId>,
     /// The members that have ever had the role of a voter.
     were_voters: BTreeSet<NodeId>,
+    /// The URLs of the current members.
+    urls: Urls,
+    /// Their earlier values, which a stale read may return.
+    past_urls: BTreeSet<Urls>,
 }
+
+type Urls = BTreeMap<NodeId, String>;
 
 impl Members {
     pub(super) fn new(founders: &BTreeMap<NodeId, String>) -> Self {
         let all = founders.iter().map(|(&id, address)| (id, member(address, Role::Voter))).collect();
         let founders: BTreeSet<_> = founders.keys().copied().collect();
-        Self { all, were_voters: founders.clone(), founders }
+        Self { all, were_voters: founders.clone(), founders, urls: Urls::new(), past_urls: BTreeSet::new() }
     }
 
     /// Applies a request, or rejects it. The text of a rejection is that of the observed one.
@@ -34,7 +40,11 @@ impl Members {
                 self.set_role(id, if is_learner { Role::Learner } else { Role::Voter });
             }
             Request::MemberPromote(id) => self.set_role(id, Role::Voter),
-            Request::MemberRemove(id) => self.set_role(id, Role::Removed),
+            Request::MemberRemove(id) => {
+                self.set_role(id, Role::Removed);
+                self.set_url(id, None);
+            }
+            Request::SetClientUrl { id, ref url } => self.set_url(id, url.clone()),
             _ => {}
         }
         Ok(())
@@ -46,6 +56,14 @@ impl Members {
             member.has_started |= observed.get(id).is_some_and(|seen| seen.has_started);
         }
         self.all.clone()
+    }
+
+    /// Returns the URLs. A stale read may return any earlier ones.
+    pub(super) fn urls(&self, is_stale: bool, observed: Option<&Outcome>) -> Urls {
+        match observed {
+            Some(Ok(Response::ClientUrls(urls))) if is_stale && self.past_urls.contains(urls) => urls.clone(),
+            _ => self.urls.clone(),
+        }
     }
 
     /// Returns whether a request may succeed, and whether it may be rejected.
@@ -63,13 +81,21 @@ impl Members {
                 let others = || current().filter(|(other, member)| **other != id && member.role == Role::Voter);
                 (others().next().is_some(), others().all(|(_, member)| !member.has_started))
             }
-            Request::MemberRemove(id) | Request::MemberPromote(id) => only_if(role(id) != Role::Removed),
+            Request::MemberRemove(id) | Request::MemberPromote(id) | Request::SetClientUrl { id, .. } => {
+                only_if(role(id) != Role::Removed)
+            }
             // The answer depends on the voters of a leader's log, and that leader may be deposed.
             Request::MoveLeader(id) => {
                 (self.were_voters.contains(&id), !self.founders.contains(&id) || role(id) == Role::Removed)
             }
             _ => unreachable!("{request:?} is not about members"),
         }
+    }
+
+    fn set_url(&mut self, id: NodeId, url: Option<String>) {
+        self.past_urls.insert(self.urls.clone());
+        self.urls.remove(&id);
+        self.urls.extend(url.map(|url| (id, url)));
     }
 
     fn set_role(&mut self, id: NodeId, role: Role) {

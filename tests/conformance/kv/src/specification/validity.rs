@@ -1,21 +1,66 @@
 //! The documented limits of a request, which do not depend on the state.
 
-use proofmark_impl::kv::{KeyRange, Request, RequestOp, TxnRequest};
+use proofmark_impl::kv::{KeyRange, Op, Request, RequestOp, Transaction, TxnRequest};
 use proofmark_impl::locks::service::{self, Ticket};
 
 /// Returns whether the store must take a request. It must refuse all others as invalid.
 pub(crate) fn is_valid(request: &Request) -> bool {
     match request {
         Request::Range(read) => is_range(&read.range),
-        Request::Watch(watch) => is_range(&watch.range),
+        Request::Watch(watch) | Request::WatchWithPrevious(watch) => is_range(&watch.range),
         Request::DeleteRange(range) => is_range(range),
         Request::Put(put) => is_key(&put.key),
         Request::Txn(txn) => is_txn(txn),
-        Request::LeaseGrant { ttl_ms } => (1..=3_650 * 86_400_000).contains(ttl_ms),
+        Request::Transact(transaction) => {
+            parts(transaction, 0).is_some_and(|parts| parts <= 1_024)
+                && !(transaction.serializable && writes(transaction))
+        }
+        Request::SetClientUrl { url: Some(url), .. } => url
+            .split_once("://")
+            .is_some_and(|(scheme, address)| ["http", "https"].contains(&scheme) && is_address(address)),
+        Request::LeaseGrantId { id: 0, .. } => false,
+        Request::LeaseGrant { ttl_ms } | Request::LeaseGrantId { ttl_ms, .. } => {
+            (1..=3_650 * 86_400_000).contains(ttl_ms)
+        }
         Request::MemberAdd { address, .. } => is_address(address),
         Request::Lock(request) => is_lock_request(request),
         _ => true,
     }
+}
+
+/// Returns whether a node of version 3 cannot decode a request.
+pub(crate) fn needs_version_4(request: &Request) -> bool {
+    matches!(
+        request,
+        Request::Transact(_)
+            | Request::LeaseGrantId { .. }
+            | Request::LeaseDetails { .. }
+            | Request::LeaseList
+            | Request::WatchWithPrevious(_)
+            | Request::SetClientUrl { .. }
+            | Request::ClientUrls { .. }
+    )
+}
+
+/// Counts the conditions and operations of a transaction at all depths, if each is valid. `depth` others contain it.
+fn parts(Transaction { conditions, success, failure, serializable, .. }: &Transaction, depth: usize) -> Option<usize> {
+    let is_valid = [conditions.len(), success.len(), failure.len()].iter().all(|&length| length <= 128)
+        && (depth == 0 || depth <= 32 && !serializable)
+        && conditions.iter().all(|condition| is_range(&condition.range));
+    let of_ops = success.iter().chain(failure).map(|op| match op {
+        Op::Range(read) => is_range(&read.range).then_some(1),
+        Op::Put(put) => is_key(&put.key).then_some(1),
+        Op::Delete(delete) => is_range(&delete.range).then_some(1),
+        Op::Txn(nested) => Some(1 + parts(nested, depth + 1)?),
+        _ => unreachable!("the specification has no {op:?}"),
+    });
+    of_ops.chain([is_valid.then_some(conditions.len())]).sum()
+}
+
+/// `Transaction::writes` is part of the code under test.
+fn writes(transaction: &Transaction) -> bool {
+    let mut ops = transaction.success.iter().chain(&transaction.failure);
+    ops.any(|op| if let Op::Txn(nested) = op { writes(nested) } else { !matches!(op, Op::Range(_)) })
 }
 
 fn is_txn(TxnRequest { compare, success, failure }: &TxnRequest) -> bool {

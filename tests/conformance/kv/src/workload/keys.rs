@@ -4,8 +4,8 @@ use super::{Workload, below, millis, pick};
 use crate::recording::Operation;
 use proofmark_conform::sim::SimRng;
 use proofmark_impl::kv::{
-    Compare, CompareResult, CompareTarget, KeyRange, KeyValue, PutRequest, RangeRequest, Rejection, Request, RequestOp,
-    Response, TxnRequest, WatchRequest,
+    Compare, CompareResult, CompareTarget, KeyRange, KeyValue, OpResult, PutRequest, RangeRequest, Rejection, Request,
+    RequestOp, Response, TxnRequest, WatchRequest,
 };
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,11 +13,11 @@ use std::time::Duration;
 /// Reads and writes keys. Each value is unique. It finishes with a put that it has begun after the last fault.
 pub(super) struct Writer {
     number: usize,
-    rng: SimRng,
+    pub(super) rng: SimRng,
     pace: Duration,
     values: u64,
     /// The keys of the last read, with which transactions compare.
-    seen: Vec<Arc<KeyValue>>,
+    pub(super) seen: Vec<Arc<KeyValue>>,
     is_finishing: bool,
     timeout: Option<Duration>,
 }
@@ -27,6 +27,7 @@ pub(super) struct Watcher {
     rng: SimRng,
     pace: Duration,
     request: WatchRequest,
+    wants_previous: bool,
 }
 
 impl Writer {
@@ -36,7 +37,7 @@ impl Writer {
     }
 
     fn request(&mut self) -> Request {
-        match self.rng.below(12) {
+        match self.rng.below(20) {
             0..4 => Request::Range(RangeRequest {
                 range: range(&mut self.rng),
                 limit: pick(&mut self.rng, &[0, 0, 0, 1, 2, 3, u64::MAX]),
@@ -50,15 +51,16 @@ impl Writer {
                 let set = RequestOp::Put(PutRequest { key: compare.key.clone(), ..self.put() });
                 Request::Txn(TxnRequest { compare: vec![compare], success: vec![set], failure: Vec::new() })
             }
-            _ => Request::Txn(TxnRequest {
+            10..12 => Request::Txn(TxnRequest {
                 compare: (0..self.rng.below(3)).map(|_| self.compare()).collect(),
                 success: (0..self.rng.below(5)).map(|_| self.part()).collect(),
                 failure: (0..self.rng.below(3)).map(|_| self.part()).collect(),
             }),
+            _ => Request::Transact(self.transaction()),
         }
     }
 
-    fn put(&mut self) -> PutRequest {
+    pub(super) fn put(&mut self) -> PutRequest {
         self.values += 1;
         let width = if self.rng.per_mille(100) { self.rng.below(600) as usize } else { 0 };
         let value = format!("{:width$}", format!("{}.{}", self.number, self.values)).into();
@@ -75,7 +77,7 @@ impl Writer {
         }
     }
 
-    fn compare(&mut self) -> Compare {
+    pub(super) fn compare(&mut self) -> Compare {
         let key = pick(&mut self.rng, &KEYS);
         let other = if self.rng.per_mille(200) { pick(&mut self.rng, &KEYS) } else { key };
         let kv = self.seen.iter().find(|kv| kv.key == other).cloned().unwrap_or_default();
@@ -99,6 +101,13 @@ impl Workload for Writer {
             // A slow machine may never answer within the timeout.
             _ if faults_are_over && self.timeout.is_some() => return None,
             Some(Ok(Response::Range(response))) => self.seen.clone_from(&response.kvs),
+            Some(Ok(Response::Transact(result))) => {
+                if let [OpResult::Keys(keys)] = &result.results[..]
+                    && keys.kvs.len() > 1
+                {
+                    self.seen.clone_from(&keys.kvs);
+                }
+            }
             _ => {}
         }
         self.is_finishing = faults_are_over;
@@ -116,17 +125,19 @@ impl Workload for Writer {
 }
 
 impl Watcher {
-    pub(super) fn new(rng: SimRng, pace: Duration) -> Self {
-        Self { rng, pace, request: WatchRequest { range: KeyRange::prefix(""), start_revision: 1 } }
+    pub(super) fn new(rng: SimRng, pace: Duration, wants_previous: bool) -> Self {
+        Self { rng, pace, request: WatchRequest { range: KeyRange::prefix(""), start_revision: 1 }, wants_previous }
     }
 }
 
 impl Workload for Watcher {
     fn next(&mut self, last: Option<&Operation>, faults_are_over: bool) -> Option<(Duration, Request)> {
-        let Self { rng, pace, request } = self;
+        let Self { rng, pace, request, wants_previous } = self;
         match last.and_then(Operation::outcome) {
             Some(Ok(_)) if faults_are_over => return None,
-            Some(Ok(Response::Watch(response))) => request.start_revision = response.next_revision,
+            Some(Ok(Response::Watch(response) | Response::WatchWithPrevious(response, _))) => {
+                request.start_revision = response.next_revision
+            }
             Some(Err(Rejection::Compacted { oldest })) => request.start_revision = *oldest,
             _ => {}
         }
@@ -134,12 +145,13 @@ impl Workload for Watcher {
             let start_revision = (request.start_revision + 4).saturating_sub(rng.below(50));
             *request = WatchRequest { range: range(rng), start_revision };
         }
-        Some((below(rng, *pace), Request::Watch(request.clone())))
+        let watch = if *wants_previous { Request::WatchWithPrevious } else { Request::Watch };
+        Some((below(rng, *pace), watch(request.clone())))
     }
 }
 
 /// Draws a range. It may be empty, or end before it begins.
-fn range(rng: &mut SimRng) -> KeyRange {
+pub(super) fn range(rng: &mut SimRng) -> KeyRange {
     match rng.below(4) {
         0..2 => KeyRange::key(pick(rng, &KEYS)),
         2 => KeyRange::prefix(pick(rng, &[&b""[..], b"a", b"b", b"b\xff"])),

@@ -10,13 +10,15 @@ use std::time::Duration;
 pub(super) struct Holder {
     rng: SimRng,
     lease: Option<u64>,
+    /// Its last lease, and those of the last list.
+    known: Vec<u64>,
     /// The remaining requests for this lease, each with its pause in milliseconds.
     script: std::vec::IntoIter<(u64, Request)>,
 }
 
 impl Holder {
     pub(super) fn new(rng: SimRng) -> Self {
-        Self { rng, lease: None, script: Vec::new().into_iter() }
+        Self { rng, lease: None, known: Vec::new(), script: Vec::new().into_iter() }
     }
 
     fn begin(&mut self, LeaseResponse { id, ttl_ms }: LeaseResponse) {
@@ -27,13 +29,33 @@ impl Holder {
             (0, Request::Put(put(pick(&mut self.rng, &["L1", "L2", "L3"]), id))),
             (self.rng.below(20), Request::Txn(TxnRequest { success, ..TxnRequest::default() })),
         ];
+        script.push((self.rng.below(60), Request::LeaseDetails { id, keys: true }));
         for _ in 0..self.rng.below(4) {
             // A late renewal races with the expiry.
             let pause = if self.rng.per_mille(500) { ttl_ms / 3 } else { ttl_ms + self.rng.below(100) };
-            script.extend([(pause, Request::LeaseKeepAlive(id)), (20, Request::LeaseTimeToLive(id))]);
+            script.extend([(pause, Request::LeaseKeepAlive(id)), (20, self.inquiry(id))]);
         }
         script.extend(self.rng.per_mille(400).then_some((0, Request::LeaseRevoke(id))));
-        (self.lease, self.script) = (Some(id), script.into_iter());
+        (self.lease, self.known, self.script) = (Some(id), vec![id], script.into_iter());
+    }
+
+    fn inquiry(&mut self, id: u64) -> Request {
+        let keys = self.rng.per_mille(800);
+        pick(&mut self.rng, &[Request::LeaseTimeToLive(id), Request::LeaseDetails { id, keys }])
+    }
+
+    /// Draws a grant. A chosen identifier is that of an earlier or a current lease, one that the store may choose soon,
+    /// or negative as a signed number.
+    fn grant(&mut self) -> Request {
+        let ttl_ms = if self.rng.per_mille(100) { 1 } else { 50 + self.rng.below(350) };
+        if self.known.is_empty() || self.rng.per_mille(550) {
+            return Request::LeaseGrant { ttl_ms };
+        }
+        let (known, step) = (pick(&mut self.rng, &self.known), 1 + self.rng.below(8));
+        Request::LeaseGrantId {
+            id: pick(&mut self.rng, &[known, known, known + step, known + step, 1 << 63 | step]),
+            ttl_ms,
+        }
     }
 }
 
@@ -42,15 +64,14 @@ impl Workload for Holder {
         match last.and_then(Operation::outcome) {
             Some(Ok(Response::Lease(lease))) if self.lease.is_none() => self.begin(*lease),
             Some(Ok(Response::Done) | Err(Rejection::LeaseNotFound(_))) => self.lease = None,
+            Some(Ok(Response::LeaseList(leases))) => self.known.extend(leases),
             _ => {}
         }
         let (pause, request) = match self.lease {
-            Some(id) => self.script.next().unwrap_or((60, Request::LeaseTimeToLive(id))),
+            Some(id) => self.script.next().unwrap_or_else(|| (60, self.inquiry(id))),
             None if faults_are_over => return None,
-            None => {
-                let ttl_ms = if self.rng.per_mille(100) { 1 } else { 50 + self.rng.below(350) };
-                (self.rng.below(40), Request::LeaseGrant { ttl_ms })
-            }
+            None if self.rng.per_mille(300) => (0, Request::LeaseList),
+            None => (self.rng.below(40), self.grant()),
         };
         Some((Duration::from_millis(pause), request))
     }

@@ -24,10 +24,10 @@ pub(super) struct Operator {
 }
 
 impl Operator {
-    pub(super) fn new(mut rng: SimRng, Nodes { founders, spare, may_shrink }: &Nodes) -> Self {
+    pub(super) fn new(mut rng: SimRng, Nodes { founders, spare, is_simulated }: &Nodes) -> Self {
         let members: Vec<_> = founders.keys().copied().collect();
         let nodes: BTreeMap<_, _> = founders.clone().into_iter().chain(spare.clone()).collect();
-        let shrinks = *may_shrink && rng.per_mille(150);
+        let shrinks = *is_simulated && rng.per_mille(150);
         let leaving = if shrinks { nodes.keys().copied().collect() } else { vec![pick(&mut rng, &members)] };
         let mut script: Vec<_> = leaving.into_iter().map(|id| Some(Request::MemberRemove(id))).collect();
         if let Some((id, address)) = spare.clone() {

@@ -4,8 +4,10 @@ use super::{NO_LEASES, Workload, millis, pick};
 use crate::Load;
 use crate::recording::Operation;
 use proofmark_conform::sim::SimRng;
+use proofmark_core::NodeId;
 use proofmark_impl::kv::{
-    Compare, CompareResult, CompareTarget, KeyRange, PutRequest, Request, RequestOp, TxnRequest, WatchRequest,
+    Compare, CompareResult, CompareTarget, Condition, KeyRange, Op, PutOp, PutRequest, Request, RequestOp, Transaction,
+    TxnRequest, WatchRequest,
 };
 use proofmark_impl::locks::service::{self, Acquire, Mode, SessionId, Ticket};
 use proofmark_impl::replicated::Bytes;
@@ -38,7 +40,7 @@ fn store_request(rng: &mut SimRng) -> Request {
     let put = |key, value, lease| PutRequest { key, value, lease };
     let (key, lease) = (bytes(pick(rng, &[0, 0, 16_384, 16_385])), pick(rng, &NO_LEASES));
     let orphan = put(bytes(1), Bytes::new(), pick(rng, &NO_LEASES[1..]));
-    match rng.below(14) {
+    match rng.below(20) {
         0 => Request::Range(KeyRange::key(key).into()),
         1 => Request::Watch(WatchRequest { range: KeyRange::key(bytes(pick(rng, &[0, 16_385]))), start_revision: 1 }),
         2 => Request::DeleteRange(KeyRange::key(key)),
@@ -50,8 +52,48 @@ fn store_request(rng: &mut SimRng) -> Request {
         9 => pick(rng, &[Request::LeaseRevoke(lease), Request::LeaseKeepAlive(lease), Request::LeaseTimeToLive(lease)]),
         10 => Request::SnapshotPart { id: rng.below(u64::MAX), offset: rng.below(2) },
         11 => Request::SessionClose(u64::MAX - rng.below(2)),
-        _ => Request::Txn(txn(rng, key, orphan)),
+        12 | 13 => Request::Txn(txn(rng, key, orphan)),
+        14 => pick(
+            rng,
+            &[
+                Request::LeaseGrantId { id: 0, ttl_ms: 1 },
+                Request::LeaseGrantId { id: 1, ttl_ms: 0 },
+                Request::LeaseDetails { id: lease, keys: true },
+            ],
+        ),
+        15 => Request::SetClientUrl { id: NodeId(u16::MAX), url: Some(pick(rng, &URLS).to_owned()) },
+        _ => Request::Transact(transaction(rng, key, orphan)),
     }
+}
+
+/// Draws a transaction that is about as deep or as large as it may be, or contains one that must be refused or rejected.
+fn transaction(rng: &mut SimRng, key: Bytes, orphan: PutRequest) -> Transaction {
+    let of = |success| Transaction::new(Vec::new(), success, Vec::new());
+    let (read, wipe) = (Op::Range(KeyRange::key("k").into()), Op::Delete(KeyRange::prefix("").into()));
+    let mut keep = PutOp::from(orphan.clone());
+    (keep.value, keep.lease) = pick(rng, &[(None, Some(0)), (Some(Bytes::new()), None)]);
+    let mut inner = match rng.below(12) {
+        0 => return (0..pick(rng, &[32, 33])).fold(of(vec![read]), |nested, _| Op::Txn(nested).into()),
+        // Most of it is in the branch that is not taken, so the answer is small.
+        1 => {
+            return Transaction::new(
+                Vec::new(),
+                vec![read.clone(); pick(rng, &[0, 1])],
+                vec![Op::Txn(of(vec![read; 127])); 8],
+            );
+        }
+        2 => Transaction::new(Vec::new(), Vec::new(), vec![read; pick(rng, &[128, 129])]),
+        3 => Op::Delete(KeyRange::key(key).into()).into(),
+        4 => Transaction::new(
+            vec![Condition::new(KeyRange::key(key), CompareResult::Equal, CompareTarget::Version(0))],
+            Vec::new(),
+            Vec::new(),
+        ),
+        5..8 => of(vec![wipe, Op::Put(keep)]),
+        _ => of(vec![wipe, Op::Put(orphan.into())]),
+    };
+    inner.serializable = rng.per_mille(200);
+    if rng.per_mille(500) { inner } else { Op::Txn(inner).into() }
 }
 
 /// Draws a transaction that has a doubtful key, a put that must be rejected, or a list of about the greatest length.
@@ -97,3 +139,6 @@ fn lock_request(rng: &mut SimRng) -> service::Request {
 fn bytes(length: usize) -> Bytes {
     vec![b'k'; length].into()
 }
+
+/// Valid and invalid URLs.
+const URLS: [&str; 6] = ["https://node:1", "", "node:1", "ftp://node:1", "http://node", "http://node:1/v3"];
