@@ -135,6 +135,13 @@ impl Downloads {
     }
 }
 
+/// Code that only planted bugs call.
+impl Downloads {
+    pub(super) fn continue_from(&mut self, store: &Store) {
+        self.by_id.values_mut().for_each(|download| download.encoder.store = store.clone());
+    }
+}
+
 impl Default for Downloads {
     fn default() -> Self {
         Self { by_id: BTreeMap::new(), part_bytes: 1 << 20 }

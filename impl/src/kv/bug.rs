@@ -40,6 +40,20 @@ pub enum Bug {
     LimitBeforeSort,
     /// A put returns the new key as the previous one.
     PreviousReadAfterPut,
+    /// A grant with a chosen identifier replaces the lease that has it.
+    ChosenLeaseReplacesOther,
+    /// The store chooses the next identifier for a lease although a client has taken it.
+    AutomaticLeaseCollides,
+    /// A deleted key stays attached to its lease.
+    DeletedKeysStayAttached,
+    /// The count of a range includes the keys of ended leases until they are purged.
+    CountIncludesHiddenKeys,
+    /// A watch gives previous keys also for the events that the node has from a snapshot, which lacks them.
+    PreviousKeysAssumed,
+    /// Each part of a download comes from the store as it is at that time.
+    DownloadReadsLiveStore,
+    /// A checkpoint has the last clone of the store, but the index of the last applied entry.
+    CheckpointOfEarlierClone,
     /// The leader begins to use version 4 while a member is down.
     UpgradeIgnoresDownMember,
     /// The leader checks the versions of the members before each write of version 4, not only before the first.

@@ -134,6 +134,13 @@ impl History {
     }
 }
 
+/// Code that only planted bugs call.
+impl History {
+    pub(super) fn assume_previous_keys(&mut self) {
+        self.oldest_with_previous = 0;
+    }
+}
+
 impl Change {
     /// Returns the size of its events in a range, if there are any. Their previous values count if they are wanted.
     fn weigh(&self, range: &KeyRange, with_previous: bool) -> Option<Size> {

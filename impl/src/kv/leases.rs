@@ -232,6 +232,13 @@ impl Leases {
     }
 }
 
+/// Code that only planted bugs call.
+impl Leases {
+    pub(super) fn grant_next(&mut self, ttl_ms: u64) -> Result<LeaseResponse, Rejection> {
+        self.grant_id(self.renewals + 1, ttl_ms)
+    }
+}
+
 impl Deletions {
     /// Removes the deleted keys from a lease. It gets no key before that, so all its keys in the ranges are deleted.
     fn apply_to(&self, lease: &mut Lease) {

@@ -178,6 +178,7 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
     }
 
     fn begin_checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Task<Vec<L::Record>> {
+        mutate!(self, CheckpointOfEarlierClone => return self.checkpoint_earlier_clone(now, effects));
         self.with_server(now, effects, |server, inner| server.begin_checkpoint(now, inner))
     }
 
@@ -423,7 +424,10 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         });
         mutate!(self, LastVoterRemoved | RemovedIdReused | QuotaCheckedPerPut => self.plant_in_store());
         mutate!(self, NestedConditionsSeeWrites | ConditionChecksFirstKey | CountCutByLimit => self.plant_in_store());
-        mutate!(self, LimitBeforeSort | PreviousReadAfterPut => self.plant_in_store());
+        mutate!(self, LimitBeforeSort | PreviousReadAfterPut | CountIncludesHiddenKeys => self.plant_in_store());
+        mutate!(self, ChosenLeaseReplacesOther | AutomaticLeaseCollides => self.plant_in_store());
+        mutate!(self, DeletedKeysStayAttached | PreviousKeysAssumed => self.plant_in_store());
+        mutate!(self, DownloadReadsLiveStore => self.downloads.continue_from(self.server.machine().machine()));
         self.update_master(now, effects);
         if self.revision != self.store().revision() {
             self.revision = self.store().revision();

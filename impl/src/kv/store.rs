@@ -233,6 +233,7 @@ impl Store {
             Request::Txn(txn) => self.txn(txn, next).map(Response::Txn),
             Request::LeaseGrant { ttl_ms } => {
                 self.check_growth(ITEM_BYTES)?;
+                mutate!(self, AutomaticLeaseCollides => return self.leases.grant_next(*ttl_ms).map(Response::Lease));
                 self.leases.grant(*ttl_ms).map(Response::Lease)
             }
             Request::Transact(transaction) if transaction.writes() => {
@@ -240,6 +241,7 @@ impl Store {
             }
             Request::LeaseGrantId { id, ttl_ms } => {
                 self.check_growth(ITEM_BYTES)?;
+                mutate!(self, ChosenLeaseReplacesOther => drop(self.leases.revoke(*id)));
                 self.leases.grant_id(*id, *ttl_ms).map(Response::Lease)
             }
             Request::LeaseKeepAlive(id) => self.leases.renew(*id).map(Response::Lease),
@@ -324,6 +326,7 @@ impl Store {
 
     pub(super) fn delete_range(&mut self, range: &KeyRange, revision: u64) -> u64 {
         let deleted = self.keys.remove_range(range);
+        mutate!(self, DeletedKeysStayAttached => return self.record_deletion(revision, deleted));
         self.leases.detach_range(range, &deleted, self.step_keys.0);
         self.record_deletion(revision, deleted)
     }
@@ -348,6 +351,7 @@ impl Store {
     fn record(&mut self, revision: u64, change: Change) {
         self.changes = revision - 1;
         self.history.push(revision, change, self.limits.history_bytes);
+        mutate!(self, PreviousKeysAssumed => self.history.assume_previous_keys());
     }
 }
 

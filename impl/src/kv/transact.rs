@@ -1,5 +1,6 @@
 //! Executes a [`Transaction`]: first it chooses the branches, then it checks the puts, and then it changes the store.
 
+use super::keyspace::positions;
 use super::{
     ANSWER_BYTES, ANSWER_KEYS, Bug, CompareResult, CompareTarget, Condition, DeleteOp, KeyRange, KeyValue, KeysResult,
     Op, OpResult, PutOp, PutRequest, RangeOp, Rejection, SortTarget, Store, Transaction, TransactionResult,
@@ -131,6 +132,7 @@ impl Store {
 
     fn read_range(&self, read: &RangeOp, budget: &mut Budget) -> Result<KeysResult> {
         let mut count = self.keys.count(&read.range);
+        mutate!(self, CountIncludesHiddenKeys => count = positions(self.keys.with_hidden(), &read.range).len() as u64);
         let limit = if read.limit == 0 { usize::MAX } else { read.limit as usize };
         mutate!(self, CountCutByLimit => count = count.min(limit as u64));
         let mut most_sorted = usize::MAX;

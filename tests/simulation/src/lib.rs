@@ -3,6 +3,7 @@
 
 #![cfg(test)]
 
+mod durability;
 mod holders;
 mod host;
 mod locks;

@@ -1,5 +1,6 @@
 //! The servers of a run. Each runs `kv::serve` on the log's simulated disk, which gets the plan's faults of disks.
 
+use crate::durability::Acknowledgements;
 use crate::pick;
 use crate::relay::Relay;
 use proofmark_core::NodeId;
@@ -60,6 +61,7 @@ pub(crate) fn add(cluster: &mut Cluster, protocol: Protocol, (planted, in_store)
         let mut node =
             Node { name: name(id), options: options.clone(), disk, started: Cell::default(), relay: Rc::default() };
         node.options.id = id;
+        node.options.raft_observer = Some(Arc::new(Acknowledgements::default()));
         relays.push(Rc::clone(&node.relay));
         cluster.server(name(id), async move || node.run().await);
     }

@@ -9,7 +9,7 @@ use serde::Serialize;
 /// The state of a file that is being written. In postcard's format, a map or a set is its length and then its items.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Encoder {
-    store: Store,
+    pub(super) store: Store,
     next: Section,
     /// The checksum of the bytes so far.
     checksum: u32,

@@ -1,14 +1,23 @@
-//! Code that only planted bugs call.
+//! Code that only planted bugs and the simulator call.
 
 use super::locks::reply;
 use super::{Command, Entry, NO_CLIENT, Node, Reply, Request, Response, WatchRequest};
 use crate::kv::TxnRequest;
 use crate::locks::service;
-use crate::replicated::ReplicatedLog;
-use proofmark_core::Effects;
+use crate::replicated::{ReplicatedLog, Service, Task};
+use proofmark_core::{Effects, Time};
 use std::sync::Arc;
 
 impl<L: ReplicatedLog<Entry>> Node<L> {
+    /// Sets the number of keys that a deletion handles at once, until the next snapshot is installed, and the bytes in a
+    /// part of a download. With small values, a small store does its work in several steps.
+    #[cfg(feature = "mutants")]
+    #[doc(hidden)]
+    pub fn set_step_sizes(&mut self, keys: usize, part_bytes: usize) {
+        self.server.machine_mut().machine_mut().step_keys.0 = keys;
+        self.downloads.part_bytes = part_bytes;
+    }
+
     /// Passes the node's bug on to its state machine, which has none after a recovery or a snapshot.
     pub(super) fn plant_in_store(&mut self) {
         self.server.machine_mut().machine_mut().planted = self.planted;
@@ -46,6 +55,13 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             }
             _ => request,
         }
+    }
+
+    /// Begins a checkpoint, but gives it the clone of the store that the server had before.
+    pub(super) fn checkpoint_earlier_clone(&mut self, now: Time, effects: &mut Effects<Self>) -> Task<Vec<L::Record>> {
+        let earlier = self.server.checkpoint_of_last_clone();
+        let task = self.with_server(now, effects, |server, inner| server.begin_checkpoint(now, inner));
+        earlier.map_or(task, |records| Box::new(|| records))
     }
 
     pub(super) fn skip_compacted(&self, watch: &mut WatchRequest) {

@@ -211,6 +211,15 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
     }
 }
 
+/// Code that only planted bugs call.
+#[cfg(feature = "kv")]
+impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine> Server<L, S> {
+    pub(crate) fn checkpoint_of_last_clone(&self) -> Option<Vec<L::Record>> {
+        let (_, machine) = self.snapshots.as_ref()?.clones.last_key_value()?;
+        Some(self.log.checkpoint(self.applied, encode_snapshot(machine)))
+    }
+}
+
 impl<S: StateMachine> Snapshots<S> {
     pub(super) fn keeps_log(&self) -> bool {
         self.keeps_log

@@ -36,13 +36,18 @@ enum Level {
 type Interval<'a> = (Step<'a>, Duration, Option<Duration>);
 
 /// Checks a recording. A violation of safety takes precedence over a lack of progress.
-pub(crate) fn check(recording: &Recording) -> Conformance {
+///
+/// `evidence` is the property that must kill the planted bug, if there is one. The levels after it are left out: their
+/// answers can show the bug in a run in which that property holds, and would end the search for one in which it fails.
+pub(crate) fn check(recording: &Recording, evidence: Option<&str>) -> Conformance {
+    let level =
+        LEVELS.iter().find(|(_, property)| Some(*property) == evidence).map_or(Level::LeaseTimes, |&(it, _)| it);
     let Recording { initial, operations, .. } = recording;
     let answered = operations.iter().filter_map(Operation::answered).count();
     let mut found = Conformance::new("", Link::L5, 1, answered as u64);
     let failure = recording.failure.clone().map(|failure| FoundDivergence { events: operations.len(), ..failure });
     let failure = misjudged(operations).or(failure);
-    let result = Search::new(initial, operations, Level::LeaseTimes).run();
+    let result = Search::new(initial, operations, level).run();
     (found.verdict, found.divergence) = match result {
         Linearizability::NotLinearizable { .. } => {
             (ConformVerdict::Violated, misjudged(operations).or_else(|| diagnose(initial, operations)))

@@ -1,6 +1,6 @@
 //! The planted bugs, each with the link that must report it and the evidence. Any other failure does not kill it.
 
-use crate::history::{LEASES_LAST, LINEARIZABLE, WATCHES};
+use crate::history::{LEASES_LAST, LINEARIZABLE, SNAPSHOTS, WATCHES};
 use crate::locks::history::{DELAY, EXCLUSION, FENCED};
 use crate::simulator::{NO_EARLY_USE, NO_NEEDLESS_REFUSAL};
 use crate::trace::RECOVERY;
@@ -35,6 +35,11 @@ pub(crate) fn planted<B: Copy>(mutants: &[Mutant<B>], name: Option<&str>) -> Pla
     mutants.iter().find(|mutant| Some(mutant.name) == name).map_or(Planted::none(), |mutant| Planted::some(mutant.bug))
 }
 
+/// Returns the evidence that must kill the mutant of the store's node with this name.
+pub(crate) fn evidence(name: Option<&str>) -> Option<&'static str> {
+    OF_STORE.iter().find(|mutant| Some(mutant.name) == name).map(|mutant| mutant.expected.1)
+}
+
 /// Returns the protocol on which a mutant runs.
 pub(crate) fn protocol(name: &str) -> kv::Protocol {
     if name.ends_with("-on-paxos") { kv::Protocol::Paxos } else { kv::Protocol::Raft }
@@ -51,6 +56,10 @@ pub(crate) fn is_in_state_machine((of_node, of_locks): (Planted<kv::Bug>, Plante
         kv::Bug::CountCutByLimit,
         kv::Bug::LimitBeforeSort,
         kv::Bug::PreviousReadAfterPut,
+        kv::Bug::ChosenLeaseReplacesOther,
+        kv::Bug::AutomaticLeaseCollides,
+        kv::Bug::DeletedKeysStayAttached,
+        kv::Bug::CountIncludesHiddenKeys,
     ];
     of_store.into_iter().any(|bug| of_node.is(bug))
         || [service::Bug::LatestDelayWins, service::Bug::NonceIgnored].into_iter().any(|bug| of_locks.is(bug))
@@ -215,6 +224,48 @@ pub(crate) const OF_STORE: &[Mutant<kv::Bug>] = &[
         bug: kv::Bug::PreviousReadAfterPut,
         expected: (Link::L5, LINEARIZABLE),
         lesson: "The previous key must be read before the write replaces it.",
+    },
+    Mutant {
+        name: "chosen-lease-replaces-other",
+        bug: kv::Bug::ChosenLeaseReplacesOther,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "An identifier that a client chooses may belong to the lease of another.",
+    },
+    Mutant {
+        name: "automatic-lease-collides",
+        bug: kv::Bug::AutomaticLeaseCollides,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "The next number of the store may be one that a client has chosen.",
+    },
+    Mutant {
+        name: "deleted-keys-stay-attached",
+        bug: kv::Bug::DeletedKeysStayAttached,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "A lease that keeps a deleted key later deletes the key that another client has put there.",
+    },
+    Mutant {
+        name: "count-includes-hidden-keys",
+        bug: kv::Bug::CountIncludesHiddenKeys,
+        expected: (Link::L5, LINEARIZABLE),
+        lesson: "The keys of an ended lease are gone at once, however long their purge takes.",
+    },
+    Mutant {
+        name: "previous-keys-assumed",
+        bug: kv::Bug::PreviousKeysAssumed,
+        expected: (Link::L5, WATCHES),
+        lesson: "A snapshot has the events of the history, but not the keys that they replaced.",
+    },
+    Mutant {
+        name: "download-reads-live-store",
+        bug: kv::Bug::DownloadReadsLiveStore,
+        expected: (Link::L5, SNAPSHOTS),
+        lesson: "Writes go on during a download, so all its parts must come from one clone.",
+    },
+    Mutant {
+        name: "checkpoint-of-earlier-clone",
+        bug: kv::Bug::CheckpointOfEarlierClone,
+        expected: (Link::L2, RECOVERY),
+        lesson: "A checkpoint must have the index at which its clone was taken.",
     },
     Mutant {
         name: "upgrade-ignores-down-member",

@@ -141,7 +141,14 @@ fn run(faults: &proofmark_scenario::Plan, Part { protocol, load, plan, .. }: &Pa
 
 const SEEDS: &str = "all seeds";
 /// The events that must occur with the clients of the store, and that only the simulator has.
-const OF_STORE: [&str; 3] = [upgrade::OUTDATED_MEMBER, upgrade::ABSENT_MEMBER, clients::URLS];
+const OF_STORE: [&str; 6] = [
+    clients::LONG_DOWNLOAD,
+    hosts::OVERTAKEN_CHECKPOINT,
+    hosts::DECODED_SNAPSHOT,
+    upgrade::OUTDATED_MEMBER,
+    upgrade::ABSENT_MEMBER,
+    clients::URLS,
+];
 const FAULTS: [Fault; 7] = [
     Fault::Loss,
     Fault::Duplication,

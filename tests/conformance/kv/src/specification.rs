@@ -94,7 +94,7 @@ impl State {
                 Response::DeleteRange(DeleteRangeResponse { revision: self.revision, deleted })
             }
             Request::Txn(ref txn) => Response::Txn(self.txn(txn)?),
-            Request::Transact(ref transaction) => Response::Transact(self.transact(transaction, observed)?),
+            Request::Transact(ref transaction) => Response::Transact(self.transact(transaction)?),
             Request::LeaseGrant { .. }
             | Request::LeaseGrantId { .. }
             | Request::LeaseKeepAlive(_)
@@ -143,11 +143,7 @@ impl State {
                 self.granted.push(id);
                 self.grant(id, ttl_ms)?
             }
-            Request::LeaseGrantId { id, ttl_ms } => {
-                let is_free = if self.leases.contains_key(&id) { Err(Rejection::LeaseExists(id)) } else { Ok(()) };
-                pass_all(vec![is_free, self.check_room(ITEM_BYTES)], observed)?;
-                self.grant(id, ttl_ms)?
-            }
+            Request::LeaseGrantId { id, ttl_ms } => self.grant(id, ttl_ms)?,
             Request::LeaseKeepAlive(id) => Response::Lease(LeaseResponse { id, ttl_ms: self.ttl(id)? }),
             Request::LeaseTimeToLive(id) => {
                 Response::LeaseTimeToLive(LeaseResponse { id, ttl_ms: self.ttl(id)?.min(left_ms) })
@@ -169,7 +165,9 @@ impl State {
 
     fn grant(&mut self, id: u64, ttl_ms: u64) -> Outcome {
         self.check_room(ITEM_BYTES)?;
-        self.leases.insert(id, Lease { ttl_ms, renewed: Duration::ZERO });
+        if self.leases.insert(id, Lease { ttl_ms, renewed: Duration::ZERO }).is_some() {
+            return Err(Rejection::LeaseExists(id));
+        }
         Ok(Response::Lease(LeaseResponse { id, ttl_ms }))
     }
 
@@ -287,14 +285,6 @@ impl Default for State {
 /// Returns whether a range has a key. `KeyRange::contains` is part of the code under test.
 pub(crate) fn covers(KeyRange { key, range_end }: &KeyRange, kv: &KeyValue) -> bool {
     if range_end.is_empty() { kv.key == key } else { kv.key >= key && (range_end == "\0" || kv.key < range_end) }
-}
-
-/// Fails if any check does. If there are several reasons, the store may give any of them.
-fn pass_all(checks: Vec<Result<(), Rejection>>, observed: Option<&Outcome>) -> Result<(), Rejection> {
-    match observed {
-        Some(Err(reason)) if checks.contains(&Err(reason.clone())) => Err(reason.clone()),
-        _ => checks.into_iter().collect(),
-    }
 }
 
 /// Compares a field of a key with a target. A missing key has the version 0, and no value to compare.

@@ -54,7 +54,7 @@ impl Checked {
             (Link::L2, Load::Store) if part.protocol == Protocol::Paxos => running::check(&recording.trace),
             (Link::L2, Load::Store) => trace::check(&recording.trace),
             (Link::L2, Load::Locks) => locks::trace::check(&recording.trace),
-            (_, Load::Store) => Ok(history::check(&recording)),
+            (_, Load::Store) => Ok(history::check(&recording, mutants::evidence(part.plan.mutant))),
             (_, Load::Locks) => Ok(locks::history::check(&recording)),
         };
         let results = part.plan.links.iter().map(check).collect::<Result<_, _>>();

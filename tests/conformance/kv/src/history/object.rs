@@ -117,14 +117,14 @@ impl<'a> Sequential for Object<'a> {
         self.initial.clone()
     }
 
-    fn after(&self, state: &State, step: &Step<'a>, _: Option<&()>) -> Option<State> {
+    fn after(&self, state: &State, step: &Step<'a>, completed: Option<&()>) -> Option<State> {
         let (next, has_claim) = match *step {
             Step::Call(call) => (self.after_call(state, call)?, changes_keys(call)),
             Step::Expiry { lease, renewal } => match state.leases.get(&lease) {
                 Some(held) if held.renewed == renewal.invoked => {
                     (state.execute(&Request::LeaseRevoke(lease), None).0, false)
                 }
-                _ => return Some(state.clone()),
+                _ => return completed.map(|()| state.clone()),
             },
         };
         let is_free = has_claim || !self.claimed.contains(&next.revision);

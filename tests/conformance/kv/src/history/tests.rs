@@ -30,7 +30,7 @@ fn divergence(calls: impl IntoIterator<Item = (Request, Completion)>) -> Option<
         }
         recording.operations.push(Operation { client: 0, request, invoked: Duration::from_millis(10 * n), completion });
     }
-    let found = check(&recording);
+    let found = check(&recording, None);
     assert_eq!(found.verdict == ConformVerdict::Ok, found.divergence.is_none());
     found.divergence
 }

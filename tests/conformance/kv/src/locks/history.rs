@@ -140,7 +140,7 @@ impl Holding {
 pub(crate) fn check(recording: &Recording) -> Conformance {
     let history = &recording.locks;
     // The other clients change the members, and send requests that must be refused.
-    let mut found = crate::history::check(recording);
+    let mut found = crate::history::check(recording, None);
     found.steps = (history.holdings.len() + history.writes.len()) as u64;
     let is_refusal_wrong = found.divergence.as_ref().is_some_and(|wrong| wrong.property == LINEARIZABLE);
     if let Some(wrong) = history.first_violation().filter(|_| !is_refusal_wrong) {

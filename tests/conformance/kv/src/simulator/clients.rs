@@ -82,7 +82,7 @@ impl<L: Consensus> World<L> {
             ClientEvent::Reply(from, number, reply) if client.awaits(number) => match reply {
                 // This rejection says nothing about other copies of the call.
                 Reply::Done { output: Err(Rejection::NotUpgraded(_)), .. } if client.in_doubt > 0 => {
-                    self.retry(index, None, BACKOFF)
+                    self.retry(index, None, BACKOFF);
                 }
                 Reply::Done { output, .. } => self.take_answer(index, from, output),
                 Reply::NotLeader { leader: Some(leader), .. } => self.retry(index, Some(leader), Duration::ZERO),
@@ -123,9 +123,13 @@ impl<L: Consensus> World<L> {
         let client = &mut self.clients[index];
         match outcome {
             Ok(Response::Snapshot(part)) => {
+                let is_first = client.file.is_empty();
                 client.file.extend_from_slice(&part.blob);
                 if part.remaining_bytes == 0 {
                     let blob = std::mem::take(&mut client.file).into();
+                    if !is_first {
+                        self.recording.count(LONG_DOWNLOAD);
+                    }
                     return Some(Ok(Response::Snapshot(SnapshotResponse { blob, ..part })));
                 }
                 client.begin(Request::SnapshotPart { id: part.id, offset: client.file.len() as u64 });
@@ -187,6 +191,7 @@ impl<L: Consensus> World<L> {
 }
 
 pub(super) const URLS: &str = "list of URLs";
+pub(super) const LONG_DOWNLOAD: &str = "download in several parts";
 
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(150);
 const BACKOFF: Duration = Duration::from_millis(20);

@@ -1,5 +1,9 @@
 //! Simulated machines. As with the real driver, a node takes steps while its disk syncs, and they share the next write.
 
+mod background;
+
+pub(super) use background::{DECODED_SNAPSHOT, OVERTAKEN_CHECKPOINT};
+
 use super::clients::ClientEvent;
 use super::faults::Endpoint;
 use super::lockers::LockerEvent;
@@ -9,11 +13,12 @@ use super::upgrade::Knowledge;
 use super::world::{Bugs, Caller, Event, World};
 use crate::recording::violation;
 use crate::specification::needs_version_4;
+use background::{Background, Checkpoint};
 use proofmark_conform::sim::{Fault, SAME_RECOVERY};
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::drive::Observer;
 use proofmark_impl::kv::{Call, Config, Consensus, LogSettings, Node, Outcome, Timer};
-use proofmark_impl::replicated::{self, Operation, Response, Service};
+use proofmark_impl::replicated::{self, Operation, Response};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -36,6 +41,7 @@ pub(super) enum HostEvent<L: Consensus> {
     Call(Caller, u64, Call),
     Timer(Timer<L::Timer>),
     Synced,
+    TaskEnded,
     /// The end of a batch of messages.
     Flush,
 }
@@ -54,6 +60,7 @@ struct Process<L: Consensus> {
     /// The client and the number of each unanswered call, and whether it is a write of version 4.
     callers: BTreeMap<u64, (Caller, u64, bool)>,
     versions: Knowledge,
+    background: Background<L>,
 }
 
 /// A write that is not synced yet.
@@ -62,7 +69,7 @@ struct Write<L: Consensus> {
     serial: u64,
     records: Vec<L::Record>,
     outputs: Vec<Output<Node<L>>>,
-    checkpoint: Option<Vec<L::Record>>,
+    checkpoint: Option<Checkpoint<L>>,
 }
 
 impl<L: Consensus> Host<L> {
@@ -97,10 +104,11 @@ impl<L: Consensus> World<L> {
         let (node, effects) = Node::recover(&host.config, &host.disk);
         self.check_recovery(id);
         let recorder = self.new_recorder.map(|new| new(id, trace));
-        let (writing, timers, callers, versions) = Default::default();
+        let (writing, timers, callers, versions, background) = Default::default();
         let mut process =
-            Process { id, node, started: self.now, recorder, effects, writing, timers, callers, versions };
+            Process { id, node, started: self.now, recorder, effects, writing, timers, callers, versions, background };
         self.report_versions(id, &mut process.node, &mut process.versions);
+        process.draw_step_sizes(self);
         process.record(|recorder| recorder.started(&process.node));
         process.flush(self);
         self.hosts[id.index()].process = Some(Box::new(process));
@@ -166,7 +174,8 @@ impl<L: Consensus> World<L> {
 impl<L: Consensus> Process<L> {
     fn handle(&mut self, world: &mut World<L>, serial: u64, event: HostEvent<L>) {
         match event {
-            HostEvent::Message(from, message) => {
+            HostEvent::Message(from, mut message) => {
+                self.screen(world, from, &mut message);
                 self.record(|recorder| recorder.receiving(from, &message));
                 self.step(world, Input::Receive { from, message });
             }
@@ -188,24 +197,27 @@ impl<L: Consensus> Process<L> {
                 if self.timers.get(&timer) == Some(&serial) {
                     if timer == Timer::Tick {
                         world.report_versions(self.id, &mut self.node, &mut self.versions);
+                        self.background.is_due = true;
+                        self.draw_step_sizes(world);
                     }
                     self.step(world, Input::Fired(timer));
                 }
             }
             HostEvent::Flush => {}
+            HostEvent::TaskEnded => self.end_task(world, serial),
             HostEvent::Synced => {
                 let Some(write) = self.writing.take_if(|write| write.serial == serial) else { return };
-                let Host { disk, full_log, .. } = &mut world.hosts[self.id.index()];
-                full_log.extend_from_slice(&write.records);
-                // A driver may skip a checkpoint.
-                match write.checkpoint.filter(|_| world.rng.per_mille(750)) {
-                    Some(checkpoint) => *disk = checkpoint,
-                    None => disk.extend(write.records),
-                }
+                self.store(world, write.records, write.checkpoint);
                 self.record(|recorder| recorder.synced(serial));
                 self.carry_out(world, write.outputs);
             }
         }
+    }
+
+    /// With 0 keys, all deletions are put off and nothing is purged until the next draw.
+    fn draw_step_sizes(&mut self, world: &mut World<L>) {
+        let keys = if world.settings.deletes_in_steps { world.rng.one_of(&[0, 0, 0, 0, 1, 2]) } else { 512 };
+        self.node.set_step_sizes(keys, world.settings.download_bytes);
     }
 
     fn step(&mut self, world: &World<L>, input: Input<Node<L>>) {
@@ -226,12 +238,8 @@ impl<L: Consensus> Process<L> {
     /// Carries out the effects that need not wait, and begins the next write.
     fn flush(&mut self, world: &mut World<L>) {
         loop {
-            let writes = self.writing.is_none() && self.effects.writes() > 0;
-            let is_due = writes && world.rng.per_mille(world.settings.checkpoints);
-            let checkpoint = is_due.then(|| self.node.checkpoint(self.clock(world), &mut self.effects));
-            if is_due {
-                self.record(|recorder| recorder.stepped(&self.node));
-            }
+            let checkpoint = if self.writing.is_none() { self.maintain(world) } else { None };
+            let writes = self.writing.is_none() && (self.effects.writes() > 0 || checkpoint.is_some());
             let early = self.effects.take_early();
             self.carry_out(world, early);
             if self.writing.is_some() || !writes && self.effects.outputs() == 0 {

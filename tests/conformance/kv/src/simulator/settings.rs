@@ -19,6 +19,12 @@ pub(super) struct Settings {
     pub(super) snapshot_every: u64,
     /// The share of writes, per mille, at which a checkpoint is due.
     pub(super) checkpoints: u64,
+    /// Whether the nodes leave checkpoints and snapshots to tasks, as they do with the real driver.
+    pub(super) in_background: bool,
+    /// Whether the nodes delete few keys at once, and purge the others later.
+    pub(super) deletes_in_steps: bool,
+    /// The bytes in a part of a download.
+    pub(super) download_bytes: usize,
     /// A founder that runs version 3 of the protocol, and the time of its upgrade.
     pub(super) outdated: Option<(NodeId, Duration)>,
     /// Whether the leader then crashes as soon as it has acknowledged the first write of version 4.
@@ -41,6 +47,9 @@ impl Settings {
             store: workload::limits(seed),
             snapshot_every: if takes_snapshots { snapshot_every } else { u64::MAX },
             checkpoints: rng.one_of(&[20, 80, 150]),
+            in_background: load == Load::Store && rng.per_mille(850),
+            deletes_in_steps: load == Load::Store && rng.per_mille(700),
+            download_bytes: rng.one_of(&[64, 128, 512]),
             outdated: (load == Load::Store && founders > 1 && rng.per_mille(300))
                 .then(|| (NodeId(rng.below(founders.into()) as u16), rng.time_below(LATEST_UPGRADE))),
             fails_over: rng.per_mille(500),

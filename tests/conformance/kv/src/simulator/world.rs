@@ -84,7 +84,9 @@ impl<L: Consensus> World<L> {
         L: Inspect<Entry>,
     {
         let seed = plan.seed;
-        let settings = Settings::draw(seed, load);
+        let mut settings = Settings::draw(seed, load);
+        // With this bug, a node would hide keys that it does not have, and panic before a client sees anything.
+        settings.deletes_in_steps &= !planted.0.is(Bug::DeletedKeysStayAttached);
         let nodes = settings.nodes();
         let clients = workload::clients(seed, load, &nodes, PACE).into_iter().map(Client::new).collect();
         let host = |id, founders| Host::new(id, founders, &settings, planted);

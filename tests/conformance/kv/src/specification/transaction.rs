@@ -1,27 +1,22 @@
 //! The transactions of version 4, as in etcd: the conditions at all depths choose a path through the operations, the
 //! puts on that path are checked, and only then does any operation run.
 
-use super::{State, covers, order, pass_all, relates};
+use super::{State, covers, order, relates};
 use proofmark_impl::kv::{
-    CompareTarget, Condition, KeyValue, KeysResult, Op, OpResult, Outcome, PutOp, PutRequest, RangeOp, Rejection,
-    SortTarget, Transaction, TransactionResult,
+    CompareTarget, Condition, KeyValue, KeysResult, Op, OpResult, PutOp, PutRequest, RangeOp, Rejection, SortTarget,
+    Transaction, TransactionResult,
 };
 use std::cmp::Ordering;
 use std::sync::Arc;
 
 impl State {
-    pub(super) fn transact(
-        &mut self,
-        transaction: &Transaction,
-        observed: Option<&Outcome>,
-    ) -> Result<TransactionResult, Rejection> {
-        let (before, mut puts, mut checks) = (self.clone(), Vec::new(), Vec::new());
+    pub(super) fn transact(&mut self, transaction: &Transaction) -> Result<TransactionResult, Rejection> {
+        let (before, mut puts) = (self.clone(), Vec::new());
         for put in before.puts_on_path(transaction) {
-            let put = before.complete(put);
-            checks.push(put.as_ref().map_or(Err(Rejection::KeyNotFound), |put| before.check_lease(put)));
-            puts.extend(put);
+            let put = before.complete(put).ok_or(Rejection::KeyNotFound)?;
+            before.check_lease(&put)?;
+            puts.push(put);
         }
-        pass_all(checks, observed)?;
         before.admit(&puts.iter().collect::<Vec<_>>())?;
         Ok(self.run(transaction, &before))
     }
@@ -105,7 +100,9 @@ fn arrange(mut kvs: Vec<Arc<KeyValue>>, read: &RangeOp) -> (Vec<Arc<KeyValue>>, 
         kvs.truncate(read.limit as usize);
     }
     if read.keys_only {
-        kvs.iter_mut().for_each(|kv| Arc::make_mut(kv).value.clear());
+        for kv in &mut kvs {
+            Arc::make_mut(kv).value.clear();
+        }
     }
     (kvs, more)
 }

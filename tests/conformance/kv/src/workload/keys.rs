@@ -136,7 +136,7 @@ impl Workload for Watcher {
         match last.and_then(Operation::outcome) {
             Some(Ok(_)) if faults_are_over => return None,
             Some(Ok(Response::Watch(response) | Response::WatchWithPrevious(response, _))) => {
-                request.start_revision = response.next_revision
+                request.start_revision = response.next_revision;
             }
             Some(Err(Rejection::Compacted { oldest })) => request.start_revision = *oldest,
             _ => {}

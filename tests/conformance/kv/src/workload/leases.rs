@@ -10,7 +10,7 @@ use std::time::Duration;
 pub(super) struct Holder {
     rng: SimRng,
     lease: Option<u64>,
-    /// Its last lease, and those of the last list.
+    /// Its last lease, or those of a later list.
     known: Vec<u64>,
     /// The remaining requests for this lease, each with its pause in milliseconds.
     script: std::vec::IntoIter<(u64, Request)>,
@@ -64,7 +64,7 @@ impl Workload for Holder {
         match last.and_then(Operation::outcome) {
             Some(Ok(Response::Lease(lease))) if self.lease.is_none() => self.begin(*lease),
             Some(Ok(Response::Done) | Err(Rejection::LeaseNotFound(_))) => self.lease = None,
-            Some(Ok(Response::LeaseList(leases))) => self.known.extend(leases),
+            Some(Ok(Response::LeaseList(leases))) if !leases.is_empty() => self.known.clone_from(leases),
             _ => {}
         }
         let (pause, request) = match self.lease {
