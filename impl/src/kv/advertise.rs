@@ -8,7 +8,7 @@ use std::time::Duration;
 pub(super) async fn advertise(client: Client, id: NodeId, url: Option<String>) {
     let mut logged = String::new();
     while let Err(error) = try_advertise(&client, id, url.as_ref()).await {
-        if matches!(error, ClientError::Rejected(_)) && logged != error.to_string() {
+        if url.is_some() && logged != error.to_string() {
             logged = error.to_string();
             tracing::warn!("cannot advertise the HTTP address yet, trying again: {error}");
         }

@@ -97,7 +97,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         let (status, saved, applied) = (self.log.status(), self.saved, self.applied);
         let (snapshots, storage) = self.snapshots()?;
         snapshots.update_receivers::<L>(now, &status, storage);
-        if !snapshots.keeps_log && memory::<L>(storage, saved, applied) >= TRIM_BYTES {
+        let has_grown = memory::<L>(storage, saved, applied) >= TRIM_BYTES || applied - saved >= TRIM_ENTRIES;
+        if !snapshots.keeps_log && has_grown {
             self.trim(now, effects);
         }
 
@@ -266,6 +267,8 @@ fn memory<L: Core>(storage: &Storage<L>, after: u64, last: u64) -> u64 {
 const ENTRY_MEMORY: u64 = 256;
 /// The memory of new entries at which the log is compacted.
 const TRIM_BYTES: u64 = 64 << 20;
+/// The number of new entries at which it is compacted too. A follower keeps and moves that many, on the node's task.
+const TRIM_ENTRIES: u64 = 50_000;
 /// The memory by which the log may exceed the snapshot that is being sent. It covers what the log held before.
 const SLACK_BYTES: u64 = 512 << 20;
 /// The time for which a follower without progress is waited for, besides that of writing the snapshot.
