@@ -18,6 +18,8 @@ pub(super) struct History {
     /// The changes by their revision and their number.
     changes: Tree<(u64, u64), Change, Size>,
     next_number: u64,
+    /// The number and the size of the first changes, which are compacted. Removing them one by one would be slow.
+    compacted: (usize, Size),
     /// The oldest revision that can be watched.
     oldest: u64,
     /// The first revision that has not come from a snapshot. Snapshots lack the previous keys.
@@ -55,15 +57,26 @@ impl History {
     /// so that a large deletion does not end the watches that are up to date.
     pub(super) fn push(&mut self, revision: u64, change: Change, limit: u64) {
         self.append(revision, change);
-        let excess = self.changes.weight().bytes().saturating_sub(limit);
-        if excess > 0
+        let all = self.changes.weight();
+        for (&(first, _), change) in self.changes.slice(self.compacted.0..BATCH) {
+            if first >= self.oldest && (first == revision || (all - self.compacted.1).bytes() <= limit) {
+                return;
+            }
+            (self.oldest, self.compacted) = (first + 1, (self.compacted.0 + 1, self.compacted.1 + Size::of(change)));
+        }
+        // More than a batch is compacted, maybe millions of changes. A search finds the last one.
+        if let Some(excess @ 1..) = all.bytes().checked_sub(limit)
             && let Some((&(last, _), _)) = self.changes.at(self.changes.position_by_weight(|sum| sum.bytes() >= excess))
         {
-            let kept = revision.min(last + 1);
-            if !self.changes.drain(0..self.changes.rank(&(kept, 0))).is_empty() {
-                self.oldest = kept;
-            }
+            self.oldest = self.oldest.max(revision.min(last + 1));
         }
+        self.purge();
+    }
+
+    /// Removes the compacted changes, and with them the keys that only they have kept.
+    pub(super) fn purge(&mut self) {
+        self.changes.drain(0..self.changes.rank(&(self.oldest, 0)));
+        self.compacted = Default::default();
     }
 
     fn append(&mut self, revision: u64, change: Change) {
@@ -129,8 +142,8 @@ impl History {
     }
 
     fn events(&self) -> impl Iterator<Item = Event> {
-        let events = self.changes.iter().flat_map(|(&(revision, _), change)| change.events(revision, &ALL));
-        events.map(|(event, _)| event)
+        let changes = self.changes.slice(self.compacted.0..usize::MAX);
+        changes.flat_map(|(&(revision, _), change)| change.events(revision, &ALL)).map(|(event, _)| event)
     }
 }
 
@@ -189,7 +202,7 @@ compare_by!(History, |history| (history.events(), history.oldest));
 
 impl Serialize for History {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let size = self.changes.weight();
+        let size = self.changes.weight() - self.compacted.1;
         let events = Seq(size.keys as usize, || self.events());
         Stored { events, bytes: size.bytes(), oldest: self.oldest }.serialize(serializer)
     }
@@ -229,5 +242,7 @@ impl<'de> Deserialize<'de> for History {
 static ALL: KeyRange = KeyRange { key: bytes::Bytes::new(), range_end: bytes::Bytes::from_static(&[0]) };
 /// The number of events whose making takes about a millisecond.
 const LARGE_DELETION: u64 = 10_000;
+/// The number of compacted changes that are removed together.
+const BATCH: usize = 64;
 /// The number of changes after which an answer ends, also if none matches. It limits the time of a step.
 const SCAN: usize = 4_096;

@@ -176,6 +176,7 @@ impl Store {
     /// Does a part of the work that large deletions have left. A node calls this with each tick.
     pub(super) fn tick(&mut self) {
         self.purge(8 * self.step_keys.0);
+        self.history.purge();
     }
 
     fn purge(&mut self, mut keys: usize) {

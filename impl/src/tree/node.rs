@@ -278,12 +278,23 @@ impl<K: Key, V: Value, W: Weight<V>> Subtree<K, V, W> {
 }
 
 fn search<K: Borrow<Q>, T, Q: Ord + ?Sized>(items: &[(K, T)], key: &Q) -> Result<usize, usize> {
-    items.binary_search_by(|(other, _)| other.borrow().cmp(key))
+    let at = count_while(items, |other| other.borrow() < key);
+    if items.get(at).is_some_and(|(other, _)| other.borrow() == key) { Ok(at) } else { Err(at) }
 }
 
 /// Returns the index of the child that has a key, or would get it.
 fn child_for<K: Borrow<Q>, T, Q: Ord + ?Sized>(children: &[(K, T)], key: &Q) -> usize {
-    children[1..].partition_point(|(separator, _)| separator.borrow() <= key)
+    count_while(&children[1..], |separator| separator.borrow() <= key)
+}
+
+/// Returns the number of first items whose keys satisfy a condition. It scans in long steps and then in short ones, so
+/// the processor can load the bytes of several keys at once. A binary search would wait for each of them.
+fn count_while<K, T>(items: &[(K, T)], holds: impl Fn(&K) -> bool) -> usize {
+    let mut count = 0;
+    while items.get(count + STRIDE - 1).is_some_and(|(key, _)| holds(key)) {
+        count += STRIDE;
+    }
+    count + items[count..].iter().take(STRIDE - 1).take_while(|(key, _)| holds(key)).count()
 }
 
 /// Returns the index of the child that has a position, and the position in that child.
@@ -309,6 +320,8 @@ fn insert_and_split<T>(items: &mut Vec<T>, at: usize, item: T) -> Option<Vec<T>>
 
 /// The number of entries or children at which a node is split. Unit tests need deep trees with few entries.
 const WIDTH: usize = if cfg!(test) { 8 } else { 32 };
+/// The length of a long step in a search.
+const STRIDE: usize = WIDTH.isqrt();
 /// The greatest width after a merge. It leaves room, so that the next insertion does not split the node again.
 const MERGED: usize = WIDTH - WIDTH / 4;
 
