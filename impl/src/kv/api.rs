@@ -457,7 +457,7 @@ pub struct SnapshotResponse {
     pub id: u64,
     /// The bytes of the part.
     pub blob: Bytes,
-    /// The number of bytes after it.
+    /// A lower bound of the number of bytes after it. It is 0 only in the last part.
     pub remaining_bytes: u64,
 }
 
