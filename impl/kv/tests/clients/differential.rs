@@ -1,7 +1,9 @@
 //! The same requests go to a real etcd and to our store, and must get the same answers.
 //!
-//! [`normalise`] removes what differs between any two clusters. All other differences are listed in [`intended`], and
-//! the random requests avoid them. `PROOFMARK_SEEDS=FIRST..END` chooses the seeds, and `PROOFMARK_DEEP=1` runs many.
+//! [`normalise`] removes what differs between any two clusters. The other differences are listed in [`intended`], and
+//! the random requests avoid them; one is in [`watches`].
+//!
+//! `PROOFMARK_SEEDS=FIRST..END` chooses the seeds, and `PROOFMARK_DEEP=1` runs many.
 
 mod borderline;
 mod intended;

@@ -18,10 +18,11 @@ impl Generator {
     /// Returns the path and the body of a request that is answered at once.
     pub(super) fn request(&mut self) -> (&'static str, String) {
         let (path, mut body) = match self.below(100) {
-            0..25 => ("kv/put", self.put()),
+            0..25 => ("kv/put", self.put(true)),
             25..48 => ("kv/range", self.range(true)),
             48..53 => ("kv/deleterange", self.delete()),
-            53..83 => ("kv/txn", self.txn(0)),
+            53..68 => ("kv/txn", self.txn(0, false)),
+            68..83 => ("kv/txn", self.txn(0, true)),
             _ => self.lease_request(),
         };
         if self.one_in(15) {
@@ -31,8 +32,8 @@ impl Generator {
         (path, self.text(&body))
     }
 
-    fn put(&mut self) -> Value {
-        let (ignore_value, ignore_lease) = (self.one_in(8), self.one_in(8));
+    fn put(&mut self, may_ignore: bool) -> Value {
+        let (ignore_value, ignore_lease) = (may_ignore && self.one_in(8), may_ignore && self.one_in(8));
         let value = if ignore_value && !self.one_in(8) { Value::Null } else { self.value() };
         let lease = if self.one_in(if ignore_lease { 8 } else { 4 }) { self.lease() } else { 0 };
         let fields = [
@@ -75,17 +76,19 @@ impl Generator {
         self.message(fields)
     }
 
-    fn txn(&mut self, depth: usize) -> Value {
+    /// Returns a transaction with either deletions or puts that keep a value or lease. etcd panics if such a put
+    /// follows the deletion of its key.
+    fn txn(&mut self, depth: usize, deletes: bool) -> Value {
         let compare = (0..self.pick(&[0, 1, 1, 1, 2, 3])).map(|_| self.compare()).collect();
-        let [success, failure] = [(); 2].map(|()| (0..self.below(4)).map(|_| self.operation(depth)).collect());
+        let [success, failure] = [(); 2].map(|()| (0..self.below(4)).map(|_| self.operation(depth, deletes)).collect());
         self.message([("compare", compare), ("success", success), ("failure", failure)])
     }
 
-    fn operation(&mut self, depth: usize) -> Value {
+    fn operation(&mut self, depth: usize, deletes: bool) -> Value {
         let field = match self.below(10) {
-            0..4 => ("request_put", self.put()),
-            4 => ("request_delete_range", self.delete()),
-            5..7 if depth < 2 => ("request_txn", self.txn(depth + 1)),
+            0..4 => ("request_put", self.put(!deletes)),
+            4..6 if deletes => ("request_delete_range", self.delete()),
+            6..8 if depth < 2 => ("request_txn", self.txn(depth + 1, deletes)),
             _ => ("request_range", self.range(false)),
         };
         self.message([field])

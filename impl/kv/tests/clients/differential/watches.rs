@@ -3,7 +3,7 @@
 use super::{Answer, Generator, Pair};
 use crate::http::{Response, number};
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The same stream at etcd and at one of our nodes.
 pub(super) struct Stream {
@@ -77,6 +77,7 @@ impl Stream {
                 answer.messages.extend(reader.events.remove(&watch.id).unwrap_or_default());
                 answer
             });
+            expected.messages.iter_mut().zip(&mut ours.messages).for_each(allow_intended_difference);
             // A report starts at the first difference.
             let common = expected.messages.iter().zip(&ours.messages).take_while(|(left, right)| left == right).count();
             expected.messages.drain(..common);
@@ -139,14 +140,7 @@ impl Reader {
             let id = number(&message["result"]["watch_id"]);
             assert!(revision(events.first()) > self.last_revision(id), "a revision is split or repeated: {message}");
             assert!(revision(events.last()) <= number(&message["result"]["header"]["revision"]), "{message}");
-            let (all, mut changed) = (self.events.entry(id).or_default(), BTreeSet::new());
-            for mut event in events.iter().cloned() {
-                // The second change of a key in one revision has an intended difference.
-                if !changed.insert((revision(Some(&event)), event["kv"]["key"].to_string())) {
-                    event["prev_kv"] = Value::Null;
-                }
-                all.push(event);
-            }
+            self.events.entry(id).or_default().extend_from_slice(events);
         }
     }
 
@@ -156,6 +150,17 @@ impl Reader {
 
     fn take_replies(&mut self) -> Answer {
         Answer { status: self.response.status, messages: std::mem::take(&mut self.replies) }
+    }
+}
+
+/// If one transaction puts and then deletes a key, our `prev_kv` is the result of the put. etcd's is from before both.
+fn allow_intended_difference((expected, ours): (&mut Value, &mut Value)) {
+    let previous = &ours["prev_kv"];
+    if ours["type"] == "DELETE"
+        && previous["mod_revision"] == ours["kv"]["mod_revision"]
+        && previous["version"].is_string()
+    {
+        expected["prev_kv"] = previous.clone();
     }
 }
 
