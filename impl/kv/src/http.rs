@@ -27,8 +27,8 @@ use listener::Listener;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Client, Permissions, Request, Response, ServeOptions, StatusResponse};
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::{Mutex, Semaphore};
 use tokio::time::{Instant, timeout};
@@ -61,6 +61,8 @@ struct Gateway {
     progress: Mutex<Progress>,
     /// The greatest revision in any header so far.
     reported: AtomicU64,
+    /// The cluster's revision, from the first time after the start that a quorum has confirmed one.
+    first_revision: OnceLock<u64>,
     memory: Memory,
     watches: Arc<Semaphore>,
     lock_waiters: Arc<Semaphore>,
@@ -87,11 +89,12 @@ pub(crate) fn start(flags: &Flags, options: &mut ServeOptions, budget: &Budget) 
     options.client_url = Some(listener.url.clone());
     options.validate().map_err(crate::usage)?;
     let gateway = Arc::new(Gateway::new(options, listener.url.clone()));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    runtime.spawn(gateway.clone().learn_first_revision());
     let handle = move |request, permissions| {
         let gateway = gateway.clone();
         async move { gateway.handle(request, permissions).await }
     };
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let connections = {
         let _runtime = runtime.enter();
         listener.serve(handle)?
@@ -111,6 +114,7 @@ impl Gateway {
             shortest_ttl: (options.election_timeout.as_millis() as u64 * 3).div_ceil(2_000),
             progress: Mutex::default(),
             reported: AtomicU64::new(0),
+            first_revision: OnceLock::new(),
             memory: Memory::new(),
             watches: Arc::new(Semaphore::new(WATCHES)),
             lock_waiters: Arc::new(Semaphore::new(LOCK_WAITERS)),
@@ -125,6 +129,12 @@ impl Gateway {
         let (head, body) = request.into_parts();
         let caller = Caller { gateway: self.clone(), permissions };
         caller.route(&head, Input::new(body)).await.unwrap_or_else(|error| error.response())
+    }
+
+    async fn learn_first_revision(self: Arc<Self>) {
+        while self.client.revision().await.map(|revision| self.first_revision.set(revision)).is_err() {
+            tokio::time::sleep(RETRY).await;
+        }
     }
 
     /// Returns the header of an answer at a revision.

@@ -80,9 +80,15 @@ impl Caller {
         };
         let (reported, again) = (self.gateway.reported(), transaction.serializable.then(|| transaction.clone()));
         let result = execute(transaction).await?;
-        if let Some(mut linearizable) = again.filter(|_| result.revision < reported) {
+        if let Some(mut linearizable) = again {
             linearizable.serializable = false;
-            if let Ok(Ok(recent)) = timeout(super::CATCH_UP, execute(linearizable)).await {
+            // After a restart, the store is at its last checkpoint. Patroni would take that for a lost leader key.
+            if self.gateway.first_revision.get().is_none_or(|first| result.revision < *first) {
+                return execute(linearizable).await;
+            }
+            if result.revision < reported
+                && let Ok(Ok(recent)) = timeout(super::CATCH_UP, execute(linearizable)).await
+            {
                 return Ok(recent);
             }
         }

@@ -12,7 +12,9 @@ use tokio::net::TcpStream;
 
 struct Cluster {
     nodes: Vec<Node>,
-    _shell: Shell,
+    shell: Shell,
+    /// The command line of each node.
+    lines: Vec<String>,
 }
 
 struct Node {
@@ -64,6 +66,22 @@ async fn every_node_answers_and_watches_and_locks_survive_the_leader(protocol: p
     assert_eq!(granted["header"]["revision"], released["header"]["revision"]);
 }
 with_each_protocol!(every_node_answers_and_watches_and_locks_survive_the_leader);
+
+#[tokio::test]
+async fn a_serializable_read_does_not_go_back_behind_a_restart() {
+    let mut cluster = Cluster::start(2, "").await;
+    cluster.nodes[0].put("k", "v").await;
+    for node in &mut cluster.nodes {
+        node.process.stop(Signal::KILL).await;
+    }
+    cluster.nodes[0].process = cluster.shell.start(&cluster.lines[0]);
+    cluster.nodes[0].process.prints("recovered the data").await;
+    let read = json!({"key": b64("k"), "serializable": true});
+    let mut read = cluster.nodes[0].request("kv/range", read).await;
+    let _other = cluster.shell.start(&cluster.lines[1]);
+    let (status, answer) = read.answer().await;
+    assert!(status == 503 || answer["kvs"][0]["value"] == b64("v"), "{status}: {answer}");
+}
 
 #[tokio::test]
 async fn without_a_quorum_a_write_times_out_and_a_node_is_unhealthy_but_readable() {
@@ -246,16 +264,17 @@ impl Cluster {
         let (shell, first, http) = (Shell::new(&[]), ports(), ports());
         let peers: Vec<_> = (0..size).map(|index| format!("{}=127.0.0.1:{}", index + 1, first + index)).collect();
         let (peers, timeout) = (peers.join(","), if size == 1 { "100ms" } else { "1s" });
-        let node = |index| {
+        let line = |index| {
             let (id, port) = (index + 1, http + index);
-            let line = format!("serve --id {id} --peers {peers} --http 127.0.0.1:{port} --election-timeout {timeout}");
-            Node { process: shell.start(&format!("{line} {flags}")), port }
+            format!("serve --id {id} --peers {peers} --http 127.0.0.1:{port} --election-timeout {timeout} {flags}")
         };
-        let nodes: Vec<_> = (0..size).map(node).collect();
+        let lines: Vec<_> = (0..size).map(line).collect();
+        let nodes: Vec<_> =
+            lines.iter().zip(http..).map(|(line, port)| Node { process: shell.start(line), port }).collect();
         for node in &nodes {
             wait_until(async || node.send("GET /health", "", b"").await.answer().await.0 == 200).await;
         }
-        Self { nodes, _shell: shell }
+        Self { nodes, shell, lines }
     }
 }
 
