@@ -1,5 +1,6 @@
 //! Clients of the store read, write, compare-and-set and watch registers. The history must be linearizable.
 
+use crate::durability::DURABLE;
 use crate::host::{self, FAST_DISK, SLOW_DISK};
 use crate::nodes::{self, ALONE, ANY_SIZE, Bugs, IRRELEVANT_FAULTS, Nodes};
 use crate::relay::Relay;
@@ -10,7 +11,7 @@ use proofmark_impl::kv::{
     self, Client, ClientError, ClientOptions, KeyRange, KeyValue, Op, Protocol, PutRequest, RangeRequest, Rejection,
     RequestOp, TxnRequest,
 };
-use proofmark_sim::{Error, FaultKind, Reply, Request, Simulation, Value, workload};
+use proofmark_sim::{Error, FaultKind, Plan, Reply, Request, Simulation, Value, Verdict, workload};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -42,6 +43,24 @@ fn mutant_operation_ids_restart() {
 #[test]
 fn mutant_late_sync() {
     kill(Bug::LateSync, FaultKind::Crash, "not-linearizable");
+}
+
+/// A node is down until it needs a snapshot, and is then killed a few times. Random faults are too short for that.
+#[test]
+fn mutant_snapshot_not_written() {
+    let run = |planted, seed| {
+        let kill = |(start, end)| format!(r#"{{"kind":"kill","start_ms":{start},"end_ms":{end},"hosts":["node-3"]}}"#);
+        let faults = [(300, 4_000), (4_700, 4_720), (5_400, 5_420)].map(kill).join(",");
+        let plan = format!(r#"{{"version":1,"seed":{seed},"duration_ms":5500,"faults":[{faults}]}}"#);
+        let simulation = simulation(Protocol::Raft, Some(((planted, Planted::none()), DURABLE)), &[3]);
+        simulation.shrinking(false).replay(&Plan::from_json(&plan).unwrap()).unwrap()
+    };
+    let mut runs = (0..20).map(|seed| (seed, run(Planted::some(Bug::SnapshotNotWritten), seed)));
+    let (seed, report) = runs.find(|(_, report)| report.verdict() != Verdict::Ok).expect("the mutant has survived");
+    println!("{report}");
+    assert_eq!(report.rule(), Some(DURABLE));
+    let report = run(Planted::none(), seed);
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }
 
 /// A reset loses the leader's answer, and the node forwards the write again.
