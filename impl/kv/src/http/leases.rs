@@ -38,7 +38,8 @@ impl Caller {
             return Err(TTL_TOO_LARGE);
         }
         let id = self.new_lease(id.0, ttl).await?;
-        let header = self.gateway.latest_header().await;
+        // As for any write in etcd, the revision must include all earlier writes, also those at other nodes.
+        let header = self.gateway.confirmed_header().await;
         Ok(Json::message(|json| _ = json.header(header).signed("ID", id).unsigned("TTL", ttl)).into())
     }
 
