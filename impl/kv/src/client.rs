@@ -106,7 +106,11 @@ async fn watch(client: &Client, range: KeyRange, first: Option<u64>, format: For
     let next = client.revision().await? + 1;
     let mut watcher = client.watch(range, first.unwrap_or(next));
     loop {
-        for event in keep_trying(watcher.next().await)?.unwrap_or_default() {
+        let events = watcher.next().await;
+        if matches!(events, Err(ClientError::Rejected(proofmark_impl::kv::Rejection::Compacted { .. }))) {
+            note("the changes exceed the nodes' --history; read the keys, and watch from their revision");
+        }
+        for event in keep_trying(events)?.unwrap_or_default() {
             let (kind, text) = match &event {
                 Event::Put(kv) => ("PUT", pair(kv)),
                 Event::Delete(kv) => ("DELETE", escape(&kv.key)),

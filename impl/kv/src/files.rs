@@ -25,7 +25,10 @@ pub(crate) struct Certificates {
 
 impl Certificates {
     pub(crate) fn read(&self) -> Result<Option<Tls>> {
-        let pem = |path| proofmark_input::read(path).map(String::into_bytes).map_err(|error| usage(error.to_string()));
+        let pem = |path| {
+            let text = proofmark_input::read(path);
+            text.map(String::into_bytes).map_err(|error| usage(error.to_string().trim_start_matches("error: ")))
+        };
         match (&self.cacert, &self.cert, &self.private_key) {
             (None, None, None) => Ok(None),
             (Some(authority), Some(chain), Some(key)) => {

@@ -80,10 +80,13 @@ impl Listener {
             }
             tracing::warn!("--http-insecure: anyone who can connect to {address} can read and change all keys");
         }
+        let own = &node.network.addresses[&node.id];
+        if *node.listen.as_ref().unwrap_or(own) == address.to_string() {
+            return Err(usage(format!("--http {address} is the node's address for peers; choose another port")));
+        }
         let failed = |error| Failure(Exit::Io, format!("--http: cannot listen on {address}: {error}"));
         let socket = TcpListener::bind(address).map_err(failed)?;
         socket.set_nonblocking(true)?;
-        let own = &node.network.addresses[&node.id];
         let url = url(flags.http_url.as_deref(), socket.local_addr()?, own, tls.as_ref());
         let rules = Rules {
             hosts: if tls.is_some() { Hosts::Any } else { Hosts::named(&[own, authority(&url)]) },

@@ -4,7 +4,8 @@ use proofmark_impl::kv::{Right, Roles};
 use std::path::Path;
 
 pub(super) fn read(path: &Path) -> Result<Roles, String> {
-    let text = proofmark_input::read(path).map_err(|error| error.to_string())?;
+    let text =
+        proofmark_input::read(path).map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())?;
     parse(&text).map(Roles::new).map_err(|problem| format!("{}: {problem}", path.display()))
 }
 
@@ -43,6 +44,15 @@ fn parse_line(line: &str) -> Result<Vec<(String, Right)>, String> {
     }
     if let Some(pattern) = prefixes.iter().find(|prefix| prefix.ends_with('*')) {
         return Err(format!("{} is a prefix, not a pattern; leave out the *, or write '' for all keys", show(pattern)));
+    }
+    if let Some(right) = prefixes.iter().find(|word| ["read", "write"].contains(&&*word.to_ascii_lowercase())) {
+        return Err(format!("{} is in the place of a prefix; write both rights as `read,write`", show(right)));
+    }
+    // In quotes, these characters are meant as they are.
+    if !line.contains(['\'', '"', '\\'])
+        && let Some(list) = prefixes.iter().find(|prefix| prefix.contains([',', '“', '”', '‘', '’']))
+    {
+        return Err(format!("separate prefixes by spaces, and use straight quotes, or quote {}", show(list)));
     }
     let rights = prefixes.iter().flat_map(|prefix| kinds.iter().map(|kind| kind(prefix.clone().into())));
     Ok(rights.map(|right| (name.clone(), right)).collect())
@@ -93,6 +103,9 @@ mod tests {
             ("app read", "line 2: read needs a prefix"),
             ("app read #/a", "needs a prefix"),
             ("app read, write /a", "not `read,`"),
+            ("app read write /a", "in the place of a prefix"),
+            ("app read /a/,/b/", "separate prefixes by spaces"),
+            ("app read “/a/”", "straight quotes"),
             ("app admin", "not `admin`"),
             ("app administer /a", "takes no prefix"),
             ("app read /a/*", "not a pattern"),
@@ -125,7 +138,7 @@ mod tests {
 
         #[test]
         fn any_quoted_prefix_is_read_back(prefix in "[^\0\r\n*]{0,12}") {
-            let line = format!("app write {}", shlex::try_quote(&prefix).unwrap());
+            let line = format!("app write ''{}", shlex::try_quote(&prefix).unwrap());
             prop_assert_eq!(parse(&line), Ok(vec![("app".to_owned(), Right::Write(prefix.into()))]));
         }
     }
