@@ -25,10 +25,7 @@ pub(crate) struct Certificates {
 
 impl Certificates {
     pub(crate) fn read(&self) -> Result<Option<Tls>> {
-        let pem = |path| {
-            let text = proofmark_input::read(path);
-            text.map(String::into_bytes).map_err(|error| usage(error.to_string().trim_start_matches("error: ")))
-        };
+        let pem = |path| read_text(path).map(String::into_bytes).map_err(usage);
         match (&self.cacert, &self.cert, &self.private_key) {
             (None, None, None) => Ok(None),
             (Some(authority), Some(chain), Some(key)) => {
@@ -38,6 +35,11 @@ impl Certificates {
             _ => Err(usage("TLS needs all of --cacert, --cert and --key")),
         }
     }
+}
+
+/// Reads a text file in any supported encoding. The error has no `error: `, which the program adds when it prints one.
+pub(crate) fn read_text(path: &Path) -> std::result::Result<String, String> {
+    proofmark_input::read(path).map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())
 }
 
 pub(crate) fn read_snapshot(path: &Path) -> Result<Backup> {

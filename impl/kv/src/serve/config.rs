@@ -161,9 +161,9 @@ fn from_environment(environment: &Environment) -> Result<Vec<Setting>> {
 }
 
 fn from_file(path: &Path) -> Result<Vec<Setting>> {
-    let refuse = |error: &dyn Error| usage(error.to_string().trim_start_matches("error: "));
-    let text = proofmark_input::read(path).map_err(|error| refuse(&error))?;
-    parse_file(path, &text).map_err(|wrong| refuse(&wrong.show(&path.display().to_string(), &text)))
+    let text = crate::files::read_text(path).map_err(usage)?;
+    let show = |wrong: Wrong| wrong.show(&path.display().to_string(), &text).to_string();
+    parse_file(path, &text).map_err(|wrong| usage(show(wrong).trim_start_matches("error: ")))
 }
 
 fn parse_file(path: &Path, text: &str) -> std::result::Result<Vec<Setting>, Wrong> {

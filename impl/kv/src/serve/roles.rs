@@ -4,8 +4,7 @@ use proofmark_impl::kv::{Right, Roles};
 use std::path::Path;
 
 pub(super) fn read(path: &Path) -> Result<Roles, String> {
-    let text =
-        proofmark_input::read(path).map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())?;
+    let text = crate::files::read_text(path)?;
     parse(&text).map(Roles::new).map_err(|problem| format!("{}: {problem}", path.display()))
 }
 
