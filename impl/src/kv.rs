@@ -21,6 +21,8 @@ mod node;
 mod protocol;
 mod salvage;
 mod serve;
+#[doc(hidden)]
+pub mod shards;
 mod size;
 mod store;
 mod tail;

@@ -197,6 +197,9 @@ pub enum Rejection {
     /// The cluster has not used version 4 yet, and this member is down or runs an earlier version.
     #[error("the request needs version 4 of the protocol, but node {0} is down or runs an earlier version")]
     NotUpgraded(NodeId),
+    /// A transaction over several shards has aborted for this reason. Only a cluster with shards gives it.
+    #[error("the transaction has aborted: {0}")]
+    Aborted(String),
 }
 
 /// The keys from `key` up to, but without, `range_end`.
@@ -538,11 +541,27 @@ impl KeyRange {
 
     /// Returns whether the range has a key.
     pub fn contains(&self, key: &[u8]) -> bool {
-        match &self.range_end[..] {
-            [] => *key == self.key,
-            [0] => *key >= self.key,
-            end => *key >= self.key && key < end,
+        Self::spans(&self.key, &self.range_end, key)
+    }
+
+    /// Returns whether the range with this first key and this end has a key.
+    pub(super) fn spans(first: &[u8], range_end: &[u8], key: &[u8]) -> bool {
+        match range_end {
+            [] => key == first,
+            [0] => key >= first,
+            end => key >= first && key < end,
         }
+    }
+}
+
+impl RangeResponse {
+    /// Returns the answer for a page of keys. A count has only the key after which it continues.
+    pub(super) fn of_page(revision: u64, mut kvs: Vec<Arc<KeyValue>>, more: bool, count_only: bool) -> Self {
+        let count = count_only.then_some(kvs.len() as u64);
+        if count_only {
+            kvs = Vec::from_iter(kvs.pop().filter(|_| more));
+        }
+        Self { revision, kvs, more, count }
     }
 }
 

@@ -99,5 +99,5 @@ impl Page {
 
 /// The bytes that each key and each lease counts besides its contents.
 pub(super) const ITEM_BYTES: u64 = 256;
-const PAGE_KEYS: u64 = 1_000;
+pub(super) const PAGE_KEYS: u64 = 1_000;
 const PAGE_BYTES: u64 = 4 << 20;

@@ -269,12 +269,8 @@ impl Store {
     }
 
     fn range(&self, request: &RangeRequest) -> RangeResponse {
-        let (mut kvs, more) = self.keys.read(&request.range, &mut Page::new(request.limit));
-        let count = request.count_only.then_some(kvs.len() as u64);
-        if request.count_only {
-            kvs = Vec::from_iter(kvs.pop().filter(|_| more));
-        }
-        RangeResponse { revision: self.revision(), kvs, more, count }
+        let (kvs, more) = self.keys.read(&request.range, &mut Page::new(request.limit));
+        RangeResponse::of_page(self.revision(), kvs, more, request.count_only)
     }
 
     fn range_op(&self, range: &KeyRange, page: &mut Page) -> ResponseOp {

@@ -1,0 +1,261 @@
+//! The coordinator, which collects votes and decides.
+//!
+//! The first attempt of a request asks all participants at once, and never waits for a lock. If one votes no, a second
+//! attempt asks them one by one in ascending order, and waits in their queues. So no attempt waits at a shard while it
+//! has locks at a later one, which rules out deadlocks without clocks or priorities.
+
+use super::work::{Parts, merge, split};
+use super::{
+    Actions, Answer, AttemptId, Branch, Command, Decision, Finish, LeaderConfig, Message, Origin, Output, Prepare,
+    Reads, Shard, Vote,
+};
+use crate::kv::shards::{Bug, ShardId};
+use crate::kv::{Call, Outcome, Rejection, Request};
+use proofmark_core::NodeId;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// The coordinator of one epoch. All that it loses in a failover has aborted, or is in [`Shard`].
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Coordinator {
+    config: LeaderConfig,
+    /// The ID of the next attempt.
+    pub(super) next: AttemptId,
+    /// The attempts without an outcome.
+    pub(super) attempts: BTreeMap<AttemptId, Attempt>,
+    /// The writers that have acknowledged each decision.
+    pub(super) acknowledged: BTreeSet<(AttemptId, ShardId)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Attempt {
+    pub(super) origin: Origin,
+    pub(super) call: Call,
+    pub(super) parts: Parts,
+    /// The participants that have voted yes, with their results and the node of a pinned copy.
+    pub(super) votes: BTreeMap<ShardId, (Arc<Reads>, Option<NodeId>)>,
+    /// Whether it asks the participants in order, and waits for locks.
+    pub(super) is_ordered: bool,
+    /// Whether it has stopped collecting votes, and waits for its own log.
+    pub(super) is_deciding: bool,
+    /// Whether it has begun or heard from a participant since the last call of `expire`.
+    pub(super) has_news: bool,
+}
+
+impl Coordinator {
+    pub(super) fn new(config: LeaderConfig, epoch: u64) -> Self {
+        let next = AttemptId { coordinator: config.shard, epoch, number: 0 };
+        Self { config, next, attempts: BTreeMap::new(), acknowledged: BTreeSet::new() }
+    }
+
+    /// Begins an attempt, unless the request has one. Then that keeps its place in the queues.
+    pub(super) fn request(&mut self, origin: Origin, call: Call, actions: &mut Actions) {
+        // A read may only share the attempt of the same operation, since an earlier one can return stale values.
+        let is_same = |other: &&mut Attempt| {
+            other.call.session == call.session && (call.session.is_some() || other.origin == origin)
+        };
+        if let Some(running) = self.attempts.values_mut().find(is_same) {
+            running.origin = origin;
+        } else if self.attempts.len() >= MOST_ATTEMPTS {
+            actions.answers.push((origin, Answer::Busy));
+        } else {
+            let (parts, votes) = (split(&call.request, self.config.shards), BTreeMap::new());
+            self.begin(
+                Attempt { origin, call, parts, votes, is_ordered: false, is_deciding: false, has_news: true },
+                actions,
+            );
+        }
+    }
+
+    pub(super) fn count(&mut self, from: ShardId, id: AttemptId, vote: Vote, actions: &mut Actions) {
+        let awaits = |attempt: &&mut Attempt| {
+            !attempt.is_deciding && attempt.parts.contains_key(&from) && !attempt.votes.contains_key(&from)
+        };
+        let Some(attempt) = self.attempts.get_mut(&id).filter(awaits) else { return };
+        attempt.has_news = true;
+        match vote {
+            Vote::Waiting => {}
+            Vote::No => self.try_again(id, from, actions),
+            Vote::Yes { reads, pinned_at } => {
+                attempt.votes.insert(from, (reads, pinned_at));
+                let mut is_complete = attempt.votes.len() == attempt.parts.len();
+                mutate!(self.config, DecidesAtFirstVote => is_complete = true);
+                if is_complete {
+                    self.conclude(id, actions);
+                } else if attempt.is_ordered {
+                    self.send_prepares(id, actions);
+                }
+            }
+        }
+    }
+
+    /// Takes the result of `Decide` or `Confirm`, and answers the client.
+    pub(super) fn completed(&mut self, command: Command, output: Option<Output>, actions: &mut Actions) {
+        let (id, decision) = match command {
+            Command::Decide { attempt, decision, .. } => (attempt, decision),
+            Command::Confirm(attempt) => (attempt, Decision::none()),
+            _ => return,
+        };
+        let Some(attempt) = self.attempts.remove(&id) else { return };
+        let commit = matches!(output, Some(Output::Answered(_))).then_some(decision.branch);
+        let others = decision.writers.into_iter().filter(|writer| commit.is_none() || *writer != id.coordinator);
+        self.send_finish(id, commit, others, actions);
+        let answer = match output {
+            Some(Output::Answered(outcome) | Output::AnsweredBefore(outcome)) => Answer::Done(outcome),
+            Some(Output::Done) if *attempt.call.request == Request::Snapshot => {
+                Answer::Pinned { attempt: id, nodes: attempt.votes.values().filter_map(|(_, node)| *node).collect() }
+            }
+            Some(Output::Done) => Answer::Done(attempt.merge(self.config.shards).0),
+            _ => Answer::Busy,
+        };
+        actions.answers.push((attempt.origin, answer));
+    }
+
+    pub(super) fn acknowledge(&mut self, shard: &Shard, from: ShardId, id: AttemptId) {
+        if shard.decisions.contains_key(&id) {
+            self.acknowledged.insert((id, from));
+        }
+    }
+
+    /// An attempt of this epoch or an earlier one that has no decision and is not running can never commit. If its
+    /// decision is forgotten, the participant no longer needs one.
+    pub(super) fn answer_inquiry(&self, shard: &Shard, from: ShardId, id: AttemptId, actions: &mut Actions) {
+        let mut may_commit = id >= self.next || self.attempts.contains_key(&id);
+        mutate!(self.config, InquiryAbortsUndecided => may_commit = id >= self.next);
+        mutate!(self.config, SuccessorIgnoresInquiries if id.epoch < self.next.epoch => return);
+        let commit = shard.decisions.get(&id).map(|decision| decision.branch);
+        if commit.is_some() || !may_commit {
+            self.send_finish(id, commit, [from], actions);
+        }
+    }
+
+    pub(super) fn repeat(&mut self, shard: &Shard, actions: &mut Actions) {
+        self.attempts.keys().for_each(|&id| self.send_prepares(id, actions));
+        self.acknowledged.retain(|(id, _)| shard.decisions.contains_key(id));
+        let mut ended = Vec::new();
+        for (&id, Decision { branch, writers }) in &shard.decisions {
+            let missing = writers.iter().copied().filter(|&writer| !self.acknowledged.contains(&(id, writer)));
+            let mut has_ended = missing.clone().next().is_none();
+            mutate!(self.config, ForgetsBeforeAcknowledged => has_ended = true);
+            if has_ended {
+                ended.push(id);
+            } else {
+                self.send_finish(id, Some(*branch), missing, actions);
+            }
+        }
+        if !ended.is_empty() {
+            actions.operations.push(Command::Forget(ended).into());
+        }
+    }
+
+    /// An attempt whose participant is unavailable must not keep its locks in other shards.
+    pub(super) fn expire(&mut self, actions: &mut Actions) {
+        let mut silent = Vec::new();
+        for (&id, attempt) in self.attempts.iter_mut().filter(|(_, attempt)| !attempt.is_deciding) {
+            if !std::mem::take(&mut attempt.has_news) {
+                silent.extend(attempt.awaited().next().map(|shard| (id, shard)));
+            }
+        }
+        for (id, shard) in silent {
+            self.decide(
+                id,
+                Err(Rejection::Aborted(format!("shard {shard} does not answer"))),
+                Decision::none(),
+                actions,
+            );
+        }
+    }
+
+    fn begin(&mut self, attempt: Attempt, actions: &mut Actions) {
+        let (id, has_participants) = (self.next, !attempt.parts.is_empty());
+        self.next.number += 1;
+        self.attempts.insert(id, attempt);
+        if has_participants { self.send_prepares(id, actions) } else { self.conclude(id, actions) }
+    }
+
+    /// Aborts an attempt after a no. An ordered one gets that only from a full queue, or after a takeover.
+    fn try_again(&mut self, id: AttemptId, refuser: ShardId, actions: &mut Actions) {
+        let Some(attempt) = self.attempts.remove(&id) else { return };
+        self.send_finish(id, None, attempt.asked().filter(|shard| *shard != refuser), actions);
+        let mut gives_up = attempt.is_ordered;
+        mutate!(self.config, NeverWaits => gives_up = true);
+        if gives_up {
+            actions.answers.push((attempt.origin, Answer::Busy));
+        } else {
+            self.begin(Attempt { votes: BTreeMap::new(), is_ordered: true, ..attempt }, actions);
+        }
+    }
+
+    /// Continues with an attempt that has all its locks.
+    fn conclude(&mut self, id: AttemptId, actions: &mut Actions) {
+        let attempt = &self.attempts[&id];
+        if attempt.call.request.writes() {
+            let (outcome, decision) = attempt.merge(self.config.shards);
+            return self.decide(id, outcome, decision, actions);
+        }
+        // A successor may have released some of the locks before the last one was taken. Confirming rules that out.
+        self.release(id, &[], actions);
+        let confirm = Command::Confirm(id);
+        mutate!(self.config, ReadNotConfirmed => return self.completed(confirm, Some(Output::Done), actions));
+        actions.operations.push(confirm.into());
+    }
+
+    /// Logs the outcome. That of an abort is only for the client, whose repetitions must not commit after it.
+    fn decide(&mut self, id: AttemptId, outcome: Outcome, decision: Decision, actions: &mut Actions) {
+        self.release(id, &decision.writers, actions);
+        let Attempt { origin, call: Call { session, .. }, .. } = self.attempts[&id];
+        mutate!(self.config, AnswersBeforeDecision => actions.answers.push((origin, Answer::Done(outcome.clone()))));
+        actions.operations.push(Command::Decide { attempt: id, session, outcome: Arc::new(outcome), decision }.into());
+    }
+
+    /// Stops collecting votes, and releases the participants that write nothing.
+    fn release(&mut self, id: AttemptId, writers: &[ShardId], actions: &mut Actions) {
+        self.attempts.entry(id).and_modify(|attempt| attempt.is_deciding = true);
+        self.send_finish(id, None, self.attempts[&id].asked().filter(|shard| !writers.contains(shard)), actions);
+    }
+
+    fn send_prepares(&self, id: AttemptId, actions: &mut Actions) {
+        let (attempt, horizon) = (&self.attempts[&id], self.horizon());
+        let mut waits = attempt.is_ordered;
+        mutate!(self.config, WaitsInParallel => waits = true);
+        for shard in attempt.awaited().filter(|_| !attempt.is_deciding) {
+            let prepare = Prepare { attempt: id, work: attempt.parts[&shard].clone(), waits, horizon };
+            actions.messages.push((shard, Message::Prepare(prepare)));
+        }
+    }
+
+    fn send_finish(
+        &self,
+        attempt: AttemptId,
+        commit: Option<Branch>,
+        to: impl IntoIterator<Item = ShardId>,
+        actions: &mut Actions,
+    ) {
+        let finish = Finish { attempt, commit, horizon: self.horizon() };
+        actions.messages.extend(to.into_iter().map(|shard| (shard, Message::Finish(finish))));
+    }
+
+    /// Returns the first attempt without an outcome, which may be the next one.
+    fn horizon(&self) -> AttemptId {
+        self.attempts.first_key_value().map_or(self.next, |(id, _)| *id)
+    }
+}
+
+impl Attempt {
+    /// Returns the participants that were asked, and have not voted.
+    fn awaited(&self) -> impl Iterator<Item = ShardId> {
+        self.asked().filter(|shard| !self.votes.contains_key(shard))
+    }
+
+    fn asked(&self) -> impl Iterator<Item = ShardId> {
+        self.parts.keys().copied().take(if self.is_ordered { self.votes.len() + 1 } else { usize::MAX })
+    }
+
+    fn merge(&self, shards: u16) -> (Outcome, Decision) {
+        let votes: Vec<_> = self.votes.iter().map(|(shard, (reads, _))| (*shard, &**reads)).collect();
+        merge(&self.call.request, shards, &self.parts, &votes)
+    }
+}
+
+/// The number of attempts at which a coordinator is busy.
+const MOST_ATTEMPTS: usize = 512;

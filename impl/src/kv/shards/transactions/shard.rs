@@ -1,0 +1,245 @@
+//! The replicated state of a shard.
+
+use super::locks::Locks;
+use super::sessions::Sessions;
+use super::{AttemptId, Branch, Command, Decision, Finish, Output, Prepare, Work};
+use crate::Planted;
+use crate::kv::shards::{Bug, ShardId};
+use crate::kv::{self, Call, Outcome, Store};
+use crate::replicated::StateMachine;
+use proofmark_core::NodeId;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// The state machine of a shard: its keys, and all that a transaction needs after a failover or a move.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Shard {
+    store: Store,
+    pub(super) sessions: Sessions,
+    /// The attempts that have their locks.
+    pub(super) prepared: BTreeMap<AttemptId, Arc<Work>>,
+    /// The attempts that have ended here, unless they are behind their coordinator's horizon.
+    pub(super) finished: BTreeSet<AttemptId>,
+    /// The latest horizon of each coordinator.
+    pub(super) horizons: BTreeMap<ShardId, AttemptId>,
+    /// The number of takeovers.
+    pub(super) epoch: u64,
+    /// The commits of this coordinator that a writer may not have yet. The writers do not include this shard.
+    pub(super) decisions: BTreeMap<AttemptId, Decision>,
+    /// The version and the IDs of the replicas that the shard should have.
+    placed: (u64, BTreeSet<NodeId>),
+    #[serde(skip)]
+    planted: Planted<Bug>,
+}
+
+impl StateMachine for Shard {
+    type Command = Command;
+    type Output = Output;
+
+    const CLONES_CHEAPLY: bool = true;
+
+    fn apply(&mut self, command: &Command) -> Output {
+        match command {
+            Command::Execute(call) => return self.execute(command, call),
+            Command::Prepare(prepare) => return self.prepare(command, prepare),
+            Command::Finish(Finish { attempt, commit, horizon }) => {
+                self.finish(*attempt, *commit);
+                self.raise_horizon(*horizon);
+            }
+            Command::TakeOver(limits) => {
+                self.store.limits = *limits;
+                mutate!(self, EpochReused if self.epoch > 0 => return Output::Epoch(self.epoch));
+                self.epoch += 1;
+                return Output::Epoch(self.epoch);
+            }
+            Command::Decide { attempt, session, outcome, decision } => {
+                return self.decide(*attempt, *session, outcome, decision);
+            }
+            Command::Confirm(attempt) => return self.confirm(*attempt),
+            Command::Forget(attempts) => attempts.iter().for_each(|attempt| drop(self.decisions.remove(attempt))),
+            Command::Place { version, voters } if *version > self.placed.0 => self.placed = (*version, voters.clone()),
+            Command::Place { .. } => {}
+        }
+        Output::Done
+    }
+
+    fn query(&self, command: &Command) -> Option<Output> {
+        match command {
+            Command::Execute(call) if !call.request.writes() => {
+                // The writer's client may already have its answer, so the old value may be stale.
+                let mut is_locked = self.is_locked(command);
+                mutate!(self, ReadsIgnoreLocks => is_locked = false);
+                Some(if is_locked { Output::Locked } else { Output::Answered(self.store.read(&call.request)) })
+            }
+            Command::Confirm(attempt) => Some(self.confirm(*attempt)),
+            _ => None,
+        }
+    }
+
+    fn is_query(&self, command: &Command) -> bool {
+        match command {
+            Command::Execute(call) => !call.request.writes(),
+            command => matches!(command, Command::Confirm(_)),
+        }
+    }
+}
+
+impl From<Store> for Shard {
+    fn from(store: Store) -> Self {
+        Self { store, ..Self::default() }
+    }
+}
+
+impl Shard {
+    /// Returns its keys, without the writes of prepared transactions.
+    pub fn store(&self) -> &Store {
+        &self.store
+    }
+
+    /// Returns the version and the IDs of the replicas that the shard should have. Version 0 has none.
+    pub fn placed(&self) -> &(u64, BTreeSet<NodeId>) {
+        &self.placed
+    }
+
+    /// Returns the attempts that have locks here, with their work.
+    pub fn prepared(&self) -> &BTreeMap<AttemptId, Arc<Work>> {
+        &self.prepared
+    }
+
+    /// Returns the commits that it keeps for other shards.
+    pub fn decisions(&self) -> &BTreeMap<AttemptId, Decision> {
+        &self.decisions
+    }
+
+    /// Does a part of the work that large deletions have left. A node calls this with each tick.
+    pub fn tick(&mut self) {
+        self.store.tick();
+    }
+
+    /// Plants a bug. Snapshots do not have it, so it must be planted again after each.
+    pub fn plant(&mut self, planted: Planted<Bug>) {
+        mutate!(in planted, SnapshotOmitsPrepared if self.planted != planted => self.prepared.clear());
+        self.planted = planted;
+    }
+
+    /// Returns whether a prepared transaction has a lock that conflicts with those of a command.
+    pub(super) fn is_locked(&self, command: &Command) -> bool {
+        if self.prepared.is_empty() {
+            return false;
+        }
+        let needed = Locks::of_command(command);
+        self.prepared.values().any(|work| {
+            let mut held = Locks::of_work(work);
+            mutate!(self, RangesNotLocked => held.drop_ranges());
+            held.conflict_with(&needed)
+        })
+    }
+
+    /// Returns whether an attempt has no locks here, and never gets any.
+    pub(super) fn has_ended(&self, attempt: AttemptId) -> bool {
+        !self.prepared.contains_key(&attempt) && (self.finished.contains(&attempt) || self.is_behind_horizon(attempt))
+    }
+
+    fn is_behind_horizon(&self, attempt: AttemptId) -> bool {
+        self.horizons.get(&attempt.coordinator).is_some_and(|horizon| attempt < *horizon)
+    }
+
+    fn execute(&mut self, command: &Command, call: &Call) -> Output {
+        if let Some(output) = self.query(command) {
+            return output;
+        }
+        if let Some(outcome) = call.session.and_then(|session| self.sessions.answer(session)) {
+            return Output::Answered(outcome);
+        }
+        let mut is_locked = self.is_locked(command);
+        mutate!(self, WritesIgnoreLocks => is_locked = false);
+        if is_locked {
+            return Output::Locked;
+        }
+        let outcome = self.store.apply(&kv::Command::Client(call.request.clone()));
+        if let Some(session) = call.session {
+            self.sessions.record(session, Arc::new(outcome.clone()));
+        }
+        Output::Answered(outcome)
+    }
+
+    /// A repeated prepare reads the same values, since their keys are locked.
+    fn prepare(&mut self, command: &Command, Prepare { attempt, work, horizon, .. }: &Prepare) -> Output {
+        self.raise_horizon(*horizon);
+        let mut has_ended = self.has_ended(*attempt);
+        mutate!(self, HorizonIgnored => has_ended = self.finished.contains(attempt));
+        if has_ended {
+            return Output::Ended;
+        }
+        if !self.prepared.contains_key(attempt) && self.is_locked(command) {
+            return Output::Locked;
+        }
+        let output = Output::Prepared(Arc::new(work.preview(&self.store)));
+        mutate!(self, ReadLocksReleasedEarly if !work.writes() => return output);
+        self.prepared.insert(*attempt, work.clone());
+        output
+    }
+
+    /// An abort that overtakes its prepare is recorded too, so that the prepare is refused.
+    fn finish(&mut self, attempt: AttemptId, mut commit: Option<Branch>) {
+        mutate!(self, AbortLeavesLocks if commit.is_none() && self.prepared.contains_key(&attempt) => return);
+        let work = self.prepared.remove(&attempt);
+        mutate!(self, ParticipantChoosesBranch => commit = commit.and(self.own_branch(work.as_deref())));
+        if let (Some(work), Some(branch)) = (&work, commit) {
+            work.commit(branch, &mut self.store);
+        }
+        mutate!(self, LatePrepareAccepted if work.is_none() => return);
+        mutate!(self, CommitsTwice if commit.is_some() => return);
+        mutate!(self, AbortRecordCollapsed if commit.is_none() => self.finished.clear());
+        if !self.is_behind_horizon(attempt) {
+            self.finished.insert(attempt);
+        }
+    }
+
+    fn raise_horizon(&mut self, horizon: AttemptId) {
+        let known = self.horizons.entry(horizon.coordinator).or_insert(horizon);
+        *known = horizon.max(*known);
+        let first = AttemptId { coordinator: horizon.coordinator, ..AttemptId::default() };
+        self.finished.extract_if(first..horizon, |_| true).for_each(drop);
+    }
+
+    fn decide(
+        &mut self,
+        attempt: AttemptId,
+        session: Option<(u64, u64)>,
+        outcome: &Arc<Outcome>,
+        decision: &Decision,
+    ) -> Output {
+        if attempt.epoch != self.epoch {
+            return Output::Ended;
+        }
+        if let Some(session) = session {
+            let mut earlier = self.sessions.answer(session);
+            mutate!(self, RetryCommitsAgain => earlier = None);
+            if let Some(earlier) = earlier {
+                return Output::AnsweredBefore(earlier);
+            }
+            self.sessions.record(session, outcome.clone());
+        }
+        let (own, writers): (Vec<_>, _) = decision.writers.iter().partition(|&&shard| shard == attempt.coordinator);
+        if !own.is_empty() {
+            self.finish(attempt, Some(decision.branch));
+        }
+        if !writers.is_empty() {
+            self.decisions.insert(attempt, Decision { branch: decision.branch, writers });
+        }
+        Output::Answered(Outcome::clone(outcome))
+    }
+
+    fn confirm(&self, attempt: AttemptId) -> Output {
+        if attempt.epoch == self.epoch { Output::Done } else { Output::Ended }
+    }
+}
+
+/// Code that only planted bugs call.
+impl Shard {
+    fn own_branch(&self, work: Option<&Work>) -> Option<Branch> {
+        work.map(|work| if self.store.choose(&work.txn).0 { Branch::Success } else { Branch::Failure })
+    }
+}

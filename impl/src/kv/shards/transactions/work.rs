@@ -1,0 +1,269 @@
+//! Splits a request among shards, computes each shard's results, and merges them.
+
+use super::{Branch, Decision};
+use crate::kv::keyspace::Keyspace;
+use crate::kv::shards::{ShardId, shard_of};
+use crate::kv::size::{PAGE_KEYS, Page, Size};
+use crate::kv::{
+    DeleteRangeResponse, KeyRange, KeyValue, Outcome, RangeResponse, Rejection, Request, RequestOp, Response,
+    ResponseOp, Store, TxnRequest, TxnResponse,
+};
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+/// The part of a request that concerns one shard.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Work {
+    /// The comparisons and operations that may have keys in the shard.
+    pub txn: TxnRequest,
+    /// The greatest number of keys that the shard returns, or 0.
+    pub limit: u64,
+    /// Whether the request is a backup, which locks all keys.
+    pub is_backup: bool,
+}
+
+/// A shard's results for both branches, since only the coordinator can tell which one takes effect.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Reads {
+    /// The results of `success`, unless a comparison in this shard does not hold.
+    pub success: Option<Result<Vec<ResponseOp>, Rejection>>,
+    /// The results of `failure`.
+    pub failure: Result<Vec<ResponseOp>, Rejection>,
+}
+
+/// The work of each participant.
+pub(super) type Parts = BTreeMap<ShardId, Arc<Work>>;
+
+/// Returns the shard whose leader takes a request: the only one that it concerns, or else its coordinator. It depends
+/// only on the request, so all repetitions meet in one shard's sessions.
+pub fn route(request: &Request, shards: u16) -> ShardId {
+    let first = match request {
+        Request::Range(read) => Some(&read.range.key),
+        Request::Watch(watch) | Request::WatchWithPrevious(watch) => Some(&watch.range.key),
+        Request::Put(put) => Some(&put.key),
+        Request::DeleteRange(range) => Some(&range.key),
+        // A coordinator that writes saves an entry and a message.
+        Request::Txn(txn) => {
+            let ops = || txn.success.iter().chain(&txn.failure);
+            let op = ops().find(|op| writes(op)).or_else(|| ops().next());
+            op.map(|op| keys_of(op).0).or_else(|| txn.compare.first().map(|compare| &compare.key))
+        }
+        _ => None,
+    };
+    first.map_or(ShardId(0), |key| shard_of(key, shards))
+}
+
+/// Returns whether a request needs no other shard than the one to which it is routed.
+pub(super) fn is_local(request: &Request, shards: u16) -> bool {
+    match request {
+        Request::Range(read) => shards == 1 || read.range.range_end.is_empty(),
+        Request::DeleteRange(range) => shards == 1 || range.range_end.is_empty(),
+        Request::Txn(txn) => {
+            let own = route(request, shards).0;
+            let compared = txn.compare.iter().map(|compare| only(shard_of(&compare.key, shards)));
+            let mut all = compared.chain(txn.success.iter().chain(&txn.failure).map(|op| shards_of(op, shards)));
+            // A transaction without keys must not report some shard's revision.
+            all.next().is_some_and(|first| std::iter::once(first).chain(all).all(|of| of == only(ShardId(own))))
+        }
+        Request::Snapshot => false,
+        _ => true,
+    }
+}
+
+/// Returns the work of each shard for a request that is not local.
+pub(super) fn split(request: &Request, shards: u16) -> Parts {
+    let everywhere = |work| {
+        let work = Arc::new(work);
+        (0..shards).map(|shard| (ShardId(shard), Arc::clone(&work))).collect()
+    };
+    let txn = as_txn(request);
+    match request {
+        Request::Snapshot => return everywhere(Work { is_backup: true, ..Work::default() }),
+        Request::Range(read) => {
+            // Keys are spread evenly, so twice a shard's share nearly always fills the page.
+            let share = 2 * PAGE_KEYS / u64::from(shards) + 16;
+            let limit = if read.limit == 0 { share } else { read.limit.min(share) };
+            return everywhere(Work { txn: txn.into_owned(), limit, is_backup: false });
+        }
+        _ => {}
+    }
+    let mut parts = BTreeMap::<_, Work>::new();
+    for compare in &txn.compare {
+        parts.entry(shard_of(&compare.key, shards)).or_default().txn.compare.push(compare.clone());
+    }
+    for (branch, ops) in [(Branch::Success, &txn.success), (Branch::Failure, &txn.failure)] {
+        for op in ops {
+            for shard in shards_of(op, shards) {
+                let TxnRequest { success, failure, .. } = &mut parts.entry(ShardId(shard)).or_default().txn;
+                if branch == Branch::Success { success } else { failure }.push(op.clone());
+            }
+        }
+    }
+    parts.into_iter().map(|(shard, work)| (shard, Arc::new(work))).collect()
+}
+
+/// Returns the answer to a request and the writes that must take effect, from the results of all participants.
+pub(super) fn merge(request: &Request, shards: u16, parts: &Parts, votes: &[(ShardId, &Reads)]) -> (Outcome, Decision) {
+    let succeeded = votes.iter().all(|(_, reads)| reads.success.is_some());
+    let branch = if succeeded { Branch::Success } else { Branch::Failure };
+    let mut results = BTreeMap::new();
+    for (shard, reads) in votes {
+        match reads.success.as_ref().filter(|_| succeeded).unwrap_or(&reads.failure) {
+            Ok(of_shard) => results.insert(shard.0, of_shard.iter()),
+            Err(rejection) => return (Err(rejection.clone()), Decision::none()),
+        };
+    }
+    let (txn, limit) = (as_txn(request), if let Request::Range(read) = request { read.limit } else { 0 });
+    let mut page = Page::new(limit);
+    let responses = branch.of(&txn).iter().map(|op| {
+        let of_op: Vec<_> = results.range_mut(shards_of(op, shards)).filter_map(|(_, rest)| rest.next()).collect();
+        merge_op(op, &of_op, &mut page)
+    });
+    let response = respond(request, succeeded, responses.collect());
+    let writers = parts.iter().filter(|(_, work)| branch.of(&work.txn).iter().any(writes));
+    (Ok(response), Decision { branch, writers: writers.map(|(shard, _)| *shard).collect() })
+}
+
+impl Work {
+    /// Returns the results that the work would have now, without changing anything.
+    pub(super) fn preview(&self, store: &Store) -> Reads {
+        let holds = store.choose(&self.txn).0;
+        let of = |ops| self.preview_branch(store, ops);
+        Reads { success: holds.then(|| of(&self.txn.success)), failure: of(&self.txn.failure) }
+    }
+
+    /// Executes the writes of a branch, at one revision. The quota was checked before the vote, and cannot stop them.
+    pub(super) fn commit(&self, branch: Branch, store: &mut Store) {
+        let revision = store.revision() + 1;
+        for op in branch.of(&self.txn) {
+            match op {
+                RequestOp::Range(_) => {}
+                RequestOp::Put(put) => store.put(put, revision),
+                RequestOp::DeleteRange(range) => drop(store.delete_range(range, revision)),
+            }
+        }
+    }
+
+    /// Returns whether either branch writes.
+    pub(super) fn writes(&self) -> bool {
+        self.txn.success.iter().chain(&self.txn.failure).any(writes)
+    }
+
+    fn preview_branch(&self, store: &Store, ops: &[RequestOp]) -> Result<Vec<ResponseOp>, Rejection> {
+        store.check_puts(ops.iter().filter_map(|op| if let RequestOp::Put(put) = op { Some(put) } else { None }))?;
+        // The keys are cloned only if a later result can depend on a write.
+        let last_read = ops.iter().rposition(|op| !matches!(op, RequestOp::Put(_))).unwrap_or(0);
+        let (mut keys, mut page) = (Cow::<Keyspace>::Borrowed(&store.keys), Page::new(self.limit));
+        let results = ops.iter().enumerate().map(|(position, op)| match op {
+            RequestOp::Range(range) => {
+                let (kvs, more) = keys.read(range, &mut page);
+                ResponseOp::Range { kvs, more }
+            }
+            RequestOp::Put(put) => {
+                if position < last_read {
+                    keys.to_mut().put(put, NO_REVISION);
+                }
+                ResponseOp::Put
+            }
+            RequestOp::DeleteRange(range) => {
+                let count = keys.count(range);
+                if position < last_read {
+                    keys.to_mut().remove_range(range);
+                }
+                ResponseOp::DeleteRange(count)
+            }
+        });
+        Ok(results.collect())
+    }
+}
+
+impl Branch {
+    fn of(self, txn: &TxnRequest) -> &[RequestOp] {
+        if self == Self::Success { &txn.success } else { &txn.failure }
+    }
+}
+
+impl Decision {
+    /// Returns a decision without writes.
+    pub(super) fn none() -> Self {
+        Self { branch: Branch::Failure, writers: Vec::new() }
+    }
+}
+
+/// Returns the first key of an operation, and the end as in [`KeyRange`].
+pub(super) fn keys_of(op: &RequestOp) -> (&bytes::Bytes, &[u8]) {
+    match op {
+        RequestOp::Range(KeyRange { key, range_end }) | RequestOp::DeleteRange(KeyRange { key, range_end }) => {
+            (key, range_end)
+        }
+        RequestOp::Put(put) => (&put.key, &[]),
+    }
+}
+
+pub(super) fn writes(op: &RequestOp) -> bool {
+    !matches!(op, RequestOp::Range(_))
+}
+
+fn shards_of(op: &RequestOp, shards: u16) -> Range<u16> {
+    match keys_of(op) {
+        (key, []) => only(shard_of(key, shards)),
+        _ => 0..shards,
+    }
+}
+
+fn only(shard: ShardId) -> Range<u16> {
+    shard.0..shard.0 + 1
+}
+
+fn as_txn(request: &Request) -> Cow<'_, TxnRequest> {
+    let success = match request {
+        Request::Txn(txn) => return Cow::Borrowed(txn),
+        Request::Range(read) => vec![RequestOp::Range(read.range.clone())],
+        Request::DeleteRange(range) => vec![RequestOp::DeleteRange(range.clone())],
+        _ => Vec::new(),
+    };
+    Cow::Owned(TxnRequest { success, ..TxnRequest::default() })
+}
+
+fn merge_op(op: &RequestOp, results: &[&ResponseOp], page: &mut Page) -> ResponseOp {
+    let deleted = |result: &&ResponseOp| if let ResponseOp::DeleteRange(count) = result { *count } else { 0 };
+    match op {
+        RequestOp::Put(_) => ResponseOp::Put,
+        RequestOp::DeleteRange(_) => ResponseOp::DeleteRange(results.iter().map(deleted).sum()),
+        RequestOp::Range(_) => merge_pages(results, page),
+    }
+}
+
+/// Merges the pages of several shards. The result ends with the shortest page that has more, so that it has no gaps.
+fn merge_pages(results: &[&ResponseOp], page: &mut Page) -> ResponseOp {
+    let pages = results.iter().filter_map(|result| match result {
+        ResponseOp::Range { kvs, more } => Some((kvs, *more)),
+        _ => None,
+    });
+    let end = pages.clone().filter(|(_, more)| *more).map(|(kvs, _)| kvs.last().map(|kv| &kv.key)).min();
+    let is_known = |kv: &&Arc<KeyValue>| end.is_none_or(|end| Some(&kv.key) <= end);
+    let mut known: Vec<_> = pages.flat_map(|(kvs, _)| kvs).filter(is_known).collect();
+    known.sort_by(|one, other| one.key.cmp(&other.key));
+    let kvs: Vec<_> = known.iter().copied().take_while(|kv| page.take(Size::from(&***kv))).cloned().collect();
+    ResponseOp::Range { more: end.is_some() || kvs.len() < known.len(), kvs }
+}
+
+fn respond(request: &Request, succeeded: bool, mut responses: Vec<ResponseOp>) -> Response {
+    let revision = NO_REVISION;
+    if let Request::Txn(_) = request {
+        return Response::Txn(TxnResponse { revision, succeeded, responses });
+    }
+    match (request, responses.pop()) {
+        (Request::Range(read), Some(ResponseOp::Range { kvs, more })) => {
+            Response::Range(RangeResponse::of_page(revision, kvs, more, read.count_only))
+        }
+        (_, Some(ResponseOp::DeleteRange(deleted))) => Response::DeleteRange(DeleteRangeResponse { revision, deleted }),
+        _ => Response::Done,
+    }
+}
+
+/// The revision of an answer that spans shards, and of a key that such a transaction reads after writing it.
+const NO_REVISION: u64 = 0;
