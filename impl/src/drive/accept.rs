@@ -135,7 +135,7 @@ async fn serve_peer<S: Service>(
     handle: &Handle<S>,
 ) -> io::Result<()> {
     let silent = |_| io::Error::new(ErrorKind::TimedOut, format!("the peer has sent nothing for {PEER_TIMEOUT:?}"));
-    while let Some(frame) = timeout(PEER_TIMEOUT, wire.reader.read(PEER_FRAME_BYTES)).await.map_err(silent)?? {
+    while let Some(frame) = timeout(PEER_TIMEOUT, wire.reader.read(S::MESSAGE_BYTES)).await.map_err(silent)?? {
         slot.touch();
         match frame {
             Frame::Message(message) => handle.messages.send((peer.from, message)).await.map_err(io::Error::other)?,
@@ -196,6 +196,5 @@ const PEER_TIMEOUT: Duration = Duration::from_secs(10);
 const CLIENT_GRACE: Duration = Duration::from_secs(5);
 /// The number of unanswered calls on a connection.
 const CALLS: usize = 4_096;
-const PEER_FRAME_BYTES: usize = 4 << 20;
 /// A command and its number.
 const CLIENT_FRAME_BYTES: usize = COMMAND_BYTES + 10;

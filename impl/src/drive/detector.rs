@@ -45,9 +45,9 @@ impl Hosted {
         }
     }
 
-    /// Carries out the effects, and returns the members that have just been declared dead.
-    pub(super) fn flush<S: Service>(&mut self, network: &mut dyn Network<S>) -> Vec<NodeId> {
-        let mut dead = Vec::new();
+    /// Carries out the effects, and returns the members whose status has changed, each with whether it is dead.
+    pub(super) fn flush<S: Service>(&mut self, network: &mut dyn Network<S>) -> Vec<(NodeId, bool)> {
+        let mut changes = Vec::new();
         for output in std::mem::take(&mut self.effects).release(&mut MemoryLog::new()).unwrap_or_default() {
             match output {
                 Output::Send { to, message } => network.send_probe(to, message),
@@ -57,12 +57,12 @@ impl Hosted {
                     // That would read as if the node had left the service.
                     if status != Status::Removed {
                         tracing::info!("failure detector: node {node} is {status}");
+                        changes.push((node, status == Status::Dead));
                     }
-                    dead.extend((status == Status::Dead).then_some(node));
                 }
             }
         }
-        dead
+        changes
     }
 
     /// Returns the wait between the leader's death and an election. The others hear of the death first, and the range

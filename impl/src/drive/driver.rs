@@ -82,7 +82,7 @@ struct Checkpoints {
     /// Whether the addresses have changed since the last one.
     lacks_addresses: bool,
     is_running: bool,
-    /// The commit index at the last one.
+    /// The count of applied entries at the last one.
     index: u64,
 }
 
@@ -130,7 +130,7 @@ impl<S: Service> Driver<S> {
         Ok(Self {
             id: identity.node,
             addresses: node.addresses(),
-            checkpoints: Checkpoints { index: node.status().commit_index, ..Checkpoints::default() },
+            checkpoints: Checkpoints { index: node.applied_entries(), ..Checkpoints::default() },
             node,
             effects,
             handle,
@@ -188,7 +188,7 @@ impl<S: Service> Driver<S> {
         let has_successor = self.hand_over(network);
         let is_done = |driver: &Self| {
             let is_replaced = driver.leader.is_some_and(|leader| leader != driver.id);
-            if has_successor { is_replaced } else { !driver.is_writing }
+            !driver.node.is_handing_over() && if has_successor { is_replaced } else { !driver.is_writing }
         };
         tokio::time::timeout(HAND_OVER, self.run_until(network, is_done)).await.unwrap_or(Ok(()))?;
         // The connections send the last answers.
@@ -272,9 +272,12 @@ impl<S: Service> Driver<S> {
 
     fn flush_detector(&mut self, network: &mut dyn Network<S>) {
         let Some(detector) = &mut self.detector else { return };
-        let (dead, wait) = (detector.flush(network), detector.election_wait());
-        if dead.into_iter().any(|node| self.node.status().leader == Some(node)) {
-            self.step(|node, now, effects| node.leader_failed(now, wait, effects));
+        let (changes, wait) = (detector.flush(network), detector.election_wait());
+        for (peer, is_dead) in changes {
+            self.step(|node, now, effects| node.set_peer_dead(now, peer, is_dead, wait, effects));
+            if is_dead && self.node.status().leader == Some(peer) {
+                self.step(|node, now, effects| node.leader_failed(now, wait, effects));
+            }
         }
     }
 
@@ -369,14 +372,14 @@ impl<S: Service> Driver<S> {
         }
         if let Some(records) = self.finish_task() {
             self.addresses = self.node.addresses();
-            self.checkpoints = Checkpoints { index: self.node.status().commit_index, ..Checkpoints::default() };
+            self.checkpoints = Checkpoints { index: self.node.applied_entries(), ..Checkpoints::default() };
             return Some(Checkpoint::Installed(records));
         }
         self.tasks.start_next();
         if self.tasks.is_running() || !self.wants_checkpoint() {
             return None;
         }
-        let index = self.node.status().commit_index;
+        let index = self.node.applied_entries();
         self.checkpoints = Checkpoints { is_running: true, index, ..Checkpoints::default() };
         Some(Checkpoint::Background(tracing::debug_span!("checkpoint").in_scope(|| self.step(S::begin_checkpoint))))
     }
@@ -441,7 +444,7 @@ impl<S: Service> Driver<S> {
             detector.join(voters.union(&learners).copied());
             self.flush_detector(network);
         }
-        self.checkpoints.is_due |= commit_index >= self.checkpoints.index + CHECKPOINT_ENTRIES;
+        self.checkpoints.is_due |= self.node.applied_entries() >= self.checkpoints.index + CHECKPOINT_ENTRIES;
         // A follower names the leader instead.
         self.space.refuses_writes = leader == Some(self.id) && !self.find_space(&voters, network);
         if std::mem::replace(&mut self.leader, leader) != leader {

@@ -148,6 +148,7 @@ impl Holder<'_> {
             Request::LeaseTimeToLive(_)
             | Request::LeaseDetails { keys: false, .. }
             | Request::Status
+            | Request::Shards
             | Request::MemberList
             | Request::ClientUrls { .. } => Ok(()),
             _ => Err("administer the cluster".to_owned()),

@@ -1,7 +1,9 @@
 //! The API. The order of fields and variants is part of the wire format and of the log's format.
 
+mod shards;
 mod transaction;
 
+pub use shards::*;
 pub use transaction::*;
 
 use crate::locks::service;
@@ -115,6 +117,8 @@ pub enum Request {
         /// Whether the node answers from its own state, which may be stale, without asking a quorum.
         serializable: bool,
     },
+    /// Return the node's view of the shards, without asking a quorum. Only a cluster with shards knows this request.
+    Shards,
 }
 
 /// The answer to a request.
@@ -158,6 +162,8 @@ pub enum Response {
     WatchWithPrevious(WatchResponse, Vec<Option<Arc<KeyValue>>>),
     /// Answers `ClientUrls`.
     ClientUrls(BTreeMap<NodeId, String>),
+    /// Answers `Shards`.
+    Shards(Box<ShardsResponse>),
 }
 
 /// The reason why the store rejects a request. The request has changed nothing.
@@ -482,7 +488,8 @@ impl Request {
             | Self::LeaseDetails { .. }
             | Self::LeaseList
             | Self::WatchWithPrevious(_)
-            | Self::ClientUrls { .. } => false,
+            | Self::ClientUrls { .. }
+            | Self::Shards => false,
             _ => true,
         }
     }

@@ -4,9 +4,23 @@
 //! This module is public only so that other crates can check it. It may change in any release.
 
 mod bug;
+mod bundle;
+mod config;
+mod gateway;
+mod mover;
+mod node;
+mod placement;
+mod record;
+mod replica;
 mod transactions;
+mod validate;
 
 pub use bug::Bug;
+pub use bundle::Bundle;
+pub use config::Config;
+pub use node::{Node, Timer};
+pub use record::Record;
+pub use replica::Group;
 pub use transactions::*;
 
 use serde::{Deserialize, Serialize};

@@ -24,14 +24,12 @@ pub(crate) fn pass_on<I: Core, O: Core<Message = I::Message, Record = I::Record>
 /// Adds the effects of an inner core to those of the outer one. Messages that wait for records still do so. Replies go
 /// to `reply` at once, so they must not depend on the records.
 pub(crate) fn pass_on_as<I: Core, O: Core>(
-    mut inner: Effects<I>,
+    inner: Effects<I>,
     outer: &mut Effects<O>,
     names: &Names<impl Fn(I::Message) -> O::Message, impl Fn(I::Record) -> O::Record, impl Fn(I::Timer) -> O::Timer>,
     mut reply: impl FnMut(I::Reply, &mut Effects<O>),
 ) {
-    let early = inner.take_early();
-    let late = inner.release(&mut Records(outer, &names.record)).unwrap_or_default();
-    for (outputs, is_early) in [(early, true), (late, false)] {
+    for (outputs, is_early) in take_outputs(inner, outer, &names.record) {
         for output in outputs {
             match output {
                 Output::Send { to, message } if is_early => outer.push_early(to, (names.message)(message)),
@@ -42,6 +40,18 @@ pub(crate) fn pass_on_as<I: Core, O: Core>(
             }
         }
     }
+}
+
+/// Adds the records of an inner core to those of the outer one. Returns its outputs in two lists, each with whether they
+/// are early. The caller must make the other messages wait for the records.
+#[inline]
+pub(crate) fn take_outputs<I: Core, O: Core>(
+    mut inner: Effects<I>,
+    outer: &mut Effects<O>,
+    record: impl Fn(I::Record) -> O::Record,
+) -> [(Vec<Output<I>>, bool); 2] {
+    let early = inner.take_early();
+    [(early, true), (inner.release(&mut Records(outer, record)).unwrap_or_default(), false)]
 }
 
 /// The records of the outer core, as the log of the inner one.

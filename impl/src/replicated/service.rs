@@ -17,6 +17,9 @@ pub trait Service:
     /// The result of a command.
     type Output: Part;
 
+    /// The size of the largest message that a node accepts from a peer.
+    const MESSAGE_BYTES: usize = 4 << 20;
+
     /// Takes several operations in one step, so that they share records and messages.
     fn submit(&mut self, now: Time, operations: impl IntoIterator<Item = Self::Request>, effects: &mut Effects<Self>);
 
@@ -25,6 +28,12 @@ pub trait Service:
 
     /// Returns the node's view of the cluster.
     fn status(&self) -> Status;
+
+    /// Returns a count that grows by 1 with each entry that the node applies, in any of its logs. A driver takes a
+    /// checkpoint after a number of them.
+    fn applied_entries(&self) -> u64 {
+        self.status().commit_index
+    }
 
     /// Compacts the log in memory, and returns records that can replace those of all steps so far. No output waits for
     /// them, so a driver can write them in the background, or not at all.
@@ -79,6 +88,17 @@ pub trait Service:
 
     /// Begins to transfer the leadership to one of these nodes. Returns false if this one does not lead, or none can.
     fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool;
+
+    /// Returns whether [`Self::hand_over`] still waits for new leaders of other groups than that of [`Self::status`].
+    fn is_handing_over(&self) -> bool {
+        false
+    }
+
+    /// Learns that a failure detector has declared a peer dead, or has heard from it again. Groups that it has led may
+    /// elect another leader after `wait`. For the group of [`Self::status`], the driver calls [`Self::leader_failed`].
+    fn set_peer_dead(&mut self, now: Time, peer: NodeId, is_dead: bool, wait: Wait, effects: &mut Effects<Self>) {
+        let _ = (now, peer, is_dead, wait, effects);
+    }
 
     /// Learns that a failure detector has declared the leader dead: see
     /// [`ReplicatedLog::leader_failed`](super::ReplicatedLog::leader_failed).

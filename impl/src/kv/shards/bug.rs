@@ -51,4 +51,14 @@ pub enum Bug {
     WaitsInParallel,
     /// A transaction never waits for locks, but only tries again, so it can starve.
     NeverWaits,
+    /// A node deletes a leaving replica before the shard's leader has reported the move as complete.
+    ReplicaDeletedEarly,
+    /// A node does not write the placement to its log, so a restart loses the votes and entries of newer replicas.
+    PlacementNotWritten,
+    /// A gateway tells the client that a write was refused, although a copy of it may have taken effect.
+    RefusesAfterSend,
+    /// A gateway repeats a write with the next number of its session.
+    ForwardsWithNewNumber,
+    /// A node reads single keys from its own replica, whether or not that leads.
+    ReadsAtAnyReplica,
 }

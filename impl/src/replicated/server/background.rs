@@ -23,7 +23,28 @@ pub struct Prepared<M> {
 
 enum Contents<M> {
     Encoded(Bytes),
-    Decoded { machine: Box<dyn Any + Send + Sync>, from: NodeId, last_part: M },
+    Decoded {
+        machine: Box<dyn Any + Send + Sync>,
+        from: NodeId,
+        last_part: M,
+    },
+    /// The results of the servers inside another service.
+    #[cfg(feature = "kv")]
+    Nested(Box<dyn Any + Send + Sync>),
+}
+
+#[cfg(feature = "kv")]
+impl<M> Prepared<M> {
+    /// Wraps the results of the servers inside another service, whose messages have other types.
+    pub(crate) fn nested(results: impl Any + Send + Sync) -> Self {
+        Self { index: 0, contents: Contents::Nested(Box::new(results)) }
+    }
+
+    /// Returns the value that [`Self::nested`] has wrapped.
+    pub(crate) fn into_nested<T: Any>(self) -> T {
+        let results = if let Contents::Nested(results) = self.contents { results.downcast().ok() } else { None };
+        *results.expect("the task is of this service")
+    }
 }
 
 /// The state of a server's work on snapshots.
@@ -165,6 +186,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
                 snapshots.incoming = Incoming::Decoded(index, *machine.downcast().expect("the task is of this server"));
                 Some((from, last_part))
             }
+            #[cfg(feature = "kv")]
+            Contents::Nested(_) => unreachable!("the task is of this server"),
         }
     }
 

@@ -1,0 +1,116 @@
+//! The configuration of a node, and the settings of its groups that follow from it.
+
+use super::Bug;
+use super::placement::{REPLICAS, ReplicaId};
+use crate::kv::{self, Limits};
+use crate::{Planted, raft, replicated};
+use proofmark_core::NodeId;
+use std::time::Duration;
+
+/// The configuration of a node. Begin with [`Config::new`], and change its fields.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Config {
+    /// The configuration that the node would have without shards. All groups have its timeouts. The quota holds for
+    /// each shard, and the history and the memory of the log are divided among the shards.
+    pub control: kv::Config<raft::Config>,
+    /// The number of shards. It is the same on all nodes, and never changes.
+    pub shards: u16,
+    /// The node's failure domain. Without one, the node is a domain of its own.
+    pub domain: Option<String>,
+    /// The number of shards that move at once while this node leads the control group.
+    pub moves: usize,
+    /// The time after which this node, while it leads the control group, removes a member that the failure detector
+    /// holds dead. It removes one at a time, and leaves at least three voters.
+    pub remove_dead_after: Option<Duration>,
+    /// The planted bug.
+    pub planted: Planted<Bug>,
+}
+
+/// The settings that a node keeps.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Settings {
+    pub(super) id: NodeId,
+    pub(super) shards: u16,
+    /// The failure domain. It is empty if the node is a domain of its own.
+    pub(super) domain: String,
+    pub(super) moves: usize,
+    pub(super) remove_dead_after: Option<Duration>,
+    /// The limits of one shard.
+    pub(super) limits: Limits,
+    pub(super) planted: Planted<Bug>,
+    /// The configuration of the first replica of a shard.
+    log: raft::Config,
+    snapshot_every: u64,
+}
+
+impl Config {
+    /// Returns a configuration without a failure domain, in which two shards move at once and dead members stay.
+    pub fn new(control: kv::Config<raft::Config>, shards: u16) -> Self {
+        Self { control, shards, domain: None, moves: 2, remove_dead_after: None, planted: Planted::none() }
+    }
+
+    /// Returns the configuration of the control group. The user's limits must not keep the placement from changing.
+    pub(super) fn of_control_group(&self) -> kv::Config<raft::Config> {
+        kv::Config { limits: Limits { history_bytes: 0, ..Limits::default() }, ..self.control.clone() }
+    }
+}
+
+impl Settings {
+    pub(super) fn new(config: &Config) -> Self {
+        let kv::Config { server, founders, limits, .. } = &config.control;
+        let divide = |limit: u64, least: u64| (limit / u64::from(config.shards)).max(least.min(limit));
+        let mut log = server.log.clone();
+        log.members = raft::Membership::new((0..founders.len().min(REPLICAS) as u16).map(NodeId), []);
+        // A timer that counts ticks can fire early, which would break a lease. Only leaders take reads.
+        (log.lease, log.follower_reads) = (None, false);
+        let of_log = &mut log.limits;
+        for entries in [&mut of_log.keep_entries, &mut of_log.uncommitted_entries, &mut of_log.reads] {
+            *entries = divide(*entries, LEAST_ENTRIES);
+        }
+        for bytes in [&mut of_log.keep_bytes, &mut of_log.uncommitted_bytes, &mut of_log.window_bytes] {
+            *bytes = divide(*bytes, LEAST_BYTES);
+        }
+        Self {
+            id: server.id,
+            shards: config.shards,
+            domain: config.domain.clone().unwrap_or_default(),
+            moves: config.moves,
+            remove_dead_after: config.remove_dead_after,
+            limits: Limits { history_bytes: divide(limits.history_bytes, 0), ..*limits },
+            planted: config.planted,
+            log,
+            snapshot_every: server.snapshot_every,
+        }
+    }
+
+    /// Returns the configuration of a replica. One that is added to a shard learns the members from the log.
+    pub(super) fn of_replica(&self, id: ReplicaId) -> replicated::Config<raft::Config> {
+        let mut log = self.log.clone();
+        log.id = id;
+        if !log.members.is_voter(id) {
+            log.members = raft::Membership::default();
+        }
+        replicated::Config { id, log, snapshot_every: self.snapshot_every }
+    }
+
+    /// Returns the time between two ticks, which is that between two heartbeats.
+    pub(super) fn tick(&self) -> Duration {
+        self.log.heartbeat.least
+    }
+
+    /// Returns the number of ticks that cover a duration. It is at least 1.
+    pub(super) fn ticks(&self, duration: Duration) -> u64 {
+        (duration.as_nanos() as u64).div_ceil(self.tick().as_nanos() as u64).max(1)
+    }
+
+    /// Returns the number of ticks in the shortest election timeout.
+    pub(super) fn election_ticks(&self) -> u64 {
+        self.ticks(self.log.election.least)
+    }
+}
+
+/// The least share of a limit on entries that a shard gets, so that one busy shard among many still works in batches.
+const LEAST_ENTRIES: u64 = 2_048;
+/// The same for a limit on bytes.
+const LEAST_BYTES: u64 = 2 << 20;

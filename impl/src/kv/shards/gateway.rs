@@ -1,0 +1,150 @@
+//! Forwards the calls of a node's clients to the leaders of their groups, and repeats them until they have an answer.
+//!
+//! The gateway knows the leader of the latest term that it has heard of. If that node is silent, it asks all replicas.
+
+use super::bundle::{Item, Lead, Step, Target};
+use super::placement::Placement;
+use super::{Answer, Bug, ShardId};
+use crate::kv::{Call, Rejection, Request, watches};
+use crate::replicated::Response;
+use proofmark_core::{NodeId, Time};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Gateway {
+    calls: BTreeMap<u64, Pending>,
+    /// The leader of each group. In term 0, it is a guess.
+    leaders: BTreeMap<Target, Lead>,
+    /// The shards whose leaders have sent nothing since they were sent a message, with the tick of that message.
+    silent: BTreeMap<ShardId, u64>,
+}
+
+/// A call without an answer. It has been sent, so it may have taken effect.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Pending {
+    target: Target,
+    call: Call,
+    is_repeated: bool,
+    repeat_at: Time,
+    deadline: Time,
+}
+
+impl Gateway {
+    pub(super) fn len(&self) -> usize {
+        self.calls.len()
+    }
+
+    /// Takes the preferred leaders as a guess for the shards whose leaders are unknown.
+    pub(super) fn guess(&mut self, preferred: &[NodeId]) {
+        for (shard, &node) in (0..).map(ShardId).zip(preferred) {
+            self.leaders.entry(Target::Shard(shard)).or_insert(Lead { term: 0, node });
+        }
+    }
+
+    pub(super) fn start(&mut self, id: u64, target: Target, call: Call, step: &mut Step) {
+        if self.calls.len() >= MOST {
+            return step.reply(Response::Busy { id });
+        }
+        let (repeat_at, deadline) = (step.now + patience(&call), step.now + TIMEOUT);
+        self.send(target, Item::Forward { to: target, id, call: call.clone() }, step);
+        self.calls.insert(id, Pending { target, call, is_repeated: false, repeat_at, deadline });
+    }
+
+    /// Sends a message to the leader of a group.
+    pub(super) fn send(&mut self, target: Target, item: Item, step: &mut Step) {
+        if let Target::Shard(shard) = target {
+            self.silent.entry(shard).or_insert(step.ticks);
+        }
+        if let Some(leader) = self.leaders.get(&target) {
+            step.send(leader.node, item);
+        }
+    }
+
+    /// Takes a leader's answer to a call.
+    ///
+    /// A refusal is about one copy of the call, and another copy may have taken effect. So the client of a write gets
+    /// only a result, or *unknown*.
+    pub(super) fn answer(&mut self, from: NodeId, id: u64, answer: Answer, step: &mut Step) {
+        let Some(pending) = self.calls.get_mut(&id) else { return };
+        let mut is_in_doubt = pending.call.request.writes();
+        mutate!(step.settings, RefusesAfterSend => is_in_doubt = false);
+        let reply = match answer {
+            Answer::Done(Err(Rejection::SessionExpired)) if is_in_doubt && pending.is_repeated => {
+                Some(Response::Unknown { id })
+            }
+            Answer::Done(output) => Some(Response::Done { id, output }),
+            Answer::Busy if is_in_doubt => None,
+            Answer::Busy | Answer::Pinned { .. } => Some(Response::Busy { id }),
+        };
+        pending.repeat_at = step.now;
+        let target = pending.target;
+        self.hear(target, from);
+        if let Some(reply) = reply {
+            self.calls.remove(&id);
+            step.reply(reply);
+        }
+    }
+
+    /// Learns of a group's leader from a node. If that leader is new, it gets the group's calls.
+    pub(super) fn learn(&mut self, target: Target, leader: Lead, from: NodeId, step: &mut Step) {
+        if self.leaders.get(&target).is_none_or(|known| known.term < leader.term) {
+            self.leaders.insert(target, leader);
+            self.repeat(|pending| pending.target == target, step);
+        } else if self.leaders[&target] == leader {
+            self.hear(target, from);
+        }
+    }
+
+    /// Gives up and repeats calls, and looks for the leaders of silent shards.
+    pub(super) fn tick(&mut self, placement: &Placement, step: &mut Step) {
+        let now = step.now;
+        for (id, _) in self.calls.extract_if(.., |_, pending| pending.deadline <= now) {
+            let mut reply = Response::Unknown { id };
+            mutate!(step.settings, RefusesAfterSend => reply = Response::Busy { id });
+            step.reply(reply);
+        }
+        self.repeat(|pending| pending.repeat_at <= now, step);
+        let (ticks, most) = (step.ticks, step.settings.ticks(TIMEOUT));
+        self.silent.retain(|_, since| ticks - *since <= most);
+        for (&shard, _) in self.silent.iter().filter(|(_, since)| ticks - **since >= SILENT_TICKS) {
+            for (_, node) in placement.get(shard).into_iter().flat_map(|replicas| replicas.all()) {
+                step.send(node, Item::FindLeader(shard));
+            }
+        }
+    }
+
+    fn hear(&mut self, target: Target, from: NodeId) {
+        if let Target::Shard(shard) = target
+            && self.leaders.get(&target).is_some_and(|leader| leader.node == from)
+        {
+            self.silent.remove(&shard);
+        }
+    }
+
+    fn repeat(&mut self, is_due: impl Fn(&Pending) -> bool, step: &mut Step) {
+        let mut calls = std::mem::take(&mut self.calls);
+        for (&id, pending) in calls.iter_mut().filter(|(_, pending)| is_due(pending)) {
+            (pending.is_repeated, pending.repeat_at) = (true, step.now + patience(&pending.call));
+            mutate!(step.settings, ForwardsWithNewNumber => pending.call.session.iter_mut().for_each(|id| id.1 += 1));
+            self.send(pending.target, Item::Forward { to: pending.target, id, call: pending.call.clone() }, step);
+        }
+        self.calls = calls;
+    }
+}
+
+/// Returns the time after which a call is repeated. A leader holds a watch back on purpose.
+fn patience(call: &Call) -> Duration {
+    match *call.request {
+        Request::Watch(_) | Request::WatchWithPrevious(_) => REPEAT + watches::WAIT,
+        _ => REPEAT,
+    }
+}
+
+/// The number of calls without an answer at which more are refused as busy.
+const MOST: usize = 16_384;
+const REPEAT: Duration = Duration::from_millis(500);
+/// The time after which the outcome of a call is unknown.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// The number of ticks without a word from a shard's leader after which its replicas are asked.
+const SILENT_TICKS: u64 = 2;

@@ -1,0 +1,140 @@
+//! The work of the control group's leader: it stores the placement, moves it towards the ring, and removes members.
+//!
+//! The mover proposes one request at a time, and plans the next from the state that the control group has applied.
+//! Nodes repeat what they tell it until the placement shows it, so a new leader needs nothing from the old one.
+
+use super::ShardId;
+use super::config::Settings;
+use super::placement::{Domains, Placement, REPLICAS, targets};
+use crate::kv::{
+    Compare, CompareResult, CompareTarget, KeyRange, Outcome, PutRequest, Rejection, Request, RequestOp, Response,
+    Role, Store, TxnRequest,
+};
+use crate::replicated::Bytes;
+use proofmark_core::{NodeId, Time};
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Mover {
+    /// The domains that nodes have announced since the last plan.
+    pub(super) announced: Domains,
+    /// The version that the leader of each shard has reported since the last plan.
+    pub(super) moved: BTreeMap<ShardId, u64>,
+    /// The last ring, with the targets of the shards on it.
+    cache: (Domains, Vec<Vec<NodeId>>),
+}
+
+impl Mover {
+    /// Returns the next request for the control group. `placement` is the one in `store`, or else the first one. `dead`
+    /// has the nodes that the failure detector holds dead, each with the time since which it does.
+    pub(super) fn plan(
+        &mut self,
+        store: &Store,
+        placement: &Placement,
+        dead: &BTreeMap<NodeId, Time>,
+        now: Time,
+        settings: &Settings,
+    ) -> Option<Request> {
+        let mut next = placement.clone();
+        next.domains.extend(std::mem::take(&mut self.announced).into_iter().map(|(node, domain)| (node, Some(domain))));
+        next.domains.retain(|node, _| store.members.check_current(*node).is_ok());
+        std::mem::take(&mut self.moved).into_iter().for_each(|(shard, version)| next.finish_move(shard, version));
+
+        let draining = draining(store);
+        let staying: Vec<_> = voters(store).filter(|node| !draining.contains(node)).collect();
+        // Until all founders have announced their domains, the ring would move replicas that must then move again.
+        let listed = staying.iter().filter_map(|node| Some((*node, next.domains.get(node)?.clone())));
+        let ring: Option<Domains> = listed.map(|(node, domain)| Some((node, domain?))).collect();
+        if let Some(ring) = ring {
+            if self.cache.0 != ring {
+                self.cache = (ring.clone(), targets(&ring, settings.shards));
+            }
+            next.begin_moves(&ring, &self.cache.1, settings.moves, |node| dead.contains_key(&node));
+        }
+
+        if next != *placement || next.number == 0 {
+            next.number += 1;
+            return Some(replace(store, &next));
+        }
+        if !draining.is_empty() {
+            let is_drained = |node: &NodeId| !placement.uses(*node) && !is_last_voter(store, *node, &draining);
+            return draining.iter().copied().find(is_drained).map(Request::MemberRemove);
+        }
+        let patience = settings.remove_dead_after.filter(|_| staying.len() > REPLICAS)?;
+        staying.into_iter().find(|node| dead.get(node).is_some_and(|since| now - *since >= patience)).map(drain)
+    }
+}
+
+/// Returns the revision at which the control group has last stored a placement, or 0.
+pub(super) fn stored_revision(store: &Store) -> u64 {
+    store.keys.get(PLACEMENT).map_or(0, |stored| stored.mod_revision)
+}
+
+/// Returns the placement that the control group has stored.
+pub(super) fn stored(store: &Store) -> Option<Placement> {
+    let value = &store.keys.get(PLACEMENT)?.value;
+    Some(postcard::from_bytes(value).expect("only the mover writes the keys of the control group"))
+}
+
+/// Returns the members that are removed as soon as they have no replica.
+pub(super) fn draining(store: &Store) -> BTreeSet<NodeId> {
+    let current = store.members.0.keys().filter(|node| !store.members.is_removed(**node));
+    current.copied().filter(|node| store.keys.get(&draining_key(*node)).is_some()).collect()
+}
+
+/// Returns the request that stands for a client's `MemberRemove`. `proposed` has the nodes of such requests that are
+/// not applied yet.
+///
+/// A refusal goes through the log too, as a request that changes nothing. So the client's session decides the answer to
+/// a repetition, whatever has happened since.
+pub(super) fn removal(store: &Store, node: NodeId, proposed: impl Iterator<Item = NodeId>) -> Request {
+    let mut draining = draining(store);
+    draining.extend(proposed);
+    if store.members.check_current(node).is_err() {
+        Request::MemberRemove(node)
+    } else if !draining.contains(&node) && is_last_voter(store, node, &draining) {
+        Request::DeleteRange(KeyRange::key(draining_key(node)))
+    } else {
+        drain(node)
+    }
+}
+
+/// Turns the result of a [`removal`] into the answer to `MemberRemove`.
+pub(super) fn removal_outcome(node: NodeId, outcome: Outcome) -> Outcome {
+    match outcome? {
+        Response::DeleteRange(_) => Err(Rejection::Members(format!("node {node} is the last voter"))),
+        _ => Ok(Response::Done),
+    }
+}
+
+fn voters(store: &Store) -> impl Iterator<Item = NodeId> {
+    store.members.0.iter().filter(|(_, member)| member.role == Role::Voter).map(|(node, _)| *node)
+}
+
+/// Returns whether a node is a voter, and no other one that has started would be left to take its replicas.
+fn is_last_voter(store: &Store, node: NodeId, draining: &BTreeSet<NodeId>) -> bool {
+    let stays = |other: NodeId| other != node && !draining.contains(&other) && store.members.0[&other].has_started;
+    voters(store).any(|voter| voter == node) && !voters(store).any(stays)
+}
+
+fn drain(node: NodeId) -> Request {
+    Request::Put(PutRequest { key: draining_key(node), ..PutRequest::default() })
+}
+
+/// Returns a request that replaces the placement in `store`, and no other.
+fn replace(store: &Store, placement: &Placement) -> Request {
+    let key = Bytes::from_static(PLACEMENT);
+    let target = CompareTarget::Mod(stored_revision(store));
+    let value = postcard::to_allocvec(placement).expect("a placement can be serialised").into();
+    Request::Txn(TxnRequest {
+        compare: vec![Compare { key: key.clone(), result: CompareResult::Equal, target }],
+        success: vec![RequestOp::Put(PutRequest { key, value, lease: 0 })],
+        failure: Vec::new(),
+    })
+}
+
+fn draining_key(node: NodeId) -> Bytes {
+    format!("draining/{node}").into()
+}
+
+const PLACEMENT: &[u8] = b"placement";

@@ -1,0 +1,460 @@
+//! A node of the store with shards, without I/O: a member of the control group, the replicas that the placement gives
+//! it, and a gateway for its clients.
+
+mod control;
+mod snapshots;
+mod status;
+#[cfg(test)]
+mod tests;
+
+use super::bundle::{Item, Lead, Step, Target};
+use super::config::Settings;
+use super::gateway::Gateway;
+use super::placement::{Placement, ReplicaId};
+use super::record::Sorted;
+use super::replica::{Entry, Replica};
+use super::validate::unsupported;
+use super::{Answer, Bug, Bundle, Config, Group, MAX_SHARDS, Message, Origin, Record, ShardId, route};
+use crate::kv::{self, Call, Outcome, RaftNode, Rejection, Request, Response};
+use crate::raft;
+use crate::replicated::{self, Operation, Prepared, Service, Status, Task};
+use control::Control;
+use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// A node of the store with shards. The identifiers of its clients' operations must be less than 2⁶³.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Node {
+    settings: Arc<Settings>,
+    control: Control,
+    /// The latest placement that the node knows. It is in the node's log, unless it is the first one.
+    placement: Arc<Placement>,
+    replicas: BTreeMap<ShardId, Replica>,
+    gateway: Gateway,
+    /// The preferred leader of each shard.
+    preferred: Vec<NodeId>,
+    /// The tick at which these are computed again, if replicas have moved. A series of moves then changes them once.
+    rebalance_at: Option<u64>,
+    /// The tick of the last bundle from each peer, unless that declined to lead.
+    willing: BTreeMap<NodeId, u64>,
+    /// The peers that the failure detector holds dead, each with the time since which it does.
+    dead: BTreeMap<NodeId, Time>,
+    /// The time of the last step.
+    now: Time,
+    ticks: u64,
+    is_disk_full: bool,
+    /// The tick until which the node declines to lead, because its driver has asked it to hand over.
+    declines_until: u64,
+    /// The shards that it has handed over then.
+    handed_over: Vec<ShardId>,
+    /// The groups whose snapshots the next step installs.
+    installing: Vec<Target>,
+    /// The number of entries that its replicas have applied since it has started, at the last tick.
+    applied: u64,
+}
+
+/// A timer of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Timer {
+    /// A timer of the control group.
+    Control(kv::Timer<raft::Timer>),
+    /// The period of heartbeats is over. The timers of all shards count these ticks.
+    Tick,
+}
+
+type Reply = replicated::Response<Outcome>;
+
+impl Core for Node {
+    type Config = Config;
+    type Message = Bundle;
+    type Record = Record;
+    type Request = Operation<Call>;
+    type Reply = Reply;
+    type Timer = Timer;
+
+    /// # Panics
+    /// If the configuration is invalid.
+    fn recover(config: &Config, records: &[Record]) -> (Self, Effects<Self>) {
+        assert!((1..=MAX_SHARDS).contains(&config.shards), "the number of shards must be from 1 to {MAX_SHARDS}");
+        let Sorted { placement, control, replicas } = Sorted::new(records.iter().cloned());
+        let first = || Arc::new(Placement::first(config.control.founders.keys().copied(), config.shards));
+        let (control, recovered) = RaftNode::recover(&config.of_control_group(), &control);
+        let mut node = Self {
+            settings: Arc::new(Settings::new(config)),
+            control: Control::new(control),
+            placement: placement.unwrap_or_else(first),
+            replicas: BTreeMap::new(),
+            gateway: Gateway::default(),
+            preferred: Vec::new(),
+            rebalance_at: None,
+            willing: BTreeMap::new(),
+            dead: BTreeMap::new(),
+            now: Time::default(),
+            ticks: 0,
+            is_disk_full: false,
+            declines_until: 0,
+            handed_over: Vec::new(),
+            installing: Vec::new(),
+            applied: 0,
+        };
+        let mut effects = Effects::none().arm(Timer::Tick, Wait::of(node.settings.tick()));
+        node.run(Time::default(), &mut effects, |node, step| {
+            node.update_replicas(|key| replicas.get(&key).map_or(&[], Vec::as_slice), step);
+            node.react_to_control(recovered, step);
+        });
+        (node, effects)
+    }
+
+    fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self> {
+        let mut effects = Effects::none();
+        self.step_into(now, input, &mut effects);
+        effects
+    }
+
+    fn step_into(&mut self, now: Time, input: Input<Self>, effects: &mut Effects<Self>) {
+        self.ticks += u64::from(matches!(input, Input::Fired(Timer::Tick)));
+        self.run(now, effects, |node, step| match input {
+            Input::Request(operation) => node.admit(operation, step),
+            Input::Receive { from, message } => node.receive(from, message, step),
+            Input::Fired(Timer::Control(timer)) => node.step_control(Input::Fired(timer), step),
+            Input::Fired(Timer::Tick) => node.tick(step),
+        });
+    }
+
+    fn compact(records: &mut Vec<Record>) {
+        let mut sorted = Sorted::new(std::mem::take(records));
+        sorted.compact();
+        *records = sorted.into_records();
+    }
+}
+
+impl Service for Node {
+    type Command = Call;
+    type Output = Outcome;
+
+    /// A vote, a decision or an answer can hold a full page of keys, and one more key with its value.
+    const MESSAGE_BYTES: usize = 32 << 20;
+
+    fn submit(&mut self, now: Time, operations: impl IntoIterator<Item = Self::Request>, effects: &mut Effects<Self>) {
+        self.run(now, effects, |node, step| operations.into_iter().for_each(|operation| node.admit(operation, step)));
+    }
+
+    fn writes(&self, call: &Call) -> bool {
+        call.request.writes()
+    }
+
+    fn status(&self) -> Status {
+        self.control().status()
+    }
+
+    fn applied_entries(&self) -> u64 {
+        self.control().log().commit() + self.applied
+    }
+
+    fn checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Vec<Record> {
+        self.run(now, effects, Self::checkpoint_now)
+    }
+
+    fn begin_checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Task<Vec<Record>> {
+        self.run(now, effects, Self::checkpoint_task)
+    }
+
+    fn postpones_checkpoint(&self) -> bool {
+        self.control().postpones_checkpoint() || self.replicas().any(|(_, group)| group.postpones_checkpoint())
+    }
+
+    fn maintain(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Prepared<Bundle>>> {
+        self.run(now, effects, Self::maintain_snapshots)
+    }
+
+    fn screen(&mut self, now: Time, from: NodeId, bundle: &mut Bundle) -> Option<Task<Prepared<Bundle>>> {
+        self.screen_bundle(now, from, bundle)
+    }
+
+    fn finish(&mut self, prepared: Prepared<Bundle>) -> Option<(NodeId, Bundle)> {
+        self.finish_tasks(prepared)
+    }
+
+    fn take_installed(&mut self) -> Option<Vec<Record>> {
+        self.installed_checkpoint()
+    }
+
+    fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool {
+        self.declines_until = self.ticks + DECLINE_PAUSE * self.settings.election_ticks();
+        self.run(now, effects, |node, step| {
+            let is_fit = |peer| to.contains(&peer) && is_willing(&node.willing, peer, node.ticks);
+            let leading = node.replicas.iter_mut().filter(|(_, replica)| replica.leads());
+            node.handed_over =
+                leading.filter_map(|(shard, replica)| replica.hand_over(is_fit, step).then_some(*shard)).collect();
+            node.with_control(step, |control, inner| control.hand_over(now, to, inner))
+        })
+    }
+
+    fn is_handing_over(&self) -> bool {
+        let mut replicas = self.handed_over.iter().filter_map(|shard| self.replicas.get(shard));
+        replicas.any(|replica| replica.leads() || replica.leader().is_none())
+    }
+
+    fn leader_failed(&mut self, now: Time, wait: Wait, effects: &mut Effects<Self>) {
+        self.run(now, effects, |node, step| {
+            node.with_control(step, |control, inner| control.leader_failed(now, wait, inner));
+        });
+    }
+
+    fn set_peer_dead(&mut self, now: Time, peer: NodeId, is_dead: bool, wait: Wait, effects: &mut Effects<Self>) {
+        if !is_dead {
+            self.dead.remove(&peer);
+            return;
+        }
+        self.dead.entry(peer).or_insert(now);
+        self.run(now, effects, |node, step| {
+            node.replicas.values_mut().for_each(|replica| replica.node_failed(peer, wait, step));
+        });
+    }
+
+    fn set_disk_full(&mut self, is_full: bool) {
+        self.is_disk_full = is_full;
+        self.control.node.set_disk_full(is_full);
+    }
+
+    fn set_version(&mut self, version: u16) {
+        self.control.node.set_version(version);
+    }
+
+    fn set_peer_versions(&mut self, versions: &BTreeMap<NodeId, u16>) {
+        self.control.node.set_peer_versions(versions);
+    }
+
+    fn gauges(&self) -> Vec<(&'static str, u64)> {
+        self.read_gauges()
+    }
+
+    fn incarnation(&self) -> Option<u64> {
+        self.control().incarnation()
+    }
+
+    fn validate(call: &Call) -> Result<(), String> {
+        match unsupported(call) {
+            Some(problem) => Err(problem.to_owned()),
+            None if *call.request == Request::Shards => Ok(()),
+            None => RaftNode::validate(call),
+        }
+    }
+
+    fn addresses(&self) -> BTreeMap<NodeId, String> {
+        self.control().addresses()
+    }
+}
+
+impl Node {
+    /// Returns the node's member of the control group.
+    pub fn control(&self) -> &RaftNode {
+        &self.control.node
+    }
+
+    /// Returns the node's replicas.
+    pub fn replicas(&self) -> impl Iterator<Item = (ShardId, &Group)> {
+        self.replicas.iter().map(|(shard, replica)| (*shard, &replica.server))
+    }
+
+    /// Returns the number of calls that the node has forwarded, and not answered yet.
+    pub fn pending_calls(&self) -> usize {
+        self.gateway.len()
+    }
+
+    /// Takes a step: does `work`, then all that this leaves for the node itself, and sends the bundles.
+    fn run<T>(&mut self, now: Time, effects: &mut Effects<Self>, work: impl FnOnce(&mut Self, &mut Step) -> T) -> T {
+        self.now = now;
+        let mut step = Step::new(self.settings.clone(), now, self.ticks, effects);
+        let result = work(self, &mut step);
+        self.settle(&mut step);
+        step.finish(self.declines());
+        result
+    }
+
+    /// Takes the node's messages to itself first, so that each log gets as many operations at once as possible.
+    fn settle(&mut self, step: &mut Step) {
+        loop {
+            if let Some(item) = step.local.pop_front() {
+                self.take(self.settings.id, item, step);
+            } else if let Some(shard) = step.queued.pop() {
+                self.replicas.get_mut(&shard).into_iter().for_each(|replica| replica.submit_queued(step));
+            } else if !step.for_control.is_empty() {
+                let (operations, now) = (std::mem::take(&mut step.for_control), step.now);
+                self.with_control(step, |control, inner| control.submit(now, operations, inner));
+            } else {
+                return;
+            }
+        }
+    }
+
+    /// Takes an operation of one of the node's clients.
+    fn admit(&mut self, Operation { id, command: call }: Operation<Call>, step: &mut Step) {
+        // Drivers refuse such calls before. Others must not reach the keys of the control group either.
+        if let Some(problem) = unsupported(&call) {
+            return step.reply(Reply::Done { id, output: Err(Rejection::Members(problem.to_owned())) });
+        }
+        let shard = match &*call.request {
+            Request::Range(_)
+            | Request::Put(_)
+            | Request::DeleteRange(_)
+            | Request::Txn(_)
+            | Request::Watch(_)
+            | Request::WatchWithPrevious(_)
+            | Request::Snapshot => route(&call.request, self.settings.shards),
+            Request::Shards => {
+                return step.reply(Reply::Done { id, output: Ok(Response::Shards(Box::new(self.describe()))) });
+            }
+            _ => return self.admit_to_control(id, call, step),
+        };
+        mutate!(self.settings, ReadsAtAnyReplica if self.read_locally(id, shard, &call.request, step) => return);
+        if self.placement.shards.is_empty() || self.control().store().members.is_removed(self.settings.id) {
+            let leader = self.control().log().leader().filter(|leader| *leader != self.settings.id);
+            return step.reply(Reply::NotLeader { id, leader });
+        }
+        self.gateway.start(id, Target::Shard(shard), call, step);
+    }
+
+    fn receive(&mut self, from: NodeId, Bundle { declines, items }: Bundle, step: &mut Step) {
+        if declines {
+            self.willing.remove(&from);
+        } else {
+            self.willing.insert(from, self.ticks);
+        }
+        items.into_iter().for_each(|item| self.take(from, item, step));
+    }
+
+    fn take(&mut self, node: NodeId, item: Item, step: &mut Step) {
+        match item {
+            Item::Control(message) => self.step_control(Input::Receive { from: node, message }, step),
+            Item::Raft { shard, from, to, message } => {
+                if let Some(replica) = self.replicas.get_mut(&shard).filter(|replica| replica.id == to) {
+                    replica.receive(node, from, message, step);
+                }
+            }
+            Item::Forward { to: Target::Control, id, call } => self.control.serve(Origin { node, id }, call, step),
+            Item::Forward { to: Target::Shard(shard), id, call } => self.serve(shard, Origin { node, id }, call, step),
+            Item::Answer { id, answer } => self.gateway.answer(node, id, answer, step),
+            Item::Transaction { from, sender, to, hops, message } => {
+                self.gateway.learn(Target::Shard(from), sender, sender.node, step);
+                self.pass_on((from, sender), to, hops, message, step);
+            }
+            Item::FindLeader(shard) => self.name_leader(shard, node, step),
+            Item::Leader(shard, leader) => self.gateway.learn(Target::Shard(shard), leader, node, step),
+            Item::Announce(domain) => self.control.note_domain(node, domain),
+            Item::Moved { shard, version } => self.control.note_move(shard, version),
+        }
+    }
+
+    /// Takes a call that a gateway has forwarded.
+    fn serve(&mut self, shard: ShardId, origin: Origin, call: Call, step: &mut Step) {
+        match self.replicas.get_mut(&shard).filter(|replica| replica.leads()) {
+            // The rest of the disk is needed to hand over, and to finish transactions.
+            Some(_) if self.is_disk_full && call.request.writes() => {
+                step.send(origin.node, Item::Answer { id: origin.id, answer: Answer::Busy });
+            }
+            Some(replica) => replica.request(origin, call, step),
+            None => self.name_leader(shard, origin.node, step),
+        }
+    }
+
+    /// Takes a message between shards to the leader of `to`. A node that gets it by mistake passes it on once, so that
+    /// a change of leaders does not delay the transaction until the message is repeated.
+    fn pass_on(&mut self, (from, sender): (ShardId, Lead), to: ShardId, hops: u8, message: Message, step: &mut Step) {
+        if let Some(replica) = self.replicas.get_mut(&to).filter(|replica| replica.leads()) {
+            return replica.deliver(from, message, step);
+        }
+        if hops > 0 {
+            self.name_leader(to, sender.node, step);
+        }
+        if hops < 2 {
+            self.gateway.send(Target::Shard(to), Item::Transaction { from, sender, to, hops: hops + 1, message }, step);
+        }
+    }
+
+    fn name_leader(&self, shard: ShardId, to: NodeId, step: &mut Step) {
+        if let Some(leader) = self.replicas.get(&shard).and_then(Replica::leader) {
+            step.send(to, Item::Leader(shard, leader));
+        }
+    }
+
+    fn tick(&mut self, step: &mut Step) {
+        step.effects.push(Output::Arm { timer: Timer::Tick, wait: Wait::of(self.settings.tick()) });
+        if self.rebalance_at.take_if(|due| *due <= self.ticks).is_some() {
+            self.preferred = self.placement.preferred_leaders();
+        }
+        let (id, declines, control_leader) = (self.settings.id, self.declines(), self.control().log().leader());
+        let is_fit = |node| if node == id { !declines } else { is_willing(&self.willing, node, self.ticks) };
+        for (&shard, replica) in &mut self.replicas {
+            let (replicas, preferred) = (&self.placement.shards[shard.index()], self.preferred[shard.index()]);
+            self.applied += replica.count_applied();
+            replica.tick(preferred == id && replicas.version == 0, step);
+            replica.lead(replicas, Some(preferred).filter(|_| self.rebalance_at.is_none()), &is_fit, step);
+            if let Some(to) = control_leader.filter(|_| replicas.is_moving && replica.has_moved_to(replicas.version)) {
+                step.send(to, Item::Moved { shard, version: replicas.version });
+            }
+        }
+        self.gateway.tick(&self.placement, step);
+        self.tick_control(step);
+    }
+
+    /// Continues with a later placement. Its record precedes those of the new replicas, so a restart finds these.
+    fn adopt(&mut self, placement: Placement, step: &mut Step) {
+        if placement.shards != self.placement.shards {
+            self.rebalance_at = Some(self.ticks + self.settings.election_ticks());
+        }
+        self.placement = Arc::new(placement);
+        mutate!(self.settings, PlacementNotWritten => return self.update_replicas(|_| &[], step));
+        step.effects.push_record(Record::of_placement(self.placement.clone()));
+        self.update_replicas(|_| &[], step);
+    }
+
+    /// Deletes and creates replicas, so that the node has those that the placement lists for it.
+    fn update_replicas<'a>(
+        &mut self,
+        records: impl Fn((ShardId, ReplicaId)) -> &'a [raft::Record<Entry>],
+        step: &mut Step,
+    ) {
+        for (shard, replicas) in self.placement.iter() {
+            let mut wanted = replicas.on(self.settings.id);
+            mutate!(self.settings, ReplicaDeletedEarly => wanted.take_if(|id| replicas.leaving.contains_key(id)));
+            if self.replicas.get(&shard).map(|replica| replica.id) != wanted {
+                replicated::discard(self.replicas.remove(&shard));
+                self.replicas.extend(wanted.map(|id| (shard, Replica::recover(shard, id, records((shard, id)), step))));
+            }
+            self.replicas.get_mut(&shard).into_iter().for_each(|replica| replica.place(replicas));
+        }
+        if self.preferred.is_empty() {
+            self.preferred = self.placement.preferred_leaders();
+            self.gateway.guess(&self.preferred);
+        }
+    }
+
+    /// Returns whether the node wants to lead no shard.
+    fn declines(&self) -> bool {
+        self.is_disk_full || self.ticks < self.declines_until
+    }
+}
+
+/// Returns whether a peer has just sent a bundle in which it did not decline to lead.
+fn is_willing(willing: &BTreeMap<NodeId, u64>, peer: NodeId, ticks: u64) -> bool {
+    willing.get(&peer).is_some_and(|heard| ticks - heard <= RECENT_TICKS)
+}
+
+/// Code that only planted bugs call.
+impl Node {
+    fn read_locally(&self, id: u64, shard: ShardId, request: &Request, step: &mut Step) -> bool {
+        let is_one_key = matches!(request, Request::Range(read) if read.range.range_end.is_empty());
+        let Some(replica) = self.replicas.get(&shard).filter(|_| is_one_key) else { return false };
+        step.reply(Reply::Done { id, output: replica.server.machine().store().read(request) });
+        true
+    }
+}
+
+/// The ticks for which a bundle shows that its sender is up.
+const RECENT_TICKS: u64 = 3;
+/// The election timeouts for which a node declines to lead after its driver has asked it to hand over.
+const DECLINE_PAUSE: u64 = 3;

@@ -1,0 +1,186 @@
+//! The node's part in the control group, which is an unchanged node of the store without shards. Its keys hold the
+//! placement, and no client reaches them.
+
+use super::{Node, Reply, Timer};
+use crate::kv::shards::bundle::{Item, Lead, Step, Target};
+use crate::kv::shards::mover::{self, Mover};
+use crate::kv::shards::{Answer, Origin, Record, ShardId};
+use crate::kv::{Call, RaftNode, Request, Response};
+use crate::replicated::{Operation, ReplicatedLog};
+use proofmark_core::{Core, Effects, Input, NodeId, Output};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Control {
+    pub(super) node: RaftNode,
+    /// The mover, while the node leads.
+    mover: Option<Mover>,
+    /// The mover's operation, until it has an answer.
+    plan: Option<u64>,
+    /// The operations that other nodes have forwarded.
+    forwarded: BTreeMap<u64, Origin>,
+    /// The operations that stand for a `MemberRemove`, with its node.
+    removals: BTreeMap<u64, NodeId>,
+    /// The number of the node's own operations.
+    operations: u32,
+    /// The revision of the last stored placement that the node has read.
+    placement_revision: u64,
+    /// The last term whose leader the gateway was told.
+    reported_term: u64,
+}
+
+impl Control {
+    pub(super) fn new(node: RaftNode) -> Self {
+        let (forwarded, removals) = Default::default();
+        Self {
+            node,
+            mover: None,
+            plan: None,
+            forwarded,
+            removals,
+            operations: 0,
+            placement_revision: 0,
+            reported_term: 0,
+        }
+    }
+
+    /// Takes a call that a gateway has forwarded.
+    pub(super) fn serve(&mut self, origin: Origin, call: Call, step: &mut Step) {
+        if self.node.log().leads() {
+            let id = self.submit(call, step);
+            self.forwarded.insert(id, origin);
+        }
+    }
+
+    pub(super) fn note_domain(&mut self, node: NodeId, domain: String) {
+        if let Some(mover) = &mut self.mover {
+            mover.announced.insert(node, domain);
+        }
+    }
+
+    pub(super) fn note_move(&mut self, shard: ShardId, version: u64) {
+        if let Some(mover) = &mut self.mover {
+            mover.moved.insert(shard, version);
+        }
+    }
+
+    /// Submits an operation of the leader. Its identifier is above those of clients, and no restart repeats its term.
+    fn submit(&mut self, command: Call, step: &mut Step) -> u64 {
+        self.operations = self.operations.wrapping_add(1);
+        let id = 1 << 63 | self.node.log().term() << 32 | u64::from(self.operations);
+        step.for_control.push(Operation { id, command });
+        id
+    }
+
+    /// Returns whether the node leads, and its store has the members and all that earlier leaders have committed.
+    fn is_current(&self) -> bool {
+        let log = self.node.log();
+        log.leads() && log.log().term(log.commit()) == log.term() && !self.node.store().members.0.is_empty()
+    }
+}
+
+impl Node {
+    /// Takes an operation of a client that is not about keys.
+    pub(super) fn admit_to_control(&mut self, id: u64, mut call: Call, step: &mut Step) {
+        let (log, store) = (self.control.node.log(), self.control.node.store());
+        match *call.request {
+            // A redirection would bring all clients to one node.
+            Request::SessionOpen | Request::SessionClose(_)
+                if !log.leads() && log.leader().is_some() && !store.members.is_removed(self.settings.id) =>
+            {
+                return self.gateway.start(id, Target::Control, call, step);
+            }
+            // Only founders know the first placement, so no other member may lead before that is stored.
+            Request::MemberAdd { .. } if log.leads() && mover::stored_revision(store) == 0 => {
+                return step.reply(Reply::Busy { id });
+            }
+            Request::MemberRemove(_) if log.leads() && !self.control.is_current() => {
+                return step.reply(Reply::Busy { id });
+            }
+            Request::MemberRemove(node) => {
+                call.request = Arc::new(mover::removal(store, node, self.control.removals.values().copied()));
+                self.control.removals.insert(id, node);
+            }
+            _ => {}
+        }
+        step.for_control.push(Operation { id, command: call });
+    }
+
+    /// Announces the node's domain until the placement has it, and lets the mover take its next step.
+    pub(super) fn tick_control(&mut self, step: &mut Step) {
+        let (control, settings) = (&mut self.control, &self.settings);
+        let is_announced = self.placement.domains.get(&settings.id).and_then(Option::as_ref) == Some(&settings.domain);
+        if let Some(leader) = control.node.log().leader().filter(|_| !is_announced) {
+            step.send(leader, Item::Announce(settings.domain.clone()));
+        }
+        if !control.is_current() {
+            control.mover = None;
+        } else if control.plan.is_none() {
+            let mover = control.mover.get_or_insert_default();
+            let request = mover.plan(control.node.store(), &self.placement, &self.dead, step.now, settings);
+            control.plan = request.map(|request| control.submit(request.into(), step));
+        }
+    }
+
+    pub(super) fn step_control(&mut self, input: Input<RaftNode>, step: &mut Step) {
+        let now = step.now;
+        self.with_control(step, |control, inner| control.step_into(now, input, inner));
+    }
+
+    /// Lets the control group's node take a step, and reacts to it.
+    pub(super) fn with_control<T>(
+        &mut self,
+        step: &mut Step,
+        act: impl FnOnce(&mut RaftNode, &mut Effects<RaftNode>) -> T,
+    ) -> T {
+        let mut inner = Effects::none();
+        let result = act(&mut self.control.node, &mut inner);
+        self.react_to_control(inner, step);
+        result
+    }
+
+    pub(super) fn react_to_control(&mut self, inner: Effects<RaftNode>, step: &mut Step) {
+        for (output, is_early) in step.take_outputs(inner, Record::of_control) {
+            match output {
+                Output::Send { to, message } => step.send_as(to, Item::Control(message), is_early),
+                Output::Arm { timer, wait } => step.effects.push(Output::Arm { timer: Timer::Control(timer), wait }),
+                Output::Disarm(timer) => step.effects.push(Output::Disarm(Timer::Control(timer))),
+                Output::Reply(reply) => self.answer_for_control(reply, step),
+            }
+        }
+        let Control { node, reported_term, placement_revision, .. } = &mut self.control;
+        let (term, revision) = (node.log().term(), mover::stored_revision(node.store()));
+        if let Some(leader) = node.log().leader().filter(|_| term > *reported_term) {
+            *reported_term = term;
+            self.gateway.learn(Target::Control, Lead { term, node: leader }, leader, step);
+        }
+        // After a restart, the store goes through placements that the node has left behind.
+        if std::mem::replace(placement_revision, revision) != revision
+            && let Some(placement) = mover::stored(node.store()).filter(|stored| stored.number > self.placement.number)
+        {
+            self.adopt(placement, step);
+        }
+    }
+
+    fn answer_for_control(&mut self, reply: Reply, step: &mut Step) {
+        let (Reply::Done { id, .. } | Reply::Busy { id } | Reply::NotLeader { id, .. } | Reply::Unknown { id }) = reply;
+        if self.control.plan.take_if(|plan| *plan == id).is_some() {
+            return;
+        }
+        if let Some(Origin { node, id }) = self.control.forwarded.remove(&id) {
+            let answer = if let Reply::Done { output, .. } = reply { Answer::Done(output) } else { Answer::Busy };
+            return step.send(node, Item::Answer { id, answer });
+        }
+        step.reply(match (reply, self.control.removals.remove(&id)) {
+            (Reply::Done { output, .. }, Some(node)) => {
+                Reply::Done { id, output: mover::removal_outcome(node, output) }
+            }
+            (Reply::Done { output: Ok(Response::Status(mut status)), .. }, None) => {
+                (status.revision, status.db_size) = (0, self.size());
+                Reply::Done { id, output: Ok(Response::Status(status)) }
+            }
+            (reply, _) => reply,
+        });
+    }
+}

@@ -1,0 +1,265 @@
+//! The work of a replica while it leads: it runs the shard's [`Leader`], holds watches, changes the group's members,
+//! and hands over when another replica should lead.
+
+use super::Replica;
+use crate::Planted;
+use crate::kv::shards::bundle::{Item, Lead, Step};
+use crate::kv::shards::placement::{ReplicaId, Replicas};
+use crate::kv::shards::{
+    Actions, Answer, Command, Leader, LeaderConfig, Message, Operation, Origin, Output, Shard, ShardId,
+};
+use crate::kv::watches::Watches;
+use crate::kv::{Call, Outcome, Request, Store, WatchRequest};
+use crate::replicated::{self, Response, Service};
+use proofmark_core::NodeId;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The state of a replica while it leads in one term. Gateways repeat the calls that it has not answered.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Leadership {
+    shard: ShardId,
+    pub(super) term: u64,
+    /// The tick at which it began.
+    since: u64,
+    leader: Leader,
+    /// The identifier of the last operation or watch. It begins with the term, so no restart repeats it.
+    last_id: u64,
+    /// The operations that go to the log at the end of the step.
+    queued: Vec<replicated::Operation<Command>>,
+    /// The leader's operations without a result.
+    pending: BTreeMap<u64, Operation>,
+    watches: Watches,
+    watchers: BTreeMap<u64, Origin>,
+    /// The revision at which the watches were last polled.
+    revision: u64,
+    /// The commit index at the last tick. A replica that has this entry counts as caught up.
+    recent_commit: u64,
+    /// The tick before which it begins no other transfer. It takes no writes while it waits for a successor.
+    next_transfer: u64,
+    /// The last version of the placement whose voters it has seen as the group's committed members.
+    settled_version: u64,
+}
+
+impl Leadership {
+    pub(super) fn new(shard: ShardId, term: u64, step: &mut Step) -> Self {
+        let settings = &step.settings;
+        let (shards, node, limits, planted) = (settings.shards, settings.id, settings.limits, settings.planted);
+        let mut actions = Actions::default();
+        let mut leadership = Self {
+            shard,
+            term,
+            since: step.ticks,
+            leader: Leader::new(LeaderConfig { shard, shards, node, limits, planted }, &mut actions),
+            last_id: term << 40,
+            queued: Vec::new(),
+            pending: BTreeMap::new(),
+            watches: Watches::default(),
+            watchers: BTreeMap::new(),
+            revision: 0,
+            recent_commit: u64::MAX,
+            next_transfer: 0,
+            settled_version: 0,
+        };
+        leadership.carry_out(actions, step);
+        leadership
+    }
+
+    fn carry_out(&mut self, actions: Actions, step: &mut Step) {
+        for operation in actions.operations {
+            let id = self.queue(operation.command.clone(), step);
+            self.pending.insert(id, operation);
+        }
+        let (from, sender) = (self.shard, Lead { term: self.term, node: step.settings.id });
+        for (to, message) in actions.messages {
+            step.local.push_back(Item::Transaction { from, sender, to, hops: 0, message });
+        }
+        actions.answers.into_iter().for_each(|(origin, answer)| send_answer(origin, answer, step));
+    }
+
+    /// Queues a command for the log, and returns the identifier of its operation.
+    fn queue(&mut self, command: Command, step: &mut Step) -> u64 {
+        if self.queued.is_empty() {
+            step.queued.push(self.shard);
+        }
+        self.last_id += 1;
+        self.queued.push(replicated::Operation { id: self.last_id, command });
+        self.last_id
+    }
+
+    fn watch(&mut self, origin: Origin, watch: &WatchRequest, with_previous: bool, store: &Store, step: &mut Step) {
+        if self.watches.is_full() {
+            return send_answer(origin, Answer::Busy, step);
+        }
+        self.last_id += 1;
+        self.watchers.insert(self.last_id, origin);
+        if let Some(outcome) = self.watches.start(self.last_id, watch.clone(), with_previous, step.now, store) {
+            answer_watch(&mut self.watchers, self.last_id, outcome, step);
+        }
+    }
+
+    /// Answers the watches that have waited long enough. That needs no quorum: the answer skips no event, and a leader
+    /// that is cut off steps down.
+    fn end_watches(&mut self, store: &Store, step: &mut Step) {
+        let overdue: Vec<_> = self.watches.overdue(step.now).map(|(id, watch)| (id, store.read(&watch))).collect();
+        for (id, outcome) in overdue.into_iter().chain(self.watches.take_turn()) {
+            answer_watch(&mut self.watchers, id, outcome, step);
+        }
+    }
+}
+
+/// The inputs of a leader. A replica that does not lead ignores them.
+impl Replica {
+    pub(in crate::kv::shards) fn request(&mut self, origin: Origin, call: Call, step: &mut Step) {
+        let (Some(leadership), store) = (&mut self.leadership, self.server.machine().store()) else { return };
+        match &*call.request {
+            Request::Watch(watch) => leadership.watch(origin, watch, false, store, step),
+            Request::WatchWithPrevious(watch) => leadership.watch(origin, watch, true, store, step),
+            _ => self.with_leader(step, |leader, shard, actions| leader.request(shard, origin, call, actions)),
+        }
+    }
+
+    pub(in crate::kv::shards) fn deliver(&mut self, from: ShardId, message: Message, step: &mut Step) {
+        self.with_leader(step, |leader, shard, actions| leader.receive(shard, from, message, actions));
+    }
+
+    /// Gives the log all operations of the step at once, so that they share records and messages.
+    pub(in crate::kv::shards) fn submit_queued(&mut self, step: &mut Step) {
+        let Some(leadership) = &mut self.leadership else { return };
+        let (operations, now) = (std::mem::take(&mut leadership.queued), step.now);
+        self.with_server(step, |server, inner| server.submit(now, operations, inner));
+    }
+
+    pub(in crate::kv::shards) fn watches(&self) -> usize {
+        self.leadership.as_ref().map_or(0, |leadership| leadership.watches.len())
+    }
+
+    /// Returns whether the replica leads, and the group has the voters of this version of the placement.
+    pub(in crate::kv::shards) fn has_moved_to(&self, version: u64) -> bool {
+        self.leadership.as_ref().is_some_and(|leadership| leadership.settled_version == version)
+    }
+
+    /// Does a leader's work of one tick. `is_fit` tells whether a node is up and willing to lead.
+    pub(in crate::kv::shards) fn lead(
+        &mut self,
+        replicas: &Replicas,
+        preferred: Option<NodeId>,
+        is_fit: &dyn Fn(NodeId) -> bool,
+        step: &mut Step,
+    ) {
+        let (Some(leadership), log) = (&mut self.leadership, self.server.log()) else { return };
+        leadership.end_watches(self.server.machine().store(), step);
+        let age = step.ticks - leadership.since;
+        let caught_up = std::mem::replace(&mut leadership.recent_commit, log.commit());
+        // Until it has committed an entry of its own term, its state machine may lack the latest `Place`.
+        if log.log().term(log.commit()) == log.term() && log.transferee().is_none() {
+            if self.server.machine().placed().0 < replicas.version {
+                let voters = replicas.voters.keys().copied().collect();
+                leadership.queue(Command::Place { version: replicas.version, voters }, step);
+            }
+            // Two nodes whose placements differ must not pass the leadership to and fro.
+            let preferred = preferred.filter(|_| !replicas.is_moving && age >= step.settings.election_ticks());
+            match self.successor(preferred, is_fit, caught_up, step) {
+                Some(successor) => self.transfer(successor, step),
+                None => self.change_members(step),
+            }
+        }
+        if age.is_multiple_of(REPEAT_TICKS) {
+            self.with_leader(step, Leader::repeat);
+        }
+        if age > 0 && age.is_multiple_of(EXPIRE_TICKS) {
+            self.with_leader(step, Leader::expire);
+        }
+    }
+
+    /// Gives the leader the log's reply to one of its operations.
+    pub(super) fn complete(&mut self, reply: Response<Output>, step: &mut Step) {
+        let (id, output) = match reply {
+            Response::Done { id, output } => (id, Some(output)),
+            Response::Busy { id } | Response::NotLeader { id, .. } => (id, None),
+            // The leadership has ended.
+            Response::Unknown { .. } => return,
+        };
+        if let Some(operation) = self.leadership.as_mut().and_then(|leadership| leadership.pending.remove(&id)) {
+            self.with_leader(step, |leader, shard, actions| leader.completed(shard, operation, output, actions));
+        }
+    }
+
+    pub(super) fn poll_watches(&mut self, step: &mut Step) {
+        let (Some(leadership), store) = (self.leadership.as_deref_mut(), self.server.machine().store()) else { return };
+        let Leadership { watches, watchers, revision, .. } = leadership;
+        if std::mem::replace(revision, store.revision()) != store.revision() {
+            watches.poll(store, Planted::none(), |id, outcome| answer_watch(watchers, id, outcome, step));
+        }
+    }
+
+    fn with_leader(&mut self, step: &mut Step, act: impl FnOnce(&mut Leader, &Shard, &mut Actions)) {
+        let Some(leadership) = &mut self.leadership else { return };
+        let mut actions = Actions::default();
+        act(&mut leadership.leader, self.server.machine(), &mut actions);
+        leadership.carry_out(actions, step);
+    }
+
+    /// Returns the replica to which the leader should hand over: the preferred one, or any if it must not go on. A
+    /// leader that removed itself would leave the shard without one for an election timeout.
+    fn successor(
+        &self,
+        preferred: Option<NodeId>,
+        is_fit: &dyn Fn(NodeId) -> bool,
+        caught_up: u64,
+        step: &Step,
+    ) -> Option<ReplicaId> {
+        self.leadership.as_ref().filter(|leadership| step.ticks >= leadership.next_transfer)?;
+        let (log, (version, voters)) = (self.server.log(), self.server.machine().placed());
+        let stays = |id: ReplicaId| *version == 0 || voters.contains(&id);
+        let must_go = !stays(self.id) || !is_fit(step.settings.id);
+        let has_entries = |id| log.progress(id).is_some_and(|peer| peer.matched >= caught_up);
+        let is_ready = |id| id != self.id && stays(id) && log.members().is_voter(id) && has_entries(id);
+        let wanted = self.nodes.iter().filter(|(_, node)| must_go || preferred == Some(**node));
+        let ready = wanted.filter(|(id, node)| is_ready(**id) && is_fit(**node));
+        ready.max_by_key(|(_, node)| preferred == Some(**node)).map(|(id, _)| *id)
+    }
+
+    fn transfer(&mut self, successor: ReplicaId, step: &mut Step) {
+        let Some(leadership) = &mut self.leadership else { return };
+        leadership.next_transfer = step.ticks + TRANSFER_PAUSE * step.settings.election_ticks();
+        let inner = self.server.transfer(step.now, successor);
+        self.react(inner, step);
+    }
+
+    /// Moves the members of the log towards those of the last `Place`. The leader itself stays until it has handed over.
+    fn change_members(&mut self, step: &mut Step) {
+        let (version, voters) = self.server.machine().placed();
+        if self.has_moved_to(*version) {
+            return;
+        }
+        let (version, voters) = (*version, voters.clone());
+        let with_leader = voters.iter().copied().chain([self.id]).collect();
+        let inner = self.server.set_members(step.now, with_leader, BTreeSet::new());
+        self.react(inner, step);
+        let status = self.server.status();
+        if let Some(leadership) = &mut self.leadership
+            && status.is_settled
+            && status.voters == voters
+            && status.learners.is_empty()
+        {
+            leadership.settled_version = version;
+        }
+    }
+}
+
+fn answer_watch(watchers: &mut BTreeMap<u64, Origin>, id: u64, outcome: Outcome, step: &mut Step) {
+    if let Some(origin) = watchers.remove(&id) {
+        send_answer(origin, Answer::Done(outcome), step);
+    }
+}
+
+fn send_answer(Origin { node, id }: Origin, answer: Answer, step: &mut Step) {
+    step.send(node, Item::Answer { id, answer });
+}
+
+/// The ticks between two calls of [`Leader::repeat`].
+const REPEAT_TICKS: u64 = 5;
+/// The ticks between two calls of [`Leader::expire`].
+const EXPIRE_TICKS: u64 = 25;
+/// The election timeouts between two transfers that a leader begins.
+const TRANSFER_PAUSE: u64 = 5;
