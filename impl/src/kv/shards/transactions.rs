@@ -11,6 +11,8 @@ mod locks;
 mod queue;
 mod sessions;
 mod shard;
+#[cfg(test)]
+mod tests;
 mod work;
 
 pub use leader::{Leader, LeaderConfig};
