@@ -11,6 +11,7 @@ mod lockers;
 mod random;
 mod settings;
 mod shrink;
+mod unsharded;
 mod upgrade;
 mod world;
 
@@ -24,7 +25,7 @@ use crate::{Load, locks, mutants, paxos_trace};
 use proofmark_conform::links::{Link, judge_seeds};
 use proofmark_conform::outcome::Conformance;
 use proofmark_conform::sim::Fault;
-use proofmark_impl::kv::{Entry, Protocol};
+use proofmark_impl::kv::{Entry, Node, Protocol};
 use proofmark_impl::paxos::Paxos;
 use proofmark_impl::raft::Raft;
 use proofmark_registry::service::{Plan, Suite, Watch};
@@ -32,7 +33,8 @@ use proofmark_registry::{InputError, MutantEntry};
 use std::ops::ControlFlow;
 use std::panic::{catch_unwind, resume_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
-use world::{NewRecorder, World};
+use unsharded::Unsharded;
+use world::NewRecorder;
 
 pub(crate) struct Simulator(pub(crate) Load);
 
@@ -119,18 +121,18 @@ fn run(faults: &proofmark_scenario::Plan, Part { protocol, load, plan, .. }: &Pa
     let needs_trace = plan.keeps_recordings || plan.links.contains(&Link::L2);
     match protocol {
         Protocol::Raft => {
-            let new: NewRecorder<Raft<Entry>> = match load {
+            let new: NewRecorder<Node<Raft<Entry>>> = match load {
                 Load::Store => |id, trace| Box::new(Recorder::new(id, move |line| drop(trace.send(line)))),
                 Load::Locks => |_, trace| Box::new(locks::trace::Recorder::new(move |line| drop(trace.send(line)))),
             };
-            World::new(faults, *load, planted, needs_trace.then_some(new)).run()
+            Unsharded::world(faults, *load, planted, needs_trace.then_some(new)).run()
         }
         Protocol::Paxos => {
-            let new: NewRecorder<Paxos<Entry>> = match load {
+            let new: NewRecorder<Node<Paxos<Entry>>> = match load {
                 Load::Store => |id, trace| Box::new(paxos_trace::Recorder::new(id, move |line| drop(trace.send(line)))),
                 Load::Locks => |_, trace| Box::new(locks::trace::Recorder::new(move |line| drop(trace.send(line)))),
             };
-            let mut world = World::new(faults, *load, planted, needs_trace.then_some(new));
+            let mut world = Unsharded::world(faults, *load, planted, needs_trace.then_some(new));
             for host in &mut world.hosts {
                 host.config.server.log.planted = mutants::planted(mutants::OF_PAXOS, plan.mutant);
             }

@@ -2,12 +2,12 @@
 
 use super::faults::Endpoint;
 use super::hosts::HostEvent;
-use super::world::{Caller, Event, World};
+use super::world::{Caller, Event, System, World};
 use crate::history::{LAST_VOTER, refuses_last_voter};
 use crate::recording::{Completion, REMOVAL};
 use crate::workload::Workload;
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Call, Consensus, Node, Outcome, Rejection, Request, Response, SnapshotResponse};
+use proofmark_impl::kv::{Call, Outcome, Rejection, Request, Response, SnapshotResponse};
 use proofmark_impl::replicated::{Response as Reply, Service};
 use std::time::Duration;
 
@@ -67,7 +67,7 @@ impl Client {
     }
 }
 
-impl<L: Consensus> World<L> {
+impl<S: System> World<S> {
     pub(super) fn open_session(&mut self, index: usize) {
         self.clients[index].call = Some(Request::SessionOpen.into());
         self.attempt(index);
@@ -150,7 +150,7 @@ impl<L: Consensus> World<L> {
         client.begin(request);
         client.operation = Some(operation);
         // The driver asks this before it passes a call on to its node.
-        if client.call.as_ref().is_some_and(|call| Node::<L>::validate(call).is_err()) {
+        if client.call.as_ref().is_some_and(|call| S::Node::validate(call).is_err()) {
             self.recording.operations[operation].completion = Completion::Invalid;
             return self.proceed(index);
         }
@@ -182,8 +182,7 @@ impl<L: Consensus> World<L> {
         }
         client.has_finished = true;
         for id in client.workload.removed().to_owned() {
-            self.crash(id);
-            self.hosts[id.index()].is_retired = true;
+            self.retire(id);
             self.recording.count(REMOVAL);
             self.recording.note(self.now, format_args!("node {id} is removed"));
         }

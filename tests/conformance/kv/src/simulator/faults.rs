@@ -5,12 +5,11 @@
 
 use super::random::{Draw, Stream};
 use super::settings::Settings;
-use super::world::{Caller, Event, World};
+use super::world::{Caller, Event, System, World};
 use crate::Load;
 use crate::recording::{PAUSE, POWER_LOSS};
 use proofmark_conform::sim::Fault as Fired;
 use proofmark_core::{NodeId, Wait};
-use proofmark_impl::kv::Consensus;
 use proofmark_scenario::{Fault, FaultKind, Nemesis, Plan, Rng};
 use std::time::Duration;
 
@@ -86,7 +85,7 @@ impl ActiveFault {
     }
 }
 
-impl<L: Consensus> World<L> {
+impl<S: System> World<S> {
     pub(super) fn schedule_faults(&mut self) {
         for (index, fault) in self.plan.faults.clone().iter().enumerate() {
             if fault.kind.has_duration() {
@@ -130,7 +129,7 @@ impl<L: Consensus> World<L> {
     }
 
     /// Sends an event through the network, which may lose, duplicate or delay it. Returns the number of copies.
-    pub(super) fn transmit(&mut self, from: Endpoint, to: Endpoint, event: &Event<L>) -> usize {
+    pub(super) fn transmit(&mut self, from: Endpoint, to: Endpoint, event: &Event<S::Node>) -> usize {
         let mut latencies = vec![self.rng.wait(LATENCY)];
         for fault in self.active_faults.iter_mut().filter(|fault| fault.affects_link(from, to)) {
             let fired = match fault.kind {
@@ -206,7 +205,7 @@ impl<L: Consensus> World<L> {
 
     /// Returns the nodes in the order of [`ROLES`]. While no node leads, any one stands for the leader.
     fn nodes_by_role(&self, rng: &mut Rng) -> Vec<NodeId> {
-        let leads = |id: &NodeId| self.hosts[id.index()].node().is_some_and(|node| node.log().leads());
+        let leads = |id: &NodeId| self.hosts[id.index()].node().is_some_and(S::leads);
         let (mut nodes, leaders): (Vec<_>, Vec<_>) = (self.ids().collect(), self.ids().filter(leads).collect());
         let leader = rng.one_of(if leaders.is_empty() { &nodes } else { &leaders });
         nodes.rotate_left(leader.index());
@@ -246,7 +245,7 @@ const LONGEST_SYNC: Duration = Duration::from_millis(12);
 mod tests {
     use super::*;
     use crate::recording::Recording;
-    use crate::simulator::world::Bugs;
+    use crate::simulator::unsharded::{Bugs, Unsharded};
     use proofmark_impl::kv::Entry;
     use proofmark_impl::raft::Raft;
 
@@ -255,7 +254,7 @@ mod tests {
         let fits = |settings: Settings| settings.node_count() == 4 && settings.outdated.is_none();
         let seed = (0..100).find(|&seed| fits(Settings::draw(seed, Load::Store))).unwrap();
         let text = format!(r#"{{"version":1,"seed":{seed},"duration_ms":3000,"faults":[{faults}]}}"#);
-        World::<Raft<Entry>>::new(&Plan::from_json(&text).unwrap(), Load::Store, Bugs::default(), None).run()
+        Unsharded::<Raft<Entry>>::world(&Plan::from_json(&text).unwrap(), Load::Store, Bugs::default(), None).run()
     }
 
     #[test]

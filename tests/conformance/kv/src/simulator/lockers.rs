@@ -3,13 +3,13 @@
 
 use super::faults::Endpoint;
 use super::hosts::HostEvent;
-use super::world::{Caller, Event, World};
+use super::world::{Caller, Event, System, World};
 use crate::locks::history::{CRASHED, PAUSED, RECOVERED, REFUSED};
 use crate::locks::{ABSENCE, LOCKS, Mishap, Mix, Turn};
 use crate::workload::pick;
 use proofmark_conform::sim::SimRng;
 use proofmark_core::{NodeId, Time};
-use proofmark_impl::kv::{self, Consensus, Outcome};
+use proofmark_impl::kv::{self, Outcome};
 use proofmark_impl::locks::service::{Mode, Phase, Request, Response, Session, Status, Ticket};
 use proofmark_impl::replicated::Response as Reply;
 use std::time::Duration;
@@ -110,7 +110,7 @@ impl Locker {
     }
 }
 
-impl<L: Consensus> World<L> {
+impl<S: System> World<S> {
     pub(super) fn locker_event(&mut self, number: usize, event: LockerEvent) {
         let locker = &self.lockers[number];
         match event {

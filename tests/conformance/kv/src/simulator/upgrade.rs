@@ -3,8 +3,8 @@
 //! All nodes run the same code. An outdated one only reports version 3, and gets no calls of version 4.
 
 use super::faults::FaultEvent;
+use super::unsharded::Unsharded;
 use super::world::{Event, World};
-use crate::recording::violation;
 use crate::specification::needs_version_4;
 use proofmark_core::{Core, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::kv::{Command, Consensus, Entry, Node, Outcome, Rejection, Request, Response, Role};
@@ -27,9 +27,11 @@ pub(super) struct Knowledge {
     peers: BTreeMap<NodeId, u16>,
     /// Whether it has acknowledged a write of version 4, or can only lead with such a write in its log.
     is_in_use: bool,
+    /// Its operations that are writes of version 4 and have no result.
+    pub(super) writes: BTreeSet<u64>,
 }
 
-impl<L: Consensus> World<L> {
+impl<L: Consensus> World<Unsharded<L>> {
     pub(super) fn is_outdated(&self, id: NodeId) -> bool {
         self.settings.outdated.is_some_and(|(node, until)| node == id && self.now < until)
     }
@@ -39,17 +41,19 @@ impl<L: Consensus> World<L> {
         let is_up = |peer: &NodeId| self.hosts[peer.index()].node().is_some() && !self.are_partitioned(id, *peer);
         let version = |peer| (peer, if self.is_outdated(peer) { 3 } else { 4 });
         known.peers = self.ids().filter(|peer| *peer != id).filter(is_up).map(version).collect();
-        known.is_in_use |= self.upgrade == Upgrade::Acknowledged && !node.log().leads();
+        known.is_in_use |= self.system.upgrade == Upgrade::Acknowledged && !node.log().leads();
         node.set_peer_versions(&known.peers);
     }
 
     /// Checks a node that has got a write of version 4. If that is the first in any log, the node must have seen each
     /// member at that version, except those that have never started.
     pub(super) fn check_first_use(&mut self, id: NodeId, node: &Node<L>, known: &Knowledge) {
-        if self.upgrade > Upgrade::Unused || !(self.commands)(node.log()).iter().flatten().any(is_of_version_4) {
+        if self.system.upgrade > Upgrade::Unused
+            || !(self.system.commands)(node.log()).iter().flatten().any(is_of_version_4)
+        {
             return;
         }
-        self.upgrade = Upgrade::Logged;
+        self.system.upgrade = Upgrade::Logged;
         for member in
             started_members(node).into_iter().chain(known.peers.keys().copied().filter(|peer| is_in_log(node, *peer)))
         {
@@ -71,11 +75,13 @@ impl<L: Consensus> World<L> {
         match outcome {
             Ok(_) => {
                 // The followers do not know yet that the write is committed. A fault of the plan rarely hits this moment.
-                if self.upgrade < Upgrade::Acknowledged && self.settings.outdated.is_some() && self.settings.fails_over
+                if self.system.upgrade < Upgrade::Acknowledged
+                    && self.settings.outdated.is_some()
+                    && self.settings.fails_over
                 {
                     self.schedule(Duration::ZERO, Event::Fault(FaultEvent::Failover(id)));
                 }
-                (self.upgrade, known.is_in_use) = (Upgrade::Acknowledged, true);
+                (self.system.upgrade, known.is_in_use) = (Upgrade::Acknowledged, true);
             }
             Err(Rejection::NotUpgraded(member)) => {
                 let is_up = known.peers.contains_key(member);
@@ -89,12 +95,6 @@ impl<L: Consensus> World<L> {
             }
             Err(_) => {}
         }
-    }
-
-    /// Fails the run, unless it has failed already.
-    pub(super) fn fail(&mut self, property: &str, observed: std::fmt::Arguments<'_>) {
-        let observed = format!("at {:.6}, {observed}", self.now.as_secs_f64());
-        self.recording.failure.get_or_insert(violation(property, observed));
     }
 }
 

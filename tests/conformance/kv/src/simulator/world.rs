@@ -2,33 +2,31 @@
 
 use super::clients::{Client, ClientEvent};
 use super::faults::{ActiveFault, FaultEvent, LATENCY};
-use super::hosts::{Host, HostEvent};
+use super::hosts::{Host, HostEvent, Process};
 use super::lockers::{Locker, LockerEvent};
 use super::random::{Draw, Stream};
 use super::settings::Settings;
-use super::upgrade::Upgrade;
-use crate::recording::Recording;
-use crate::specification::State;
-use crate::{Load, locks, mutants, workload};
+use crate::recording::{Recording, violation};
+use crate::{locks, workload};
 use proofmark_conform::outcome::FoundDivergence;
 use proofmark_core::{Core, NodeId};
 use proofmark_impl::Planted;
 use proofmark_impl::drive::Observer;
-use proofmark_impl::kv::{Bug, Config, Consensus, Entry, Node, Store};
+use proofmark_impl::kv::{Call, Outcome, Request};
 use proofmark_impl::locks::fence::Mark;
 use proofmark_impl::locks::service;
-use proofmark_impl::replicated::Sessions;
-use proofmark_mapping_replicated_log::{Inspect, compare_disks};
+use proofmark_impl::replicated::Service;
 use proofmark_scenario::{Plan, Rng};
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
-pub(super) struct World<L: Consensus> {
+pub(super) struct World<S: System> {
+    pub(super) system: S,
     pub(super) now: Duration,
     pub(super) rng: Rng,
     pub(super) settings: Settings,
-    pub(super) hosts: Vec<Host<L>>,
+    pub(super) hosts: Vec<Host<S>>,
     pub(super) clients: Vec<Client>,
     pub(super) lockers: Vec<Locker>,
     /// The fence of each lock's resource.
@@ -38,31 +36,67 @@ pub(super) struct World<L: Consensus> {
     pub(super) active_faults: Vec<ActiveFault>,
     pub(super) recording: Recording,
     pub(super) trace: (Sender<String>, Receiver<String>),
-    pub(super) new_recorder: Option<NewRecorder<L>>,
-    /// It replays the log on a correct state machine, so it is left out if that has a planted bug.
-    pub(super) compare_disks: Option<CompareDisks<L>>,
-    /// Returns the commands of a log after its snapshot.
-    pub(super) commands: fn(&L) -> Vec<Option<Entry>>,
-    pub(super) upgrade: Upgrade,
+    pub(super) new_recorder: Option<NewRecorder<S::Node>>,
     /// The future events, by their time and a serial number.
-    queue: BTreeMap<(Duration, u64), Event<L>>,
+    queue: BTreeMap<(Duration, u64), Event<S::Node>>,
     serial: u64,
 }
 
-/// Makes an observer that sends the lines of a node's trace to a channel.
-pub(super) type NewRecorder<L> = fn(NodeId, Sender<String>) -> Box<dyn Observer<Node<L>>>;
+/// A kind of node that serves the store's API, with the checks that look into it. A value is the state of those checks.
+pub(super) trait System: Sized {
+    type Node: Service<Command = Call, Output = Outcome>;
+    /// The facts that the checks keep about a process, and forget when it crashes.
+    type Knowledge: Default;
 
-/// The function [`compare_disks`] for a node of the store.
-type CompareDisks<L> = fn(
-    &Config<<L as Core>::Config>,
-    &<L as Core>::Config,
-    &[<L as Core>::Record],
-    &[<L as Core>::Record],
-) -> Result<(), String>;
+    /// Returns whether a timer is the node's tick, at which a driver does its periodic work.
+    fn is_tick(timer: &Timer<Self>) -> bool;
+
+    /// Returns whether a node can have the role `leader` in a fault plan.
+    fn leads(node: &Self::Node) -> bool;
+
+    /// Tells a node what a driver would. It is called when the node starts, and before each tick.
+    fn inform(world: &mut World<Self>, process: &mut Process<Self>);
+
+    /// Returns whether the members have nothing left to do, once all clients have finished.
+    fn has_converged(world: &World<Self>) -> bool;
+
+    /// Returns the violation of a run that has not settled in time.
+    fn stall(world: &World<Self>) -> FoundDivergence {
+        world.stalled_clients()
+    }
+
+    /// Returns whether a client would not send a request to a node, after their handshake.
+    fn lacks(_: &World<Self>, _: NodeId, _: &Request) -> bool {
+        false
+    }
+
+    /// Checks the disk of a node. It is called when the node starts, and at the end of the run.
+    fn check_recovery(_: &mut World<Self>, _: NodeId) {}
+
+    /// Observes a node after each step.
+    fn stepped(_: &mut World<Self>, _: &mut Process<Self>) {}
+
+    /// Observes a message that a node sends to another.
+    fn sending(_: &mut World<Self>, _: NodeId, _: &Message<Self>) {}
+
+    /// Observes a node that has taken the operation with this identifier.
+    fn called(_: &mut World<Self>, _: &mut Process<Self>, _: u64, _: &Request) {}
+
+    /// Observes the result of that operation.
+    fn answered(_: &mut World<Self>, _: &mut Process<Self>, _: u64, _: &Outcome) {}
+}
+
+pub(super) type Config<S> = <<S as System>::Node as Core>::Config;
+pub(super) type Message<S> = <<S as System>::Node as Core>::Message;
+pub(super) type Record<S> = <<S as System>::Node as Core>::Record;
+pub(super) type Timer<S> = <<S as System>::Node as Core>::Timer;
+
+/// Makes an observer that sends the lines of a node's trace to a channel.
+pub(super) type NewRecorder<N> = fn(NodeId, Sender<String>) -> Box<dyn Observer<N>>;
 
 #[derive(Clone)]
-pub(super) enum Event<L: Consensus> {
-    Host(NodeId, HostEvent<L>),
+pub(super) enum Event<N: Core> {
+    Host(NodeId, HostEvent<N>),
     Client(usize, ClientEvent),
     Locker(usize, LockerEvent),
     Fault(FaultEvent),
@@ -75,53 +109,34 @@ pub(super) enum Caller {
     Locker(usize),
 }
 
-/// The bugs of the node and of the lock service.
-pub(super) type Bugs = (Planted<Bug>, Planted<service::Bug>);
-
-impl<L: Consensus> World<L> {
-    pub(super) fn new(plan: &Plan, load: Load, planted: Bugs, new_recorder: Option<NewRecorder<L>>) -> Self
-    where
-        L: Inspect<Entry>,
-    {
-        let seed = plan.seed;
-        let mut settings = Settings::draw(seed, load);
-        // With this bug, a node would hide keys that it does not have, and panic before a client sees anything.
-        settings.deletes_in_steps &= !planted.0.is(Bug::DeletedKeysStayAttached);
-        let nodes = settings.nodes();
-        let clients = workload::clients(seed, load, &nodes, PACE).into_iter().map(Client::new).collect();
-        let host = |id, founders| Host::new(id, founders, &settings, planted);
-        let mut hosts: Vec<_> = nodes.founders.keys().map(|&id| host(id, nodes.founders.clone())).collect();
-        hosts.extend(nodes.spare.map(|(id, _)| host(id, BTreeMap::new())));
-        let mut mix = locks::Mix::draw(seed, false);
-        // This bug cuts lock-delays short too, which would be reported before any overlap of holders.
-        if planted.1.is(service::Bug::FailoverGivesNoLease) {
-            mix = mix.without_delays();
-        }
-        let initial = State::new(&nodes.founders, settings.store.quota_bytes);
+impl<S: System> World<S> {
+    /// Returns a world with a host for each configuration, and without clients.
+    pub(super) fn with_hosts(system: S, plan: &Plan, settings: &Settings, configs: Vec<Config<S>>) -> Self {
         Self {
+            system,
             now: Duration::ZERO,
-            rng: Stream::Timing.of(seed, 0),
-            settings,
-            hosts,
-            clients,
-            lockers: (0..locks::CLIENTS)
-                .filter(|_| load == Load::Locks)
-                .map(|number| Locker::new(seed, number, mix.clone()))
-                .collect(),
-            fences: locks::LOCKS.map(|lock| (lock, Mark::default().with_planted(planted.1))).into(),
-            planted_in_locks: planted.1,
+            rng: Stream::Timing.of(plan.seed, 0),
+            settings: *settings,
+            hosts: configs.into_iter().map(Host::new).collect(),
+            clients: Vec::new(),
+            lockers: Vec::new(),
+            fences: BTreeMap::new(),
+            planted_in_locks: Planted::none(),
             plan: plan.clone(),
             active_faults: Vec::new(),
-            recording: Recording { initial, log: format!("{settings:?}\n"), ..Recording::default() },
+            recording: Recording { log: format!("{settings:?}\n"), ..Recording::default() },
             trace: channel(),
-            new_recorder,
-            compare_disks: (!mutants::is_in_state_machine(planted))
-                .then_some(compare_disks::<Node<L>, L, Sessions<Store>>),
-            commands: L::commands,
-            upgrade: Upgrade::Unused,
+            new_recorder: None,
             queue: BTreeMap::new(),
             serial: 0,
         }
+    }
+
+    /// Adds the clients of the lock service.
+    pub(super) fn add_lockers(&mut self, mix: &locks::Mix, planted: Planted<service::Bug>) {
+        self.lockers = (0..locks::CLIENTS).map(|number| Locker::new(self.plan.seed, number, mix.clone())).collect();
+        self.fences = locks::LOCKS.map(|lock| (lock, Mark::default().with_planted(planted))).into();
+        self.planted_in_locks = planted;
     }
 
     pub(super) fn run(mut self) -> Recording {
@@ -131,36 +146,42 @@ impl<L: Consensus> World<L> {
         self.schedule_faults();
         let deadline = self.end_of_faults() + RECOVERY_LIMIT;
         while !self.has_settled() {
-            let next = self.queue.pop_first().filter(|((at, _), _)| *at < deadline);
-            let Some(((at, serial), event)) = next else {
-                self.recording.failure = self.recording.failure.take().or_else(|| Some(self.stall()));
+            if !self.take_event_before(deadline) {
+                self.recording.failure = self.recording.failure.take().or_else(|| Some(S::stall(&self)));
                 break;
-            };
-            self.now = at;
-            match event {
-                Event::Host(id, _) if self.hosts[id.index()].paused_until > at => {
-                    let jitter = self.rng.time_below(LATENCY.most);
-                    self.queue.insert((self.hosts[id.index()].paused_until + jitter, serial), event);
-                }
-                Event::Host(id, event) => self.host_event(id, serial, event),
-                Event::Client(client, event) => self.client_event(client, serial, event),
-                Event::Locker(locker, event) => self.locker_event(locker, event),
-                Event::Fault(event) => self.fault_event(event),
             }
         }
-        self.ids().for_each(|id| self.check_recovery(id));
+        self.ids().for_each(|id| S::check_recovery(&mut self, id));
         self.recording.trace = self.trace.1.try_iter().map(|line| line + "\n").collect();
         self.recording
     }
 
+    /// Takes the next event, and returns whether there was one before the deadline.
+    pub(super) fn take_event_before(&mut self, deadline: Duration) -> bool {
+        let Some(next) = self.queue.first_entry().filter(|next| next.key().0 < deadline) else { return false };
+        let ((at, serial), event) = next.remove_entry();
+        self.now = at;
+        match event {
+            Event::Host(id, _) if self.hosts[id.index()].paused_until > at => {
+                let jitter = self.rng.time_below(LATENCY.most);
+                self.queue.insert((self.hosts[id.index()].paused_until + jitter, serial), event);
+            }
+            Event::Host(id, event) => self.host_event(id, serial, event),
+            Event::Client(client, event) => self.client_event(client, serial, event),
+            Event::Locker(locker, event) => self.locker_event(locker, event),
+            Event::Fault(event) => self.fault_event(event),
+        }
+        true
+    }
+
     /// Schedules an event, and returns its serial number, which is never 0.
-    pub(super) fn schedule(&mut self, after: Duration, event: Event<L>) -> u64 {
+    pub(super) fn schedule(&mut self, after: Duration, event: Event<S::Node>) -> u64 {
         self.serial += 1;
         self.queue.insert((self.now + after, self.serial), event);
         self.serial
     }
 
-    pub(super) fn ids(&self) -> impl Iterator<Item = NodeId> + use<L> {
+    pub(super) fn ids(&self) -> impl Iterator<Item = NodeId> + use<S> {
         (0..self.hosts.len() as u16).map(NodeId)
     }
 
@@ -168,8 +189,14 @@ impl<L: Consensus> World<L> {
         NodeId(self.rng.below(self.hosts.len() as u64) as u16)
     }
 
-    /// Returns the violation of a run that has not settled.
-    fn stall(&self) -> FoundDivergence {
+    /// Fails the run, unless it has failed already.
+    pub(super) fn fail(&mut self, property: &str, observed: std::fmt::Arguments<'_>) {
+        let observed = format!("at {:.6}, {observed}", self.now.as_secs_f64());
+        self.recording.failure.get_or_insert(violation(property, observed));
+    }
+
+    /// Returns the violation of a run that has not settled, by the clients that have not finished.
+    pub(super) fn stalled_clients(&self) -> FoundDivergence {
         let clients = self.clients.iter().enumerate().filter(|(_, client)| !client.has_finished);
         let unfinished: Vec<_> = clients.map(|(number, client)| (number, &*client.workload)).collect();
         match self.lockers.iter().filter(|locker| !locker.has_finished()).count() {
@@ -178,16 +205,12 @@ impl<L: Consensus> World<L> {
         }
     }
 
-    /// Returns whether all clients have finished, and all members have the same revision.
     fn has_settled(&self) -> bool {
-        let members = self.hosts.iter().filter(|host| !host.is_retired);
-        let revisions = members.map(|host| host.node().map(|node| node.store().revision()));
         self.clients.iter().all(|client| client.has_finished)
             && self.lockers.iter().all(Locker::has_finished)
-            && revisions.clone().min() == revisions.max()
+            && S::has_converged(self)
     }
 }
 
-const PACE: Duration = Duration::from_millis(100);
 /// The time after the last fault within which a run must settle.
-const RECOVERY_LIMIT: Duration = Duration::from_secs(15);
+pub(super) const RECOVERY_LIMIT: Duration = Duration::from_secs(15);

@@ -5,47 +5,46 @@
 
 use super::{HostEvent, Process};
 use crate::simulator::random::Draw;
-use crate::simulator::world::{Event, World};
+use crate::simulator::world::{Event, Message, Record, System, World};
 use proofmark_core::{Input, NodeId};
-use proofmark_impl::kv::Consensus;
 use proofmark_impl::replicated::{Prepared, Service, Task};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The tasks of a process.
-pub(super) struct Background<L: Consensus> {
+pub(super) struct Background<S: System> {
     /// Whether a tick has passed since the node last looked after its snapshots.
     pub(super) is_due: bool,
     /// The tasks on snapshots, by the serial number of the event that ends them.
-    tasks: BTreeMap<u64, Task<Prepared<L::Message>>>,
+    tasks: BTreeMap<u64, Task<Prepared<Message<S>>>>,
     /// Their results, which wait for the end of a write.
-    results: Vec<Prepared<L::Message>>,
-    checkpoint: Option<RunningCheckpoint<L>>,
+    results: Vec<Prepared<Message<S>>>,
+    checkpoint: Option<RunningCheckpoint<S>>,
 }
 
 /// A checkpoint that goes with a write. It replaces the records of that write and of all before it.
-pub(super) enum Checkpoint<L: Consensus> {
-    Taken(Vec<L::Record>),
-    Begun(Task<Vec<L::Record>>),
+pub(super) enum Checkpoint<S: System> {
+    Taken(Vec<Record<S>>),
+    Begun(Task<Vec<Record<S>>>),
 }
 
-struct RunningCheckpoint<L: Consensus> {
+struct RunningCheckpoint<S: System> {
     /// The serial number of the event that ends it.
     serial: u64,
-    task: Task<Vec<L::Record>>,
+    task: Task<Vec<Record<S>>>,
     /// The number of records on the disk that it replaces.
     replaced: usize,
 }
 
-impl<L: Consensus> Default for Background<L> {
+impl<S: System> Default for Background<S> {
     fn default() -> Self {
         Self { is_due: false, tasks: BTreeMap::new(), results: Vec::new(), checkpoint: None }
     }
 }
 
-impl<L: Consensus> Process<L> {
+impl<S: System> Process<S> {
     /// Looks after snapshots between two writes, and may return a checkpoint for the next one.
-    pub(super) fn maintain(&mut self, world: &mut World<L>) -> Option<Checkpoint<L>> {
+    pub(super) fn maintain(&mut self, world: &mut World<S>) -> Option<Checkpoint<S>> {
         let (now, in_background) = (self.clock(world), world.settings.in_background);
         if std::mem::take(&mut self.background.is_due) && in_background {
             let task = self.node.maintain(now, &mut self.effects);
@@ -69,7 +68,7 @@ impl<L: Consensus> Process<L> {
     }
 
     /// Lets the node withhold the last part of a snapshot until it is decoded.
-    pub(super) fn screen(&mut self, world: &mut World<L>, from: NodeId, message: &mut L::Message) {
+    pub(super) fn screen(&mut self, world: &mut World<S>, from: NodeId, message: &mut Message<S>) {
         if world.settings.in_background {
             let task = self.node.screen(self.clock(world), from, message);
             self.spawn(world, task);
@@ -77,7 +76,7 @@ impl<L: Consensus> Process<L> {
     }
 
     /// Puts a write that has been synced on the disk.
-    pub(super) fn store(&mut self, world: &mut World<L>, records: Vec<L::Record>, checkpoint: Option<Checkpoint<L>>) {
+    pub(super) fn store(&mut self, world: &mut World<S>, records: Vec<Record<S>>, checkpoint: Option<Checkpoint<S>>) {
         let host = &mut world.hosts[self.id.index()];
         host.full_log.extend_from_slice(&records);
         host.disk.extend(records);
@@ -95,7 +94,7 @@ impl<L: Consensus> Process<L> {
         }
     }
 
-    pub(super) fn end_task(&mut self, world: &mut World<L>, serial: u64) {
+    pub(super) fn end_task(&mut self, world: &mut World<S>, serial: u64) {
         let Background { tasks, results, checkpoint, .. } = &mut self.background;
         results.extend(tasks.remove(&serial).map(|task| task()));
         // A checkpoint fails if the disk is full.
@@ -112,7 +111,7 @@ impl<L: Consensus> Process<L> {
     }
 
     /// Gives the node the results of its tasks. Returns a checkpoint as soon as one has installed a snapshot.
-    fn take_results(&mut self, world: &mut World<L>) -> Option<Vec<L::Record>> {
+    fn take_results(&mut self, world: &mut World<S>) -> Option<Vec<Record<S>>> {
         while let Some(result) = self.background.results.pop() {
             let Some((from, message)) = self.node.finish(result) else { continue };
             self.record(|recorder| recorder.receiving(from, &message));
@@ -125,13 +124,13 @@ impl<L: Consensus> Process<L> {
         None
     }
 
-    fn spawn(&mut self, world: &mut World<L>, task: Option<Task<Prepared<L::Message>>>) {
+    fn spawn(&mut self, world: &mut World<S>, task: Option<Task<Prepared<Message<S>>>>) {
         if let Some(task) = task {
             self.background.tasks.insert(self.schedule_end(world), task);
         }
     }
 
-    fn schedule_end(&self, world: &mut World<L>) -> u64 {
+    fn schedule_end(&self, world: &mut World<S>) -> u64 {
         let longest = Duration::from_millis(world.rng.one_of(&[10, 50, 50, 500]));
         let time = world.rng.time_below(longest);
         world.schedule(time, Event::Host(self.id, HostEvent::TaskEnded))
