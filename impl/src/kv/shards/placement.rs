@@ -4,7 +4,8 @@ use super::ShardId;
 use proofmark_core::NodeId;
 use proofmark_ring::{Member, Ring, hash};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, VecDeque};
 
 /// The identifier of a replica in its shard's Raft group. A shard never uses one twice, so a node that gets a shard back
 /// is a new server to Raft, and cannot break the promises of a replica that it has deleted.
@@ -107,28 +108,53 @@ impl Placement {
     /// Returns the node that should lead each shard.
     ///
     /// A hash picks one of each shard's voters, so that a small change of the placement changes few leaders. Shards then
-    /// pass to other voters, as long as one of these leads at least two shards fewer.
+    /// pass along chains of voters until the numbers are as even as the placement allows.
     pub(super) fn preferred_leaders(&self) -> Vec<NodeId> {
-        let pick = |(shard, replicas): (ShardId, &Replicas)| {
+        let mut led = BTreeMap::<NodeId, Vec<usize>>::new();
+        for (shard, replicas) in self.iter() {
+            replicas.voters.values().for_each(|node| _ = led.entry(*node).or_default());
             let rank = |node: &NodeId| hash([shard.0.to_le_bytes(), node.0.to_le_bytes()].as_flattened());
-            replicas.voters.values().copied().min_by_key(rank).expect("a shard has a voter")
-        };
-        let mut leaders: Vec<_> = self.iter().map(pick).collect();
-        let mut loads = BTreeMap::<NodeId, usize>::new();
-        leaders.iter().for_each(|leader| *loads.entry(*leader).or_default() += 1);
-        // Each change lowers the sum of the squares of the loads, so this ends.
-        let mut has_changed = true;
+            let leader = replicas.voters.values().copied().min_by_key(rank).expect("a shard has a voter");
+            led.entry(leader).or_default().push(shard.index());
+        }
+        // Each chain lowers the sum of the squares of the numbers, so this ends.
+        let (nodes, mut has_changed) = (Vec::from_iter(led.keys().copied()), true);
         while std::mem::take(&mut has_changed) {
-            for (leader, replicas) in leaders.iter_mut().zip(&self.shards) {
-                let loaded = replicas.voters.values().map(|node| (loads.get(node).copied().unwrap_or(0), *node));
-                if let Some((load, other)) = loaded.min().filter(|(load, _)| load + 2 <= loads[leader]) {
-                    loads.insert(other, load + 1);
-                    loads.entry(*leader).and_modify(|load| *load -= 1);
-                    (*leader, has_changed) = (other, true);
+            nodes.iter().for_each(|node| has_changed |= self.relieve(*node, &mut led));
+        }
+        let mut leaders = vec![NodeId::default(); self.shards.len()];
+        led.iter().for_each(|(node, shards)| shards.iter().for_each(|shard| leaders[*shard] = *node));
+        leaders
+    }
+
+    /// Looks for the shortest chain from a node to one that leads at least two shards fewer, in which each node leads a
+    /// shard with a voter on the next. Passes these shards on, and returns whether there is such a chain.
+    fn relieve(&self, first: NodeId, led: &mut BTreeMap<NodeId, Vec<usize>>) -> bool {
+        let is_end = |shards: &Vec<usize>| shards.len() + 2 <= led[&first].len();
+        let (mut queue, mut reached) = (VecDeque::from([first]), BTreeMap::from([(first, None)]));
+        if !led.values().any(is_end) {
+            return false;
+        }
+        let mut last = loop {
+            let Some(node) = queue.pop_front() else { return false };
+            if is_end(&led[&node]) {
+                break node;
+            }
+            for &shard in &led[&node] {
+                for &next in self.shards[shard].voters.values() {
+                    if let Entry::Vacant(entry) = reached.entry(next) {
+                        entry.insert(Some((node, shard)));
+                        queue.push_back(next);
+                    }
                 }
             }
+        };
+        while let Some((previous, shard)) = reached[&last] {
+            led.entry(previous).or_default().retain(|other| *other != shard);
+            led.entry(last).or_default().push(shard);
+            last = previous;
         }
-        leaders
+        true
     }
 }
 
@@ -233,13 +259,13 @@ mod tests {
 
     #[test]
     fn leaders_are_spread_evenly() {
-        for (count, shards) in [(1, 4), (3, 16), (5, 16), (5, 256), (20, 200), (100, 1_000)] {
+        for (count, shards) in [(1, 4), (3, 16), (4, 8), (5, 16), (5, 256), (20, 200), (100, 1_000)] {
             let placement = Placement::first((0..count).map(NodeId), shards);
             let leaders = placement.preferred_leaders();
             assert!(leaders.iter().zip(&placement.shards).all(|(leader, replicas)| replicas.on(*leader).is_some()));
             let loads = (0..count).map(|node| leaders.iter().filter(|leader| leader.0 == node).count());
             let spread = loads.clone().max().unwrap() - loads.min().unwrap();
-            assert!(spread <= if count <= 5 { 1 } else { 2 }, "{count} nodes, {shards} shards: {spread}");
+            assert!(spread <= 1, "{count} nodes, {shards} shards: {spread}");
         }
     }
 
