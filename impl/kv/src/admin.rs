@@ -10,7 +10,7 @@ use serde_json::json;
 
 pub(crate) async fn member(client: &Client, command: Member, format: Format) -> Result {
     match command {
-        Member::List => status::run(client, format).await,
+        Member::List => status::run(client, false, format).await,
         Member::Add { id, address, learner } => {
             let members = client.member_list().await?.members;
             client.member_add(id, &address, learner).await?;
@@ -18,8 +18,11 @@ pub(crate) async fn member(client: &Client, command: Member, format: Format) -> 
             let peers = peer_list(&current.map(|(id, member)| (id, member.address)).chain([(id, address)]).collect());
             let cluster = client.cluster_id().unwrap_or_default().to_string();
             let protocol = client.protocol().unwrap_or_default();
-            let is_default = protocol == Protocol::default().name();
-            let flag = if is_default { String::new() } else { format!(" --protocol {}", quote(&protocol)) };
+            let flag = match client.shards() {
+                Some(shards) => format!(" --shards {shards}"),
+                None if protocol == Protocol::default().name() => String::new(),
+                None => format!(" --protocol {}", quote(&protocol)),
+            };
             let start = format!("{} serve --id {id} --peers {} --join {cluster}{flag}", program(), quote(&peers));
             let text = format!("added node {id}; start it with the options of the other nodes:\n  {start}");
             format.print(&text, &json!({ "id": id, "peers": peers, "cluster": cluster, "protocol": protocol }))

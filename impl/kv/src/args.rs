@@ -85,7 +85,11 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Lease(Lease),
     /// Show each member's role and progress
-    Status,
+    Status {
+        /// Also show each shard, with its leader and its replicas
+        #[arg(long)]
+        shards: bool,
+    },
     /// Change the members of the cluster
     #[command(subcommand)]
     Member(Member),
@@ -289,7 +293,7 @@ Exit codes:
    0  success
    1  the key does not exist, a condition is false, or a member is unhealthy
    2  wrong arguments
-   3  the store rejected the request
+   3  the store rejected the request, or the transaction aborted; it has no effect
    4  the cluster is unavailable; the request has no effect
    5  the request may or may not take effect
    6  the certificate does not permit the request

@@ -1,7 +1,7 @@
 //! `kv`: commands for keys and leases.
 
 use crate::args::{Command, Get, Kv, Lease, Put};
-use crate::output::{Format, escape, json_of, keys, pair};
+use crate::output::{Format, escape, json_of, keys, pair, with_revision};
 use crate::{Exit, Failure, Result, admin, note, status, usage};
 use proofmark_impl::drive::{COMMAND_BYTES, Refusal};
 use proofmark_impl::kv::{
@@ -15,8 +15,10 @@ use std::time::Duration;
 
 pub(crate) async fn run(Kv { command, connection }: Kv) -> Result {
     let mut options = connection.options()?;
-    options.is_operator =
-        matches!(command, Command::Status | Command::Member(_) | Command::MoveLeader { .. } | Command::Snapshot(_));
+    options.is_operator = matches!(
+        command,
+        Command::Status { .. } | Command::Member(_) | Command::MoveLeader { .. } | Command::Snapshot(_)
+    );
     let (client, format) = (Client::new(connection.endpoints(), options), connection.format);
     let result = match command {
         Command::Put(arguments) => put(&client, arguments, format).await,
@@ -27,7 +29,7 @@ pub(crate) async fn run(Kv { command, connection }: Kv) -> Result {
             txn(&client, TxnRequest { compare, success, failure }, format).await
         }
         Command::Lease(command) => lease(&client, command, format).await,
-        Command::Status => status::run(&client, format).await,
+        Command::Status { shards } => status::run(&client, shards, format).await,
         Command::Member(command) => admin::member(&client, command, format).await,
         Command::MoveLeader { id } => admin::move_leader(&client, id, format).await,
         Command::Snapshot(command) => admin::snapshot(&client, command, format).await,
@@ -78,7 +80,7 @@ async fn get(client: &Client, Get { range, stale, limit, count, raw }: Get, form
             Some(kv) => format.print(&escape(&kv.value), &json_of(kv)),
         };
     }
-    let (first, mut counted) = (page.revision, 0);
+    let (first, mut counted, mut pages) = (page.revision, 0, 1);
     loop {
         match page.count {
             Some(count) => counted += count,
@@ -87,10 +89,12 @@ async fn get(client: &Client, Get { range, stale, limit, count, raw }: Get, form
         request.limit = request.limit.saturating_sub(page.kvs.len() as u64);
         let Some(last) = page.kvs.last().filter(|_| page.more && request.limit > 0) else { break };
         request.range.key = [&last.key[..], &[0]].concat().into();
-        page = client.range(request.clone()).await?;
+        (page, pages) = (client.range(request.clone()).await?, pages + 1);
     }
     if page.revision != first {
         note(&format!("warning: the keys were read in pages, at revisions {first} to {}", page.revision));
+    } else if first == 0 && pages > 1 {
+        note(&format!("warning: the keys were read in {pages} pages, and may have changed in between"));
     }
     if count { format.print(&counted.to_string(), &json!({ "count": counted })) } else { Ok(()) }
 }
@@ -98,13 +102,17 @@ async fn get(client: &Client, Get { range, stale, limit, count, raw }: Get, form
 async fn delete(client: &Client, range: KeyRange, format: Format) -> Result {
     let DeleteRangeResponse { revision, deleted } = client.delete_range(range).await?;
     let json = json!({ "deleted": deleted, "revision": revision });
-    format.print(&format!("deleted {}, revision {revision}", keys(deleted)), &json)
+    format.print(&format!("deleted {}{}", keys(deleted), with_revision(revision)), &json)
 }
 
 async fn watch(client: &Client, range: KeyRange, first: Option<u64>, format: Format) -> Result {
     // This also makes the command fail if the cluster is unavailable at the start. Later, it waits.
-    let next = client.revision().await? + 1;
-    let mut watcher = client.watch(range, first.unwrap_or(next));
+    let mut revision = client.revision().await?;
+    if client.shards().is_some() {
+        // Each shard counts its own revisions.
+        revision = client.range(RangeRequest { limit: 1, count_only: true, ..range.clone().into() }).await?.revision;
+    }
+    let mut watcher = client.watch(range, first.unwrap_or(revision + 1));
     loop {
         let events = watcher.next().await;
         if matches!(events, Err(ClientError::Rejected(proofmark_impl::kv::Rejection::Compacted { .. }))) {
@@ -145,7 +153,7 @@ async fn txn(client: &Client, request: TxnRequest, format: Format) -> Result {
         }
     });
     let (mut lines, responses): (Vec<_>, Vec<_>) = results.unzip();
-    lines.insert(0, format!("{}, revision {revision}", if succeeded { "success" } else { "failure" }));
+    lines.insert(0, format!("{}{}", if succeeded { "success" } else { "failure" }, with_revision(revision)));
     let json = json!({ "succeeded": succeeded, "revision": revision, "responses": responses });
     // A closed pipe must not hide the failure.
     let printed = format.print(&lines.join("\n"), &json);

@@ -1,6 +1,6 @@
 //! Certificates and snapshots in files.
 
-use crate::{Exit, Failure, Result, usage};
+use crate::{Exit, Failure, Result, note, usage};
 use bytesize::ByteSize;
 use proofmark_impl::drive::Tls;
 use proofmark_impl::kv::{Backup, Client, salvage};
@@ -78,6 +78,12 @@ async fn write_snapshot(path: &Path, client: &Client, from: Option<&Path>) -> Re
         None => client.snapshot_in_parts(write).await?,
     }
     let summary = file.rewind().and_then(|()| Backup::verify(BufReader::new(file))).map_err(failed(path))?;
+    if file.metadata().is_ok_and(|file| file.len() > Backup::MAX_BYTES) {
+        note(&format!(
+            "warning: the snapshot is larger than {}, so it cannot be restored",
+            ByteSize(Backup::MAX_BYTES)
+        ));
+    }
     persist(temporary, path).map_err(failed(path))?;
     Ok(summary)
 }

@@ -6,7 +6,7 @@ use crate::serve::reload::Hangups;
 use crate::serve::{Peers, Serve, config, peer_list, signal};
 use crate::{Exit, Failure, Result, note, program, quote, usage};
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Client, ClientError, ClientOptions, Request, Response};
+use proofmark_impl::kv::{Client, ClientError, ClientOptions, KeyRange, RangeRequest, Request, Response};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -176,7 +176,9 @@ fn url(address: SocketAddr) -> String {
 /// Waits until the commands that [`Cluster::print_usage`] suggests work.
 async fn wait_until_ready(peers: &Peers, has_http: bool) {
     let client = Client::new(peers.values(), ClientOptions::default());
-    while let Err(error) = client.revision().await {
+    // In a store with shards, the first needs the leader of all members, and the second those of all shards.
+    let all = RangeRequest { limit: 1, count_only: true, ..KeyRange::prefix("").into() };
+    while let Err(error) = async { client.member_list().await.and(client.range(all.clone()).await) }.await {
         note(&format!("waiting for a leader: {error}"));
     }
     let announced = async {

@@ -67,6 +67,11 @@ pub(crate) fn escape(bytes: &[u8]) -> String {
     text
 }
 
+/// Returns ", revision 7". An answer from several shards has revision 0, which is left out.
+pub(crate) fn with_revision(revision: u64) -> String {
+    if revision == 0 { String::new() } else { format!(", revision {revision}") }
+}
+
 /// Returns "1 key" or "2 keys".
 pub(crate) fn keys(count: u64) -> String {
     format!("{count} key{}", if count == 1 { "" } else { "s" })

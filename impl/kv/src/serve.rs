@@ -16,7 +16,7 @@ use proofmark_core::NodeId;
 use proofmark_impl::drive::ClusterId;
 use proofmark_impl::kv::{self, Limits, Protocol, ServeOptions, Start};
 use proofmark_input::names::InputError;
-use proofmark_input::units::{parse_duration, parse_size};
+use proofmark_input::units::{parse_duration, parse_positive_duration, parse_size};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -53,6 +53,18 @@ pub(crate) struct Serve {
     /// Consensus protocol (default: that of the data, or raft for a new node)
     #[arg(long, value_name = "NAME", value_parser = protocol())]
     protocol: Option<Protocol>,
+    /// Divide the keys among this many shards, each with three replicas (default: as in the data, or none)
+    #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=1_024))]
+    shards: Option<u16>,
+    /// With shards: failure domain of this node, such as its rack; a shard's replicas are in different ones
+    #[arg(long, value_name = "NAME", conflicts_with = "cluster")]
+    domain: Option<String>,
+    /// With shards: number of shards that move at once; the leader's setting counts (default: 2)
+    #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=1_024))]
+    moves: Option<u16>,
+    /// With shards: remove a member that has been dead for this long; the leader's setting counts (default: never)
+    #[arg(long, value_name = "DUR", value_parser = parse_positive_duration)]
+    remove_dead_after: Option<Duration>,
     /// Address to listen on (default: this node's in --peers)
     #[arg(long, value_name = "IP:PORT")]
     listen: Option<SocketAddr>,
@@ -68,7 +80,7 @@ pub(crate) struct Serve {
     /// Period of the failure detector; 0s turns it off (default: a tenth of --election-timeout, at least 100ms)
     #[arg(long, value_name = "DUR", value_parser = parse_duration)]
     probe_period: Option<Duration>,
-    /// Greatest size of all keys, such as 64MiB; the leader's setting counts
+    /// Greatest size of all keys, such as 64MiB, or of those in one shard; the leader's setting counts
     #[arg(long, value_name = "SIZE", default_value_t = ByteSize(Limits::default().quota_bytes), value_parser = size)]
     quota: ByteSize,
     /// Size of the latest changes that are kept for watches; the leader's setting counts
@@ -111,6 +123,8 @@ impl Serve {
         let mut options = ServeOptions::new(id, peers.clone(), self.node_dir(id));
         options.listen = self.listen.map(|address| address.to_string());
         options.protocol = self.protocol;
+        (options.shards, options.moves, options.remove_dead_after) = (self.shards, self.moves, self.remove_dead_after);
+        options.domain.clone_from(&self.domain);
         options.election_timeout = self.election_timeout;
         options.probe_period = self.probe_period;
         options.limits = Limits { quota_bytes: self.quota.0, history_bytes: self.history.0 };
@@ -118,6 +132,10 @@ impl Serve {
         options.network.max_clients = self.max_clients as usize;
         options.roles = self.roles.as_deref().map(roles::read).transpose().map_err(usage)?;
         options.validate().map_err(usage)?;
+        // The options get their URL only when the node listens, and a local cluster must fail before that.
+        if self.shards.is_some() && self.http.http.is_some() {
+            return Err(usage("a store with shards has no HTTP API; remove --http"));
+        }
         options.start = match &self.restore {
             Some(file) => Start::Restore(files::read_snapshot(file)?),
             None => self.join.map_or(Start::New, Start::Join),

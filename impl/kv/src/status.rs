@@ -1,12 +1,15 @@
 //! `kv status`: asks each member for its own view, and names what is wrong with it.
 
+mod shards;
+
 use crate::certificates::{date, warning};
 use crate::output::{Format, escape};
-use crate::{Exit, Failure, Result, note};
+use crate::{Exit, Failure, Result, note, usage};
 use bytesize::ByteSize;
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Client, Role, StatusResponse};
+use proofmark_impl::kv::{Client, Role, ShardsResponse, StatusResponse};
 use serde_json::{Value, json};
+use shards::Shards;
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::time::{Duration, Instant, SystemTime};
@@ -20,20 +23,30 @@ struct Survey {
     committed: u64,
     /// The members that run on an outdated copy of their directory, with the evidence.
     outdated: BTreeMap<NodeId, String>,
+    /// The shards, if the store has any. The other fields then describe its control group.
+    shards: Option<Shards>,
 }
 
-pub(crate) async fn run(client: &Client, format: Format) -> Result {
+pub(crate) async fn run(client: &Client, lists_shards: bool, format: Format) -> Result {
     let survey = Survey::take(client).await?;
+    if lists_shards && survey.shards.is_none() {
+        return Err(usage("this store has no shards; remove --shards"));
+    }
     let cluster = client.cluster_id().unwrap_or_default().to_string();
     let protocol = client.protocol().unwrap_or_default();
     let width = survey.view.members.values().map(|member| member.address.len()).max().unwrap_or(0);
-    let head = format!("{:5}  {:width$}  ROLE           TERM   REVISION        SIZE  VERSION", "NODE", "ADDRESS");
+    let data = survey.shards.as_ref().map_or("REVISION        SIZE".to_owned(), Shards::head);
+    let head = format!("{:5}  {:width$}  ROLE           TERM   {data}  VERSION", "NODE", "ADDRESS");
     let expiries = client.certificate_expiries(survey.reachable()).await;
     let row = |&id| survey.row(id, width, expiries.get(&id).copied());
     let (rows, members): (Vec<_>, Vec<_>) = survey.answers.keys().map(row).unzip();
-    let lines = [vec![format!("cluster {cluster} ({protocol})"), head], rows].concat();
-    let json =
+    let mut lines = [vec![format!("cluster {cluster} ({protocol})"), head], rows].concat();
+    let mut json =
         json!({ "cluster": cluster, "protocol": protocol, "leader": survey.view.log.leader, "members": members });
+    if let Some((summary, shards)) = survey.shards.as_ref().map(|shards| shards.describe(lists_shards)) {
+        lines.push(summary);
+        json["shards"] = shards;
+    }
     // A closed pipe must not hide the failure.
     let printed = format.print(&lines.join("\n"), &json);
     for (id, warning) in expiries.iter().filter_map(|(id, expiry)| Some((id, warning(*expiry)?))) {
@@ -48,23 +61,26 @@ impl Survey {
         // This node may be behind, or removed.
         let mut view = client.status().await?;
         let (start, mut committed, mut outdated) = (Instant::now(), None, BTreeMap::new());
+        let mut shards = None;
         loop {
             // A member that hangs delays a round so long that the other answers are out of date at its end.
             let is_last = start.elapsed() >= PATIENCE;
-            let answers = client.member_statuses(&view).await;
+            let (answers, replicas) = tokio::join!(client.member_statuses(&view), ask_for_shards(client, &view));
             let rank = |status: &&StatusResponse| (leads(status), status.log.term, status.log.commit_index);
             let latest = answers.values().flatten().max_by_key(rank).unwrap_or(&view).clone();
             outdated.extend(find_outdated(client, &latest, &answers).await);
             let is_complete = latest.members == view.members;
             let committed = *committed.get_or_insert(latest.log.commit_index);
-            let mut survey = Self { view: latest, answers, committed, outdated };
+            shards = client.shards().map(|count| Shards::new(count, replicas, latest.id, shards));
+            let mut survey = Self { view: latest, answers, committed, outdated, shards };
             let is_healthy = survey.answers.values().flatten().all(|status| survey.problem_of(status).is_none());
             // Followers may still name a leader that has just failed.
-            if is_complete && is_healthy && leads(&survey.view) || is_last {
+            let has_leaders = leads(&survey.view) && survey.shards.as_ref().and_then(Shards::verdict).is_none();
+            if is_complete && is_healthy && has_leaders || is_last {
                 survey.view.members = view.members;
                 return Ok(survey);
             }
-            (view, outdated) = (survey.view, survey.outdated);
+            (view, outdated, shards) = (survey.view, survey.outdated, survey.shards);
             tokio::time::sleep(Duration::from_millis(50)).await;
             if view.members.is_empty() {
                 view = client.status().await?;
@@ -83,9 +99,14 @@ impl Survey {
         let (address, role, problem) = (&self.view.members[&id].address, self.role(id), self.problem(id));
         let (mut text, mut json) = (String::new(), json!({}));
         if let Ok(StatusResponse { version, revision, db_size, log, .. }) = &self.answers[&id] {
-            let (size, shown) = (ByteSize(*db_size).to_string(), escape(version.as_bytes()));
-            text = format!("{:9} {revision:10}  {size:>10}  {shown}  ", log.term);
-            json = json!({ "term": log.term, "revision": revision, "db_size": db_size, "version": version });
+            json = json!({ "term": log.term, "version": version });
+            let data = if let Some(shards) = &self.shards {
+                format!("  {}", shards.member(id, &mut json))
+            } else {
+                (json["revision"], json["db_size"]) = (json!(revision), json!(db_size));
+                format!("{revision:10}  {:>10}", ByteSize(*db_size).to_string())
+            };
+            text = format!("{:9} {data}  {}  ", log.term, escape(version.as_bytes()));
         }
         let line = format!("{id:<5}  {address:width$}  {role:8}  {text}{}", problem.as_deref().unwrap_or_default());
         (json["id"], json["address"], json["role"], json["error"]) =
@@ -99,6 +120,7 @@ impl Survey {
 
     fn role(&self, id: NodeId) -> &'static str {
         match self.view.members[&id].role {
+            _ if self.shards.as_ref().is_some_and(|shards| shards.is_leaving(id)) => "leaving",
             _ if self.answers[&id].as_ref().is_ok_and(leads) => "leader",
             Role::Voter if self.view.log.voters.contains(&id) => "voter",
             Role::Voter => "joining",
@@ -133,7 +155,8 @@ impl Survey {
         // Only the leader knows what is on a member's disk. Without its answer, the member's own word counts.
         let synced = self.view.log.match_index.get(&status.id).copied().unwrap_or(u64::MAX);
         let index = synced.min(status.log.commit_index);
-        (index < self.committed).then(|| format!("is behind, at entry {index} of {}", self.committed))
+        let behind = (index < self.committed).then(|| format!("is behind, at entry {index} of {}", self.committed));
+        behind.or_else(|| self.shards.as_ref()?.problem(status.id))
     }
 
     /// Returns the message for a cluster that is not healthy.
@@ -142,8 +165,12 @@ impl Survey {
         if self.answers.is_empty() {
             return Some(format!("node {id} has not learnt the members from a leader yet; ask another node"));
         }
-        self.answers.keys().find_map(|&id| self.problem(id))?;
+        let leaderless = self.shards.as_ref().and_then(Shards::verdict);
+        if self.answers.keys().all(|&id| self.problem(id).is_none()) {
+            return leaderless;
+        }
         let mut verdict = vec!["not all members are healthy".to_owned()];
+        verdict.extend(leaderless);
         let up = log.voters.iter().filter(|id| self.answers.get(id).is_some_and(io::Result::is_ok)).count();
         let (all, quorum) = (log.voters.len(), log.voters.len() / 2 + 1);
         if log.leader.is_none() && all > 0 && up < quorum {
@@ -154,6 +181,14 @@ impl Survey {
         }));
         Some(verdict.join("\n  "))
     }
+}
+
+/// Returns the answers of the members of a store with shards, as far as they give one.
+async fn ask_for_shards(client: &Client, view: &StatusResponse) -> BTreeMap<NodeId, ShardsResponse> {
+    if client.shards().is_none() {
+        return BTreeMap::new();
+    }
+    client.member_shards(view).await.into_iter().filter_map(|(id, answer)| Some((id, answer.ok()?))).collect()
 }
 
 fn leads(status: &StatusResponse) -> bool {

@@ -1,6 +1,7 @@
 //! Snapshots for operators: their file format, and their transfer in parts.
 
 mod encoder;
+pub(super) mod sharded;
 
 use super::history::History;
 use super::{Outcome, Rejection, Response, SnapshotResponse, Store, leases};
@@ -12,11 +13,14 @@ use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read};
 use std::time::Duration;
 
-/// The keys, leases and locks' data of a store at one revision, read from a snapshot file.
+/// The keys, leases and locks' data of a store at one revision, read from a snapshot file. For a sharded store, it has
+/// the keys of all shards, and the greatest of their revisions.
 #[derive(Clone, Debug)]
 pub struct Backup {
     pub(super) store: Box<Store>,
     pub(super) checksum: u32,
+    /// Whether the file is that of a sharded store.
+    pub(super) is_sharded: bool,
 }
 
 /// The snapshots that clients are downloading from a node.
@@ -54,6 +58,10 @@ impl Backup {
         if crc32fast::hash(file) != CRC_RESIDUE {
             return Err(damaged());
         }
+        let (checksum, is_sharded) = (u32::from_le_bytes(*checksum), version == VERSION_WITH_SHARDS);
+        if is_sharded {
+            return Ok(Self { store: Box::new(sharded::decode(body).ok_or_else(damaged)?), checksum, is_sharded });
+        }
         let ((changes, keys, leases), rest) = postcard::take_from_bytes(body).map_err(|_| damaged())?;
         let leases = leases::Decoded::with_keys(leases, &keys);
         let mut store = Box::new(Store { changes, keys, leases, ..Store::default() });
@@ -62,7 +70,7 @@ impl Backup {
         if version >= VERSION_WITH_LOCKS {
             store.tail.locks = Locks::restore(postcard::from_bytes(rest).map_err(|_| damaged())?);
         }
-        Ok(Self { store, checksum: u32::from_le_bytes(*checksum) })
+        Ok(Self { store, checksum, is_sharded })
     }
 
     /// Verifies the checksum of a snapshot file without keeping it in memory. Returns its revision and its number of
@@ -74,17 +82,22 @@ impl Backup {
         let invalid = |problem| io::Error::new(io::ErrorKind::InvalidData, problem);
         let (mut start, mut hasher) = (Vec::new(), crc32fast::Hasher::new());
         file.by_ref().take(START_BYTES).read_to_end(&mut start)?;
-        let (_, rest) = split_header(&start).map_err(invalid)?;
+        let (version, rest) = split_header(&start).map_err(invalid)?;
         hasher.update(&start);
+        let mut end = rest.to_vec();
         while let bytes @ [_, ..] = file.fill_buf()? {
             let count = bytes.len();
             hasher.update(bytes);
+            end.drain(..end.len().saturating_sub(sharded::END_BYTES));
+            end.extend(&bytes[count.saturating_sub(sharded::END_BYTES)..]);
             file.consume(count);
         }
-        match postcard::take_from_bytes::<(u64, u64)>(rest) {
-            Ok(((changes, keys), _)) if hasher.finalize() == CRC_RESIDUE => Ok((changes.saturating_add(1), keys)),
-            _ => Err(invalid(DAMAGED.to_owned())),
-        }
+        let totals = if version == VERSION_WITH_SHARDS {
+            end.split_last_chunk::<4>().and_then(|(body, _)| sharded::totals(body))
+        } else {
+            postcard::from_bytes::<(u64, u64)>(rest).ok().map(|(changes, keys)| (changes.saturating_add(1), keys))
+        };
+        totals.filter(|_| hasher.finalize() == CRC_RESIDUE).ok_or_else(|| invalid(DAMAGED.to_owned()))
     }
 
     /// Returns the revision.
@@ -144,7 +157,7 @@ impl Downloads {
 
 impl Default for Downloads {
     fn default() -> Self {
-        Self { by_id: BTreeMap::new(), part_bytes: 1 << 20 }
+        Self { by_id: BTreeMap::new(), part_bytes: PART_BYTES }
     }
 }
 
@@ -171,8 +184,8 @@ fn version_for(store: &Store) -> u8 {
 /// Returns the version of a snapshot file, and the bytes after it.
 fn split_header(file: &[u8]) -> Result<(u8, &[u8]), String> {
     match file.strip_prefix(MAGIC).ok_or("this is not a snapshot of the store")?.split_first().ok_or(DAMAGED)? {
-        (&version @ VERSION..=VERSION_WITH_CHOSEN_IDS, rest) => Ok((version, rest)),
-        (version, _) => Err(format!("the snapshot has version {version}, but this program reads versions 1 to 3")),
+        (&version @ VERSION..=VERSION_WITH_SHARDS, rest) => Ok((version, rest)),
+        (version, _) => Err(format!("the snapshot has version {version}, but this program reads versions 1 to 4")),
     }
 }
 
@@ -183,13 +196,19 @@ const VERSION_WITH_LOCKS: u8 = 2;
 /// It has the same contents as version 2. Commit `23e537b` must refuse it, since it would grant a lease whose identifier
 /// a client has already chosen.
 const VERSION_WITH_CHOSEN_IDS: u8 = 3;
+/// Only a sharded store writes it, with another layout.
+const VERSION_WITH_SHARDS: u8 = 4;
 /// The first bytes of a file, which have its revision and its number of keys.
 const START_BYTES: u64 = 32;
 /// The CRC-32 of any bytes that end with the CRC-32 of those before.
 const CRC_RESIDUE: u32 = 0x2144_DF1C;
 const DAMAGED: &str = "the snapshot is damaged or incomplete";
-const DOWNLOADS: usize = 2;
-const IDLE: Duration = Duration::from_secs(5);
+/// The number of downloads from one node.
+pub(super) const DOWNLOADS: usize = 2;
+/// The greatest size of a part.
+pub(super) const PART_BYTES: usize = 1 << 20;
+/// The time without a request after which a download ends.
+pub(super) const IDLE: Duration = Duration::from_secs(5);
 
 #[cfg(test)]
 mod tests {

@@ -1,5 +1,6 @@
 //! A snapshot from the data directory of a stopped node, for a cluster that has lost its quorum for good.
 
+use super::serve::shards_in;
 use super::{Consensus, Node, ServeError, ServeOptions, Timer, backup};
 use crate::drive::{Opened, Storage};
 use proofmark_core::{Core, Input, MemoryLog, Output, Time};
@@ -10,7 +11,7 @@ use std::path::Path;
 /// writes that had not reached this node. With Multi-Paxos, the log ends at its first gap.
 ///
 /// # Errors
-/// If the directory is in use, damaged, or not that of a node.
+/// If the directory is in use, damaged, not that of a node, or that of a store with shards.
 pub fn salvage(directory: &Path) -> Result<Vec<u8>, ServeError> {
     let no_data = || ServeError::Settings(format!("{} is not the directory of a node (node-ID)", directory.display()));
     // Opening another directory would create a log in it.
@@ -19,6 +20,13 @@ pub fn salvage(directory: &Path) -> Result<Vec<u8>, ServeError> {
     let Opened::Used(storage) = Storage::open(directory, crate::wal::Options::default())? else {
         return Err(no_data());
     };
+    if shards_in(&storage.identity().protocol).is_some() {
+        return Err(ServeError::Settings(format!(
+            "{} has only some replicas of a store with shards, which make no consistent snapshot; start enough of the \
+             nodes again, or restore an earlier snapshot",
+            directory.display()
+        )));
+    }
     let options = ServeOptions::new(storage.identity().node, BTreeMap::new(), directory);
     let protocol = options.stored_protocol(storage.identity()).map_err(ServeError::Settings)?;
     (protocol.engine().salvage)(storage, &options)

@@ -1,19 +1,23 @@
 //! A running node: the store on a consensus protocol, with a data directory and a listener.
 
+mod sharded;
+
+pub(super) use sharded::shards_in;
+
 use super::advertise::advertise;
 use super::client::statuses;
 use super::validate::check_url;
 use super::{
-    Backup, Bug, Client, ClientOptions, Config, Consensus, Entry, Limits, LogSettings, Node, Protocol, Role, Roles,
-    check_address, members,
+    Backup, Bug, Call, Client, ClientOptions, Config, Consensus, Entry, Limits, LogSettings, Node, Outcome, Protocol,
+    Role, Roles, check_address, members, shards,
 };
 use crate::drive::host::{self, Listener};
-use crate::drive::{self, ClusterId, Driver, Hello, Identity, Observer, Opened, Storage, Tcp, TcpOptions};
+use crate::drive::{self, ClusterId, Driver, Hello, Identity, Observer, Opened, Storage, Tcp, TcpOptions, Welcome};
 use crate::paxos::Paxos;
 use crate::raft::Raft;
-use crate::replicated::{self, Sessions};
+use crate::replicated::{self, Service, Sessions};
 use crate::{Planted, failure_detector, wal};
-use proofmark_core::{NodeId, Wait};
+use proofmark_core::{Core, NodeId, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::PathBuf;
@@ -64,6 +68,18 @@ pub struct ServeOptions {
     pub planted: Planted<Bug>,
     /// The URL at which the process serves HTTP, if it does. The node tells the cluster.
     pub client_url: Option<String>,
+    /// The number of shards, from 1 to 1,024. Without one, it is that of the data directory, or that of the peers of a
+    /// node that joins. A founder then has no shards.
+    pub shards: Option<u16>,
+    /// With shards: the node's failure domain, such as its rack. Without one, the node is a domain of its own.
+    pub domain: Option<String>,
+    /// With shards: the number of shards that move at once. The default is 2, and the leader's setting counts.
+    pub moves: Option<u16>,
+    /// With shards: the time after which a member that the failure detector holds dead is removed. The leader's setting
+    /// counts.
+    pub remove_dead_after: Option<Duration>,
+    /// The bug that is planted in the shards.
+    pub planted_in_shards: Planted<shards::Bug>,
     client: Option<Client>,
 }
 
@@ -103,6 +119,9 @@ pub(super) struct Prepared {
 
 pub(super) type Boxed<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
+/// Returns the first records of a founder that begins with a snapshot file, or the reason why it cannot.
+type Restore<S> = fn(&<S as Core>::Config, Backup) -> Result<Vec<<S as Core>::Record>, String>;
+
 /// Runs a node until `stop` completes. It is fastest on a runtime of its own with one thread.
 ///
 /// # Errors
@@ -121,21 +140,33 @@ async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeErro
     options.validate().map_err(ServeError::Settings)?;
     let (directory, settings) = (options.directory.clone(), options.wal.clone());
     let opened = host::blocking(move || Storage::open(&directory, settings)).await?;
-    if let Opened::Used(storage) = &opened {
-        options.protocol = Some(options.stored_protocol(storage.identity()).map_err(ServeError::Settings)?);
-    }
     match &opened {
-        Opened::Used(storage) => options.check_owner(storage.identity()),
+        Opened::Used(storage) => options.adopt(storage.identity()),
         Opened::Blank(_) => options.check_first_start().await,
     }
+    .and_then(|()| options.check_shards())
     .map_err(ServeError::Settings)?;
     // The directory stays blank if this fails, so that the addresses can still be corrected.
     let address = options.listen_address();
     let listener = host::bind(&address).await.map_err(|error| ServeError::Listen(address, error))?;
-    (options.protocol().engine().run)(Prepared { options, opened, listener, stop }).await
+    let prepared = Prepared { options, opened, listener, stop };
+    match prepared.options.shards {
+        Some(_) => Box::pin(sharded::run(prepared)).await,
+        None => (prepared.options.protocol().engine().run)(prepared).await,
+    }
 }
 
 pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), ServeError> {
+    let observer = L::observer(&prepared.options);
+    run_service::<Node<L>>(prepared, ServeOptions::config::<L>, restore::<L>, observer).await
+}
+
+async fn run_service<S: Service<Command = Call, Output = Outcome>>(
+    prepared: Prepared,
+    configure: fn(&ServeOptions, &Identity) -> S::Config,
+    restore: Restore<S>,
+    observer: Option<Arc<dyn Observer<S>>>,
+) -> Result<(), ServeError> {
     let Prepared { mut options, opened, listener, stop } = prepared;
     let is_recovered = matches!(opened, Opened::Used(_));
     let (origin, identity) = (options.describe_start(is_recovered), options.first_identity());
@@ -144,15 +175,15 @@ pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), Serve
     let storage = match (opened, start) {
         (Opened::Used(storage), _) => storage,
         (Opened::Blank(blank), Start::Restore(backup)) => {
-            let records = restore::<L>(&options.config::<L>(&identity), backup);
+            let records = restore(&configure(&options, &identity), backup).map_err(ServeError::Settings)?;
             blank.initialize(identity, &records)?
         }
-        (Opened::Blank(blank), _) => blank.initialize::<L::Record>(identity, &[])?,
+        (Opened::Blank(blank), _) => blank.initialize::<S::Record>(identity, &[])?,
     };
     let identity = storage.identity().clone();
-    let (config, address) = (options.config::<L>(&identity), options.listen_address());
+    let (config, address) = (configure(&options, &identity), options.listen_address());
     options.driver.failure_detector = options.driver.failure_detector.or(options.failure_detector());
-    let driver = Driver::recover_observed(storage, &config, options.driver, L::observer(&options))?;
+    let driver = Driver::recover_observed(storage, &config, options.driver, observer)?;
     if is_recovered {
         tracing::info!("{origin}");
     } else {
@@ -165,16 +196,22 @@ pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), Serve
     });
     // The task ends when the set is dropped.
     let mut tasks = JoinSet::new();
-    tasks.spawn(advertise(client, options.id, options.client_url).in_current_span());
+    if options.shards.is_none() {
+        tasks.spawn(advertise(client, options.id, options.client_url).in_current_span());
+    }
     let handle = driver.handle().with_gates(options.roles.map(Roles::gates));
     let network = Tcp::start_on(listener, handle, &identity, options.network);
     tracing::info!(cluster = %identity.cluster, protocol = %identity.protocol, "listening on {address}");
     Ok(driver.run(network, stop).await?)
 }
 
-/// Returns the first records of a founder that begins with a snapshot file.
-fn restore<L: Consensus>(config: &Config<L::Config>, backup: Backup) -> Vec<L::Record> {
-    L::restore(&config.server.log, replicated::encode_snapshot(&Sessions::new(*backup.store)))
+fn restore<L: Consensus>(config: &Config<L::Config>, backup: Backup) -> Result<Vec<L::Record>, String> {
+    // The quota held for each shard, so all together can be larger than any snapshot that a follower accepts.
+    let (size, quota) = (backup.store.size(), config.limits.quota_bytes);
+    if backup.is_sharded && size > quota {
+        return Err(format!("the snapshot has {size} bytes, but the quota is {quota}; use shards or a larger quota"));
+    }
+    Ok(L::restore(&config.server.log, replicated::encode_snapshot(&Sessions::new(*backup.store))))
 }
 
 impl ServeOptions {
@@ -197,6 +234,11 @@ impl ServeOptions {
             wal: wal::Options::default(),
             planted: Planted::none(),
             client_url: None,
+            shards: None,
+            domain: None,
+            moves: None,
+            remove_dead_after: None,
+            planted_in_shards: Planted::none(),
             client: None,
         }
     }
@@ -237,6 +279,7 @@ impl ServeOptions {
             (self.limits.history_bytes <= 128 << 20, "the history can be at most 128 MiB"),
         ];
         rules.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, rule)| Err(rule))?;
+        self.validate_shards()?;
         self.network.tls.as_ref().map_or(Ok(()), |tls| tls.check_node(self.id))
     }
 
@@ -265,10 +308,18 @@ impl ServeOptions {
         format!("found no data in {}; {action}", directory.display())
     }
 
+    /// Takes the protocol and the number of shards from a data directory, unless the settings contradict it.
+    fn adopt(&mut self, identity: &Identity) -> Result<(), String> {
+        (self.protocol, self.shards) = (Some(self.stored_protocol(identity)?), self.stored_shards(identity)?);
+        self.check_owner(identity)
+    }
+
     /// Returns the protocol of a data directory, unless the settings contradict it.
     pub(super) fn stored_protocol(&self, identity: &Identity) -> Result<Protocol, String> {
         let directory = self.directory.display();
-        let stored = identity.protocol.parse().map_err(|problem| format!("{directory}: {problem}"))?;
+        let stored =
+            if shards_in(&identity.protocol).is_some() { Ok(Protocol::Raft) } else { identity.protocol.parse() };
+        let stored = stored.map_err(|problem| format!("{directory}: {problem}"))?;
         match self.protocol {
             Some(asked) if asked != stored => Err(format!(
                 "{directory} has the data of a {stored} node, so it cannot run {asked}; name no protocol, or restore a \
@@ -290,8 +341,8 @@ impl ServeOptions {
             hasher.update(format!("{id}={},", address.to_lowercase()).as_bytes());
         }
         // Founders of a Raft cluster must agree with programs that have no other protocol.
-        if self.protocol() != Protocol::Raft {
-            hasher.update(self.protocol().name().as_bytes());
+        if self.protocol_name() != Protocol::Raft.name() {
+            hasher.update(self.protocol_name().as_bytes());
         }
         ClusterId(hasher.finalize())
     }
@@ -306,16 +357,19 @@ impl ServeOptions {
         ))
     }
 
-    /// Asks the peers whether the settings are wrong, or this node has lost its data, and with it its votes.
-    async fn check_first_start(&self) -> Result<(), String> {
+    /// Asks the peers whether the settings are wrong, or this node has lost its data, and with it its votes. A node
+    /// that joins also learns the number of shards.
+    async fn check_first_start(&mut self) -> Result<(), String> {
         let (id, mut peers) = (self.id, self.network.addresses.clone());
         peers.remove(&id);
         let options = ClientOptions { tls: self.network.tls.clone(), ..ClientOptions::default() };
-        let (protocols, answers) = tokio::join!(
-            self.check_protocols(&peers, &options),
-            statuses(peers.clone(), &options, Some(self.cluster()))
-        );
-        protocols?;
+        let (welcomes, answers) =
+            tokio::join!(probe(&peers, &options), statuses(peers.clone(), &options, Some(self.cluster())));
+        if let Start::Join(cluster) = self.start {
+            let mut of_cluster = welcomes.iter().filter(|(_, welcome)| welcome.cluster == cluster);
+            self.shards = self.shards.or_else(|| of_cluster.find_map(|(_, welcome)| shards_in(&welcome.protocol)));
+        }
+        self.check_protocols(welcomes)?;
         let mut errors = answers.values().filter_map(|answer| answer.as_ref().err());
         if answers.values().all(Result::is_err)
             && let Some(error) = errors.find(|error| error.kind() == io::ErrorKind::PermissionDenied)
@@ -334,28 +388,23 @@ impl ServeOptions {
     }
 
     /// Fails if peers answer, and all of them run another protocol. One wrong peer must not keep this node out.
-    async fn check_protocols(&self, peers: &BTreeMap<NodeId, String>, options: &ClientOptions) -> Result<(), String> {
-        let ask = |address: &String| {
-            let (address, ClientOptions { tls, attempt_timeout, .. }) = (address.clone(), options.clone());
-            async move {
-                let welcome = timeout(attempt_timeout, Hello::new(None, None).probe(&address, tls.as_ref())).await;
-                Some((welcome.ok()?.ok()?.protocol, address))
-            }
+    fn check_protocols(&self, welcomes: Vec<(String, Welcome)>) -> Result<(), String> {
+        let found: BTreeMap<_, _> =
+            welcomes.into_iter().map(|(address, welcome)| (welcome.protocol, address)).collect();
+        let own = self.protocol_name();
+        let Some((other, address)) = found.first_key_value().filter(|_| !found.contains_key(&own)) else {
+            return Ok(());
         };
-        let answers = peers.values().map(ask).collect::<JoinSet<_>>().join_all().await;
-        let (own, found) = (self.protocol(), answers.into_iter().flatten().collect::<BTreeMap<_, _>>());
-        match found.first_key_value() {
-            Some((other, address)) if !found.contains_key(own.name()) => Err(format!(
-                "the node at {address} runs {other}, but this one would run {own}; all members need the same protocol"
-            )),
-            _ => Ok(()),
-        }
+        let shards = if shards_in(other).or(self.shards).is_some() { " and the same --shards" } else { "" };
+        Err(format!(
+            "the node at {address} runs {other}, but this one would run {own}; all members need the same protocol{shards}"
+        ))
     }
 
     fn first_identity(&self) -> Identity {
         let founders =
             if matches!(self.start, Start::Join(_)) { BTreeMap::new() } else { self.network.addresses.clone() };
-        Identity { cluster: self.cluster(), node: self.id, founders, protocol: self.protocol().to_string() }
+        Identity { cluster: self.cluster(), node: self.id, founders, protocol: self.protocol_name() }
     }
 
     pub(super) fn config<L: Consensus>(&self, identity: &Identity) -> Config<L::Config> {
@@ -379,4 +428,16 @@ impl ServeOptions {
         let founders = identity.founders.clone();
         Config { server, founders, limits: self.limits, planted: self.planted, planted_in_locks: Planted::none() }
     }
+}
+
+/// Returns the addresses of the peers that answer a handshake, with their answers.
+async fn probe(peers: &BTreeMap<NodeId, String>, options: &ClientOptions) -> Vec<(String, Welcome)> {
+    let ask = |address: &String| {
+        let (address, ClientOptions { tls, attempt_timeout, .. }) = (address.clone(), options.clone());
+        async move {
+            let welcome = timeout(attempt_timeout, Hello::new(None, None).probe(&address, tls.as_ref())).await;
+            Some((address, welcome.ok()?.ok()?))
+        }
+    };
+    peers.values().map(ask).collect::<JoinSet<_>>().join_all().await.into_iter().flatten().collect()
 }

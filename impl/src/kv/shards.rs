@@ -3,6 +3,7 @@
 //!
 //! This module is public only so that other crates can check it. It may change in any release.
 
+mod backup;
 mod bug;
 mod bundle;
 mod config;
@@ -15,6 +16,7 @@ mod replica;
 mod transactions;
 mod validate;
 
+pub(super) use backup::split;
 pub use bug::Bug;
 pub use bundle::Bundle;
 pub use config::Config;

@@ -125,7 +125,7 @@ fn write_some(bytes: &mut Vec<u8>, items: &mut impl Iterator<Item: Serialize>, e
     count
 }
 
-fn write(bytes: &mut Vec<u8>, value: &impl Serialize) {
+pub(super) fn write(bytes: &mut Vec<u8>, value: &impl Serialize) {
     *bytes = postcard::to_extend(value, std::mem::take(bytes)).expect("postcard can write the store");
 }
 

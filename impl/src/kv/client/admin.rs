@@ -3,7 +3,8 @@
 use super::router::NO_ANSWER;
 use super::{Client, ClientError, ClientOptions, Result, after, call};
 use crate::drive::{Backoff, ClusterId, Connection};
-use crate::kv::{Call, Outcome, Rejection, Request, Response, Role, StatusResponse};
+use crate::kv::serve::shards_in;
+use crate::kv::{Call, Outcome, Rejection, Request, Response, Role, ShardsResponse, StatusResponse};
 use crate::replicated::Status;
 use proofmark_core::NodeId;
 use std::collections::BTreeMap;
@@ -26,6 +27,11 @@ impl Client {
         self.router.protocol()
     }
 
+    /// Returns the number of shards, once a node has answered, if the store has shards.
+    pub fn shards(&self) -> Option<u16> {
+        shards_in(&self.protocol()?)
+    }
+
     /// Returns the view of any one node. It needs no quorum, and may be stale.
     pub async fn status(&self) -> Result<StatusResponse> {
         call!(self, Request::Status, Response::Status(status) => *status)
@@ -38,9 +44,16 @@ impl Client {
 
     /// Asks each current member of a view for its own status, once.
     pub async fn member_statuses(&self, view: &StatusResponse) -> Statuses {
-        let current = view.members.iter().filter(|(_, member)| member.role != Role::Removed);
-        let addresses = current.map(|(id, member)| (*id, member.address.clone())).collect();
-        statuses(addresses, &self.router.options, self.cluster_id()).await
+        statuses(addresses(view), &self.router.options, self.cluster_id()).await
+    }
+
+    /// Asks each current member of a view for its placement and its replicas, once. The store must have shards.
+    pub async fn member_shards(&self, view: &StatusResponse) -> BTreeMap<NodeId, io::Result<ShardsResponse>> {
+        let take = |id, response| match response {
+            Response::Shards(shards) if shards.id == id => Some(*shards),
+            _ => None,
+        };
+        ask_all(addresses(view), &self.router.options, self.cluster_id(), Request::Shards, take).await
     }
 
     /// Adds a member, which can then start. It does not count for quorums before it has caught up.
@@ -57,6 +70,8 @@ impl Client {
 
     /// Removes a member, and waits until it can be stopped. A majority of the other voters must answer this client,
     /// since the cluster would otherwise lose its quorum.
+    ///
+    /// In a store with shards, the member's replicas first move to other nodes. The timeout then holds for each move.
     pub async fn member_remove(&self, id: NodeId) -> Result<()> {
         let mut view = self.member_list().await?;
         if view.log.voters.remove(&id) && !view.log.voters.is_empty() {
@@ -74,6 +89,9 @@ impl Client {
             }
         }
         self.call(Request::MemberRemove(id)).await?;
+        if self.shards().is_some() {
+            self.wait_until_drained(id).await?;
+        }
         let is_gone = |log: &Status| log.is_settled && !log.voters.contains(&id) && !log.learners.contains(&id);
         self.wait_until(is_gone, format!("the removal of node {id} has begun, but is not complete")).await
     }
@@ -138,6 +156,32 @@ impl Client {
         }
     }
 
+    /// Waits until a node is removed, as long as the number of its replicas falls.
+    async fn wait_until_drained(&self, id: NodeId) -> Result<()> {
+        let (mut left, mut deadline, mut backoff) =
+            (usize::MAX, after(self.router.options.timeout), Backoff::default());
+        while Instant::now() < deadline {
+            if self
+                .member_list()
+                .await
+                .is_ok_and(|view| view.members.get(&id).is_some_and(|member| member.role == Role::Removed))
+            {
+                return Ok(());
+            }
+            if let Ok(Response::Shards(view)) = self.call(Request::Shards).await {
+                let count =
+                    view.shards.iter().filter(|of| of.replicas.contains(&id) || of.leaving.contains(&id)).count();
+                if count < left {
+                    (left, deadline) = (count, after(self.router.options.timeout));
+                }
+            }
+            backoff.wait().await;
+        }
+        Err(ClientError::Unknown(format!(
+            "the replicas of node {id} are still moving, and its removal continues; leave it running while it is a member"
+        )))
+    }
+
     async fn wait_until(&self, holds: impl Fn(&Status) -> bool, otherwise: String) -> Result<()> {
         let (deadline, mut backoff) = (after(self.router.options.timeout), Backoff::default());
         while Instant::now() < deadline {
@@ -156,19 +200,33 @@ pub(in crate::kv) async fn statuses(
     options: &ClientOptions,
     cluster: Option<ClusterId>,
 ) -> Statuses {
-    let mut tasks = JoinSet::new();
+    let take = |id, response| match response {
+        Response::Status(status) if status.id == id => Some(*status),
+        _ => None,
+    };
+    ask_all(addresses, options, cluster, Request::Status, take).await
+}
+
+/// Sends a request to nodes, all at once. `take` returns the contents of an answer that is from the expected node.
+async fn ask_all<T: Send + 'static>(
+    addresses: BTreeMap<NodeId, String>,
+    options: &ClientOptions,
+    cluster: Option<ClusterId>,
+    request: Request,
+    take: fn(NodeId, Response) -> Option<T>,
+) -> BTreeMap<NodeId, io::Result<T>> {
+    let (mut tasks, call) = (JoinSet::new(), Call::from(request));
     for (id, address) in addresses {
-        let ClientOptions { tls, attempt_timeout, .. } = options.clone();
+        let (ClientOptions { tls, attempt_timeout, .. }, call) = (options.clone(), call.clone());
         let ask = async move {
-            Connection::<Call, Outcome>::open_as_operator(&address, tls.as_ref(), cluster)
-                .await?
-                .call(Request::Status.into())
-                .await
+            Connection::<Call, Outcome>::open_as_operator(&address, tls.as_ref(), cluster).await?.call(call).await
         };
         tasks.spawn(async move {
             let status = match timeout(attempt_timeout, ask).await {
-                Ok(Ok(Ok(Ok(Response::Status(status))))) if status.id == id => Ok(*status),
-                Ok(Ok(Ok(_))) => Err(io::Error::other("another node has its address")),
+                Ok(Ok(Ok(outcome))) => {
+                    let contents = outcome.ok().and_then(|response| take(id, response));
+                    contents.ok_or_else(|| io::Error::other("another node has its address"))
+                }
                 Ok(Ok(Err(refusal))) => Err(io::Error::other(refusal)),
                 Ok(Err(error)) => Err(error),
                 Err(_) => Err(io::Error::other(NO_ANSWER)),
@@ -177,6 +235,12 @@ pub(in crate::kv) async fn statuses(
         });
     }
     tasks.join_all().await.into_iter().collect()
+}
+
+/// Returns the addresses of the current members.
+fn addresses(view: &StatusResponse) -> BTreeMap<NodeId, String> {
+    let current = view.members.iter().filter(|(_, member)| member.role != Role::Removed);
+    current.map(|(id, member)| (*id, member.address.clone())).collect()
 }
 
 const SNAPSHOT_ATTEMPTS: u32 = 3;

@@ -3,8 +3,8 @@
 use super::config::Settings;
 use super::placement::ReplicaId;
 use super::replica::Entry;
-use super::{Answer, Message, Node, Record, ShardId};
-use crate::kv::{self, Call, Outcome};
+use super::{Answer, AttemptId, Message, Node, Record, ShardId, backup};
+use crate::kv::{self, Call, Outcome, Store};
 use crate::raft;
 use crate::replicated::{Operation, Response, nested, size};
 use proofmark_core::{Core, Effects, NodeId, Output, Time};
@@ -41,6 +41,8 @@ pub(super) enum Item {
     Announce(String),
     /// A report to the leader of the control group: the shard's group has the voters of this version.
     Moved { shard: ShardId, version: u64 },
+    /// A message about the clones of a backup.
+    Backup(backup::Message),
 }
 
 /// A group that takes calls.
@@ -70,6 +72,8 @@ pub(super) struct Step<'a> {
     pub(super) queued: Vec<ShardId>,
     /// The operations for the control group.
     pub(super) for_control: Vec<Operation<Call>>,
+    /// The clones that leaders have made for backups.
+    pub(super) pins: Vec<(AttemptId, ShardId, Store)>,
     /// The messages for each node, apart by whether they may leave before the records are durable.
     outgoing: BTreeMap<(NodeId, bool), Vec<Item>>,
 }
@@ -103,8 +107,8 @@ impl Item {
 
 impl<'a> Step<'a> {
     pub(super) fn new(settings: Arc<Settings>, now: Time, ticks: u64, effects: &'a mut Effects<Node>) -> Self {
-        let (local, queued, for_control, outgoing) = Default::default();
-        Self { settings, now, ticks, effects, local, queued, for_control, outgoing }
+        let (local, queued, for_control, pins, outgoing) = Default::default();
+        Self { settings, now, ticks, effects, local, queued, for_control, pins, outgoing }
     }
 
     /// Sends a message that promises nothing about this node's disk.

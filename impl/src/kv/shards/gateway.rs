@@ -86,6 +86,11 @@ impl Gateway {
         }
     }
 
+    /// Forgets a call that the node answers in another way. Returns whether it was pending.
+    pub(super) fn end(&mut self, id: u64) -> bool {
+        self.calls.remove(&id).is_some()
+    }
+
     /// Learns of a group's leader from a node. If that leader is new, it gets the group's calls.
     pub(super) fn learn(&mut self, target: Target, leader: Lead, from: NodeId, step: &mut Step) {
         if self.leaders.get(&target).is_none_or(|known| known.term < leader.term) {

@@ -1,12 +1,14 @@
 //! A node of the store with shards, without I/O: a member of the control group, the replicas that the placement gives
 //! it, and a gateway for its clients.
 
+mod backups;
 mod control;
 mod snapshots;
 mod status;
 #[cfg(test)]
 mod tests;
 
+use super::backup::Backups;
 use super::bundle::{Item, Lead, Step, Target};
 use super::config::Settings;
 use super::gateway::Gateway;
@@ -33,6 +35,7 @@ pub struct Node {
     placement: Arc<Placement>,
     replicas: BTreeMap<ShardId, Replica>,
     gateway: Gateway,
+    backups: Backups,
     /// The preferred leader of each shard.
     preferred: Vec<NodeId>,
     /// The tick at which these are computed again, if replicas have moved. A series of moves then changes them once.
@@ -88,6 +91,7 @@ impl Core for Node {
             placement: placement.unwrap_or_else(first),
             replicas: BTreeMap::new(),
             gateway: Gateway::default(),
+            backups: Backups::default(),
             preferred: Vec::new(),
             rebalance_at: None,
             willing: BTreeMap::new(),
@@ -278,6 +282,9 @@ impl Node {
     /// Takes the node's messages to itself first, so that each log gets as many operations at once as possible.
     fn settle(&mut self, step: &mut Step) {
         loop {
+            for (attempt, shard, store) in step.pins.drain(..) {
+                self.backups.pin(step.now, attempt, shard, store);
+            }
             if let Some(item) = step.local.pop_front() {
                 self.take(self.settings.id, item, step);
             } else if let Some(shard) = step.queued.pop() {
@@ -305,6 +312,9 @@ impl Node {
             | Request::Watch(_)
             | Request::WatchWithPrevious(_)
             | Request::Snapshot => route(&call.request, self.settings.shards),
+            &Request::SnapshotPart { id: snapshot, offset } => {
+                return self.backups.part(step.now, id, snapshot, offset).pass_on(step);
+            }
             Request::Shards => {
                 return step.reply(Reply::Done { id, output: Ok(Response::Shards(Box::new(self.describe()))) });
             }
@@ -337,7 +347,7 @@ impl Node {
             }
             Item::Forward { to: Target::Control, id, call } => self.control.serve(Origin { node, id }, call, step),
             Item::Forward { to: Target::Shard(shard), id, call } => self.serve(shard, Origin { node, id }, call, step),
-            Item::Answer { id, answer } => self.gateway.answer(node, id, answer, step),
+            Item::Answer { id, answer } => self.take_answer(node, id, answer, step),
             Item::Transaction { from, sender, to, hops, message } => {
                 self.gateway.learn(Target::Shard(from), sender, sender.node, step);
                 self.pass_on((from, sender), to, hops, message, step);
@@ -346,6 +356,7 @@ impl Node {
             Item::Leader(shard, leader) => self.gateway.learn(Target::Shard(shard), leader, node, step),
             Item::Announce(domain) => self.control.note_domain(node, domain),
             Item::Moved { shard, version } => self.control.note_move(shard, version),
+            Item::Backup(message) => self.backups.receive(step.now, node, message).pass_on(step),
         }
     }
 
@@ -399,6 +410,7 @@ impl Node {
         }
         self.gateway.tick(&self.placement, step);
         self.tick_control(step);
+        self.backups.tick(step.now).pass_on(step);
     }
 
     /// Continues with a later placement. Its record precedes those of the new replicas, so a restart finds these.

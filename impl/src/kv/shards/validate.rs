@@ -25,7 +25,6 @@ pub(super) fn unsupported(Call { session, request }: &Call) -> Option<&'static s
         Request::SetClientUrl { url: Some(_), .. } => {
             Some("a cluster with shards has no HTTP API; start the node without it")
         }
-        Request::Snapshot | Request::SnapshotPart { .. } => Some("a cluster with shards cannot take a snapshot"),
         _ => None,
     }
 }

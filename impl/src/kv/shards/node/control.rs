@@ -4,7 +4,7 @@
 use super::{Node, Reply, Timer};
 use crate::kv::shards::bundle::{Item, Lead, Step, Target};
 use crate::kv::shards::mover::{self, Mover};
-use crate::kv::shards::{Answer, Origin, Record, ShardId};
+use crate::kv::shards::{Answer, AttemptId, Origin, Record, ShardId};
 use crate::kv::{Call, RaftNode, Request, Response};
 use crate::replicated::{Operation, ReplicatedLog};
 use proofmark_core::{Core, Effects, Input, NodeId, Output};
@@ -22,6 +22,8 @@ pub(super) struct Control {
     forwarded: BTreeMap<u64, Origin>,
     /// The operations that stand for a `MemberRemove`, with its node.
     removals: BTreeMap<u64, NodeId>,
+    /// The reads that precede a download, with the pinned attempt and the node that has each shard's clone.
+    pub(super) backups: BTreeMap<u64, (AttemptId, Vec<NodeId>)>,
     /// The number of the node's own operations.
     operations: u32,
     /// The revision of the last stored placement that the node has read.
@@ -32,13 +34,14 @@ pub(super) struct Control {
 
 impl Control {
     pub(super) fn new(node: RaftNode) -> Self {
-        let (forwarded, removals) = Default::default();
+        let (forwarded, removals, backups) = Default::default();
         Self {
             node,
             mover: None,
             plan: None,
             forwarded,
             removals,
+            backups,
             operations: 0,
             placement_revision: 0,
             reported_term: 0,
@@ -167,6 +170,9 @@ impl Node {
         let (Reply::Done { id, .. } | Reply::Busy { id } | Reply::NotLeader { id, .. } | Reply::Unknown { id }) = reply;
         if self.control.plan.take_if(|plan| *plan == id).is_some() {
             return;
+        }
+        if let Some(pinned) = self.control.backups.remove(&id) {
+            return self.begin_download(pinned, reply, step);
         }
         if let Some(Origin { node, id }) = self.control.forwarded.remove(&id) {
             let answer = if let Reply::Done { output, .. } = reply { Answer::Done(output) } else { Answer::Busy };

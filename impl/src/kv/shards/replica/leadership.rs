@@ -196,6 +196,8 @@ impl Replica {
         let Some(leadership) = &mut self.leadership else { return };
         let mut actions = Actions::default();
         act(&mut leadership.leader, self.server.machine(), &mut actions);
+        let store = self.server.machine().store();
+        step.pins.extend(actions.pins.iter().map(|attempt| (*attempt, self.shard, store.clone())));
         leadership.carry_out(actions, step);
     }
 

@@ -1,0 +1,263 @@
+//! Backups of a sharded store, and the stores with which a restored cluster begins.
+//!
+//! A backup is a transaction that locks all keys. While it has the locks, the leader of each shard *pins* a clone of its
+//! store. The client's node then reads the data of the lock service, and fetches one chunk of keys for each part that
+//! the client asks for. So it never holds more than a chunk. A fetch names its first key, and is safe to repeat.
+
+mod pins;
+#[cfg(test)]
+mod tests;
+
+use super::{AttemptId, ShardId, shard_of};
+use crate::kv::backup::sharded::{Chunk, Writer, store_of};
+use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES};
+use crate::kv::{Backup, Outcome, Rejection, Response, SnapshotResponse, Store};
+use crate::locks::service::Locks;
+use crate::replicated::{self, Bytes};
+use pins::Pins;
+use proofmark_core::{NodeId, Time};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// The clones that a node has pinned, and the downloads of its clients.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Backups {
+    pins: Pins,
+    /// The downloads, by the operation that has begun them.
+    downloads: BTreeMap<u64, Download>,
+}
+
+/// A message between the client's node and one that has clones.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(super) struct Message {
+    attempt: AttemptId,
+    body: Body,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+enum Body {
+    Fetch(Position),
+    /// Answers `Fetch`. It has no chunk if the clone is lost.
+    Fetched(Position, Option<Chunk>),
+    /// The download will need the clones later.
+    Keep,
+    Release,
+}
+
+/// The start of a chunk.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+struct Position {
+    shard: ShardId,
+    key: Bytes,
+}
+
+/// The outputs of a step. A message may be for the node itself.
+#[derive(Debug, Default)]
+pub(super) struct Outputs {
+    pub(super) messages: Vec<(NodeId, Message)>,
+    pub(super) replies: Vec<replicated::Response<Outcome>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Download {
+    attempt: AttemptId,
+    /// The node that has the clone of each shard.
+    nodes: Vec<NodeId>,
+    writer: Writer,
+    /// The next chunk, unless the file is complete.
+    next: Option<Position>,
+    /// The bytes from the start of the latest part on. A client asks for that part again if the answer is lost.
+    buffer: Vec<u8>,
+    /// The number of bytes before the buffer.
+    offset: u64,
+    /// The operation that waits for the next chunk.
+    waiting: Option<u64>,
+    /// The time of the latest request.
+    used: Time,
+    /// The time of the latest reminder to the other nodes.
+    reminded: Time,
+}
+
+impl Backups {
+    /// Keeps a clone of a shard that this node leads.
+    pub(super) fn pin(&mut self, now: Time, attempt: AttemptId, shard: ShardId, store: Store) {
+        self.pins.insert(now, attempt, shard, store);
+    }
+
+    /// Begins a download, and answers operation `id` with its first part.
+    ///
+    /// The locks must have been read after the shards were pinned. Then no key has a later sequencer than they do.
+    pub(super) fn start(&mut self, now: Time, id: u64, pinned: (AttemptId, Vec<NodeId>), locks: &Locks) -> Outputs {
+        let ((attempt, nodes), mut outputs) = (pinned, Outputs::default());
+        let mut download = Download {
+            attempt,
+            nodes,
+            writer: Writer::default(),
+            next: Some(Position { shard: ShardId(0), key: Bytes::new() }),
+            buffer: Vec::new(),
+            offset: 0,
+            waiting: Some(id),
+            used: now,
+            reminded: now,
+        };
+        if self.downloads.len() >= DOWNLOADS {
+            download.tell_all(&Body::Release, &mut outputs);
+            outputs.replies.push(replicated::Response::Busy { id });
+            return outputs;
+        }
+        download.writer.begin(&mut download.buffer, locks, download.nodes.len());
+        download.tell_all(&Body::Keep, &mut outputs);
+        self.downloads.insert(id, download);
+        self.advance(id, &mut outputs);
+        outputs
+    }
+
+    /// Answers operation `id` with the next part of a snapshot, or with the latest one again.
+    pub(super) fn part(&mut self, now: Time, id: u64, snapshot: u64, offset: u64) -> Outputs {
+        let mut outputs = Outputs::default();
+        let has_offset = |download: &&mut Download| {
+            offset.checked_sub(download.offset).is_some_and(|received| received <= download.buffer.len() as u64)
+        };
+        let Some(download) = self.downloads.get_mut(&snapshot).filter(has_offset) else {
+            outputs.replies.push(not_found(id));
+            return outputs;
+        };
+        download.buffer.drain(..(offset - download.offset) as usize);
+        (download.offset, download.used) = (offset, now);
+        outputs.replies.extend(download.waiting.replace(id).map(|id| replicated::Response::Busy { id }));
+        self.advance(snapshot, &mut outputs);
+        outputs
+    }
+
+    pub(super) fn receive(&mut self, now: Time, from: NodeId, Message { attempt, body }: Message) -> Outputs {
+        let mut outputs = Outputs::default();
+        match body {
+            Body::Fetch(position) => {
+                let store = self.pins.keep(now, attempt).and_then(|stores| stores.get(&position.shard));
+                let chunk = store.map(|store| Chunk::read(store, position.key.clone(), PART_BYTES as u64));
+                outputs.messages.push((from, Message { attempt, body: Body::Fetched(position, chunk) }));
+            }
+            Body::Fetched(position, chunk) => self.take_chunk(attempt, &position, chunk, &mut outputs),
+            Body::Keep => drop(self.pins.keep(now, attempt)),
+            Body::Release => self.pins.remove(attempt),
+        }
+        outputs
+    }
+
+    /// Drops what nobody asks for any more, and repeats messages.
+    pub(super) fn tick(&mut self, now: Time) -> Outputs {
+        let mut outputs = Outputs::default();
+        self.pins.expire(now);
+        for (_, download) in self.downloads.extract_if(.., |_, download| now - download.used >= IDLE) {
+            download.end(&mut outputs);
+        }
+        for download in self.downloads.values_mut().filter(|download| now - download.reminded >= REMINDER) {
+            download.reminded = now;
+            download.tell_all(&Body::Keep, &mut outputs);
+            download.fetch(&mut outputs);
+        }
+        outputs
+    }
+
+    fn take_chunk(&mut self, attempt: AttemptId, position: &Position, chunk: Option<Chunk>, outputs: &mut Outputs) {
+        let expects = |download: &Download| {
+            download.attempt == attempt && download.waiting.is_some() && download.next.as_ref() == Some(position)
+        };
+        let Some((&snapshot, download)) = self.downloads.iter_mut().find(|(_, download)| expects(download)) else {
+            return;
+        };
+        let Some(chunk) = chunk else { return self.end(snapshot, outputs) };
+        download.writer.push(&mut download.buffer, &chunk);
+        let next = match chunk.next_key() {
+            Some(key) => Position { shard: position.shard, key },
+            None => Position { shard: ShardId(position.shard.0 + 1), key: Bytes::new() },
+        };
+        download.next = Some(next).filter(|next| next.shard.index() < download.nodes.len());
+        if download.next.is_none() {
+            download.writer.end(&mut download.buffer);
+        }
+        self.advance(snapshot, outputs);
+    }
+
+    /// Answers the operation that waits, or asks for the chunk that it needs.
+    fn advance(&mut self, snapshot: u64, outputs: &mut Outputs) {
+        let Some(download) = self.downloads.get_mut(&snapshot) else { return };
+        if download.buffer.is_empty() && download.next.is_some() {
+            return download.fetch(outputs);
+        }
+        let (part, rest) = download.buffer.split_at(download.buffer.len().min(PART_BYTES));
+        let remaining_bytes = rest.len() as u64 + u64::from(download.next.is_some());
+        let part = SnapshotResponse { id: snapshot, blob: Bytes::copy_from_slice(part), remaining_bytes };
+        let output = Ok(Response::Snapshot(part));
+        outputs.replies.extend(download.waiting.take().map(|id| replicated::Response::Done { id, output }));
+        if remaining_bytes == 0 {
+            self.end(snapshot, outputs);
+        }
+    }
+
+    fn end(&mut self, snapshot: u64, outputs: &mut Outputs) {
+        if let Some(download) = self.downloads.remove(&snapshot) {
+            download.end(outputs);
+        }
+    }
+}
+
+impl Download {
+    /// Asks for the next chunk, if an operation waits for it.
+    fn fetch(&self, outputs: &mut Outputs) {
+        if let Some(next) = self.next.clone().filter(|_| self.waiting.is_some()) {
+            let node = self.nodes[next.shard.index()];
+            outputs.messages.push((node, Message { attempt: self.attempt, body: Body::Fetch(next) }));
+        }
+    }
+
+    fn tell_all(&self, body: &Body, outputs: &mut Outputs) {
+        let nodes: BTreeSet<_> = self.nodes.iter().copied().collect();
+        outputs
+            .messages
+            .extend(nodes.into_iter().map(|to| (to, Message { attempt: self.attempt, body: body.clone() })));
+    }
+
+    fn end(self, outputs: &mut Outputs) {
+        self.tell_all(&Body::Release, outputs);
+        outputs.replies.extend(self.waiting.map(not_found));
+    }
+}
+
+/// Returns the first stores of the control group and of each shard. All shards begin at the revision of the file, so no
+/// key has a later one.
+///
+/// # Errors
+/// If the file has leases, or a shard would exceed the quota.
+pub(in crate::kv) fn split(backup: Backup, shards: u16, quota_bytes: u64) -> Result<(Store, Vec<Store>), String> {
+    if let leases @ 1.. = backup.store.leases.len() {
+        return Err(format!(
+            "a sharded store has no leases, but the snapshot has {leases}; revoke them or let them expire, and save \
+             another snapshot"
+        ));
+    }
+    let mut kvs = vec![Vec::new(); shards.into()];
+    for kv in backup.store.keys.iter() {
+        kvs[shard_of(&kv.key, shards).index()].push(kv.clone());
+    }
+    let stores: Vec<_> = kvs.into_iter().map(|kvs| store_of(kvs, backup.revision())).collect();
+    if let Some((size, shard)) =
+        stores.iter().map(Store::size).zip(0..shards).max().filter(|&(size, _)| size > quota_bytes)
+    {
+        return Err(format!(
+            "shard {shard} would get {size} bytes of the snapshot, but the quota is {quota_bytes}; use more shards or \
+             a larger quota"
+        ));
+    }
+    let mut control = Store::default();
+    control.tail.locks = backup.store.tail.locks;
+    Ok((control, stores))
+}
+
+fn not_found(id: u64) -> replicated::Response<Outcome> {
+    replicated::Response::Done { id, output: Err(Rejection::SnapshotNotFound) }
+}
+
+/// The time after which a download repeats its messages.
+const REMINDER: Duration = Duration::from_millis(500);

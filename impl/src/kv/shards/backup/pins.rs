@@ -1,0 +1,54 @@
+//! The clones of shards that a node keeps while a backup is downloaded.
+
+use super::super::{AttemptId, ShardId};
+use crate::kv::Store;
+use crate::replicated::discard;
+use proofmark_core::Time;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The clones, by the attempt of the transaction that has pinned them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Pins(BTreeMap<AttemptId, Pinned>);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Pinned {
+    stores: BTreeMap<ShardId, Store>,
+    /// Whether a download has asked for them. An attempt that is aborted leaves clones that nobody asks for.
+    is_wanted: bool,
+    used: Time,
+}
+
+impl Pins {
+    /// Keeps a clone, unless the attempt already has one of this shard. A later one may be from after its locks.
+    pub(super) fn insert(&mut self, now: Time, attempt: AttemptId, shard: ShardId, store: Store) {
+        let pinned = self.0.entry(attempt).or_default();
+        pinned.stores.entry(shard).or_insert(store);
+        pinned.used = now;
+        if self.0.len() > ATTEMPTS
+            && let Some((&least, _)) = self.0.iter().min_by_key(|(_, pinned)| (pinned.is_wanted, pinned.used))
+        {
+            self.remove(least);
+        }
+    }
+
+    /// Returns the clones of an attempt, and keeps them for longer.
+    pub(super) fn keep(&mut self, now: Time, attempt: AttemptId) -> Option<&BTreeMap<ShardId, Store>> {
+        let pinned = self.0.get_mut(&attempt)?;
+        (pinned.is_wanted, pinned.used) = (true, now);
+        Some(&pinned.stores)
+    }
+
+    pub(super) fn remove(&mut self, attempt: AttemptId) {
+        discard(self.0.remove(&attempt));
+    }
+
+    pub(super) fn expire(&mut self, now: Time) {
+        self.0.extract_if(.., |_, pinned| now - pinned.used >= IDLE).for_each(discard);
+    }
+}
+
+/// The number of attempts whose clones a node keeps. Each can hold as much memory as has changed since.
+pub(super) const ATTEMPTS: usize = 8;
+/// It exceeds the time for which a transaction waits for the locks of other shards.
+pub(super) const IDLE: Duration = Duration::from_secs(15);
