@@ -231,6 +231,9 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
     }
 
     fn validate(call: &Call) -> Result<(), String> {
+        if *call.request == Request::Shards {
+            return Err("this cluster has no shards".to_owned());
+        }
         validate(&call.request)
     }
 

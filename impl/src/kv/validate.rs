@@ -18,7 +18,6 @@ pub(super) fn validate(request: &Request) -> Result<(), String> {
         }
         Request::MemberAdd { address, .. } => check_address(address),
         Request::Lock(request) => request.validate(),
-        Request::Shards => Err("this cluster has no shards".to_owned()),
         _ => Ok(()),
     }
 }
