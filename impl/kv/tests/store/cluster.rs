@@ -86,20 +86,25 @@ impl Node {
     }
 }
 
-/// Returns the first of three free ports. They are below those of outgoing connections, so none of these takes them.
+/// Returns the first of three free ports.
 pub(crate) fn ports() -> u16 {
+    consecutive_ports(3)
+}
+
+/// Returns the first of some free ports. They are below those of outgoing connections, so none of these takes them.
+pub(crate) fn consecutive_ports(count: u16) -> u16 {
     static NEXT: AtomicU16 = AtomicU16::new(0);
-    let next = || 10_000 + (std::process::id() % 16) as u16 * 1_000 + NEXT.fetch_add(3, Ordering::Relaxed);
+    let next = || 10_000 + (std::process::id() % 16) as u16 * 1_000 + NEXT.fetch_add(count, Ordering::Relaxed);
     // A probe that listened could live on in a process that another test is starting.
     let is_free = |port| {
         let socket = TcpSocket::new_v4().unwrap();
         socket.set_reuseaddr(true).and_then(|()| socket.bind(([127, 0, 0, 1], port).into())).is_ok()
     };
-    std::iter::repeat_with(next).find(|&first| (first..first + 3).all(is_free)).unwrap()
+    std::iter::repeat_with(next).find(|&first| (first..first + count).all(is_free)).unwrap()
 }
 
 pub(crate) fn address() -> String {
-    format!("127.0.0.1:{}", ports())
+    format!("127.0.0.1:{}", consecutive_ports(1))
 }
 
 pub(crate) fn patient() -> ClientOptions {

@@ -41,6 +41,7 @@ mod process;
 mod protocols;
 mod roles;
 mod settings;
+mod shards;
 mod status;
 mod tls;
 mod transactions;

@@ -8,7 +8,7 @@ use std::process::{ExitStatus, Stdio};
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_proofmark-kv");
+pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_proofmark-kv");
 
 /// A working directory, with endpoints in the environment.
 pub(crate) struct Shell {
