@@ -21,7 +21,8 @@ pub struct Config {
     /// The number of shards that move at once while this node leads the control group.
     pub moves: usize,
     /// The time after which this node, while it leads the control group, removes a member that the failure detector
-    /// holds dead. It removes one at a time, and leaves at least three voters.
+    /// holds dead, or that has never answered it. It leaves at least three voters. It removes one member at a time,
+    /// unless the replicas of that one would have to move to another dead member.
     pub remove_dead_after: Option<Duration>,
     /// The planted bug.
     pub planted: Planted<Bug>,

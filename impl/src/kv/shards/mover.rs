@@ -5,7 +5,7 @@
 
 use super::ShardId;
 use super::config::Settings;
-use super::placement::{Domains, Placement, REPLICAS, targets};
+use super::placement::{Domains, Placement, REPLICAS, Replicas, targets};
 use crate::kv::{
     Compare, CompareResult, CompareTarget, KeyRange, Outcome, PutRequest, Rejection, Request, RequestOp, Response,
     Role, Store, TxnRequest,
@@ -26,7 +26,7 @@ pub(super) struct Mover {
 
 impl Mover {
     /// Returns the next request for the control group. `placement` is the one in `store`, or else the first one. `dead`
-    /// has the nodes that the failure detector holds dead, each with the time since which it does.
+    /// has the nodes that are held dead, each with the time since which they are.
     pub(super) fn plan(
         &mut self,
         store: &Store,
@@ -56,12 +56,22 @@ impl Mover {
             next.number += 1;
             return Some(replace(store, &next));
         }
-        if !draining.is_empty() {
-            let is_drained = |node: &NodeId| !placement.uses(*node) && !is_last_voter(store, *node, &draining);
-            return draining.iter().copied().find(is_drained).map(Request::MemberRemove);
+        let is_drained = |node: &NodeId| !placement.uses(*node) && !is_last_voter(store, *node, &draining);
+        if let Some(node) = draining.iter().copied().find(is_drained) {
+            return Some(Request::MemberRemove(node));
         }
         let patience = settings.remove_dead_after.filter(|_| staying.len() > REPLICAS)?;
-        staying.into_iter().find(|node| dead.get(node).is_some_and(|since| now - *since >= patience)).map(drain)
+        let mut overdue =
+            staying.into_iter().filter(|node| dead.get(node).is_some_and(|since| now - *since >= patience));
+        overdue.find(|node| draining.is_empty() || self.holds_up(*node, placement, &draining)).map(drain)
+    }
+
+    /// Returns whether a drain cannot end without a node: as the target of a replica, or as a founder without a domain.
+    fn holds_up(&self, node: NodeId, placement: &Placement, draining: &BTreeSet<NodeId>) -> bool {
+        let waits = |(replicas, target): (&Replicas, &Vec<NodeId>)| {
+            target.contains(&node) && replicas.all().any(|(_, holder)| draining.contains(&holder))
+        };
+        placement.domains.get(&node) == Some(&None) || placement.shards.iter().zip(&self.cache.1).any(waits)
     }
 }
 

@@ -7,15 +7,15 @@ use crate::kv::shards::mover::{self, Mover};
 use crate::kv::shards::{Answer, AttemptId, Origin, Record, ShardId};
 use crate::kv::{Call, RaftNode, Request, Response};
 use crate::replicated::{Operation, ReplicatedLog};
-use proofmark_core::{Core, Effects, Input, NodeId, Output};
+use proofmark_core::{Core, Effects, Input, NodeId, Output, Time};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Control {
     pub(super) node: RaftNode,
-    /// The mover, while the node leads.
-    mover: Option<Mover>,
+    /// The mover while the node leads, with the term and the time at which it began.
+    mover: Option<(Mover, u64, Time)>,
     /// The mover's operation, until it has an answer.
     plan: Option<u64>,
     /// The operations that other nodes have forwarded.
@@ -57,13 +57,13 @@ impl Control {
     }
 
     pub(super) fn note_domain(&mut self, node: NodeId, domain: String) {
-        if let Some(mover) = &mut self.mover {
+        if let Some((mover, ..)) = &mut self.mover {
             mover.announced.insert(node, domain);
         }
     }
 
     pub(super) fn note_move(&mut self, shard: ShardId, version: u64) {
-        if let Some(mover) = &mut self.mover {
+        if let Some((mover, ..)) = &mut self.mover {
             mover.moved.insert(shard, version);
         }
     }
@@ -117,11 +117,15 @@ impl Node {
         if let Some(leader) = control.node.log().leader().filter(|_| !is_announced) {
             step.send(leader, Item::Announce(settings.domain.clone()));
         }
-        if !control.is_current() {
-            control.mover = None;
-        } else if control.plan.is_none() {
-            let mover = control.mover.get_or_insert_default();
-            let request = mover.plan(control.node.store(), &self.placement, &self.dead, step.now, settings);
+        let (log, is_current) = (control.node.log(), control.is_current());
+        control.mover.take_if(|(_, term, _)| !is_current || *term != log.term());
+        if is_current && control.plan.is_none() {
+            let (mover, _, since) = control.mover.get_or_insert_with(|| (Mover::default(), log.term(), step.now));
+            // A failure detector knows only the nodes that it has seen alive since it has started.
+            let is_silent = |node: &&NodeId| log.progress(**node).is_some_and(|peer| peer.matched == 0);
+            let silent = self.placement.domains.keys().filter(is_silent).map(|node| (*node, *since));
+            let dead = silent.chain(self.dead.clone()).collect();
+            let request = mover.plan(control.node.store(), &self.placement, &dead, step.now, settings);
             control.plan = request.map(|request| control.submit(request.into(), step));
         }
     }

@@ -115,6 +115,34 @@ fn dead_nodes_are_removed_until_three_are_left() {
 }
 
 #[test]
+fn a_founder_that_never_starts_is_removed() {
+    let mut cluster = Cluster::new(4, |config| config.remove_dead_after = Some(Duration::from_secs(1)));
+    cluster.hosts.remove(&NodeId(3));
+    cluster.write_all(NodeId(0), "kept");
+    cluster.wait_until(|cluster| cluster.up().all(|node| node.status().voters.len() == 3));
+    assert!(cluster.up().all(|node| node.replicas.len() == usize::from(SHARDS)));
+    cluster.assert_values(NodeId(1), "kept");
+}
+
+#[test]
+fn a_dead_target_does_not_hold_up_the_removal_of_a_dead_node() {
+    let mut cluster = Cluster::new(5, |config| {
+        (config.shards, config.remove_dead_after) = (1, Some(Duration::from_secs(1)));
+    });
+    cluster.write_all(NodeId(0), "kept");
+    cluster.wait_until(|cluster| cluster.up().all(|node| node.describe().domains.len() == 5));
+    let holders = cluster.node(NodeId(0)).describe().shards.remove(0).replicas;
+    let first = *holders.iter().min().unwrap();
+    let others = Placement::first(cluster.ids().into_iter().filter(|id| *id != first), 1);
+    let target = others.shards[0].all().map(|(_, node)| node).find(|node| !holders.contains(node)).unwrap();
+    cluster.kill(first);
+    cluster.run_for(Duration::from_millis(500));
+    cluster.kill(target);
+    cluster.wait_until(|cluster| cluster.up().all(|node| node.status().voters.len() == 3));
+    cluster.assert_values(cluster.ids()[0], "kept");
+}
+
+#[test]
 fn replicas_move_into_distinct_domains() {
     let mut cluster =
         Cluster::new(6, |config| config.domain = Some(format!("rack-{}", config.control.server.id.0 / 2)));
