@@ -30,7 +30,7 @@ use std::process::ExitCode;
 #[derive(Parser)]
 #[command(version, disable_help_subcommand = true)]
 enum Cli {
-    Serve(serve::Serve),
+    Serve(Box<serve::Serve>),
     Kv(args::Kv),
     #[cfg(unix)]
     Lock(lock::Lock),

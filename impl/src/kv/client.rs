@@ -146,7 +146,7 @@ impl Client {
         call!(self, Request::Range(request), Response::Range(response) => response)
     }
 
-    /// Returns the current revision, or 0 if the store has several shards.
+    /// Returns the current revision, or 0 if the store has shards.
     pub async fn revision(&self) -> Result<u64> {
         Ok(self.txn(TxnRequest::default()).await?.revision)
     }

@@ -1,7 +1,7 @@
 //! The command line of a store with shards, and the guide in its manual.
 
 use super::{fill, placement_with, sharded};
-use crate::cluster::{Cluster, address, assert_has, consecutive_ports, wait_until};
+use crate::cluster::{Cluster, address, assert_has, consecutive_ports, wait_for, wait_until};
 use crate::operations::healthy;
 use crate::process::{PROGRAM, Process, Shell, send, suggested};
 use proofmark_impl::kv::Protocol;
@@ -73,11 +73,16 @@ async fn the_guide_works_as_written() {
             assert_eq!(terminal.run("impl/kv/examples/bank.sh total").await, "1000\n", "after {line}");
         }
     }
-    let status: serde_json::Value =
-        terminal.0.start("kv status --format json").prints("}\n").await.lines().next().unwrap().parse().unwrap();
-    let members = status["members"].as_array().unwrap();
-    assert_eq!(members.iter().map(|member| member["id"].as_u64().unwrap()).collect::<Vec<_>>(), [1, 2, 3, 4, 6]);
-    assert!(members[4]["replicas"].as_u64() > Some(0) && terminal.commits() > Some(5), "{status}");
+    let members = wait_for(async || {
+        let output = terminal.0.start("kv status --format json").prints("}\n").await;
+        let status: serde_json::Value = output.lines().next().unwrap().parse().unwrap();
+        status["members"]
+            .as_array()
+            .filter(|all| all.iter().all(|member| member["replicas"].as_u64() > Some(0)))
+            .cloned()
+    });
+    let ids: Vec<_> = members.await.iter().map(|member| member["id"].as_u64().unwrap()).collect();
+    assert!(ids == [1, 2, 3, 4, 6] && terminal.commits() > Some(5), "{ids:?}");
 }
 
 #[tokio::test]
@@ -141,7 +146,9 @@ async fn a_transaction_aborts_and_status_says_why_while_a_shard_has_no_quorum() 
     let txn = format!("kv txn --timeout 50s --then 'put {kept_key} 1' --then 'put {lost_key} 1'");
     assert_eq!(shell.run(&txn, 3).await, "error: the transaction has aborted: shard 0 does not answer\n");
     assert_has(&shell.run(&format!("kv txn --timeout 3s --then 'put {lost_key} 2'"), 5).await, "may or may not");
-    stopped.iter().for_each(|node| cluster.node(node.0).resume());
+    for node in stopped {
+        cluster.node(node.0).resume();
+    }
     healthy(&shell).await;
     shell.run(&format!("kv get {kept_key} --timeout 40s"), 1).await;
 }

@@ -5,7 +5,7 @@ use crate::replicated::StateMachine;
 use fastrand::Rng;
 
 /// Node 0 has the client. Node 1 has the even shards, and node 2 the odd ones.
-struct Nodes {
+struct Cluster {
     nodes: [Backups; 3],
     network: Vec<(NodeId, NodeId, Message)>,
     replies: Vec<replicated::Response<Outcome>>,
@@ -13,7 +13,7 @@ struct Nodes {
     rng: Rng,
 }
 
-impl Nodes {
+impl Cluster {
     /// Pins the shards, and begins download 1.
     fn start(seed: u64, control: &Store, shards: &[Store]) -> Self {
         let (now, rng) = (Time::default(), Rng::with_seed(seed));
@@ -99,21 +99,21 @@ fn stores(shards: u16, keys: u32, value_bytes: usize) -> (Store, Vec<Store>) {
 fn the_file_has_the_first_clone_of_each_shard_whatever_happens_to_messages() {
     for (seed, (count, keys, value_bytes)) in (0..).zip([(1, 0, 0), (16, 5, 1), (2, 9_000, 1), (2, 5, 1_500_000)]) {
         let (control, shards) = stores(count, keys, value_bytes);
-        let mut nodes = Nodes::start(seed, &control, &shards);
-        let (file, revision) = (nodes.download(), shards.iter().map(Store::revision).max().unwrap());
+        let mut cluster = Cluster::start(seed, &control, &shards);
+        let (file, revision) = (cluster.download(), shards.iter().map(Store::revision).max().unwrap());
         assert_eq!(Backup::verify(&file[..]).unwrap(), (revision, keys.into()));
         let (restored_control, restored) = split(Backup::read(&file).unwrap(), count, u64::MAX).unwrap();
         assert_eq!(*restored_control.locks(), Locks::restore(control.locks().save()));
         assert!(restored.iter().zip(&shards).all(|(new, old)| new.keys == old.keys && new.revision() == revision));
-        (0..2).for_each(|_| nodes.pass(pins::IDLE));
-        assert!(nodes.nodes.iter().all(|node| *node == Backups::default()));
+        (0..2).for_each(|_| cluster.pass(pins::IDLE));
+        assert!(cluster.nodes.iter().all(|node| *node == Backups::default()));
     }
 }
 
 #[test]
 fn each_damaged_or_shortened_file_is_refused() {
     let (control, shards) = stores(3, 5, 2);
-    let file = Nodes::start(0, &control, &shards).download();
+    let file = Cluster::start(0, &control, &shards).download();
     let is_refused = |file: &[u8]| Backup::verify(file).is_err() && Backup::read(file).is_err();
     for at in 0..file.len() {
         let mut damaged = file.clone();
@@ -127,12 +127,12 @@ fn each_damaged_or_shortened_file_is_refused() {
 #[test]
 fn a_lost_clone_or_a_wrong_offset_is_not_found() {
     let (control, shards) = stores(2, 5, 2);
-    let mut nodes = Nodes::start(0, &control, &shards);
-    let Ok(Response::Snapshot(header)) = nodes.answer() else { panic!() };
-    assert_eq!(nodes.ask(header.blob.len() + 1), Err(Rejection::SnapshotNotFound));
-    nodes.nodes[1] = Backups::default();
-    assert_eq!(nodes.ask(header.blob.len()), Err(Rejection::SnapshotNotFound));
-    assert!(nodes.nodes[0].downloads.is_empty());
+    let mut cluster = Cluster::start(0, &control, &shards);
+    let Ok(Response::Snapshot(header)) = cluster.answer() else { panic!() };
+    assert_eq!(cluster.ask(header.blob.len() + 1), Err(Rejection::SnapshotNotFound));
+    cluster.nodes[1] = Backups::default();
+    assert_eq!(cluster.ask(header.blob.len()), Err(Rejection::SnapshotNotFound));
+    assert!(cluster.nodes[0].downloads.is_empty());
 }
 
 #[test]
