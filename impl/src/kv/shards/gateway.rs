@@ -3,7 +3,7 @@
 //! The gateway knows the leader of the latest term that it has heard of. If that node is silent, it asks all replicas.
 
 use super::bundle::{Item, Lead, Step, Target};
-use super::placement::Placement;
+use super::placement::{Placement, Replicas};
 use super::{Answer, Bug, ShardId};
 use crate::kv::{Call, Rejection, Request, watches};
 use crate::replicated::Response;
@@ -113,7 +113,7 @@ impl Gateway {
         let (ticks, most) = (step.ticks, step.settings.ticks(TIMEOUT));
         self.silent.retain(|_, since| ticks - *since <= most);
         for (&shard, _) in self.silent.iter().filter(|(_, since)| ticks - **since >= SILENT_TICKS) {
-            for (_, node) in placement.get(shard).into_iter().flat_map(|replicas| replicas.all()) {
+            for (_, node) in placement.get(shard).into_iter().flat_map(Replicas::all) {
                 step.send(node, Item::FindLeader(shard));
             }
         }

@@ -38,7 +38,9 @@ impl Mover {
         let mut next = placement.clone();
         next.domains.extend(std::mem::take(&mut self.announced).into_iter().map(|(node, domain)| (node, Some(domain))));
         next.domains.retain(|node, _| store.members.check_current(*node).is_ok());
-        std::mem::take(&mut self.moved).into_iter().for_each(|(shard, version)| next.finish_move(shard, version));
+        for (shard, version) in std::mem::take(&mut self.moved) {
+            next.finish_move(shard, version);
+        }
 
         let draining = draining(store);
         let staying: Vec<_> = voters(store).filter(|node| !draining.contains(node)).collect();

@@ -334,7 +334,9 @@ impl Node {
         } else {
             self.willing.insert(from, self.ticks);
         }
-        items.into_iter().for_each(|item| self.take(from, item, step));
+        for item in items {
+            self.take(from, item, step);
+        }
     }
 
     fn take(&mut self, node: NodeId, item: Item, step: &mut Step) {

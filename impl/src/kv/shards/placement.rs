@@ -118,12 +118,18 @@ impl Placement {
             led.entry(leader).or_default().push(shard.index());
         }
         // Each chain lowers the sum of the squares of the numbers, so this ends.
-        let (nodes, mut has_changed) = (Vec::from_iter(led.keys().copied()), true);
+        let (nodes, mut has_changed) = (led.keys().copied().collect::<Vec<_>>(), true);
         while std::mem::take(&mut has_changed) {
-            nodes.iter().for_each(|node| has_changed |= self.relieve(*node, &mut led));
+            for node in &nodes {
+                has_changed |= self.relieve(*node, &mut led);
+            }
         }
         let mut leaders = vec![NodeId::default(); self.shards.len()];
-        led.iter().for_each(|(node, shards)| shards.iter().for_each(|shard| leaders[*shard] = *node));
+        for (node, shards) in led {
+            for shard in shards {
+                leaders[shard] = node;
+            }
+        }
         leaders
     }
 
@@ -227,7 +233,9 @@ mod tests {
             if moving.is_empty() {
                 return placement;
             }
-            moving.into_iter().for_each(|(shard, version)| placement.finish_move(shard, version));
+            for (shard, version) in moving {
+                placement.finish_move(shard, version);
+            }
         }
     }
 
