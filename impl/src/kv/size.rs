@@ -85,6 +85,13 @@ impl Page {
         Self { keys: if limit == 0 { PAGE_KEYS } else { limit.min(PAGE_KEYS) }, bytes: PAGE_BYTES }
     }
 
+    /// Returns the room for one shard's part of a page. Keys are spread evenly, so twice an equal part nearly always
+    /// fills the page.
+    pub(super) fn share(&self, shards: u16) -> Self {
+        let share = |whole: u64, least| whole.min(2 * whole / u64::from(shards.max(1)) + least);
+        Self { keys: share(self.keys, 16), bytes: share(self.bytes, 16 << 10) }
+    }
+
     pub(super) fn is_full(&self) -> bool {
         self.keys == 0 || self.bytes == 0
     }
@@ -99,5 +106,5 @@ impl Page {
 
 /// The bytes that each key and each lease counts besides its contents.
 pub(super) const ITEM_BYTES: u64 = 256;
-pub(super) const PAGE_KEYS: u64 = 1_000;
+const PAGE_KEYS: u64 = 1_000;
 const PAGE_BYTES: u64 = 4 << 20;

@@ -3,7 +3,7 @@
 use super::{ClientError, ClientOptions, Result, after};
 use crate::Planted;
 use crate::drive::{Answer, Backoff, ClusterId, Connection, Hello, Identity, Refusal};
-use crate::kv::serve::Boxed;
+use crate::kv::serve::{Boxed, shards_in};
 use crate::kv::{Bug, Call, LOCKS_VERSION, Outcome, Rejection, Request, Response, watches};
 use crate::locks::service;
 use parking_lot::Mutex;
@@ -86,14 +86,19 @@ impl Router {
             _ => Duration::ZERO,
         };
         let (deadline, mut attempts, mut backoff) = (deadline + held, Attempts::default(), Backoff::default());
+        let mut patience = self.options.attempt_timeout;
         let error = loop {
             let route = if self.is_local { None } else { Some(self.route()?) };
             let address = route.as_ref().map_or("this node", |route| &route.address);
-            let limit = deadline.min(after(self.options.attempt_timeout) + held);
+            let limit = deadline.min(after(patience) + held);
             let attempt = match &route {
                 Some(route) => self.attempt(route, &call, limit, &mut attempts.in_doubt).await,
                 None => self.attempt_locally(&call, limit, &mut attempts.in_doubt).await,
             };
+            // A repeated read over shards begins anew, so it would starve if it needs longer than one attempt.
+            if Instant::now() >= limit && self.reads_shards(&call) {
+                patience = patience.saturating_mul(2);
+            }
             match attempt {
                 // These answers do not come from the session, so an earlier attempt may have had another result.
                 Ok(Err(
@@ -121,6 +126,11 @@ impl Router {
             }
         };
         Err(if attempts.in_doubt > 0 && has_effect(&call) { error.into_unknown() } else { error })
+    }
+
+    fn reads_shards(&self, call: &Call) -> bool {
+        let reads = matches!(*call.request, Request::Range(_) | Request::Txn(_) | Request::Snapshot);
+        reads && call.session.is_none() && self.protocol().as_deref().and_then(shards_in).is_some()
     }
 
     /// Gives a call to the node in this process, and forwards it if that node names a leader.

@@ -78,8 +78,6 @@ pub enum Vote {
     },
     /// Another attempt has a lock or waits for it, or this one has ended.
     No,
-    /// It waits for a lock, and votes later.
-    Waiting,
 }
 
 /// The end of an attempt at a participant.

@@ -144,7 +144,10 @@ async fn a_transaction_aborts_and_status_says_why_while_a_shard_has_no_quorum() 
     }
     wait_until(async || shell.run("kv status", 1).await.contains("no leader has answered for shard")).await;
     let txn = format!("kv txn --timeout 50s --then 'put {kept_key} 1' --then 'put {lost_key} 1'");
-    assert_eq!(shell.run(&txn, 3).await, "error: the transaction has aborted: shard 0 does not answer\n");
+    assert_eq!(
+        shell.run(&txn, 3).await,
+        "error: the transaction has aborted: shard 0 does not answer, or its keys stay locked\n"
+    );
     assert_has(&shell.run(&format!("kv txn --timeout 3s --then 'put {lost_key} 2'"), 5).await, "may or may not");
     for node in stopped {
         cluster.node(node.0).resume();

@@ -262,6 +262,6 @@ fn send_answer(Origin { node, id }: Origin, answer: Answer, step: &mut Step) {
 /// The ticks between two calls of [`Leader::repeat`].
 const REPEAT_TICKS: u64 = 5;
 /// The ticks between two calls of [`Leader::expire`].
-const EXPIRE_TICKS: u64 = 25;
+const EXPIRE_TICKS: u64 = 30;
 /// The election timeouts between two transfers that a leader begins.
 const TRANSFER_PAUSE: u64 = 5;

@@ -38,7 +38,7 @@ pub(super) struct Attempt {
     pub(super) is_ordered: bool,
     /// Whether it has stopped collecting votes, and waits for its own log.
     pub(super) is_deciding: bool,
-    /// Whether it has begun or heard from a participant since the last call of `expire`.
+    /// Whether it has begun or got a vote since the last call of `expire`.
     pub(super) has_news: bool,
 }
 
@@ -74,8 +74,7 @@ impl Coordinator {
         let Some(attempt) = self.attempts.get_mut(&id).filter(awaits) else { return };
         attempt.has_news = true;
         match vote {
-            Vote::Waiting => {}
-            Vote::No => self.try_again(id, from, actions),
+            Vote::No => self.try_again(id, actions),
             Vote::Yes { reads, pinned_at } => {
                 attempt.votes.insert(from, (reads, pinned_at));
                 let mut is_complete = attempt.votes.len() == attempt.parts.len();
@@ -148,7 +147,8 @@ impl Coordinator {
         }
     }
 
-    /// An attempt whose participant is unavailable must not keep its locks in other shards.
+    /// An attempt must not keep its locks in other shards while a participant is unavailable, or waits for a
+    /// coordinator that is.
     pub(super) fn expire(&mut self, actions: &mut Actions) {
         let mut silent = Vec::new();
         for (&id, attempt) in self.attempts.iter_mut().filter(|(_, attempt)| !attempt.is_deciding) {
@@ -157,12 +157,8 @@ impl Coordinator {
             }
         }
         for (id, shard) in silent {
-            self.decide(
-                id,
-                Err(Rejection::Aborted(format!("shard {shard} does not answer"))),
-                Decision::none(),
-                actions,
-            );
+            let reason = format!("shard {shard} does not answer, or its keys stay locked");
+            self.decide(id, Err(Rejection::Aborted(reason)), Decision::none(), actions);
         }
     }
 
@@ -174,9 +170,10 @@ impl Coordinator {
     }
 
     /// Aborts an attempt after a no. An ordered one gets that only from a full queue, or after a takeover.
-    fn try_again(&mut self, id: AttemptId, refuser: ShardId, actions: &mut Actions) {
+    fn try_again(&mut self, id: AttemptId, actions: &mut Actions) {
         let Some(attempt) = self.attempts.remove(&id) else { return };
-        self.send_finish(id, None, attempt.asked().filter(|shard| *shard != refuser), actions);
+        // The shard that has refused may accept another copy of the prepare, so it is told too.
+        self.send_finish(id, None, attempt.asked(), actions);
         let mut gives_up = attempt.is_ordered;
         mutate!(self.config, NeverWaits => gives_up = true);
         if gives_up {

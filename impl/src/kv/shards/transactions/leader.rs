@@ -119,11 +119,14 @@ impl Leader {
         actions.messages.extend(shard.prepared.keys().map(|&attempt| (attempt.coordinator, Message::Inquire(attempt))));
     }
 
-    /// Aborts the attempts that have heard from no participant since the last call. Call it every few seconds.
-    pub fn expire(&mut self, _: &Shard, actions: &mut Actions) {
+    /// Aborts the attempts that have got no vote since the last call, and drops the waiting operations that nobody has
+    /// repeated since then. Call it every few seconds.
+    pub fn expire(&mut self, shard: &Shard, actions: &mut Actions) {
         if let Some(coordinator) = &mut self.coordinator {
             coordinator.expire(actions);
         }
+        self.queue.expire();
+        self.queue.wake(shard, actions);
     }
 
     fn prepare(&mut self, shard: &Shard, prepare: Prepare, actions: &mut Actions) {
@@ -133,8 +136,6 @@ impl Leader {
         // A repeated or late prepare needs no new locks, so it does not wait for its turn.
         if shard.prepared.contains_key(&attempt) || shard.has_ended(attempt) {
             actions.operations.push(operation);
-        } else if self.queue.has(&operation) {
-            actions.messages.push((attempt.coordinator, Message::Vote(attempt, Vote::Waiting)));
         } else {
             self.submit(operation, actions);
         }
@@ -152,7 +153,7 @@ impl Leader {
 
     /// Gives an operation to the log even if its keys are locked, since the entry that releases them may be on its way.
     fn submit(&mut self, operation: Operation, actions: &mut Actions) {
-        if self.queue.has(&operation) {
+        if self.queue.renew(&operation) {
             return;
         }
         if self.queue.blocks(&operation) {

@@ -13,6 +13,8 @@ pub(super) struct Waiter {
     pub(super) operation: Operation,
     /// Whether the log has the operation again. It keeps its place until it has succeeded.
     pub(super) is_running: bool,
+    /// Whether its sender has sent it since the last call of `expire`.
+    is_wanted: bool,
 }
 
 impl Queue {
@@ -21,8 +23,14 @@ impl Queue {
         must_follow(&self.0, operation)
     }
 
-    pub(super) fn has(&self, operation: &Operation) -> bool {
-        self.position(operation).is_some()
+    /// Takes a repetition of an operation. Returns false if the operation does not wait.
+    pub(super) fn renew(&mut self, operation: &Operation) -> bool {
+        self.position(operation).map(|position| self.0[position].is_wanted = true).is_some()
+    }
+
+    /// Drops the operations whose senders have given up or failed, so that they do not fill the queue.
+    pub(super) fn expire(&mut self) {
+        self.0.retain_mut(|waiter| std::mem::take(&mut waiter.is_wanted) || waiter.is_running);
     }
 
     /// Lets an operation wait, at its old place if it has one. Returns false if the queue is full.
@@ -30,7 +38,7 @@ impl Queue {
         match self.position(operation) {
             Some(position) => self.0[position].is_running = false,
             None if self.0.len() >= MOST => return false,
-            None => self.0.push(Waiter { operation: operation.clone(), is_running: false }),
+            None => self.0.push(Waiter { operation: operation.clone(), is_running: false, is_wanted: true }),
         }
         true
     }
@@ -48,10 +56,10 @@ impl Queue {
     pub(super) fn wake(&mut self, shard: &Shard, actions: &mut Actions) {
         for position in 0..self.0.len() {
             let (earlier, [waiter, ..]) = self.0.split_at_mut(position) else { return };
-            let Waiter { operation, is_running } = waiter;
+            let Waiter { operation, is_running, .. } = waiter;
             // A late copy of a prepare must not wait for its own locks.
             let has_locks = attempt_of(operation).is_some_and(|attempt| shard.prepared.contains_key(&attempt));
-            if !*is_running && (has_locks || !shard.is_locked(&operation.command) && !must_follow(earlier, operation)) {
+            if !*is_running && (has_locks || !must_follow(earlier, operation) && !shard.is_locked(&operation.command)) {
                 *is_running = true;
                 actions.operations.push(operation.clone());
             }

@@ -88,7 +88,7 @@ fn an_unavailable_participant_aborts_the_transaction_for_good() {
     cluster.settle();
     (0..2).for_each(|_| cluster.with_leader(0, Leader::expire));
     cluster.settle();
-    let aborted = Answer::Done(Err(Rejection::Aborted("shard 1 does not answer".to_owned())));
+    let aborted = Answer::Done(Err(Rejection::Aborted("shard 1 does not answer, or its keys stay locked".to_owned())));
     assert_eq!(cluster.answers.remove(&id), Some(aborted.clone()));
 
     cluster.network.push_back(late);
@@ -136,6 +136,68 @@ fn a_session_that_a_shard_has_ended_cannot_write_again() {
         cluster.settle();
         assert_eq!(cluster.answers[&id], Answer::Done(expected));
     }
+}
+
+#[test]
+fn the_oldest_session_stays_while_it_writes() {
+    let mut sessions = sessions::Sessions::default();
+    for number in 1..5_000 {
+        for session in [(1, number), (number + 1, 1)] {
+            assert_eq!(sessions.answer(session), None);
+            sessions.record(session, Arc::new(Ok(Response::Done)));
+        }
+    }
+    assert_eq!(sessions.answer((2, 1)), Some(Err(Rejection::SessionExpired)));
+}
+
+#[test]
+fn locks_of_an_unavailable_coordinator_do_not_spread_to_other_shards() {
+    let mut cluster = Cluster::new(3);
+    cluster.start(writing_to(&[2, 1], 3));
+    cluster.deliver_all();
+    cluster.sites[2].log.clear();
+    cluster.settle();
+    let blocked = cluster.start(writing_to(&[0, 1], 3));
+    cluster.settle();
+    assert_eq!((cluster.sites[0].shard.prepared.len(), cluster.sites[1].leader.queue.0.len()), (1, 1));
+
+    for step in [Leader::expire, Leader::repeat, Leader::expire] {
+        cluster.with_leader(0, step);
+        cluster.settle();
+    }
+    assert!(matches!(cluster.answers[&blocked], Answer::Done(Err(Rejection::Aborted(_)))));
+    assert_eq!((cluster.sites[0].shard.prepared.len(), cluster.sites[1].leader.queue.0.len()), (0, 0));
+}
+
+#[test]
+fn a_request_waits_only_as_long_as_it_is_repeated() {
+    let mut cluster = Cluster::new(2);
+    cluster.start(writing_to(&[0, 1], 2));
+    cluster.deliver_all();
+    cluster.sites[0].log.clear();
+    let read = Request::Range(KeyRange::key(key_in(1, 2)).into());
+    let (repeated, _) = (cluster.start(read.clone()), cluster.start(read.clone()));
+    cluster.settle();
+    for waiting in [2, 1, 1] {
+        cluster.with_leader(1, Leader::expire);
+        assert_eq!(cluster.sites[1].leader.queue.0.len(), waiting);
+        cluster.send(repeated, read.clone());
+    }
+    assert_eq!(cluster.sites[1].leader.queue.0[0].operation.origin.unwrap().id, repeated);
+}
+
+#[test]
+fn the_shards_together_read_little_more_than_a_page() {
+    let mut cluster = Cluster::new(16);
+    let value = Bytes::from(vec![0; 64 << 10]);
+    for number in 0..1_000 {
+        let put = Request::Put(PutRequest { key: format!("{number}").into(), value: value.clone(), lease: 0 });
+        cluster.call(put).unwrap();
+    }
+    let success = vec![RequestOp::Range(KeyRange::prefix(""))];
+    let parts = work::split(&Request::Txn(TxnRequest { success, ..TxnRequest::default() }), 16);
+    let reads = parts.iter().map(|(shard, work)| work.preview(cluster.sites[shard.index()].shard.store()));
+    assert!((4 << 20..10 << 20).contains(&reads.map(|reads| crate::replicated::size(&reads)).sum::<u64>()));
 }
 
 #[derive(Default)]

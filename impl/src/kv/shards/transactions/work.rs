@@ -3,7 +3,7 @@
 use super::{Branch, Decision};
 use crate::kv::keyspace::Keyspace;
 use crate::kv::shards::{ShardId, shard_of};
-use crate::kv::size::{PAGE_KEYS, Page, Size};
+use crate::kv::size::{Page, Size};
 use crate::kv::{
     DeleteRangeResponse, KeyRange, KeyValue, Outcome, RangeResponse, Rejection, Request, RequestOp, Response,
     ResponseOp, Store, TxnRequest, TxnResponse,
@@ -19,8 +19,10 @@ use std::sync::Arc;
 pub struct Work {
     /// The comparisons and operations that may have keys in the shard.
     pub txn: TxnRequest,
-    /// The greatest number of keys that the shard returns, or 0.
+    /// The greatest number of keys in the answer, or 0.
     pub limit: u64,
+    /// The number of shards, among which the page for ranges is divided.
+    pub shards: u16,
     /// Whether the request is a backup, which locks all keys.
     pub is_backup: bool,
 }
@@ -83,10 +85,7 @@ pub(super) fn split(request: &Request, shards: u16) -> Parts {
     match request {
         Request::Snapshot => return everywhere(Work { is_backup: true, ..Work::default() }),
         Request::Range(read) => {
-            // Keys are spread evenly, so twice a shard's share nearly always fills the page.
-            let share = 2 * PAGE_KEYS / u64::from(shards) + 16;
-            let limit = if read.limit == 0 { share } else { read.limit.min(share) };
-            return everywhere(Work { txn: txn.into_owned(), limit, is_backup: false });
+            return everywhere(Work { txn: txn.into_owned(), limit: read.limit, shards, is_backup: false });
         }
         _ => {}
     }
@@ -102,7 +101,7 @@ pub(super) fn split(request: &Request, shards: u16) -> Parts {
             }
         }
     }
-    parts.into_iter().map(|(shard, work)| (shard, Arc::new(work))).collect()
+    parts.into_iter().map(|(shard, work)| (shard, Arc::new(Work { shards, ..work }))).collect()
 }
 
 /// Returns the answer to a request and the writes that must take effect, from the results of all participants.
@@ -157,9 +156,10 @@ impl Work {
         // The keys are cloned only if a later result can depend on a write.
         let last_read = ops.iter().rposition(|op| !matches!(op, RequestOp::Put(_))).unwrap_or(0);
         let (mut keys, mut page) = (Cow::<Keyspace>::Borrowed(&store.keys), Page::new(self.limit));
+        let mut share = page.share(self.shards);
         let results = ops.iter().enumerate().map(|(position, op)| match op {
             RequestOp::Range(range) => {
-                let (kvs, more) = keys.read(range, &mut page);
+                let (kvs, more) = keys.read(range, if range.range_end.is_empty() { &mut page } else { &mut share });
                 ResponseOp::Range { kvs, more }
             }
             RequestOp::Put(put) => {
