@@ -64,6 +64,14 @@ pub const SUITES: &[Suite] = &[
     .needing(&[Need::Unix, ETCD, REDIS])
     .building("proofmark-kv", "--server"),
     Suite::new(
+        "shards",
+        "shards and transactions, against the store without shards and PostgreSQL",
+        "--profile store -p proofmark-store-benches -- shards",
+    )
+    .taking(TIMED)
+    .needing(&[Need::Linux])
+    .building("proofmark-kv", "--server"),
+    Suite::new(
         "stalls",
         "pauses, memory and restarts with a full quota",
         "--profile store -p proofmark-store-benches -- stalls",

@@ -5,6 +5,7 @@ mod http;
 pub mod locks;
 mod nodes;
 mod proofmark;
+pub mod shards;
 mod workload;
 
 use crate::results::{self, Sample, name};

@@ -27,6 +27,8 @@ enum Suite {
     Http(kv::HttpOptions),
     /// The lock service on three durable nodes, compared with etcd and Redis
     Locks(kv::locks::Options),
+    /// Three durable nodes with shards, compared with the store without shards and with PostgreSQL
+    Shards(kv::shards::Options),
     /// Three nodes in one process, compared with openraft
     Cluster(cluster::Options),
     /// The write-ahead log, compared with a raw file, okaywal, raft-engine and redb
@@ -41,6 +43,7 @@ fn main() -> ExitCode {
         Suite::Kv(options) => kv::run_native(&options),
         Suite::Http(options) => kv::run_http(&options),
         Suite::Locks(options) => kv::locks::run(&options),
+        Suite::Shards(options) => kv::shards::run(&options),
         Suite::Cluster(options) => cluster::run(&options),
         Suite::Log(options) => log::run(&options),
         Suite::Stalls(options) => stalls::run(&options),

@@ -57,6 +57,22 @@ impl Nodes {
         Ok(metrics.map(|metric| pages.iter().map(|page| value(page, metric)).sum::<f64>() / NODES as f64))
     }
 
+    /// Returns a metric of each node.
+    pub fn each(&self, metric: &str) -> Result<Vec<f64>> {
+        Ok(self.scrape()?.iter().map(|page| value(page, metric)).collect())
+    }
+
+    /// Returns the processor time of each node so far, in seconds. It needs Linux, which reports hundredths.
+    pub fn processor_seconds(&self) -> Result<Vec<f64>> {
+        let of = |process: &Child| {
+            let stat = fs::read_to_string(format!("/proc/{}/stat", process.id()))?;
+            // `utime` and `stime` are the 12th and 13th fields after the program's name, which may contain spaces.
+            let (_, fields) = stat.rsplit_once(')').context("/proc has an unknown format")?;
+            fields.split_whitespace().skip(11).take(2).map(|ticks| Ok(ticks.parse::<f64>()? / 100.0)).sum()
+        };
+        self.processes.iter().map(of).collect()
+    }
+
     /// Returns the last lines that each node has logged.
     pub fn logs(&self) -> String {
         let tail = |index| {

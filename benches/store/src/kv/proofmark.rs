@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::Command;
 
 #[derive(Clone)]
-pub struct Connection(Client);
+pub struct Connection(pub Client);
 
 impl Store for Connection {
     const IS_LEADER: &str = "proofmark_is_leader";
