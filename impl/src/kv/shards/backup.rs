@@ -8,6 +8,7 @@ mod pins;
 #[cfg(test)]
 mod tests;
 
+use super::bundle::{Item, Step};
 use super::{AttemptId, ShardId, shard_of};
 use crate::kv::backup::sharded::{Chunk, Writer, store_of};
 use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES};
@@ -55,8 +56,8 @@ struct Position {
 /// The outputs of a step. A message may be for the node itself.
 #[derive(Debug, Default)]
 pub(super) struct Outputs {
-    pub(super) messages: Vec<(NodeId, Message)>,
-    pub(super) replies: Vec<replicated::Response<Outcome>>,
+    messages: Vec<(NodeId, Message)>,
+    replies: Vec<replicated::Response<Outcome>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -200,6 +201,13 @@ impl Backups {
         if let Some(download) = self.downloads.remove(&snapshot) {
             download.end(outputs);
         }
+    }
+}
+
+impl Outputs {
+    pub(super) fn pass_on(self, step: &mut Step) {
+        self.messages.into_iter().for_each(|(to, message)| step.send(to, Item::Backup(message)));
+        self.replies.into_iter().for_each(|reply| step.reply(reply));
     }
 }
 

@@ -20,9 +20,9 @@ pub struct Config {
     pub domain: Option<String>,
     /// The number of shards that move at once while this node leads the control group.
     pub moves: usize,
-    /// The time after which this node, while it leads the control group, removes a member that the failure detector
-    /// holds dead, or that has never answered it. It leaves at least three voters. It removes one member at a time,
-    /// unless the replicas of that one would have to move to another dead member.
+    /// The time after which this node removes a voter that the failure detector holds dead, or that has never answered
+    /// it. Only the time for which this node has led the control group counts. It leaves at least three voters. It
+    /// removes one at a time, unless the replicas of that one would have to move to another dead voter.
     pub remove_dead_after: Option<Duration>,
     /// The planted bug.
     pub planted: Planted<Bug>,
@@ -105,9 +105,14 @@ impl Settings {
         (duration.as_nanos() as u64).div_ceil(self.tick().as_nanos() as u64).max(1)
     }
 
+    /// Returns the shortest election timeout.
+    pub(super) fn election_timeout(&self) -> Duration {
+        self.log.election.least
+    }
+
     /// Returns the number of ticks in the shortest election timeout.
     pub(super) fn election_ticks(&self) -> u64 {
-        self.ticks(self.log.election.least)
+        self.ticks(self.election_timeout())
     }
 }
 

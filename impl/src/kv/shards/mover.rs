@@ -5,7 +5,7 @@
 
 use super::ShardId;
 use super::config::Settings;
-use super::placement::{Domains, Placement, REPLICAS, Replicas, targets};
+use super::placement::{Domains, Placement, REPLICAS, Replicas, has_majority, targets};
 use crate::kv::{
     Compare, CompareResult, CompareTarget, KeyRange, Outcome, PutRequest, Rejection, Request, RequestOp, Response,
     Role, Store, TxnRequest,
@@ -42,16 +42,20 @@ impl Mover {
             next.finish_move(shard, version);
         }
 
-        let draining = draining(store);
-        let staying: Vec<_> = voters(store).filter(|node| !draining.contains(node)).collect();
+        // A member that was added, but has never announced its domain, has no replicas and no vote.
+        let (draining, is_dead) = (draining(store), |node| dead.contains_key(&node));
+        let is_dead_for = |node, duration| dead.get(&node).is_some_and(|since| now - *since >= duration);
+        let listed: Vec<_> = voters(store).filter(|node| next.domains.contains_key(node)).collect();
+        let staying: Vec<_> = listed.iter().copied().filter(|node| !draining.contains(node)).collect();
         // Until all founders have announced their domains, the ring would move replicas that must then move again.
-        let listed = staying.iter().filter_map(|node| Some((*node, next.domains.get(node)?.clone())));
-        let ring: Option<Domains> = listed.map(|(node, domain)| Some((node, domain?))).collect();
+        let ring: Option<Domains> = staying.iter().map(|node| Some((*node, next.domains[node].clone()?))).collect();
         if let Some(ring) = ring {
             if self.cache.0 != ring {
                 self.cache = (ring.clone(), targets(&ring, settings.shards));
             }
-            next.begin_moves(&ring, &self.cache.1, settings.moves, |node| dead.contains_key(&node));
+            // A move that waits for a dead node copies nothing, and must not hold up the repair of other shards.
+            let active = next.active_moves(|node| is_dead_for(node, settings.election_timeout()));
+            next.begin_moves(&ring, &self.cache.1, settings.moves.saturating_sub(active), is_dead);
         }
 
         if next != *placement || next.number == 0 {
@@ -59,12 +63,14 @@ impl Mover {
             return Some(replace(store, &next));
         }
         let is_drained = |node: &NodeId| !placement.uses(*node) && !is_last_voter(store, *node, &draining);
-        if let Some(node) = draining.iter().copied().find(is_drained) {
+        // The client has checked this too, but other nodes may have died since then.
+        let leaves_quorum =
+            |node: &NodeId| has_majority(listed.iter().copied().filter(|other| other != node), &is_dead);
+        if let Some(node) = draining.iter().copied().filter(is_drained).find(leaves_quorum) {
             return Some(Request::MemberRemove(node));
         }
         let patience = settings.remove_dead_after.filter(|_| staying.len() > REPLICAS)?;
-        let mut overdue =
-            staying.into_iter().filter(|node| dead.get(node).is_some_and(|since| now - *since >= patience));
+        let mut overdue = staying.into_iter().filter(|node| is_dead_for(*node, patience));
         overdue.find(|node| draining.is_empty() || self.holds_up(*node, placement, &draining)).map(drain)
     }
 

@@ -1,7 +1,6 @@
 //! A node of the store with shards, without I/O: a member of the control group, the replicas that the placement gives
 //! it, and a gateway for its clients.
 
-mod backups;
 mod control;
 mod snapshots;
 mod status;
@@ -19,8 +18,8 @@ use super::validate::unsupported;
 use super::{Answer, Bug, Bundle, Config, Group, MAX_SHARDS, Message, Origin, Record, ShardId, route};
 use crate::kv::{self, Call, Outcome, RaftNode, Rejection, Request, Response};
 use crate::raft;
-use crate::replicated::{self, Operation, Prepared, Service, Status, Task};
-use control::Control;
+use crate::replicated::{self, Operation, Prepared, ReplicatedLog, Service, Status, Task};
+use control::{Continuation, Control};
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -321,11 +320,21 @@ impl Node {
             _ => return self.admit_to_control(id, call, step),
         };
         mutate!(self.settings, ReadsAtAnyReplica if self.read_locally(id, shard, &call.request, step) => return);
-        if self.placement.shards.is_empty() || self.control().store().members.is_removed(self.settings.id) {
+        if self.placement.shards.is_empty() || self.redirects(&call) {
             let leader = self.control().log().leader().filter(|leader| *leader != self.settings.id);
             return step.reply(Reply::NotLeader { id, leader });
         }
+        if self.control.lacks_session(&call) {
+            return self.control.catch_up(id, Continuation::Write(shard, call), step);
+        }
         self.gateway.start(id, Target::Shard(shard), call, step);
+    }
+
+    /// Returns whether the node sends a client to the leader of the control group, instead of forwarding its call. Only
+    /// the driver of that leader tells clients that the cluster has no space.
+    fn redirects(&self, call: &Call) -> bool {
+        let lacks_space = self.is_disk_full && call.request.writes() && !self.control().log().leads();
+        lacks_space || self.control().store().members.is_removed(self.settings.id)
     }
 
     fn receive(&mut self, from: NodeId, Bundle { declines, items }: Bundle, step: &mut Step) {
@@ -347,9 +356,15 @@ impl Node {
                     replica.receive(node, from, message, step);
                 }
             }
+            // The rest of the disk is needed to hand over. The gateway repeats the call.
+            Item::Forward { to: Target::Control, .. } if self.is_disk_full => {}
             Item::Forward { to: Target::Control, id, call } => self.control.serve(Origin { node, id }, call, step),
             Item::Forward { to: Target::Shard(shard), id, call } => self.serve(shard, Origin { node, id }, call, step),
-            Item::Answer { id, answer } => self.take_answer(node, id, answer, step),
+            // Once all shards are pinned, a backup needs the current data of the locks.
+            Item::Answer { id, answer: Answer::Pinned { attempt, nodes } } if self.gateway.end(id) => {
+                self.control.catch_up(id, Continuation::Download(attempt, nodes), step);
+            }
+            Item::Answer { id, answer } => self.gateway.answer(node, id, answer, step),
             Item::Transaction { from, sender, to, hops, message } => {
                 self.gateway.learn(Target::Shard(from), sender, sender.node, step);
                 self.pass_on((from, sender), to, hops, message, step);

@@ -35,6 +35,8 @@ pub(super) struct Replicas {
     pub(super) leaving: BTreeMap<ReplicaId, NodeId>,
     /// Whether the shard's leader has yet to report that the group has these voters.
     pub(super) is_moving: bool,
+    /// The replicas from this one on were added since the shard last stood still.
+    first_added: u16,
     next_id: u16,
 }
 
@@ -76,30 +78,36 @@ impl Placement {
         }
     }
 
-    /// Begins to move shards to their targets on `ring`, until `most` are moving.
+    /// Returns the number of moves that can complete without the dead nodes.
+    pub(super) fn active_moves(&self, is_dead: impl Fn(NodeId) -> bool) -> usize {
+        self.shards.iter().filter(|replicas| replicas.is_moving && !replicas.is_blocked(&is_dead)).count()
+    }
+
+    /// Begins to move up to `room` shards to their targets on `ring`. No move begins that would wait for a dead node.
     ///
     /// Shards with a replica on a node that has left the ring go first. If one of them is moving already, it gets its
-    /// new target at once, since it may be waiting for that node. No other move to a dead node begins.
+    /// new target at once, since it may be waiting for that node.
     pub(super) fn begin_moves(
         &mut self,
         ring: &Domains,
         targets: &[Vec<NodeId>],
-        most: usize,
+        mut room: usize,
         is_dead: impl Fn(NodeId) -> bool,
     ) {
-        let mut moves = self.moves();
-        for only_urgent in [true, false] {
+        for is_first_pass in [true, false] {
             for (replicas, target) in self.shards.iter_mut().zip(targets) {
                 let is_urgent = replicas.voters.values().any(|node| !ring.contains_key(node));
-                if replicas.has_voters(target) || only_urgent && !is_urgent {
+                if replicas.has_voters(target) || is_urgent != is_first_pass {
                     continue;
                 }
-                let would_wait = target.iter().any(|node| is_dead(*node) && replicas.on(*node).is_none());
-                if replicas.is_moving && is_urgent {
-                    replicas.move_to(target);
-                } else if !replicas.is_moving && moves < most && !would_wait {
-                    replicas.move_to(target);
-                    moves += 1;
+                let is_redirected = replicas.is_moving && is_urgent && has_majority(target.iter().copied(), &is_dead);
+                let may_begin = room > 0 && (!replicas.is_moving || replicas.is_blocked(&is_dead));
+                if (is_redirected || may_begin)
+                    && let Some(next) = replicas.moving_to(target)
+                    && (is_redirected || !next.is_blocked(&is_dead))
+                {
+                    *replicas = next;
+                    room -= usize::from(may_begin);
                 }
             }
         }
@@ -179,15 +187,30 @@ impl Replicas {
         self.voters.len() == nodes.len() && self.voters.values().all(|node| nodes.contains(node))
     }
 
-    /// Makes these nodes the voters. One that has a leaving replica keeps it, with its log and its votes. A shard that
-    /// has used up its identifiers stays where it is.
-    fn move_to(&mut self, nodes: &[NodeId]) {
+    /// Returns the next version, with these nodes as its voters. One that has a leaving replica keeps it, with its log
+    /// and its votes. A shard that has used up its identifiers has no next version.
+    fn moving_to(&self, nodes: &[NodeId]) -> Option<Self> {
         let added: Vec<_> = nodes.iter().copied().filter(|node| self.on(*node).is_none()).collect();
-        let Some(next_id) = self.next_id.checked_add(added.len() as u16) else { return };
+        let next_id = self.next_id.checked_add(added.len() as u16)?;
+        let first_added = if self.is_moving { self.first_added } else { self.next_id };
         let all = self.all().chain((self.next_id..next_id).map(NodeId).zip(added));
         let (voters, leaving) = all.partition(|(_, node)| nodes.contains(node));
-        *self = Self { version: self.version + 1, voters, leaving, is_moving: true, next_id };
+        Some(Self { version: self.version + 1, voters, leaving, is_moving: true, first_added, next_id })
     }
+
+    /// Returns whether the move needs a dead node. Each added replica must catch up, and joint consensus needs a majority
+    /// of the old voters and one of the new ones.
+    fn is_blocked(&self, is_dead: &impl Fn(NodeId) -> bool) -> bool {
+        let old = self.all().filter(|(id, _)| id.0 < self.first_added).map(|(_, node)| node);
+        self.voters.range(NodeId(self.first_added)..).any(|(_, node)| is_dead(*node))
+            || !has_majority(old, is_dead)
+            || !has_majority(self.voters.values().copied(), is_dead)
+    }
+}
+
+/// Returns whether more than half of these nodes are not dead.
+pub(super) fn has_majority(nodes: impl Iterator<Item = NodeId>, is_dead: &impl Fn(NodeId) -> bool) -> bool {
+    nodes.map(|node| if is_dead(node) { -1 } else { 1 }).sum::<i32>() > 0
 }
 
 /// Returns the nodes that the ring wants for each shard. An empty ring gives an empty list.
@@ -219,7 +242,8 @@ mod tests {
     }
 
     fn begin(placement: &mut Placement, ring: &Domains, most: usize) {
-        placement.begin_moves(ring, &targets(ring, placement.shards.len() as u16), most, |_| false);
+        let room = most - placement.moves();
+        placement.begin_moves(ring, &targets(ring, placement.shards.len() as u16), room, |_| false);
     }
 
     /// Completes all moves, two at a time.
@@ -291,6 +315,23 @@ mod tests {
         assert_eq!(replicas.leaving, [(NodeId(3), NodeId(3))].into());
         placement.finish_move(shard, 2);
         assert!(!placement.uses(NodeId(3)) && placement.moves() == 0);
+    }
+
+    #[test]
+    fn a_move_whose_destination_dies_frees_its_place_and_takes_a_target_without_that_node() {
+        let mut placement = Placement::first((0..3).map(NodeId), 16);
+        begin(&mut placement, &ring(0..4), 16);
+        let (moves, is_dead) = (placement.moves(), |node| node == NodeId(3));
+        // A dead replica that stays or leaves does not block a move.
+        assert_eq!(placement.active_moves(|node| node == NodeId(0)), moves);
+        assert_eq!(placement.active_moves(is_dead), 0);
+        let ring = ring(0..6);
+        let targets = targets(&ring, 16);
+        placement.begin_moves(&ring, &targets, 16, is_dead);
+        assert!(placement.shards.iter().any(|replicas| replicas.leaving.values().any(|node| is_dead(*node))));
+        for (replicas, target) in placement.shards.iter().zip(&targets) {
+            assert!(replicas.has_voters(target) || target.contains(&NodeId(3)));
+        }
     }
 
     #[test]

@@ -5,7 +5,7 @@ use super::{Node, Reply, Timer};
 use crate::kv::shards::bundle::{Item, Lead, Step, Target};
 use crate::kv::shards::mover::{self, Mover};
 use crate::kv::shards::{Answer, AttemptId, Origin, Record, ShardId};
-use crate::kv::{Call, RaftNode, Request, Response};
+use crate::kv::{Call, RaftNode, Rejection, Request, Response};
 use crate::replicated::{Operation, ReplicatedLog};
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time};
 use std::collections::BTreeMap;
@@ -22,8 +22,8 @@ pub(super) struct Control {
     forwarded: BTreeMap<u64, Origin>,
     /// The operations that stand for a `MemberRemove`, with its node.
     removals: BTreeMap<u64, NodeId>,
-    /// The reads that precede a download, with the pinned attempt and the node that has each shard's clone.
-    pub(super) backups: BTreeMap<u64, (AttemptId, Vec<NodeId>)>,
+    /// The operations of clients that wait until the node has caught up with the control group.
+    catching_up: BTreeMap<u64, Continuation>,
     /// The number of the node's own operations.
     operations: u32,
     /// The revision of the last stored placement that the node has read.
@@ -32,16 +32,25 @@ pub(super) struct Control {
     reported_term: u64,
 }
 
+/// The work that follows a linearizable read in the control group.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Continuation {
+    /// Begin a download of a pinned attempt, with the node that has each shard's clone.
+    Download(AttemptId, Vec<NodeId>),
+    /// Forward a write whose session the node did not know.
+    Write(ShardId, Call),
+}
+
 impl Control {
     pub(super) fn new(node: RaftNode) -> Self {
-        let (forwarded, removals, backups) = Default::default();
+        let (forwarded, removals, catching_up) = Default::default();
         Self {
             node,
             mover: None,
             plan: None,
             forwarded,
             removals,
-            backups,
+            catching_up,
             operations: 0,
             placement_revision: 0,
             reported_term: 0,
@@ -54,6 +63,21 @@ impl Control {
             let id = self.submit(call, step);
             self.forwarded.insert(id, origin);
         }
+    }
+
+    /// Lets a client's operation continue once the node has applied all that the control group has committed.
+    pub(super) fn catch_up(&mut self, id: u64, continuation: Continuation, step: &mut Step) {
+        self.catching_up.insert(id, continuation);
+        step.for_control.push(Operation { id, command: Request::MemberList.into() });
+    }
+
+    /// Returns whether a call is a write in a session that the node's log has not opened. The identifier of a session is
+    /// at most the index of the entry that opens it.
+    ///
+    /// A shard takes any session that it has not ended, and ends all before one that it evicts. So a made-up identifier
+    /// could end all sessions for good. A node with other roles also changes the identifier, and would repeat the write.
+    pub(super) fn lacks_session(&self, call: &Call) -> bool {
+        call.request.writes() && call.session.is_some_and(|(session, _)| session > self.node.log().log().last())
     }
 
     pub(super) fn note_domain(&mut self, node: NodeId, domain: String) {
@@ -90,7 +114,7 @@ impl Node {
         match *call.request {
             // A redirection would bring all clients to one node.
             Request::SessionOpen | Request::SessionClose(_)
-                if !log.leads() && log.leader().is_some() && !store.members.is_removed(self.settings.id) =>
+                if !log.leads() && log.leader().is_some() && !self.redirects(&call) =>
             {
                 return self.gateway.start(id, Target::Control, call, step);
             }
@@ -124,7 +148,9 @@ impl Node {
             // A failure detector knows only the nodes that it has seen alive since it has started.
             let is_silent = |node: &&NodeId| log.progress(**node).is_some_and(|peer| peer.matched == 0);
             let silent = self.placement.domains.keys().filter(is_silent).map(|node| (*node, *since));
-            let dead = silent.chain(self.dead.clone()).collect();
+            // After a loss of the quorum, the nodes return one by one, and the first ones must not remove the others.
+            let declared = self.dead.iter().map(|(node, time)| (*node, *time.max(since)));
+            let dead = silent.chain(declared).collect();
             let request = mover.plan(control.node.store(), &self.placement, &dead, step.now, settings);
             control.plan = request.map(|request| control.submit(request.into(), step));
         }
@@ -170,13 +196,26 @@ impl Node {
         }
     }
 
+    fn continue_with(&mut self, id: u64, continuation: Continuation, step: &mut Step) {
+        match continuation {
+            Continuation::Download(attempt, nodes) => {
+                self.backups.start(step.now, id, (attempt, nodes), self.control.node.store().locks()).pass_on(step);
+            }
+            Continuation::Write(_, call) if self.control.lacks_session(&call) => {
+                step.reply(Reply::Done { id, output: Err(Rejection::SessionExpired) });
+            }
+            Continuation::Write(shard, call) => self.gateway.start(id, Target::Shard(shard), call, step),
+        }
+    }
+
     fn answer_for_control(&mut self, reply: Reply, step: &mut Step) {
         let (Reply::Done { id, .. } | Reply::Busy { id } | Reply::NotLeader { id, .. } | Reply::Unknown { id }) = reply;
         if self.control.plan.take_if(|plan| *plan == id).is_some() {
             return;
         }
-        if let Some(pinned) = self.control.backups.remove(&id) {
-            return self.begin_download(pinned, reply, step);
+        if let Some(continuation) = self.control.catching_up.remove(&id) {
+            let Reply::Done { .. } = reply else { return step.reply(reply) };
+            return self.continue_with(id, continuation, step);
         }
         if let Some(Origin { node, id }) = self.control.forwarded.remove(&id) {
             let answer = if let Reply::Done { output, .. } = reply { Answer::Done(output) } else { Answer::Busy };

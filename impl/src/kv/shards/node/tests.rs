@@ -1,10 +1,14 @@
-//! Tests of a small cluster in memory. Messages and syncs take no time, and tasks run at once.
+//! Tests of routing, moves and removals.
+
+mod cluster;
 
 use super::*;
 use crate::Planted;
+use crate::kv::shards::placement::Replicas;
 use crate::kv::shards::{Shard, shard_of};
 use crate::kv::{KeyRange, Limits, PutRequest, RequestOp, ResponseOp, Store, TxnRequest, WatchRequest};
 use crate::replicated::StateMachine;
+use cluster::{Cluster, key, put};
 use proofmark_core::MemoryLog;
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -21,7 +25,7 @@ fn any_node_serves_all_shards_and_leaders_are_spread() {
     assert!(cluster.up().all(|node| node.replicas.values().filter(|replica| replica.leads()).count() == 2));
     assert!(cluster.up().all(|node| node.pending_calls() == 0));
     // Clients do not see the keys of the control group.
-    cluster.wait_until(|cluster| cluster.up().all(|node| node.describe().domains.len() == 4));
+    cluster.wait_until_announced();
     let all = cluster.call(NodeId(0), Request::Range(KeyRange::prefix("").into()));
     assert!(matches!(all, Ok(Response::Range(all)) if all.kvs.len() == usize::from(SHARDS)));
 }
@@ -130,7 +134,7 @@ fn a_dead_target_does_not_hold_up_the_removal_of_a_dead_node() {
         (config.shards, config.remove_dead_after) = (1, Some(Duration::from_secs(1)));
     });
     cluster.write_all(NodeId(0), "kept");
-    cluster.wait_until(|cluster| cluster.up().all(|node| node.describe().domains.len() == 5));
+    cluster.wait_until_announced();
     let holders = cluster.node(NodeId(0)).describe().shards.remove(0).replicas;
     let first = *holders.iter().min().unwrap();
     let others = Placement::first(cluster.ids().into_iter().filter(|id| *id != first), 1);
@@ -140,6 +144,117 @@ fn a_dead_target_does_not_hold_up_the_removal_of_a_dead_node() {
     cluster.kill(target);
     cluster.wait_until(|cluster| cluster.up().all(|node| node.status().voters.len() == 3));
     cluster.assert_values(cluster.ids()[0], "kept");
+}
+
+#[test]
+fn a_member_that_has_never_started_does_not_count_among_the_three_that_stay() {
+    let mut cluster = Cluster::new(3, |config| config.remove_dead_after = Some(Duration::from_secs(1)));
+    cluster.join(NodeId(3));
+    cluster.hosts.remove(&NodeId(3));
+    cluster.wait_until_announced();
+    cluster.kill(NodeId(2));
+    cluster.run_for(Duration::from_secs(3));
+    assert!(cluster.up().all(|node| node.status().voters.len() == 3 && node.describe().draining.is_empty()));
+}
+
+#[test]
+fn the_time_without_a_quorum_does_not_count_against_a_dead_node() {
+    let mut cluster = Cluster::new(4, |config| config.remove_dead_after = Some(Duration::from_secs(3)));
+    cluster.wait_until_announced();
+    let [second, third] = [2, 3].map(|node| cluster.kill(NodeId(node)));
+    cluster.run_for(Duration::from_secs(5));
+    cluster.revive(second);
+    cluster.control_leader();
+    cluster.run_for(Duration::from_secs(1));
+    cluster.revive(third);
+    cluster.run_for(Duration::from_secs(5));
+    assert!(cluster.up().all(|node| node.status().voters.len() == 4 && node.describe().draining.is_empty()));
+}
+
+#[test]
+fn shards_without_a_majority_do_not_hold_up_the_repair_of_others() {
+    let mut cluster = Cluster::new(5, |config| config.shards = 32);
+    cluster.wait_until_announced();
+    let dead = [3, 4].map(NodeId);
+    let lost = |cluster: &Cluster, count| {
+        let has_lost = |replicas: &&Replicas| dead.iter().filter(|node| replicas.on(**node).is_some()).count() == count;
+        cluster.node(NodeId(0)).placement.shards.iter().filter(has_lost).count()
+    };
+    assert!(lost(&cluster, 2) > 2);
+    let [third, _] = dead.map(|node| cluster.kill(node));
+    for node in dead {
+        assert_eq!(cluster.administer(&Request::MemberRemove(node).into()), Ok(Response::Done));
+    }
+    cluster.wait_until(|cluster| lost(cluster, 1) == 0);
+    cluster.revive(third);
+    cluster.wait_until(|cluster| lost(cluster, 2) == 0 && cluster.node(NodeId(0)).status().voters.len() == 3);
+}
+
+#[test]
+fn a_removal_waits_while_it_would_cost_a_shard_its_majority() {
+    let mut cluster = Cluster::new(3, |_| {});
+    cluster.wait_until_announced();
+    let dead = cluster.kill(NodeId(2));
+    assert_eq!(cluster.administer(&Request::MemberRemove(NodeId(1)).into()), Ok(Response::Done));
+    cluster.run_for(Duration::from_secs(3));
+    cluster.write_all(NodeId(0), "kept");
+    cluster.revive(dead);
+    cluster.wait_until(|cluster| cluster.node(NodeId(0)).status().voters.len() == 2);
+    cluster.assert_values(NodeId(0), "kept");
+}
+
+#[test]
+fn a_removal_waits_while_it_would_cost_the_control_group_its_majority() {
+    let mut cluster = Cluster::new(7, |config| config.shards = 1);
+    cluster.wait_until_announced();
+    let placement = cluster.node(NodeId(0)).placement.clone();
+    let (holders, idle): (Vec<_>, Vec<_>) = cluster.ids().into_iter().partition(|node| placement.uses(*node));
+    let [dead, ..] = [0, 1, 2].map(|position| cluster.kill(idle[position]));
+    assert_eq!(cluster.administer(&Request::MemberRemove(idle[3]).into()), Ok(Response::Done));
+    cluster.run_for(Duration::from_secs(3));
+    cluster.write_all(holders[0], "kept");
+    cluster.revive(dead);
+    cluster.wait_until(|cluster| cluster.node(holders[0]).status().voters.len() == 6);
+}
+
+#[test]
+fn a_write_needs_a_session_that_the_control_group_has_opened() {
+    let mut cluster = Cluster::new(3, |_| {});
+    let late = NodeId((cluster.control_leader().0 + 1) % 3);
+    let host = cluster.kill(late);
+    let session = (0..8).map(|_| cluster.open_session(NodeId((late.0 + 1) % 3))).max().unwrap();
+    cluster.revive(host);
+    let write = |session| Call { session: Some((session, 1)), request: Arc::new(Request::Put(put(0, "once"))) };
+    // The node has not heard of the session yet.
+    assert!(cluster.node(late).control().log().log().last() < session);
+    assert_eq!(cluster.repeat(|_| late, &write(session)), Ok(Response::Put { revision: 2 }));
+    // A node with other roles gives the same call another identifier.
+    for other in [session ^ (1 << 32), u64::MAX] {
+        assert_eq!(cluster.repeat(|_| late, &write(other)), Err(Rejection::SessionExpired));
+    }
+}
+
+#[test]
+fn a_node_whose_disk_is_full_sends_writers_to_the_leader_of_the_control_group() {
+    let mut cluster = Cluster::new(3, |_| {});
+    cluster.write_all(NodeId(0), "kept");
+    cluster.wait_until_announced();
+    let leader = cluster.control_leader();
+    let (full, other) = (NodeId((leader.0 + 1) % 3), NodeId((leader.0 + 2) % 3));
+    let write = cluster.in_session(full, Request::Put(put(0, "refused")));
+    cluster.step(full, |node, _, _| node.set_disk_full(true));
+    for call in [write, Request::SessionOpen.into()] {
+        let id = cluster.submit(full, call);
+        assert_eq!(cluster.reply(id), Reply::NotLeader { id, leader: Some(leader) });
+    }
+    cluster.assert_values(full, "kept");
+
+    // The driver of a leader without space refuses only the writes of its own clients.
+    cluster.step(leader, |node, _, _| node.set_disk_full(true));
+    let before = cluster.node(leader).status().last_index;
+    cluster.submit(other, Request::SessionOpen.into());
+    cluster.run_for(Duration::from_secs(1));
+    assert_eq!(cluster.node(leader).status().last_index, before);
 }
 
 #[test]
@@ -215,257 +330,4 @@ fn unsupported_requests_are_refused() {
     }
     assert_eq!(Node::validate(&Request::Shards.into()), Ok(()));
     assert!(RaftNode::validate(&Request::Shards.into()).is_err());
-}
-
-#[derive(Default)]
-struct Cluster {
-    now: Time,
-    /// The nodes that are up.
-    hosts: BTreeMap<NodeId, Host>,
-    messages: VecDeque<(NodeId, NodeId, Bundle)>,
-    replies: BTreeMap<u64, Reply>,
-    last_id: u64,
-    loses_answers: bool,
-    /// The number of tasks that have decoded snapshots.
-    decoded: usize,
-}
-
-struct Host {
-    config: Config,
-    node: Node,
-    records: Vec<Record>,
-    timers: BTreeMap<Timer, Time>,
-}
-
-impl Cluster {
-    fn new(founders: u16, adjust: impl Fn(&mut Config)) -> Self {
-        let mut cluster = Self::default();
-        for id in (0..founders).map(NodeId) {
-            let mut config = config(id, founders);
-            adjust(&mut config);
-            cluster.boot(config, Vec::new());
-        }
-        cluster
-    }
-
-    fn boot(&mut self, config: Config, records: Vec<Record>) {
-        let (id, (node, recovered)) = (config.control.server.id, Node::recover(&config, &records));
-        self.hosts.insert(id, Host { config, node, records, timers: BTreeMap::new() });
-        self.step(id, |_, _, effects| *effects = recovered);
-    }
-
-    fn restart(&mut self, id: NodeId) {
-        let Host { config, mut records, .. } = self.hosts.remove(&id).unwrap();
-        let (whole, _) = Node::recover(&config, &records);
-        Node::compact(&mut records);
-        assert!(Node::recover(&config, &records).0 == whole, "compaction has changed the node");
-        self.boot(config, records);
-    }
-
-    fn join(&mut self, id: NodeId) {
-        let add = Request::MemberAdd { id, address: format!("node-{id}:1"), is_learner: false };
-        assert_eq!(self.administer(&add.into()), Ok(Response::Done));
-        self.boot(config(id, 0), Vec::new());
-    }
-
-    /// Stops a node for good, and tells the others as a failure detector would.
-    fn kill(&mut self, dead: NodeId) {
-        self.hosts.remove(&dead);
-        for id in self.ids() {
-            let wait = Wait { least: Duration::ZERO, most: Duration::from_millis(200) };
-            self.step(id, |node, now, effects| node.set_peer_dead(now, dead, true, wait, effects));
-        }
-    }
-
-    fn checkpoint(&mut self, id: NodeId) {
-        let task = self.step(id, Node::begin_checkpoint);
-        self.hosts.get_mut(&id).unwrap().records = task();
-    }
-
-    fn step<T>(&mut self, id: NodeId, step: impl FnOnce(&mut Node, Time, &mut Effects<Node>) -> T) -> T {
-        let (host, mut effects) = (self.hosts.get_mut(&id).unwrap(), Effects::none());
-        let result = step(&mut host.node, self.now, &mut effects);
-        host.records.extend_from_slice(effects.records());
-        for output in effects.release(&mut MemoryLog::new()).unwrap() {
-            match output {
-                Output::Send { to, message } => self.messages.push_back((id, to, message)),
-                Output::Reply(reply) => {
-                    let (Reply::Done { id, .. }
-                    | Reply::Busy { id }
-                    | Reply::NotLeader { id, .. }
-                    | Reply::Unknown { id }) = reply;
-                    assert!(id <= self.last_id && self.replies.insert(id, reply).is_none(), "a wrong answer to {id}");
-                }
-                // Each node draws another time from a range.
-                Output::Arm { timer, wait } => {
-                    let extra = wait.most.saturating_sub(wait.least) * u32::from(id.0) / 8;
-                    host.timers.insert(timer, self.now + wait.least + extra);
-                }
-                Output::Disarm(timer) => drop(host.timers.remove(&timer)),
-            }
-        }
-        result
-    }
-
-    fn run_task(&mut self, id: NodeId, task: Option<Task<Prepared<Bundle>>>) {
-        if let Some((from, message)) = task.and_then(|task| self.step(id, |node, _, _| node.finish(task()))) {
-            self.step(id, |node, now, effects| node.step_into(now, Input::Receive { from, message }, effects));
-            assert!(self.step(id, |node, _, _| node.take_installed()).is_none());
-            self.decoded += 1;
-        }
-    }
-
-    fn deliver(&mut self) {
-        while let Some((from, to, mut message)) = self.messages.pop_front() {
-            let Some(host) = self.hosts.get_mut(&to) else { continue };
-            message
-                .items
-                .retain(|item| !(self.loses_answers && matches!(item, Item::Answer { answer, .. } if is_put(answer))));
-            let task = host.node.screen(self.now, from, &mut message);
-            self.step(to, |node, now, effects| node.step_into(now, Input::Receive { from, message }, effects));
-            self.run_task(to, task);
-        }
-    }
-
-    /// Lets 20 ms pass.
-    fn advance(&mut self) {
-        self.now = self.now + Duration::from_millis(20);
-        for id in self.ids() {
-            let timers = &mut self.hosts.get_mut(&id).unwrap().timers;
-            for (timer, _) in timers.extract_if(.., |_, due| *due <= self.now).collect::<Vec<_>>() {
-                self.step(id, |node, now, effects| node.step_into(now, Input::Fired(timer), effects));
-                if timer == Timer::Tick {
-                    let task = self.step(id, Node::maintain);
-                    self.run_task(id, task);
-                }
-            }
-            self.deliver();
-        }
-    }
-
-    fn run_for(&mut self, duration: Duration) {
-        let end = self.now + duration;
-        self.wait_until(|cluster| cluster.now >= end);
-    }
-
-    #[track_caller]
-    fn wait_until(&mut self, holds: impl Fn(&Self) -> bool) {
-        let deadline = self.now + Duration::from_secs(30);
-        self.deliver();
-        while !holds(self) {
-            assert!(self.now < deadline, "the cluster is stuck");
-            self.advance();
-        }
-    }
-
-    fn submit(&mut self, to: NodeId, command: Call) -> u64 {
-        self.last_id += 1;
-        let id = self.last_id;
-        self.step(to, |node, now, effects| node.submit(now, [Operation { id, command }], effects));
-        id
-    }
-
-    fn reply(&mut self, id: u64) -> Reply {
-        self.wait_until(|cluster| cluster.replies.contains_key(&id));
-        self.replies[&id].clone()
-    }
-
-    /// Repeats a call until it has a result, as a client does.
-    fn repeat(&mut self, to: impl Fn(&mut Self) -> NodeId, call: &Call) -> Outcome {
-        for _ in 0..500 {
-            let node = to(self);
-            let id = self.submit(node, call.clone());
-            match self.reply(id) {
-                Reply::Done { output, .. } => return output,
-                _ => self.advance(),
-            }
-        }
-        panic!("{call:?} has no result");
-    }
-
-    fn administer(&mut self, call: &Call) -> Outcome {
-        self.repeat(Self::control_leader, call)
-    }
-
-    fn open_session(&mut self, to: NodeId) -> u64 {
-        let Ok(Response::Session(id)) = self.repeat(|_| to, &Request::SessionOpen.into()) else { panic!("no session") };
-        id
-    }
-
-    fn in_session(&mut self, to: NodeId, request: Request) -> Call {
-        Call { session: request.writes().then(|| (self.open_session(to), 1)), request: Arc::new(request) }
-    }
-
-    fn start(&mut self, to: NodeId, request: Request) -> u64 {
-        let call = self.in_session(to, request);
-        self.submit(to, call)
-    }
-
-    fn call(&mut self, to: NodeId, request: Request) -> Outcome {
-        let call = self.in_session(to, request);
-        self.repeat(|_| to, &call)
-    }
-
-    /// Sets one key in each shard, in one transaction.
-    fn write_all(&mut self, to: NodeId, value: &str) {
-        let success = (0..SHARDS).map(|shard| RequestOp::Put(put(shard, value))).collect();
-        self.call(to, Request::Txn(TxnRequest { success, ..TxnRequest::default() })).unwrap();
-    }
-
-    #[track_caller]
-    fn assert_values(&mut self, to: NodeId, value: &str) {
-        let success = (0..SHARDS).map(|shard| RequestOp::Range(KeyRange::key(key(shard)))).collect();
-        let outcome = self.call(to, Request::Txn(TxnRequest { success, ..TxnRequest::default() }));
-        let has_value = |op: &ResponseOp| matches!(op, ResponseOp::Range { kvs, .. } if kvs[0].value == value);
-        let Ok(Response::Txn(txn)) = outcome else { panic!("{outcome:?}") };
-        assert_eq!(txn.responses.iter().filter(|op| has_value(op)).count(), usize::from(SHARDS), "{txn:?}");
-    }
-
-    fn control_leader(&mut self) -> NodeId {
-        let find = |cluster: &Self| cluster.ids().into_iter().find(|id| cluster.node(*id).status().leader == Some(*id));
-        self.wait_until(|cluster| find(cluster).is_some());
-        find(self).unwrap()
-    }
-
-    fn leader(&self, shard: ShardId) -> NodeId {
-        self.up().find(|node| node.replicas.get(&shard).is_some_and(Replica::leads)).unwrap().settings.id
-    }
-
-    fn is_settled(&self) -> bool {
-        self.up().all(|node| node.placement.moves() == 0)
-    }
-
-    fn ids(&self) -> Vec<NodeId> {
-        self.hosts.keys().copied().collect()
-    }
-
-    fn node(&self, id: NodeId) -> &Node {
-        &self.hosts[&id].node
-    }
-
-    fn up(&self) -> impl Iterator<Item = &Node> {
-        self.hosts.values().map(|host| &host.node)
-    }
-}
-
-fn config(id: NodeId, founders: u16) -> Config {
-    let founders: BTreeMap<_, _> = (0..founders).map(|id| (NodeId(id), format!("node-{id}:1"))).collect();
-    let mut log = raft::Config::new(id, raft::Membership::new(founders.keys().copied(), []));
-    log.limits.snapshot_part_bytes = 16;
-    let server = replicated::Config { id, log, snapshot_every: u64::MAX };
-    let (limits, planted, planted_in_locks) = (Limits::default(), Planted::none(), Planted::none());
-    Config::new(kv::Config { server, founders, limits, planted, planted_in_locks }, SHARDS)
-}
-
-/// Returns a key of a shard.
-fn key(shard: u16) -> String {
-    (0..1_000).map(|number| format!("key-{number}")).find(|key| shard_of(key.as_bytes(), SHARDS).0 == shard).unwrap()
-}
-
-fn put(shard: u16, value: &str) -> PutRequest {
-    PutRequest { key: key(shard).into(), value: value.to_owned().into(), lease: 0 }
-}
-
-fn is_put(answer: &Answer) -> bool {
-    matches!(answer, Answer::Done(Ok(Response::Put { .. })))
 }
