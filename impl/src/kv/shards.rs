@@ -51,4 +51,4 @@ pub fn shard_of(key: &[u8], shards: u16) -> ShardId {
 }
 
 /// The greatest number of shards.
-pub const MAX_SHARDS: u16 = 1_024;
+pub(super) const MAX_SHARDS: u16 = 1_024;

@@ -178,7 +178,8 @@ impl Client {
             backoff.wait().await;
         }
         Err(ClientError::Unknown(format!(
-            "the replicas of node {id} are still moving, and its removal continues; leave it running while it is a member"
+            "the removal of node {id} continues; leave it running while it is a member. Its replicas are still moving, \
+             or wait for another member that is down"
         )))
     }
 

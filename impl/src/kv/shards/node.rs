@@ -263,11 +263,6 @@ impl Node {
         self.replicas.iter().map(|(shard, replica)| (*shard, &replica.server))
     }
 
-    /// Returns the number of calls that the node has forwarded, and not answered yet.
-    pub fn pending_calls(&self) -> usize {
-        self.gateway.len()
-    }
-
     /// Takes a step: does `work`, then all that this leaves for the node itself, and sends the bundles.
     fn run<T>(&mut self, now: Time, effects: &mut Effects<Self>, work: impl FnOnce(&mut Self, &mut Step) -> T) -> T {
         self.now = now;

@@ -88,7 +88,7 @@ impl Node {
     ///
     /// # Panics
     /// If there is not one state for each shard.
-    pub fn first_records(config: &Config, shards: &[Shard], control: Option<Store>) -> Vec<Record> {
+    pub(in crate::kv) fn first_records(config: &Config, shards: &[Shard], control: Option<Store>) -> Vec<Record> {
         assert_eq!(shards.len(), usize::from(config.shards), "each shard needs a state");
         let (settings, mut sorted) = (Settings::new(config), Sorted::default());
         if let Some(store) = control {

@@ -41,7 +41,7 @@ impl Node {
             ("proofmark_shard_moves", self.placement.moves() as u64),
             ("proofmark_largest_shard_bytes", self.shards().map(|shard| shard.store().size()).max().unwrap_or(0)),
             ("proofmark_prepared_transactions", self.sum(|shard| shard.prepared().len() as u64)),
-            ("proofmark_forwarded_requests", self.pending_calls() as u64),
+            ("proofmark_forwarded_requests", self.gateway.len() as u64),
         ];
         let mut of_control = self.control().gauges();
         of_control.retain(|(name, _)| gauges.iter().all(|(own, _)| own != name));

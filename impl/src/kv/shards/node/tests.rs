@@ -1,6 +1,7 @@
 //! Tests of routing, moves and removals.
 
 mod cluster;
+mod formats;
 
 use super::*;
 use crate::Planted;
@@ -23,7 +24,7 @@ fn any_node_serves_all_shards_and_leaders_are_spread() {
         cluster.assert_values(NodeId(3 - node.0), &format!("from {node}"));
     }
     assert!(cluster.up().all(|node| node.replicas.values().filter(|replica| replica.leads()).count() == 2));
-    assert!(cluster.up().all(|node| node.pending_calls() == 0));
+    assert!(cluster.up().all(|node| node.gateway.len() == 0));
     // Clients do not see the keys of the control group.
     cluster.wait_until_announced();
     let all = cluster.call(NodeId(0), Request::Range(KeyRange::prefix("").into()));
