@@ -13,6 +13,7 @@ mod service;
 mod sessions;
 pub(crate) mod settings;
 mod storage;
+mod suffix;
 
 pub use bytes::Bytes;
 pub use server::{Config, Operation, Prepared, Proposal, Response, Server};
@@ -24,6 +25,7 @@ pub(crate) use garbage::discard;
 pub(crate) use outbox::Outbox;
 pub(crate) use parts::{Assembly, Parts};
 pub(crate) use storage::SnapshotStorage;
+pub(crate) use suffix::Suffix;
 
 use proofmark_core::{Core, Effects, NodeId, Part, Time, Wait};
 use serde::{Deserialize, Serialize};

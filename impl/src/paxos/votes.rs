@@ -1,7 +1,7 @@
 //! Votes by slot. They share their values with the records and messages that carry them, so a batch is never copied.
 
 use super::{Ballot, Value};
-use crate::replicated::discard;
+use crate::replicated::Suffix;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -14,7 +14,7 @@ pub type Values<C> = Arc<[Value<C>]>;
 pub(super) struct Votes<C> {
     start: u64,
     /// Adjacent and not empty.
-    runs: Vec<Run<C>>,
+    runs: Suffix<Run<C>>,
 }
 
 /// The slots of a batch that are neither replaced nor trimmed.
@@ -30,7 +30,7 @@ struct Run<C> {
 
 impl<C> Votes<C> {
     pub(super) fn new() -> Self {
-        Self { start: 0, runs: Vec::new() }
+        Self { start: 0, runs: Suffix::new() }
     }
 
     #[inline]
@@ -81,17 +81,22 @@ impl<C: Clone> Votes<C> {
     pub(super) fn set(&mut self, ballot: Ballot, after: u64, values: Values<C>) {
         let end = self.last();
         if after > end {
-            self.runs.push(Run::new(Ballot::NONE, end, (end..after).map(|_| Value::NoOp).collect()));
+            self.push(Run::new(Ballot::NONE, end, (end..after).map(|_| Value::NoOp).collect()));
         }
         if values.is_empty() {
             return;
         }
         let run = Run::new(ballot, after, values);
         if after >= end {
-            return self.runs.push(run);
+            return self.push(run);
         }
         let replaced = self.split(after)..self.split(run.last);
-        self.runs.splice(replaced, [run]);
+        self.runs.splice(replaced, run);
+    }
+
+    #[inline]
+    fn push(&mut self, run: Run<C>) {
+        self.runs.grow(1, |run| run.values = Values::default()).push(run);
     }
 
     /// Removes the votes up to a slot.
@@ -100,10 +105,7 @@ impl<C: Clone> Votes<C> {
         C: Send + Sync + 'static,
     {
         let count = self.split(slot);
-        // The log will grow to its old length again.
-        let mut rest = Vec::with_capacity(self.runs.len());
-        rest.extend(self.runs.drain(count..));
-        discard(std::mem::replace(&mut self.runs, rest));
+        self.runs.remove_first(count);
         self.start = slot;
     }
 
@@ -119,7 +121,7 @@ impl<C: Clone> Votes<C> {
         let Some(run) = self.runs.get_mut(position).filter(|run| run.after < slot) else { return position };
         let rest = Run { after: slot, ..run.clone() };
         run.last = slot;
-        self.runs.insert(position + 1, rest);
+        self.runs.splice(position + 1..position + 1, rest);
         position + 1
     }
 }

@@ -1,7 +1,7 @@
 //! A server's log in memory.
 
 use super::Membership;
-use crate::replicated::{ENTRY_BYTES, discard, size};
+use crate::replicated::{ENTRY_BYTES, Suffix, size};
 use serde::{Deserialize, Serialize};
 
 /// An entry of the replicated log.
@@ -41,7 +41,7 @@ pub struct Log<C> {
     start: u64,
     /// The term of that entry.
     start_term: u64,
-    entries: Vec<Entry<C>>,
+    entries: Suffix<Entry<C>>,
     /// For each of the entries, the size of all commands up to it.
     ends: Vec<u64>,
     /// The memberships of the log in order, of which the first one holds at its start.
@@ -51,7 +51,7 @@ pub struct Log<C> {
 impl<C: Clone + Serialize> Log<C> {
     /// Returns an empty log of a cluster with these members.
     pub(super) fn new(members: Membership) -> Self {
-        Self { start: 0, start_term: 0, entries: Vec::new(), ends: Vec::new(), memberships: vec![(0, members)] }
+        Self { start: 0, start_term: 0, entries: Suffix::new(), ends: Vec::new(), memberships: vec![(0, members)] }
     }
 
     /// Returns the index of the last entry that a snapshot has replaced, 0 if there is none.
@@ -126,10 +126,11 @@ impl<C: Clone + Serialize> Log<C> {
             }
             self.ends.push(end);
         }
+        let all = self.entries.grow(entries.len(), |entry| entry.payload = Payload::Blank);
         if let [entry] = entries {
-            self.entries.push(entry.clone());
+            all.push(entry.clone());
         } else {
-            clone_into(entries, &mut self.entries);
+            clone_into(entries, all);
         }
     }
 
@@ -155,10 +156,7 @@ impl<C: Clone + Serialize> Log<C> {
         }
         let has_entry = index <= self.last() && self.term(index) == term;
         let replaced = if has_entry { (index - self.start) as usize } else { self.entries.len() };
-        // The log will grow to its old length again.
-        let mut rest = Vec::with_capacity(self.entries.len());
-        rest.extend(self.entries.drain(replaced..));
-        discard(std::mem::replace(&mut self.entries, rest));
+        self.entries.remove_first(replaced);
         let freed = self.ends.drain(..replaced).next_back().unwrap_or_default();
         self.ends.iter_mut().for_each(|end| *end -= freed);
         (self.start, self.start_term) = (index, term);
