@@ -284,5 +284,29 @@ fn a_server_sends_the_snapshot_that_it_has_recovered<L: Protocol>() {
     cluster.assert_caught_up();
 }
 
+#[test]
+fn a_raft_follower_applies_a_long_log_in_steps_after_a_restart() {
+    type L = Raft<Proposal<Bytes>>;
+    let mut cluster = Cluster::<L>::new();
+    let (mut records, applied) = (cluster.step(1, Server::begin_checkpoint)(), cluster.nodes[1].machine().0.len());
+    let previous = cluster.nodes[1].status().last_index;
+    (0..5_000).for_each(|_| cluster.write(&"a".into()));
+    records.push(raft::Record::Entries { previous, entries: cluster.nodes[1].log().log().after(previous).into() });
+    cluster.nodes[1] = Server::recover(&config::<L>(1), &records).0;
+
+    // One heartbeat is enough, since each step returns a task that leads to the next one.
+    cluster.take(0, Input::Fired(L::HEARTBEAT));
+    assert!(cluster.nodes[1].postpones_checkpoint());
+    let mut steps = Vec::new();
+    while !cluster.tasks[1].is_empty() {
+        steps.push(cluster.nodes[1].machine().0.len() - applied);
+        assert!(cluster.run_task(1).is_none());
+        let task = cluster.step(1, Server::maintain);
+        cluster.tasks[1].extend(task);
+    }
+    assert_eq!(steps, [2_048, 4_096, 5_000]);
+    assert!(!cluster.nodes[1].postpones_checkpoint());
+}
+
 /// The server that needs a snapshot.
 const LATE: usize = 2;

@@ -95,7 +95,7 @@ impl Run<'_> {
         self.phase("save a snapshot", async |run| run.nodes.save_snapshot().await).await?;
         self.phase("count", async |run| run.count().await).await?;
 
-        // The log has entries after the last checkpoint again. A node that restarts applies them in one step.
+        // The log has entries after the last checkpoint again, which a node that restarts must apply.
         self.phase("overwrite again", async |run| run.put_all().await).await?;
         let (pause, peak) = (self.nodes.highest(Nodes::longest_pause)?, self.nodes.highest(Nodes::peak_memory)?);
         let follower = self.follower().await?;

@@ -35,7 +35,7 @@ pub struct Driver<S: Service> {
     is_writing: bool,
     checkpoints: Checkpoints,
     tasks: Tasks<Prepared<S::Message>>,
-    /// Whether a tick has passed since the last call of [`Service::maintain`].
+    /// Whether a tick has passed or a task has ended since the last call of [`Service::maintain`].
     needs_maintenance: bool,
     pauses: Pauses,
     space: Space,
@@ -363,17 +363,20 @@ impl<S: Service> Driver<S> {
     /// Looks after snapshots between two writes, and returns a checkpoint for the next one. A checkpoint and a task
     /// never run together, so that only one encoded snapshot is being made or read.
     fn maintain(&mut self) -> Option<Checkpoint<S>> {
+        if !self.checkpoints.is_running
+            && let Some(records) = self.finish_task()
+        {
+            tracing::info!("caught up by a snapshot from the leader");
+            self.addresses = self.node.addresses();
+            self.checkpoints = Checkpoints { index: self.node.applied_entries(), ..Checkpoints::default() };
+            return Some(Checkpoint::Installed(records));
+        }
         if std::mem::take(&mut self.needs_maintenance) {
             let task = self.step(S::maintain);
             self.tasks.add(task);
         }
         if self.checkpoints.is_running {
             return None;
-        }
-        if let Some(records) = self.finish_task() {
-            self.addresses = self.node.addresses();
-            self.checkpoints = Checkpoints { index: self.node.applied_entries(), ..Checkpoints::default() };
-            return Some(Checkpoint::Installed(records));
         }
         self.tasks.start_next();
         if self.tasks.is_running() || !self.wants_checkpoint() {
@@ -386,7 +389,9 @@ impl<S: Service> Driver<S> {
 
     /// Gives the node the result of a task. Returns a checkpoint if it has installed a snapshot.
     fn finish_task(&mut self) -> Option<Vec<S::Record>> {
-        let (from, last_part) = self.node.finish(self.tasks.take_finished()?)?;
+        let prepared = self.tasks.take_finished()?;
+        self.needs_maintenance = true;
+        let (from, last_part) = self.node.finish(prepared)?;
         self.receive(from, last_part);
         self.node.take_installed()
     }

@@ -4,7 +4,7 @@
 //! lost. Heartbeats go on meanwhile: the follower's answers tell the leader whether it still lacks the snapshot.
 
 use super::replication::SendIf;
-use super::{Bug, Bytes, IndexedMembership, Message, Outbox, ProgressState, Raft, Record, Reply, Role, Stamp};
+use super::{Batch, Bug, Bytes, IndexedMembership, Message, Outbox, ProgressState, Raft, Record, Reply, Role, Stamp};
 use crate::replicated::{Assembly, Parts, SnapshotStorage, discard};
 use proofmark_core::{NodeId, Part};
 use std::ops::Range;
@@ -243,5 +243,23 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Raft<C> {
                 }
             }
         }
+    }
+
+    fn limit_commit(&self, message: &mut Message<C>, entries: u64) -> Option<u64> {
+        let Message::AppendEntries { previous, previous_term, commit, .. } = message else { return None };
+        let (committed, most) = ((*commit).min(*previous), self.commit + entries);
+        // By the Log Matching Property, all entries up to a matching one are those of the sender.
+        if committed <= most || self.log.get(*previous)?.term != *previous_term {
+            return None;
+        }
+        *commit = most;
+        Some(committed)
+    }
+
+    fn heartbeat(&self, commit: u64) -> Option<(NodeId, Message<C>)> {
+        let leader = self.leader.filter(|leader| *leader != self.config.id)?;
+        let (term, previous_term) = (self.term, self.log.get(commit)?.term);
+        let (entries, stamp) = (Batch::new(), Stamp::default());
+        Some((leader, Message::AppendEntries { term, previous: commit, previous_term, entries, commit, stamp }))
     }
 }

@@ -210,7 +210,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
     }
 
     fn postpones_checkpoint(&self) -> bool {
-        self.snapshots.as_deref().is_some_and(Snapshots::keeps_log)
+        self.is_replaying() || self.snapshots.as_deref().is_some_and(Snapshots::keeps_log)
     }
 
     fn maintain(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Prepared<L::Message>>> {

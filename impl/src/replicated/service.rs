@@ -55,14 +55,15 @@ pub trait Service:
     }
 
     /// Compacts the log in memory if it has grown, and returns a task if a follower needs a snapshot. Call it about ten
-    /// times a second, while no write is in flight.
+    /// times a second and after each task, while no write is in flight. It also applies the next part of a long log.
     fn maintain(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Prepared<Self::Message>>> {
         let _ = (now, effects);
         None
     }
 
     /// Looks at a message of another node before the step that takes it. If the message would complete a snapshot, it
-    /// becomes one that does not, and the task decodes the snapshot.
+    /// becomes one that does not, and the task decodes the snapshot. If it would commit thousands of entries at once,
+    /// it commits only the first of them.
     fn screen(
         &mut self,
         now: Time,

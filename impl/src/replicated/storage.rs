@@ -1,11 +1,13 @@
-//! Access to the snapshots in a log's memory, so that a server can encode and decode them in the background.
+//! Access to the snapshots in a log's memory, so that a server can encode and decode them in the background, and
+//! to the commit index in its messages, so that a server can apply a long log in several steps.
 
 use super::Bytes;
+use proofmark_core::NodeId;
 
 /// The snapshots that a log with messages `M` and records `R` holds in memory.
 ///
 /// None of this is a step of the protocol. To the protocol, a part that is [withheld](Self::withhold) is a part that
-/// the network has lost or delayed.
+/// the network has lost or delayed, and a lower commit index is one that the leader had earlier.
 pub trait SnapshotStorage<M, R> {
     /// Returns the index of the last entry that the snapshot replaces, and the snapshot.
     fn current(&self) -> (u64, &Bytes);
@@ -31,4 +33,18 @@ pub trait SnapshotStorage<M, R> {
 
     /// Returns a function that sets the bytes of the snapshot in the records of a checkpoint.
     fn fill(&self) -> fn(&mut [R], &Bytes);
+
+    /// Lowers the commit index in a message that would commit more than `entries` of those that the log already has.
+    /// Returns the index up to which those are committed. By default it does nothing.
+    fn limit_commit(&self, message: &mut M, entries: u64) -> Option<u64> {
+        let _ = (message, entries);
+        None
+    }
+
+    /// Returns a heartbeat of the leader, if another node leads. It commits the log up to an index, which must not be
+    /// after one from [`Self::limit_commit`].
+    fn heartbeat(&self, commit: u64) -> Option<(NodeId, M)> {
+        let _ = commit;
+        None
+    }
 }

@@ -6,11 +6,12 @@
 //! the bytes until no follower needs them.
 //!
 //! A follower withholds the last part from its log until the snapshot is decoded. So its state machine never lags
-//! behind its log.
+//! behind its log. For the same reason, a follower with a long log to apply withholds most of the leader's commit
+//! index, and gives it to its log in steps.
 
 use super::{ProposalOf, Server};
 use crate::replicated::{Bytes, ReplicatedLog, SnapshotStorage, StateMachine, Status, Task, discard, encode_snapshot};
-use proofmark_core::{Core, Effects, NodeId, Time};
+use proofmark_core::{Core, Effects, Input, NodeId, Time};
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,6 +29,8 @@ enum Contents<M> {
         from: NodeId,
         last_part: M,
     },
+    /// The task has only made the driver call `maintain` again.
+    Nothing,
     /// The results of the servers inside another service.
     #[cfg(feature = "kv")]
     Nested(Box<dyn Any + Send + Sync>),
@@ -62,6 +65,10 @@ pub(super) struct Snapshots<S> {
     /// The size of the last such snapshot.
     encoded_bytes: u64,
     incoming: Incoming<S>,
+    /// The index up to which entries are known to be committed. The log may not have been told yet.
+    withheld_commit: u64,
+    /// Whether a task that does nothing is under way.
+    is_waking: bool,
 }
 
 /// The progress of a follower that catches up by a snapshot.
@@ -115,6 +122,9 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         now: Time,
         effects: &mut Effects<Self>,
     ) -> Option<Task<Prepared<L::Message>>> {
+        if self.is_replaying() {
+            return self.replay(now, effects);
+        }
         let (status, saved, applied) = (self.log.status(), self.saved, self.applied);
         let (snapshots, storage) = self.snapshots()?;
         snapshots.update_receivers::<L>(now, &status, storage);
@@ -144,7 +154,22 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         Some(Box::new(move || Prepared { index, contents: Contents::Encoded(encode_snapshot(&machine)) }))
     }
 
+    /// Returns whether committed entries wait to be applied. A checkpoint would copy all of them.
+    pub(super) fn is_replaying(&self) -> bool {
+        self.snapshots.as_ref().is_some_and(|snapshots| self.applied < snapshots.withheld_commit)
+    }
+
+    /// Applies the next entries whose commit was withheld, and returns a task whose end leads to the next call.
+    fn replay(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Prepared<L::Message>>> {
+        let most = self.applied + STEP_ENTRIES;
+        let (snapshots, storage) = self.snapshots()?;
+        let (from, message) = storage.heartbeat(most.min(snapshots.withheld_commit))?;
+        self.step_log(now, Input::Receive { from, message }, effects);
+        self.snapshots.as_mut()?.wake()
+    }
+
     /// Notes a request for a part of the snapshot. Withholds a last part, and returns a task that decodes its snapshot.
+    /// Withholds the commit of too many entries.
     pub(super) fn screen_message(
         &mut self,
         now: Time,
@@ -152,6 +177,10 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         message: &mut L::Message,
     ) -> Option<Task<Prepared<L::Message>>> {
         let (snapshots, storage) = self.snapshots()?;
+        if let Some(commit) = storage.limit_commit(message, STEP_ENTRIES) {
+            snapshots.withheld_commit = snapshots.withheld_commit.max(commit);
+            return snapshots.wake();
+        }
         if storage.is_request(message) {
             snapshots.receivers.entry(from).or_default().active = now;
         }
@@ -185,6 +214,10 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
             Contents::Decoded { machine, from, last_part } => {
                 snapshots.incoming = Incoming::Decoded(index, *machine.downcast().expect("the task is of this server"));
                 Some((from, last_part))
+            }
+            Contents::Nothing => {
+                snapshots.is_waking = false;
+                None
             }
             #[cfg(feature = "kv")]
             Contents::Nested(_) => unreachable!("the task is of this server"),
@@ -249,6 +282,14 @@ impl<S: StateMachine> Snapshots<S> {
         self.keeps_log
     }
 
+    /// Returns a task that does nothing, unless one is under way.
+    fn wake<M>(&mut self) -> Option<Task<Prepared<M>>> {
+        if std::mem::replace(&mut self.is_waking, true) {
+            return None;
+        }
+        Some(Box::new(|| Prepared { index: 0, contents: Contents::Nothing }))
+    }
+
     /// Returns the state machine of the snapshot from which the log continues.
     pub(super) fn restore(&mut self, index: u64, snapshot: &[u8]) -> S {
         let machine = match std::mem::replace(&mut self.incoming, Incoming::Installed) {
@@ -290,8 +331,10 @@ fn memory<L: Core>(storage: &Storage<L>, after: u64, last: u64) -> u64 {
 const ENTRY_MEMORY: u64 = 256;
 /// The memory of new entries at which the log is compacted.
 const TRIM_BYTES: u64 = 64 << 20;
-/// The number of new entries at which it is compacted too. A follower keeps and moves that many, on the node's task.
+/// The number of new entries at which it is compacted too.
 const TRIM_ENTRIES: u64 = 50_000;
+/// The number of entries in the log that a follower applies in one step.
+const STEP_ENTRIES: u64 = 2_048;
 /// The memory by which the log may exceed the snapshot that is being sent. It covers what the log held before.
 const SLACK_BYTES: u64 = 512 << 20;
 /// The time for which a follower without progress is waited for, besides that of writing the snapshot.
