@@ -2,12 +2,13 @@
 //!
 //! A change keeps the keys that it has replaced or deleted. Each of them was either in the store before the oldest
 //! change, or put by a change that is still there. So the store and its history together hold at most the quota, the
-//! history's limit and one revision.
+//! history's limit and one revision. After a huge deletion, the earlier history adds the limit once more.
 
 use super::contents::{Seq, compare_by};
 use super::keyspace::{Keys, Keyspace};
 use super::size::{Page, Size};
 use super::{ANSWER_BYTES, Event, KeyRange, KeyValue, Rejection, WatchRequest, WatchResponse};
+use crate::replicated::discard;
 use crate::tree::{Tree, Weight};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::sync::Arc;
@@ -24,6 +25,9 @@ pub(super) struct History {
     oldest: u64,
     /// The first revision that has not come from a snapshot. Snapshots lack the previous keys.
     oldest_with_previous: u64,
+    /// The revision of the last huge deletion, and the history up to it. It stays while the next revision can be
+    /// watched, so that watches get past the deletion. It is no part of the state: snapshots lack it.
+    displaced: Option<(u64, Box<History>)>,
 }
 
 /// The effect of one operation.
@@ -56,7 +60,22 @@ impl History {
     /// Adds a change, and drops the oldest revisions while the events exceed `limit` bytes. The latest revision stays,
     /// so that a large deletion does not end the watches that are up to date.
     pub(super) fn push(&mut self, revision: u64, change: Change, limit: u64) {
+        let is_huge = matches!(change, Change::Delete(_)) && Size::of(&change).bytes() > HUGE_BYTES.max(limit / 2);
+        if is_huge && self.displaced.as_ref().is_none_or(|(last, _)| *last < revision) {
+            discard(self.displaced.take());
+            self.displaced = Some((revision, Box::new(self.clone())));
+        }
+        if let Some((_, displaced)) = self.displaced.as_mut().filter(|(last, _)| *last == revision) {
+            displaced.append(revision, change.clone());
+        }
         self.append(revision, change);
+        self.compact(revision, limit);
+        if let Some(displaced) = self.displaced.take_if(|(last, _)| *last + 1 < self.oldest) {
+            discard(displaced);
+        }
+    }
+
+    fn compact(&mut self, revision: u64, limit: u64) {
         let all = self.changes.weight();
         for (&(first, _), change) in self.changes.slice(self.compacted.0..BATCH) {
             if first >= self.oldest && (first == revision || (all - self.compacted.1).bytes() <= limit) {
@@ -93,11 +112,14 @@ impl History {
     /// watch.
     pub(super) fn watch(
         &self,
-        WatchRequest { range, start_revision }: &WatchRequest,
+        request @ WatchRequest { range, start_revision }: &WatchRequest,
         with_previous: bool,
         revision: u64,
         revision_bytes: u64,
     ) -> Result<(WatchResponse, Previous), Rejection> {
+        if let Some((last, displaced)) = self.displaced_at(*start_revision) {
+            return displaced.watch(request, with_previous, *last, revision_bytes);
+        }
         let oldest = self.oldest.max(if with_previous { self.oldest_with_previous } else { 0 });
         if *start_revision < self.oldest {
             return Err(Rejection::Compacted { oldest });
@@ -136,9 +158,15 @@ impl History {
     /// Returns whether the next answer to a watch may have many events of one deletion.
     pub(super) fn has_large_deletion(&self, WatchRequest { range, start_revision }: &WatchRequest) -> bool {
         let is_large = |size: Size| size.keys > LARGE_DELETION;
-        self.changes.iter_from(&(*start_revision, 0)).take(SCAN).any(|(_, change)| {
+        let history = self.displaced_at(*start_revision).map_or(self, |(_, displaced)| displaced);
+        history.changes.iter_from(&(*start_revision, 0)).take(SCAN).any(|(_, change)| {
                 matches!(change, Change::Delete(keys) if is_large(keys.size()) && is_large(keys.weigh(range)))
             })
+    }
+
+    /// Returns the history before the last huge deletion, if only that still has a revision.
+    fn displaced_at(&self, revision: u64) -> Option<&(u64, Box<Self>)> {
+        self.displaced.as_ref().filter(|(_, displaced)| (displaced.oldest..self.oldest).contains(&revision))
     }
 
     fn events(&self) -> impl Iterator<Item = Event> {
@@ -242,6 +270,8 @@ impl<'de> Deserialize<'de> for History {
 static ALL: KeyRange = KeyRange { key: bytes::Bytes::new(), range_end: bytes::Bytes::from_static(&[0]) };
 /// The number of events whose making takes about a millisecond.
 const LARGE_DELETION: u64 = 10_000;
+/// The size of its events above which a deletion is huge, if that is also more than half of the history's limit.
+const HUGE_BYTES: u64 = 1 << 20;
 /// The number of compacted changes that are removed together.
 const BATCH: usize = 64;
 /// The number of changes after which an answer ends, also if none matches. It limits the time of a step.

@@ -102,6 +102,32 @@ fn a_watch_gets_any_deletion_up_to_the_former_quota() {
 }
 
 #[test]
+fn watches_get_past_a_deletion_that_is_larger_than_the_history() {
+    let mut store = Store { limits: Limits { history_bytes: 10_000, ..Limits::default() }, ..Store::default() };
+    (0..5_000).for_each(|number| drop(execute(&mut store, Request::Put(put(number, 0)))));
+    let delete = RequestOp::DeleteRange(KeyRange { key: key(0), range_end: key(4_999) });
+    let success = vec![RequestOp::Put(put(6_000, 0)), delete, RequestOp::Put(put(6_001, 0))];
+    execute(&mut store, Request::Txn(TxnRequest { success, ..TxnRequest::default() }));
+    execute(&mut store, Request::Put(put(4_999, 0)));
+    store.tick();
+    let events = |store: &Store, range, start_revision| {
+        let (response, _) = store.watch(&WatchRequest { range, start_revision }, false)?;
+        Ok((response.events.len(), response.next_revision))
+    };
+    assert_eq!(events(&store, KeyRange::key(key(4_999)), 5_000), Ok((1, 5_003)));
+    assert_eq!(events(&store, KeyRange::prefix(""), 5_002), Ok((5_001, 5_003)));
+    assert_eq!(events(&store, KeyRange::prefix(""), 5_003), Ok((1, 5_004)));
+    assert_eq!(events(&store, KeyRange::prefix(""), 2), Err(Rejection::Compacted { oldest: 5_003 }));
+
+    // The deletion is no part of the state, and goes with the revision after it.
+    let decoded: Store = postcard::from_bytes(&postcard::to_allocvec(&store).unwrap()).unwrap();
+    assert_eq!(decoded, store);
+    assert_eq!(events(&decoded, KeyRange::prefix(""), 5_002), Err(Rejection::Compacted { oldest: 5_003 }));
+    (0..38).for_each(|number| drop(execute(&mut store, Request::Put(put(number, 0)))));
+    assert_eq!(events(&store, KeyRange::prefix(""), 5_002), Err(Rejection::Compacted { oldest: 5_004 }));
+}
+
+#[test]
 fn previous_keys_are_known_only_after_the_snapshot() {
     let mut store = Store::default();
     execute(&mut store, Request::Put(put(1, 0)));
