@@ -63,7 +63,7 @@ fn check_name(name: &str) -> Result<(), String> {
     {
         return Err(format!("{} is not a DNS name; {FORM}", show(name)));
     }
-    if name.strip_prefix("node-").is_some_and(|id| id.parse::<u16>().is_ok()) {
+    if name.strip_prefix("node-").is_some_and(|id| id.parse::<u16>().is_ok_and(|number| number.to_string() == id)) {
         return Err(format!("{name} is the name of a node, which may always do everything; remove the line"));
     }
     Ok(())
@@ -116,6 +116,7 @@ mod tests {
             let problem = parse(&format!("ops administer\n{line}")).unwrap_err();
             assert!(problem.contains(cause), "{line}: {problem}");
         }
+        assert!(parse("node-02 read /a").is_ok(), "no node has this name, so it needs a role");
         assert!(parse("# none\n").unwrap_err().contains("no roles"));
         assert!(parse(&"a read b\n".repeat(FILE_BYTES / 8)).unwrap_err().contains("at most 1 MiB"));
     }
