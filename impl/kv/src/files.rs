@@ -67,7 +67,7 @@ pub(crate) async fn save_snapshot(path: &Path, client: &Client, from: Option<&Pa
 }
 
 async fn write_snapshot(path: &Path, client: &Client, from: Option<&Path>) -> Result<(u64, u64)> {
-    let temporary = NamedTempFile::new_in(directory_of(path)).map_err(failed(path))?;
+    let temporary = temporary_file(path).map_err(failed(path))?;
     let mut file = temporary.as_file();
     let mut write = |offset, part: &[u8]| {
         let start = if offset == 0 { file.set_len(0).and_then(|()| file.rewind()) } else { Ok(()) };
@@ -90,8 +90,16 @@ async fn write_snapshot(path: &Path, client: &Client, from: Option<&Path>) -> Re
 
 /// Creates a file atomically and durably. It replaces none.
 pub(crate) fn create(path: &Path, contents: &[u8]) -> Result {
-    let mut file = NamedTempFile::new_in(directory_of(path)).map_err(failed(path))?;
-    file.write_all(contents).and_then(|()| persist(file, path)).map_err(failed(path))
+    let mut file = temporary_file(path).map_err(failed(path))?;
+    file.as_file_mut().write_all(contents).and_then(|()| persist(file, path)).map_err(failed(path))
+}
+
+/// Creates a temporary file beside `path`. The error does not name it, since the user has not.
+fn temporary_file(path: &Path) -> io::Result<NamedTempFile> {
+    NamedTempFile::new_in(directory_of(path)).map_err(|error| {
+        let cause = error.to_string();
+        io::Error::new(error.kind(), cause.split(" at path ").next().unwrap_or(&cause))
+    })
 }
 
 /// Gives a complete file its name, durably.

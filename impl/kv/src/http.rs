@@ -37,7 +37,7 @@ use tokio::time::{Instant, timeout};
 #[group(skip)]
 pub(crate) struct Flags {
     /// Serve etcd's HTTP API at this address; with --cluster, the other nodes use the following ports
-    #[arg(long, value_name = "IP:PORT")]
+    #[arg(long, value_name = "IP:PORT", value_parser = crate::serve::ip_and_port)]
     pub(crate) http: Option<SocketAddr>,
     /// URL of --http that the member list gives to clients, such as https://a.example.com:2379
     #[arg(long, value_name = "URL", requires = "http", conflicts_with = "cluster")]

@@ -66,7 +66,7 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "DUR", value_parser = parse_positive_duration)]
     remove_dead_after: Option<Duration>,
     /// Address to listen on (default: this node's in --peers)
-    #[arg(long, value_name = "IP:PORT")]
+    #[arg(long, value_name = "IP:PORT", value_parser = ip_and_port)]
     listen: Option<SocketAddr>,
     /// Join this cluster, after `kv member add`
     #[arg(long, value_name = "CLUSTER")]
@@ -94,7 +94,7 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "FILE")]
     roles: Option<PathBuf>,
     /// Serve metrics for Prometheus at this address, under /metrics
-    #[arg(long, value_name = "IP:PORT")]
+    #[arg(long, value_name = "IP:PORT", value_parser = ip_and_port)]
     metrics: Option<SocketAddr>,
     #[command(flatten)]
     pub(crate) http: http::Flags,
@@ -231,6 +231,10 @@ fn size(text: &str) -> std::result::Result<ByteSize, InputError> {
 /// A history of 0 keeps only the latest revision.
 fn history(text: &str) -> std::result::Result<ByteSize, InputError> {
     if text.trim().parse() == Ok(ByteSize(0)) { Ok(ByteSize(0)) } else { size(text) }
+}
+
+pub(crate) fn ip_and_port(text: &str) -> std::result::Result<SocketAddr, &'static str> {
+    text.parse().map_err(|_| "write IP:PORT with a numeric address, such as 127.0.0.1:2379 or [::1]:2379")
 }
 
 fn protocol() -> impl TypedValueParser<Value = Protocol> {

@@ -4,7 +4,7 @@
 
 use super::handle::{Adapter, COMMAND_BYTES, Gate, Route};
 use super::host::{Listener, Stream};
-use super::pool::{Pool, Slot};
+use super::pool::{Pool, Slot, Warnings};
 use super::tcp::{Frame, Heard, Shared};
 use super::wire::{Wire, in_time, invalid};
 use super::{Handle, Hello, Peer, Refusal, TcpOptions, Welcome};
@@ -31,6 +31,7 @@ struct Pools {
     peers: Arc<Pool>,
     operators: Arc<Pool>,
     clients: Arc<Pool>,
+    warnings: Arc<Warnings>,
 }
 
 pub(super) async fn run<S: Service>(listener: Box<dyn Listener>, shared: Arc<Shared>, handle: Handle<S>) {
@@ -39,6 +40,7 @@ pub(super) async fn run<S: Service>(listener: Box<dyn Listener>, shared: Arc<Sha
         peers: Pool::new("peer", "peers", max_peers, PEER_GRACE),
         operators: Pool::new("operator", "operators and members", max_operators, CLIENT_GRACE),
         clients: Pool::new("client", "clients", max_clients, CLIENT_GRACE),
+        warnings: Arc::default(),
     };
     metrics::counter!(BAD_CONNECTIONS).increment(0);
     Pool::for_handshakes("handshake", "unfinished handshakes", max_handshakes)
@@ -67,7 +69,7 @@ async fn serve<S: Service>(
     match result {
         Err(error) if matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::TimedOut) => {
             metrics::counter!(BAD_CONNECTIONS).increment(1);
-            tracing::warn!("closed: {error}");
+            pools.warnings.log(format!("closed: {error}"));
         }
         Err(error) => tracing::debug!("closed: {error}"),
         Ok(()) => {}
@@ -84,7 +86,11 @@ async fn greet<S: Service>(
         Some(tls) => tls.accept(stream).await.map(|(stream, certificate)| (Wire::new(stream), Some(certificate)))?,
         None => (Wire::new(stream), None),
     };
-    let hello = Hello::read(&mut wire.reader).await?;
+    let hello = Hello::read(&mut wire.reader).await;
+    if hello.is_err() && wire.reader.has_http_request() {
+        let _ = wire.writer.refuse_http().await;
+    }
+    let hello = hello?;
     let admit = async {
         let version = hello.check(shared.cluster, shared.node, &shared.protocol).map_err(invalid)?;
         let (guest, slot) = if let Some(peer) = hello.peer {

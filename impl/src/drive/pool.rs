@@ -54,6 +54,10 @@ pub struct Slot {
 /// Keeps a connection from being evicted, however long it is silent.
 pub struct Busy(Arc<Activity>);
 
+/// The recent warnings of a listener. A client that is set up wrongly fails in the same way many times a second.
+#[derive(Default)]
+pub struct Warnings(Mutex<BTreeMap<String, Instant>>);
+
 impl Pool {
     /// Returns an empty pool. `label` names it in the metrics, and `kind` in messages.
     pub fn new(label: &'static str, kind: &'static str, limit: usize, grace: Duration) -> Arc<Self> {
@@ -191,6 +195,21 @@ impl Slot {
     }
 }
 
+impl Warnings {
+    /// Logs a message as a warning, or for debugging if the same one was a warning a few seconds ago.
+    pub fn log(&self, message: String) {
+        let mut recent = self.0.lock();
+        recent.retain(|_, at| at.elapsed() < WARNING_PERIOD);
+        if recent.contains_key(&message) {
+            return tracing::debug!("{message}");
+        }
+        tracing::warn!("{message}");
+        if recent.len() < RECENT_WARNINGS {
+            recent.insert(message, Instant::now());
+        }
+    }
+}
+
 impl Drop for Slot {
     fn drop(&mut self) {
         self.pool.state.lock().connections.remove(&self.id);
@@ -219,3 +238,5 @@ fn is_due(last: &mut Option<Instant>) -> bool {
 const HANDSHAKE_GRACE_PER_SLOT: Duration = Duration::from_millis(4);
 /// The shortest time between two like warnings of a pool, so that a flood of connections does not fill the disk.
 const WARNING_PERIOD: Duration = Duration::from_secs(10);
+/// The number of different warnings that a listener remembers.
+const RECENT_WARNINGS: usize = 32;

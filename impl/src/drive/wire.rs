@@ -72,6 +72,7 @@ impl Reader {
                 Err(_) if self.buffer.starts_with(b"HTTP") => {
                     return Err(invalid("this is an HTTP port; use the node's address in --peers instead"));
                 }
+                Err(_) if self.has_http_request() => return Err(invalid(HTTP_REQUEST)),
                 Err(_) => return Err(invalid(format!("oversized frame: the limit is {limit} bytes"))),
             }
             match self.stream.read_buf(&mut self.buffer).await {
@@ -83,9 +84,22 @@ impl Reader {
             }
         }
     }
+
+    /// Returns whether the unread bytes begin with a method of HTTP. As a length, each of them exceeds all limits.
+    pub(super) fn has_http_request(&self) -> bool {
+        [b"GET ", b"POST", b"PUT ", b"HEAD"].iter().any(|method| self.buffer.starts_with(*method))
+    }
 }
 
 impl Writer {
+    /// Tells an HTTP client that it has the wrong port.
+    pub(super) async fn refuse_http(&mut self) -> io::Result<()> {
+        let length = HTTP_REQUEST.len() + 1;
+        let head = format!("HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n");
+        self.buffer.extend_from_slice(format!("{head}{HTTP_REQUEST}\n").as_bytes());
+        self.flush().await
+    }
+
     pub(super) async fn write(&mut self, value: &(impl Serialize + Sync)) -> io::Result<()> {
         self.push(value);
         self.flush().await
@@ -161,6 +175,7 @@ pub(super) fn invalid(problem: impl Into<String>) -> io::Error {
     io::Error::new(ErrorKind::InvalidData, problem.into())
 }
 
+const HTTP_REQUEST: &str = "this port does not speak HTTP; use the address in --http or --metrics instead";
 const READ_BYTES: usize = 16 << 10;
 const WRITE_BYTES: usize = 64 << 10;
 const TIMEOUT: Duration = Duration::from_secs(5);

@@ -22,7 +22,7 @@ use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use proofmark_impl::drive::Tls;
 use proofmark_impl::drive::host::Stream;
-use proofmark_impl::drive::pool::{Busy, Pool, Slot};
+use proofmark_impl::drive::pool::{Busy, Pool, Slot, Warnings};
 use proofmark_impl::kv::{Permissions, Roles, ServeOptions};
 use std::convert::Infallible;
 use std::io::{self, ErrorKind};
@@ -107,11 +107,14 @@ impl Listener {
         F: Future<Output = Response<Body>> + Send + 'static,
     {
         let (socket, shared) = (tokio::net::TcpListener::from_std(self.socket)?, Arc::new((self.rules, handle)));
+        let warnings = Arc::new(Warnings::default());
         Ok(self.handshakes.accept(Box::new(socket), move |stream, slot| {
-            let shared = shared.clone();
+            let (shared, warnings) = (shared.clone(), warnings.clone());
             async move {
                 match shared.0.serve(stream, slot, &shared.1).await {
-                    Err(error) if error.kind() == ErrorKind::InvalidData => tracing::warn!("--http: closed: {error}"),
+                    Err(error) if error.kind() == ErrorKind::InvalidData => {
+                        warnings.log(format!("--http: closed: {error}"));
+                    }
                     Err(error) => tracing::debug!("--http: closed: {error}"),
                     Ok(()) => {}
                 }

@@ -61,6 +61,7 @@ async fn commands_print_results_and_exit_with_their_codes(protocol: Protocol) {
         ("member remove 1", 3, "error: node 1 is the last voter"),
         ("delete ''", 2, "error: the key is empty"),
         ("snapshot save file", 0, "file has 1 key at revision 7"),
+        ("snapshot save missing/file", 74, "error: missing/file: No such file or directory (os error 2)"),
         ("snapshot save file", 2, "error: file exists; name a new file"),
     ] {
         assert_eq!(shell.run(&format!("kv {line}"), code).await, format!("{output}\n"), "{line}");

@@ -37,7 +37,8 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
     let (cluster, client) = (Some(good.welcome().cluster), hello(protocol, None, None));
     let peer = |to| Some(Peer { from: NodeId(2), to: NodeId(to), address: address(), incarnation: None });
     let cases = [
-        (b"GET / HTTP/1.1\r\n\r\n".to_vec(), "oversized frame: the limit is 65536 bytes"),
+        (b"GET / HTTP/1.1\r\n\r\n".to_vec(), "this port does not speak HTTP"),
+        (b"PING\r\n".to_vec(), "oversized frame: the limit is 65536 bytes"),
         (frame(b"PM"), "malformed handshake"),
         (frame(b"PMRP\x01\x01\0\0\x01\n"), "has a control character"),
         (frame(b"ETCD\x01\x01\0\0"), "not the protocol of proofmark"),
@@ -64,6 +65,7 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
     in_time(stream.read_to_string(&mut page)).await.unwrap();
     assert_has(&page, &format!("proofmark_bad_connections_total {}", cases.len()));
     assert_has(&page, "proofmark_wal_sync_seconds_count");
+    assert_has(&String::from_utf8(exchange(&at, &cases[0].0).await).unwrap(), "400 Bad Request");
 }
 
 with_each_protocol!(damaged_requests_do_not_stop_a_node);
