@@ -45,6 +45,22 @@ fn idle_shards_share_one_bundle_for_each_peer() {
 }
 
 #[test]
+fn transactions_wait_for_room_in_a_full_log_and_not_for_a_repetition() {
+    let mut cluster = Cluster::new(3, |config| config.control.server.log.limits.uncommitted_entries = 1);
+    cluster.write_all(NodeId(0), "first");
+    cluster.run_for(Duration::from_secs(2));
+    let success = (0..SHARDS).map(|shard| RequestOp::Put(put(shard, "second"))).collect();
+    let request = Request::Txn(TxnRequest { success, ..TxnRequest::default() });
+    let calls = [0, 1, 2].map(|node| (NodeId(node), cluster.in_session(NodeId(node), request.clone())));
+    let ids = calls.map(|(node, call)| cluster.submit(node, call));
+    // No time passes, so nothing is repeated.
+    cluster.deliver();
+    assert!(ids.iter().all(|id| matches!(cluster.replies.get(id), Some(Reply::Done { output: Ok(_), .. }))));
+    let mut leaders = cluster.up().flat_map(Node::replicas).filter(|(_, group)| group.log().leads());
+    assert!(leaders.all(|(_, group)| group.machine().prepared().is_empty()));
+}
+
+#[test]
 fn a_write_whose_answer_is_lost_takes_effect_once_or_is_unknown() {
     let mut cluster = Cluster::new(3, |_| {});
     cluster.write_all(NodeId(0), "first");

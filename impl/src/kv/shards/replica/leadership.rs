@@ -26,8 +26,10 @@ pub(super) struct Leadership {
     last_id: u64,
     /// The operations that go to the log at the end of the step.
     queued: Vec<replicated::Operation<Command>>,
-    /// The leader's operations without a result.
+    /// The operations without a result.
     pending: BTreeMap<u64, Operation>,
+    /// Those of them for which the log had no room. A transaction would keep its locks until they are sent again.
+    postponed: Vec<u64>,
     watches: Watches,
     watchers: BTreeMap<u64, Origin>,
     /// The revision at which the watches were last polled.
@@ -53,6 +55,7 @@ impl Leadership {
             last_id: term << 40,
             queued: Vec::new(),
             pending: BTreeMap::new(),
+            postponed: Vec::new(),
             watches: Watches::default(),
             watchers: BTreeMap::new(),
             revision: 0,
@@ -65,10 +68,7 @@ impl Leadership {
     }
 
     fn carry_out(&mut self, actions: Actions, step: &mut Step) {
-        for operation in actions.operations {
-            let id = self.queue(operation.command.clone(), step);
-            self.pending.insert(id, operation);
-        }
+        actions.operations.into_iter().for_each(|operation| self.begin(operation, step));
         let (from, sender) = (self.shard, Lead { term: self.term, node: step.settings.id });
         for (to, message) in actions.messages {
             step.local.push_back(Item::Transaction { from, sender, to, hops: 0, message });
@@ -76,14 +76,24 @@ impl Leadership {
         actions.answers.into_iter().for_each(|(origin, answer)| send_answer(origin, answer, step));
     }
 
-    /// Queues a command for the log, and returns the identifier of its operation.
-    fn queue(&mut self, command: Command, step: &mut Step) -> u64 {
+    fn begin(&mut self, operation: Operation, step: &mut Step) {
+        self.last_id += 1;
+        self.queue(self.last_id, operation.command.clone(), step);
+        self.pending.insert(self.last_id, operation);
+    }
+
+    /// Offers the postponed operations to the log again, ahead of new ones.
+    fn resume(&mut self, step: &mut Step) {
+        for id in std::mem::take(&mut self.postponed) {
+            self.queue(id, self.pending[&id].command.clone(), step);
+        }
+    }
+
+    fn queue(&mut self, id: u64, command: Command, step: &mut Step) {
         if self.queued.is_empty() {
             step.queued.push(self.shard);
         }
-        self.last_id += 1;
-        self.queued.push(replicated::Operation { id: self.last_id, command });
-        self.last_id
+        self.queued.push(replicated::Operation { id, command });
     }
 
     fn watch(&mut self, origin: Origin, watch: &WatchRequest, with_previous: bool, store: &Store, step: &mut Step) {
@@ -147,6 +157,7 @@ impl Replica {
         step: &mut Step,
     ) {
         let (Some(leadership), log) = (&mut self.leadership, self.server.log()) else { return };
+        leadership.resume(step);
         leadership.end_watches(self.server.machine().store(), step);
         let age = step.ticks - leadership.since;
         let caught_up = std::mem::replace(&mut leadership.recent_commit, log.commit());
@@ -154,7 +165,7 @@ impl Replica {
         if log.log().term(log.commit()) == log.term() && log.transferee().is_none() {
             if self.server.machine().placed().0 < replicas.version {
                 let voters = replicas.voters.keys().copied().collect();
-                leadership.queue(Command::Place { version: replicas.version, voters }, step);
+                leadership.begin(Command::Place { version: replicas.version, voters }.into(), step);
             }
             // Two nodes whose placements differ must not pass the leadership to and fro.
             let preferred = preferred.filter(|_| !replicas.is_moving && age >= step.settings.election_ticks());
@@ -173,13 +184,20 @@ impl Replica {
 
     /// Gives the leader the log's reply to one of its operations.
     pub(super) fn complete(&mut self, reply: Response<Output>, step: &mut Step) {
+        let Some(leadership) = &mut self.leadership else { return };
         let (id, output) = match reply {
-            Response::Done { id, output } => (id, Some(output)),
+            Response::Done { id, output } => {
+                leadership.resume(step);
+                (id, Some(output))
+            }
+            Response::Busy { id } if leadership.postponed.len() < MOST_POSTPONED => {
+                return leadership.postponed.extend(leadership.pending.contains_key(&id).then_some(id));
+            }
             Response::Busy { id } | Response::NotLeader { id, .. } => (id, None),
             // The leadership has ended.
             Response::Unknown { .. } => return,
         };
-        if let Some(operation) = self.leadership.as_mut().and_then(|leadership| leadership.pending.remove(&id)) {
+        if let Some(operation) = leadership.pending.remove(&id) {
             self.with_leader(step, |leader, shard, actions| leader.completed(shard, operation, output, actions));
         }
     }
@@ -259,6 +277,8 @@ fn send_answer(Origin { node, id }: Origin, answer: Answer, step: &mut Step) {
     step.send(node, Item::Answer { id, answer });
 }
 
+/// The number of postponed operations at which more are refused.
+const MOST_POSTPONED: usize = 1_024;
 /// The ticks between two calls of [`Leader::repeat`].
 const REPEAT_TICKS: u64 = 5;
 /// The ticks between two calls of [`Leader::expire`].
