@@ -46,6 +46,7 @@ pub fn registry() -> Registry {
         .system_entry(proofmark_mapping_failure_detector::row())
         .service_entry(proofmark_mapping_kv::row())
         .service_entry(proofmark_mapping_kv::lock_row())
+        .service_entry(proofmark_mapping_kv::shards_row())
         .traces("raft", RaftTraces)
         .traces("raft-rules", RaftTraces)
 }

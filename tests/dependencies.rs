@@ -105,6 +105,7 @@ const RULE: &[Row] = &[
         ours: &[
             "proofmark-core",
             "proofmark-impl",
+            "proofmark-ring",
             "proofmark-loom",
             "proofmark-shuttle",
             "proofmark-stress",

@@ -4,7 +4,8 @@
 //! `trace` against the rules of Raft, or its `paxos_trace` against the model of Multi-Paxos. L5 checks its `history`
 //! against the sequential `specification`.
 //!
-//! The same clusters and faults also test the lock service, with the clients and the checks in `locks`.
+//! The same clusters and faults also test the lock service, with the clients and the checks in `locks`. The
+//! simulator also runs the sharded store, with those in `shards`.
 
 #![forbid(unsafe_code)]
 
@@ -15,6 +16,7 @@ mod paxos_trace;
 #[cfg(unix)]
 mod processes;
 mod recording;
+mod shards;
 mod simulator;
 mod specification;
 mod tally;
@@ -32,6 +34,8 @@ use proofmark_registry::service::ServiceEntry;
 enum Load {
     Store,
     Locks,
+    /// Those of the store with shards, which only the simulator has.
+    Shards,
 }
 
 /// Returns the row of the store. A program that registers it must begin with [`run_if_child`].
@@ -58,5 +62,14 @@ pub fn lock_row() -> ServiceEntry {
             #[cfg(unix)]
             Box::new(processes::Processes(Load::Locks)),
         ],
+    )
+}
+
+/// Returns the row of the store with replicated shards.
+pub fn shards_row() -> ServiceEntry {
+    ServiceEntry::new(
+        "shards",
+        "The store with replicated shards, their moves, and transactions over them.",
+        vec![Box::new(simulator::Simulator(Load::Shards))],
     )
 }

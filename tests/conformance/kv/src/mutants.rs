@@ -1,5 +1,9 @@
 //! The planted bugs, each with the link that must report it and the evidence. Any other failure does not kill it.
 
+mod shards;
+
+pub(crate) use shards::OF_SHARDS;
+
 use crate::history::{LEASES_LAST, LINEARIZABLE, SNAPSHOTS, WATCHES};
 use crate::locks::history::{DELAY, EXCLUSION, FENCED};
 use crate::simulator::{NO_EARLY_USE, NO_NEEDLESS_REFUSAL};
@@ -35,9 +39,9 @@ pub(crate) fn planted<B: Copy>(mutants: &[Mutant<B>], name: Option<&str>) -> Pla
     mutants.iter().find(|mutant| Some(mutant.name) == name).map_or(Planted::none(), |mutant| Planted::some(mutant.bug))
 }
 
-/// Returns the evidence that must kill the mutant of the store's node with this name.
-pub(crate) fn evidence(name: Option<&str>) -> Option<&'static str> {
-    OF_STORE.iter().find(|mutant| Some(mutant.name) == name).map(|mutant| mutant.expected.1)
+/// Returns the evidence that must kill the mutant with this name.
+pub(crate) fn evidence<B>(mutants: &[Mutant<B>], name: Option<&str>) -> Option<&'static str> {
+    mutants.iter().find(|mutant| Some(mutant.name) == name).map(|mutant| mutant.expected.1)
 }
 
 /// Returns the protocol on which a mutant runs.

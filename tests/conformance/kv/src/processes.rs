@@ -40,6 +40,7 @@ impl Suite for Processes {
         match self.0 {
             Load::Store => mutants::rows(mutants::OF_DRIVER, "the time limit"),
             Load::Locks => mutants::rows(mutants::OF_LOCK_CLIENT, "the time limit"),
+            Load::Shards => Vec::new(),
         }
     }
 

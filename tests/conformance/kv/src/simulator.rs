@@ -10,11 +10,13 @@ mod hosts;
 mod lockers;
 mod random;
 mod settings;
+mod sharded;
 mod shrink;
 mod unsharded;
 mod upgrade;
 mod world;
 
+pub(crate) use sharded::AGREEMENT;
 pub(crate) use upgrade::{NO_EARLY_USE, NO_NEEDLESS_REFUSAL};
 
 use crate::history::LAST_VOTER;
@@ -30,6 +32,7 @@ use proofmark_impl::paxos::Paxos;
 use proofmark_impl::raft::Raft;
 use proofmark_registry::service::{Plan, Suite, Watch};
 use proofmark_registry::{InputError, MutantEntry};
+use sharded::Sharded;
 use std::ops::ControlFlow;
 use std::panic::{catch_unwind, resume_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -40,7 +43,11 @@ pub(crate) struct Simulator(pub(crate) Load);
 
 impl Suite for Simulator {
     fn name(&self) -> &'static str {
-        if self.0 == Load::Store { "kv.simulator" } else { "lock-cluster.simulator" }
+        match self.0 {
+            Load::Store => "kv.simulator",
+            Load::Locks => "lock-cluster.simulator",
+            Load::Shards => "shards.simulator",
+        }
     }
 
     fn about(&self) -> &'static str {
@@ -48,7 +55,7 @@ impl Suite for Simulator {
     }
 
     fn links(&self) -> &'static [Link] {
-        &[Link::L2, Link::L5]
+        if self.0 == Load::Shards { &[Link::L5] } else { &[Link::L2, Link::L5] }
     }
 
     fn mutants(&self) -> Vec<MutantEntry> {
@@ -61,6 +68,7 @@ impl Suite for Simulator {
                 let of_node = mutants::rows(mutants::OF_LOCK_HOST, SEEDS);
                 of_node.into_iter().chain(mutants::rows(mutants::OF_LOCKS, SEEDS)).collect()
             }
+            Load::Shards => mutants::rows(mutants::OF_SHARDS, SEEDS),
         }
     }
 
@@ -91,8 +99,12 @@ fn run_part(part: &Part<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, Stri
         }
         Ok(Some(checked))
     };
-    let of_load: &[_] = if part.load == Load::Store { &OF_STORE } else { &[] };
-    let mut tally = Tally::new(part, &FAULTS, &[&[PAUSE, POWER_LOSS, REMOVAL, LAST_VOTER], of_load].concat());
+    let of_load = match part.load {
+        Load::Store => &OF_STORE[..],
+        Load::Locks => &[LAST_VOTER],
+        Load::Shards => &[&OF_SHARDS[..], &sharded::EVENTS].concat(),
+    };
+    let mut tally = Tally::new(part, &FAULTS, &[&[PAUSE, POWER_LOSS, REMOVAL], of_load].concat());
     let (seeds, mut done) = (plan.seeds.end - plan.seeds.start, 0);
     let take = |runs: Vec<Option<Checked>>| {
         for run in runs.into_iter().flatten() {
@@ -116,20 +128,27 @@ fn run_part(part: &Part<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, Stri
 }
 
 fn run(faults: &proofmark_scenario::Plan, Part { protocol, load, plan, .. }: &Part<'_>) -> Recording {
+    if *load == Load::Shards {
+        return Sharded::world(faults, mutants::planted(mutants::OF_SHARDS, plan.mutant)).run();
+    }
     let of_node = if *load == Load::Store { mutants::OF_STORE } else { mutants::OF_LOCK_HOST };
     let planted = (mutants::planted(of_node, plan.mutant), mutants::planted(mutants::OF_LOCKS, plan.mutant));
     let needs_trace = plan.keeps_recordings || plan.links.contains(&Link::L2);
     match protocol {
         Protocol::Raft => {
             let new: NewRecorder<Node<Raft<Entry>>> = match load {
-                Load::Store => |id, trace| Box::new(Recorder::new(id, move |line| drop(trace.send(line)))),
+                Load::Store | Load::Shards => {
+                    |id, trace| Box::new(Recorder::new(id, move |line| drop(trace.send(line))))
+                }
                 Load::Locks => |_, trace| Box::new(locks::trace::Recorder::new(move |line| drop(trace.send(line)))),
             };
             Unsharded::world(faults, *load, planted, needs_trace.then_some(new)).run()
         }
         Protocol::Paxos => {
             let new: NewRecorder<Node<Paxos<Entry>>> = match load {
-                Load::Store => |id, trace| Box::new(paxos_trace::Recorder::new(id, move |line| drop(trace.send(line)))),
+                Load::Store | Load::Shards => {
+                    |id, trace| Box::new(paxos_trace::Recorder::new(id, move |line| drop(trace.send(line))))
+                }
                 Load::Locks => |_, trace| Box::new(locks::trace::Recorder::new(move |line| drop(trace.send(line)))),
             };
             let mut world = Unsharded::world(faults, *load, planted, needs_trace.then_some(new));
@@ -142,15 +161,19 @@ fn run(faults: &proofmark_scenario::Plan, Part { protocol, load, plan, .. }: &Pa
 }
 
 const SEEDS: &str = "all seeds";
-/// The events that must occur with the clients of the store, and that only the simulator has.
-const OF_STORE: [&str; 6] = [
+/// The events that must occur with the clients of the store.
+const OF_STORE: [&str; 7] = [
+    LAST_VOTER,
     clients::LONG_DOWNLOAD,
     hosts::OVERTAKEN_CHECKPOINT,
-    hosts::DECODED_SNAPSHOT,
+    hosts::INSTALLED_SNAPSHOT,
     upgrade::OUTDATED_MEMBER,
     upgrade::ABSENT_MEMBER,
     clients::URLS,
 ];
+/// The same for the sharded store, besides those of its transactions and moves.
+const OF_SHARDS: [&str; 4] =
+    [clients::LONG_DOWNLOAD, hosts::OVERTAKEN_CHECKPOINT, hosts::DECODED_SNAPSHOT, faults::LOSS];
 const FAULTS: [Fault; 7] = [
     Fault::Loss,
     Fault::Duplication,

@@ -1,7 +1,7 @@
 //! The verdicts of the links over many runs.
 
 use crate::recording::{Counts, Recording};
-use crate::{Load, history, locks, mutants, trace};
+use crate::{Load, history, locks, mutants, shards, trace};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::sim::Fault;
@@ -44,18 +44,21 @@ impl<'a> Part<'a> {
             Self { name, protocol, load, plan: plan.clone() }
         };
         let runs = |protocol: &&Protocol| plan.mutant.is_none_or(|mutant| mutants::protocol(mutant) == **protocol);
-        Protocol::ALL.iter().filter(runs).map(part).collect()
+        let protocols = if load == Load::Shards { &[Protocol::Raft] } else { Protocol::ALL };
+        protocols.iter().filter(runs).map(part).collect()
     }
 }
 
 impl Checked {
     pub(crate) fn new(seed: u64, recording: Recording, part: &Part<'_>) -> Result<Self, String> {
+        let mutant = part.plan.mutant;
         let check = |link: &Link| match (link, part.load) {
             (Link::L2, Load::Store) if part.protocol == Protocol::Paxos => running::check(&recording.trace),
             (Link::L2, Load::Store) => trace::check(&recording.trace),
             (Link::L2, Load::Locks) => locks::trace::check(&recording.trace),
-            (_, Load::Store) => Ok(history::check(&recording, mutants::evidence(part.plan.mutant))),
+            (_, Load::Store) => Ok(history::check(&recording, mutants::evidence(mutants::OF_STORE, mutant))),
             (_, Load::Locks) => Ok(locks::history::check(&recording)),
+            (_, Load::Shards) => shards::history::check(&recording, mutants::evidence(mutants::OF_SHARDS, mutant)),
         };
         let results = part.plan.links.iter().map(check).collect::<Result<_, _>>();
         Ok(Self { seed, results: results.map_err(|error| format!("seed {seed}: {error}"))?, recording })
@@ -76,6 +79,7 @@ impl Tally {
                 (Link::L2, Load::Locks) => LogJudge::KINDS,
                 (_, Load::Store) => history::KINDS,
                 (_, Load::Locks) => locks::history::KINDS,
+                (_, Load::Shards) => shards::history::KINDS,
             };
             Conformance {
                 mutant: plan.mutant.map(ToOwned::to_owned),

@@ -7,6 +7,8 @@ mod members;
 mod refusals;
 mod transactions;
 
+pub(crate) use members::is_settled;
+
 use crate::Load;
 use crate::recording::{Operation, violation};
 use proofmark_conform::outcome::FoundDivergence;
@@ -25,6 +27,11 @@ pub(crate) trait Workload {
     /// Returns the time after which the client gives an operation up, if it ever does.
     fn timeout(&self) -> Option<Duration> {
         None
+    }
+
+    /// Returns whether the client gives an operation up as failed once nodes have refused all its copies.
+    fn accepts_refusal(&self) -> bool {
+        false
     }
 
     /// Returns whether the client only waits for the end of a lease.

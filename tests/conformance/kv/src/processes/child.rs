@@ -77,7 +77,7 @@ impl Settings {
             (Load::Store, Some(Protocol::Paxos)) => {
                 options.paxos_observer = Some(Arc::new(paxos_trace::Recorder::new(self.id, append)));
             }
-            (Load::Store, _) => options.raft_observer = Some(Arc::new(Recorder::new(self.id, append))),
+            (Load::Store | Load::Shards, _) => options.raft_observer = Some(Arc::new(Recorder::new(self.id, append))),
             (Load::Locks, _) => {
                 let recorder = Arc::new(locks::trace::Recorder::new(append));
                 options.raft_observer = Some(recorder.clone());

@@ -85,6 +85,13 @@ impl<S: System> World<S> {
                     self.retry(index, None, BACKOFF);
                 }
                 Reply::Done { output, .. } => self.take_answer(index, from, output),
+                _ if client.in_doubt == 0
+                    && client.workload.accepts_refusal()
+                    && let Some(operation) = client.operation =>
+                {
+                    self.recording.operations[operation].completion = Completion::Failed;
+                    self.proceed(index);
+                }
                 Reply::NotLeader { leader: Some(leader), .. } => self.retry(index, Some(leader), Duration::ZERO),
                 _ => self.retry(index, None, BACKOFF),
             },
@@ -164,7 +171,7 @@ impl<S: System> World<S> {
         let Some(call) = self.clients[index].call.clone() else { return };
         let node = self.clients[index].node.take().unwrap_or_else(|| self.any_node());
         // A connection to a node that is down fails at once.
-        let timeout = if self.hosts[node.index()].node().is_some() { ATTEMPT_TIMEOUT } else { BACKOFF };
+        let timeout = if self.hosts[node.index()].node().is_some() { S::attempt_timeout(self) } else { BACKOFF };
         let call = HostEvent::Call(Caller::Client(index), self.clients[index].number, call);
         let copies = self.transmit(Caller::Client(index).into(), Endpoint::Node(node), &Event::Host(node, call));
         self.clients[index].in_doubt += copies;
@@ -192,5 +199,4 @@ impl<S: System> World<S> {
 pub(super) const URLS: &str = "list of URLs";
 pub(super) const LONG_DOWNLOAD: &str = "download in several parts";
 
-const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(150);
 const BACKOFF: Duration = Duration::from_millis(20);

@@ -22,6 +22,8 @@ pub(super) enum FaultEvent {
     /// A crash of a leader that the plan does not have.
     Failover(NodeId),
     Restart,
+    /// The death of a node for good, which the plan does not have either.
+    Loss(NodeId),
 }
 
 /// A sender or a receiver of messages.
@@ -116,6 +118,12 @@ impl<S: System> World<S> {
                 self.schedule(FAILOVER_DOWNTIME, Event::Fault(FaultEvent::Restart));
             }
             FaultEvent::Restart => self.restart_nodes(),
+            FaultEvent::Loss(id) if self.hosts[id.index()].is_retired => {}
+            FaultEvent::Loss(id) => {
+                self.retire(id);
+                self.recording.count(LOSS);
+                self.recording.note(self.now, format_args!("node {id} is lost for good"));
+            }
         }
     }
 
@@ -213,8 +221,10 @@ impl<S: System> World<S> {
     }
 }
 
+pub(super) const LOSS: &str = "lost node";
+
 const LEADER: &str = "leader";
-const ROLES: [&str; 5] = [LEADER, "follower-1", "follower-2", "follower-3", "follower-4"];
+const ROLES: [&str; 6] = [LEADER, "follower-1", "follower-2", "follower-3", "follower-4", "follower-5"];
 /// The clients with even and with odd numbers.
 const CLIENTS: [&str; 2] = ["even-clients", "odd-clients"];
 

@@ -2,7 +2,7 @@
 
 mod background;
 
-pub(super) use background::{DECODED_SNAPSHOT, OVERTAKEN_CHECKPOINT};
+pub(super) use background::{DECODED_SNAPSHOT, INSTALLED_SNAPSHOT, OVERTAKEN_CHECKPOINT};
 
 use super::clients::ClientEvent;
 use super::faults::Endpoint;

@@ -12,6 +12,7 @@ pub(super) enum Stream {
     Targets,
     /// Each fault has its own, so deleting one that had no effect leaves the run as it was.
     Fault,
+    Shards,
 }
 
 impl Stream {

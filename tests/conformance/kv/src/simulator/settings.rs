@@ -11,7 +11,8 @@ use std::time::Duration;
 /// The settings that all nodes of a run share.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Settings {
-    founders: u16,
+    pub(super) founders: u16,
+    pub(super) has_spare: bool,
     pub(super) election: Wait,
     pub(super) heartbeat: Wait,
     pub(super) log: replicated::Limits,
@@ -35,19 +36,25 @@ impl Settings {
     pub(super) fn draw(seed: u64, load: Load) -> Self {
         let rng = &mut Stream::Settings.of(seed, 0);
         let least = Duration::from_millis(150 + rng.below(251));
+        let store = workload::limits(seed);
         let snapshot_every = 5 + rng.below(60);
         // The recorder of lock commands would miss those that one step commits and compacts.
-        let takes_snapshots = load == Load::Store && rng.per_mille(300);
-        let founders = rng.one_of(&[1, 2, 3, 3, 3, 3, 3, 4, 5, 5]);
+        let takes_snapshots = load != Load::Locks && rng.per_mille(300);
+        let founders = rng.one_of(match load {
+            Load::Store | Load::Locks => &[1, 2, 3, 3, 3, 3, 3, 4, 5, 5],
+            Load::Shards => &[1, 2, 3, 4, 5, 5, 5, 5, 5, 5],
+        });
         Self {
             founders,
+            // The model of Multi-Paxos has at most five nodes.
+            has_spare: founders < 5 || load == Load::Shards,
             election: Wait { least, most: least + Duration::from_millis(100 + rng.below(301)) },
             heartbeat: Wait::of(least / rng.one_of(&[3, 3, 5])),
             log: log_limits(rng),
-            store: workload::limits(seed),
+            store: if load == Load::Shards { kv::Limits { quota_bytes: u64::MAX, ..store } } else { store },
             snapshot_every: if takes_snapshots { snapshot_every } else { u64::MAX },
             checkpoints: rng.one_of(&[20, 80, 150]),
-            in_background: load == Load::Store && rng.per_mille(850),
+            in_background: load != Load::Locks && rng.per_mille(850),
             deletes_in_steps: load == Load::Store && rng.per_mille(700),
             download_bytes: rng.one_of(&[64, 128, 512]),
             outdated: (load == Load::Store && founders > 1 && rng.per_mille(300))
@@ -62,10 +69,10 @@ impl Settings {
         founders.len() + spare.iter().len()
     }
 
-    /// Returns the nodes. There are at most five, as in the model of Multi-Paxos.
+    /// Returns the nodes.
     pub(super) fn nodes(&self) -> Nodes {
         let node = |id| (NodeId(id), format!("node{id}:1"));
-        let spare = (self.founders < 5).then(|| node(self.founders));
+        let spare = self.has_spare.then(|| node(self.founders));
         Nodes { founders: (0..self.founders).map(node).collect(), spare, is_simulated: true }
     }
 }

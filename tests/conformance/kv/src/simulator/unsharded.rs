@@ -81,6 +81,10 @@ impl<L: Consensus> System for Unsharded<L> {
     type Node = Node<L>;
     type Knowledge = Knowledge;
 
+    fn attempt_timeout(_: &World<Self>) -> Duration {
+        Duration::from_millis(150)
+    }
+
     fn is_tick(timer: &Timer<L::Timer>) -> bool {
         *timer == Timer::Tick
     }

@@ -48,6 +48,9 @@ pub(super) trait System: Sized {
     /// The facts that the checks keep about a process, and forget when it crashes.
     type Knowledge: Default;
 
+    /// Returns the time after which a client without an answer tries another node.
+    fn attempt_timeout(world: &World<Self>) -> Duration;
+
     /// Returns whether a timer is the node's tick, at which a driver does its periodic work.
     fn is_tick(timer: &Timer<Self>) -> bool;
 
@@ -61,7 +64,7 @@ pub(super) trait System: Sized {
     fn has_converged(world: &World<Self>) -> bool;
 
     /// Returns the violation of a run that has not settled in time.
-    fn stall(world: &World<Self>) -> FoundDivergence {
+    fn stall(world: &mut World<Self>) -> FoundDivergence {
         world.stalled_clients()
     }
 
@@ -147,7 +150,7 @@ impl<S: System> World<S> {
         let deadline = self.end_of_faults() + RECOVERY_LIMIT;
         while !self.has_settled() {
             if !self.take_event_before(deadline) {
-                self.recording.failure = self.recording.failure.take().or_else(|| Some(S::stall(&self)));
+                self.recording.failure = self.recording.failure.take().or_else(|| Some(S::stall(&mut self)));
                 break;
             }
         }

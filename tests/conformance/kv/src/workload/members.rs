@@ -89,7 +89,7 @@ impl Workload for Operator {
 }
 
 /// Returns whether the log has the voters and the learners that the store has.
-fn is_settled(StatusResponse { members, log, .. }: &StatusResponse) -> bool {
+pub(crate) fn is_settled(StatusResponse { members, log, .. }: &StatusResponse) -> bool {
     let with = |role| members.iter().filter(move |(_, member)| member.role == role).map(|(id, _)| id);
     log.is_settled && with(Role::Voter).eq(&log.voters) && with(Role::Learner).eq(&log.learners)
 }

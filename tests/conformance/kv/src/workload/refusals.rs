@@ -29,7 +29,7 @@ impl Workload for Prober {
     fn next(&mut self, _: Option<&Operation>, faults_are_over: bool) -> Option<(Duration, Request)> {
         let request = match self.load {
             _ if faults_are_over => return None,
-            Load::Store => store_request(&mut self.rng),
+            Load::Store | Load::Shards => store_request(&mut self.rng),
             Load::Locks => Request::Lock(lock_request(&mut self.rng)),
         };
         Some((millis(&mut self.rng, 0..=200), request))

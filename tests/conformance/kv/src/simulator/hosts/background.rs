@@ -116,8 +116,9 @@ impl<S: System> Process<S> {
             let Some((from, message)) = self.node.finish(result) else { continue };
             self.record(|recorder| recorder.receiving(from, &message));
             self.step(world, Input::Receive { from, message });
+            world.recording.count(DECODED_SNAPSHOT);
             if let Some(records) = self.node.take_installed() {
-                world.recording.count(DECODED_SNAPSHOT);
+                world.recording.count(INSTALLED_SNAPSHOT);
                 return Some(records);
             }
         }
@@ -139,3 +140,4 @@ impl<S: System> Process<S> {
 
 pub(in crate::simulator) const OVERTAKEN_CHECKPOINT: &str = "checkpoint that ends after later writes";
 pub(in crate::simulator) const DECODED_SNAPSHOT: &str = "snapshot decoded in the background";
+pub(in crate::simulator) const INSTALLED_SNAPSHOT: &str = "decoded snapshot that becomes a checkpoint";

@@ -1,0 +1,56 @@
+//! A client that changes the members, so that replicas move.
+
+use crate::recording::Operation;
+use crate::workload::{Nodes, Workload, below, is_settled};
+use proofmark_conform::sim::SimRng;
+use proofmark_core::NodeId;
+use proofmark_impl::kv::{Request, Response, Role};
+use std::time::Duration;
+
+/// Adds the spare node and removes some others, in any order. It then waits until they are no members.
+pub(crate) struct Operator {
+    rng: SimRng,
+    /// The remaining requests, the next one last.
+    script: Vec<Request>,
+    /// The nodes whose removal it waits for.
+    removed: Vec<NodeId>,
+    /// The one that it leaves to the failure detector.
+    lost: Option<NodeId>,
+}
+
+impl Operator {
+    /// Returns an operator that asks for the removal of `leaving`, and expects that of `lost` without asking.
+    pub(crate) fn new(seed: u64, nodes: &Nodes, leaving: &[NodeId], lost: Option<NodeId>) -> Self {
+        let mut rng = SimRng::of(seed, "operator");
+        let add = nodes.spare.clone().map(|(id, address)| Request::MemberAdd { id, address, is_learner: false });
+        let mut script: Vec<_> = leaving.iter().copied().map(Request::MemberRemove).chain(add).collect();
+        script.sort_by_cached_key(|_| rng.below(u64::MAX));
+        Self { rng, script, removed: lost.into_iter().collect(), lost }
+    }
+}
+
+impl Workload for Operator {
+    fn next(&mut self, last: Option<&Operation>, _: bool) -> Option<(Duration, Request)> {
+        match last.and_then(|last| Some((&last.request, last.response()?))) {
+            Some((Request::MemberRemove(id), _)) if !self.removed.contains(id) => self.removed.push(*id),
+            Some((_, Response::Status(view))) if is_settled(view) => {
+                let is_removed = |id| view.members.get(id).is_some_and(|member| member.role == Role::Removed);
+                let &awaited = self.removed.iter().find(|id| !is_removed(*id))?;
+                // The failure detector leaves three voters, so after wrong suspicions it may keep the lost node.
+                if view.log.voters.len() <= 3 && self.lost.take().is_some() {
+                    self.script.push(Request::MemberRemove(awaited));
+                }
+            }
+            _ => {}
+        }
+        Some(self.script.pop().map_or((POLL, Request::MemberList), |request| (below(&mut self.rng, PACE), request)))
+    }
+
+    fn removed(&self) -> &[NodeId] {
+        &self.removed
+    }
+}
+
+/// The longest pause before a change of the members.
+const PACE: Duration = Duration::from_millis(2_000);
+const POLL: Duration = Duration::from_millis(100);
