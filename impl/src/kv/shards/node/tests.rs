@@ -61,6 +61,20 @@ fn transactions_wait_for_room_in_a_full_log_and_not_for_a_repetition() {
 }
 
 #[test]
+fn a_leader_keeps_few_large_writes_for_a_full_log() {
+    let mut cluster = Cluster::new(3, |config| config.control.server.log.limits.uncommitted_entries = 1);
+    cluster.write_all(NodeId(0), "first");
+    cluster.run_for(Duration::from_secs(2));
+    let (leader, request) = (cluster.leader(ShardId(0)), Request::Put(put(0, &"x".repeat(1 << 20))));
+    let calls = [(); 24].map(|()| cluster.in_session(leader, request.clone()));
+    let ids = calls.map(|call| cluster.submit(leader, call));
+    cluster.deliver();
+    // It has dropped the others, which the gateway repeats.
+    assert_eq!(ids.iter().filter(|id| cluster.replies.contains_key(id)).count(), 1 + 16);
+    assert!(ids.into_iter().all(|id| matches!(cluster.reply(id), Reply::Done { output: Ok(_), .. })));
+}
+
+#[test]
 fn a_write_whose_answer_is_lost_takes_effect_once_or_is_unknown() {
     let mut cluster = Cluster::new(3, |_| {});
     cluster.write_all(NodeId(0), "first");

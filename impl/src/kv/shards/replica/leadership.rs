@@ -30,6 +30,8 @@ pub(super) struct Leadership {
     pending: BTreeMap<u64, Operation>,
     /// Those of them for which the log had no room. A transaction would keep its locks until they are sent again.
     postponed: Vec<u64>,
+    /// The size of their commands. Each repetition of a request is another copy.
+    postponed_bytes: u64,
     watches: Watches,
     watchers: BTreeMap<u64, Origin>,
     /// The revision at which the watches were last polled.
@@ -56,6 +58,7 @@ impl Leadership {
             queued: Vec::new(),
             pending: BTreeMap::new(),
             postponed: Vec::new(),
+            postponed_bytes: 0,
             watches: Watches::default(),
             watchers: BTreeMap::new(),
             revision: 0,
@@ -82,8 +85,18 @@ impl Leadership {
         self.pending.insert(self.last_id, operation);
     }
 
+    /// Keeps an operation for which the log had no room, unless too many wait already. Returns whether it does.
+    fn postpone(&mut self, id: u64) -> bool {
+        let has_room = self.postponed.len() < MOST_POSTPONED && self.postponed_bytes < MOST_POSTPONED_BYTES;
+        let Some(operation) = self.pending.get(&id).filter(|_| has_room) else { return false };
+        self.postponed_bytes += replicated::size(&operation.command);
+        self.postponed.push(id);
+        true
+    }
+
     /// Offers the postponed operations to the log again, ahead of new ones.
     fn resume(&mut self, step: &mut Step) {
+        self.postponed_bytes = 0;
         for id in std::mem::take(&mut self.postponed) {
             self.queue(id, self.pending[&id].command.clone(), step);
         }
@@ -190,9 +203,7 @@ impl Replica {
                 leadership.resume(step);
                 (id, Some(output))
             }
-            Response::Busy { id } if leadership.postponed.len() < MOST_POSTPONED => {
-                return leadership.postponed.extend(leadership.pending.contains_key(&id).then_some(id));
-            }
+            Response::Busy { id } if leadership.postpone(id) => return,
             Response::Busy { id } | Response::NotLeader { id, .. } => (id, None),
             // The leadership has ended.
             Response::Unknown { .. } => return,
@@ -279,6 +290,8 @@ fn send_answer(Origin { node, id }: Origin, answer: Answer, step: &mut Step) {
 
 /// The number of postponed operations at which more are refused.
 const MOST_POSTPONED: usize = 1_024;
+/// The same for their size.
+const MOST_POSTPONED_BYTES: u64 = 16 << 20;
 /// The ticks between two calls of [`Leader::repeat`].
 const REPEAT_TICKS: u64 = 5;
 /// The ticks between two calls of [`Leader::expire`].

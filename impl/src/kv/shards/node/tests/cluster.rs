@@ -8,7 +8,7 @@ pub(super) struct Cluster {
     /// The nodes that are up.
     pub(super) hosts: BTreeMap<NodeId, Host>,
     messages: VecDeque<(NodeId, NodeId, Bundle)>,
-    replies: BTreeMap<u64, Reply>,
+    pub(super) replies: BTreeMap<u64, Reply>,
     last_id: u64,
     pub(super) loses_answers: bool,
     /// The number of tasks that have decoded snapshots.
