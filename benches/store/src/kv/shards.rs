@@ -34,6 +34,9 @@ pub struct Options {
     /// Measure only these cases
     #[arg(long, value_delimiter = ',')]
     cases: Vec<Case>,
+    /// Measure only these of each case's numbers of clients
+    #[arg(long, value_delimiter = ',')]
+    clients: Vec<u16>,
     /// Number of shards under load
     #[arg(long, default_value_t = 16, value_parser = value_parser!(u16).range(2..=1_024))]
     shards: u16,
@@ -63,8 +66,10 @@ enum Contender {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 enum Case {
-    /// Puts of the suite `kv`, from 1, 16 and 64 clients
+    /// Puts of the suite `kv`, from 1, 16, 64 and 1,024 clients that share a connection
     Put,
+    /// The same from 64 clients with a connection each
+    SeparatePut,
     /// Transfers between accounts whose balances the client knows, from 1 and 16 clients
     Transfer,
     /// Transfers between any of 1,024 accounts, from 16 clients
@@ -104,7 +109,7 @@ pub fn run(options: &Options) -> Result<()> {
     if programs.is_none() && turns.contains(&Contender::Postgresql) {
         Skipped::new("shards", "PostgreSQL is left out; on Debian, install postgresql, or pass --postgresql").print();
     }
-    turns.retain(|turn| *turn != Contender::Postgresql || cases.iter().any(|case| *case != Case::Put));
+    turns.retain(|turn| *turn != Contender::Postgresql || cases.iter().any(|case| case.is_transfer()));
     let mut suite = Suite { options, cases, results: BTreeMap::new(), idle: BTreeMap::new() };
     for contender in turns {
         let turn = async {
@@ -124,9 +129,14 @@ pub fn run(options: &Options) -> Result<()> {
 }
 
 impl Case {
+    fn is_transfer(self) -> bool {
+        matches!(self, Self::Transfer | Self::SharedTransfer | Self::HotTransfer)
+    }
+
     fn clients(self) -> &'static [u16] {
         match self {
-            Self::Put => &[1, TRANSFER_CLIENTS, 64],
+            Self::Put => &[1, TRANSFER_CLIENTS, PUT_CLIENTS, 1_024],
+            Self::SeparatePut => &[PUT_CLIENTS],
             Self::Transfer => &[1, TRANSFER_CLIENTS],
             Self::SharedTransfer | Self::HotTransfer => &[TRANSFER_CLIENTS],
             Self::Idle => &[],
@@ -172,10 +182,13 @@ impl Suite<'_> {
     }
 
     async fn put_and_transfer(&mut self, contender: Contender, nodes: &Nodes, leader: SocketAddr) -> Result<()> {
-        if self.cases.contains(&Case::Put) {
-            let workload = Workload::<Connection>::prepare(leader, 1).await?;
+        let mut workload = Workload::<Connection>::prepare(leader, 1).await?;
+        for case in self.cases.clone().into_iter().filter(|case| !case.is_transfer()) {
+            if case == Case::SeparatePut {
+                workload.connect(leader, PUT_CLIENTS.into()).await?;
+            }
             let put = async |clients, duration| workload.run(Operation::Put, clients, duration).await;
-            self.measure(Case::Put, contender, Some(nodes), put).await?;
+            self.measure(case, contender, Some(nodes), put).await?;
             workload.visit_all_keys(Operation::Get).await?;
         }
         let connection = Connection::connect(leader).await?;
@@ -185,7 +198,7 @@ impl Suite<'_> {
     /// Runs the chosen kinds of transfers, and checks all balances after each.
     async fn transfer(&mut self, contender: Contender, nodes: Option<&Nodes>, banks: Vec<impl Bank>) -> Result<()> {
         let transfers = Transfers::open(banks, self.options.shards).await?;
-        for case in self.cases.clone().into_iter().filter(|case| *case != Case::Put) {
+        for case in self.cases.clone().into_iter().filter(|case| case.is_transfer()) {
             let transfer = async |clients, duration| transfers.run(case, clients, duration).await;
             self.measure(case, contender, nodes, transfer).await?;
             transfers.audit().await?;
@@ -201,8 +214,8 @@ impl Suite<'_> {
         nodes: Option<&Nodes>,
         run: impl AsyncFn(u16, Duration) -> Result<Sample>,
     ) -> Result<()> {
-        let duration = self.duration();
-        for &clients in case.clients() {
+        let (duration, chosen) = (self.duration(), &self.options.clients);
+        for &clients in case.clients().iter().filter(|clients| chosen.is_empty() || chosen.contains(clients)) {
             run(clients, duration / 10).await?;
             let before = nodes.map(costs).transpose()?;
             let sample = run(clients, duration).await?;
@@ -234,7 +247,7 @@ impl Suite<'_> {
                 measurement("syncs per node and operation", syncs.clone()).print();
                 measurement("processor microseconds per operation", processor.clone()).print();
             }
-            if let Some(puts) = self.results.get(&(Case::Put, clients, contender)).filter(|_| case != Case::Put) {
+            if let Some(puts) = self.results.get(&(Case::Put, clients, contender)).filter(|_| case.is_transfer()) {
                 let rounds = || samples.iter().zip(&puts.samples);
                 measurement("p50 in puts", rounds().map(|(run, put)| run.p50 / put.p50).collect()).print();
                 let rates = rounds().map(|(run, put)| run.rate / put.rate).collect();
@@ -258,6 +271,7 @@ fn logs(nodes: &Nodes) -> String {
     format!("the logs of its nodes end with:\n{}cause", nodes.logs())
 }
 
+const PUT_CLIENTS: u16 = 64;
 /// The greatest number of clients that make transfers.
 const TRANSFER_CLIENTS: u16 = 16;
 /// The time in which a new cluster commits the first entries of its leaders.

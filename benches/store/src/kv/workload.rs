@@ -27,11 +27,18 @@ impl<S: Store> Workload<S> {
     /// Connects to a node of an empty cluster, and creates all keys.
     pub async fn prepare(node: SocketAddr, connections: usize) -> Result<Self> {
         let mut workload = Self { connections: Vec::new(), versions: (0..KEYS).map(|_| AtomicU64::new(0)).collect() };
-        for _ in 0..connections {
-            workload.connections.push(S::connect(node).await?);
-        }
+        workload.connect(node, connections).await?;
         workload.visit_all_keys(Operation::Put).await?;
         Ok(workload)
+    }
+
+    /// Replaces the connections.
+    pub async fn connect(&mut self, node: SocketAddr, connections: usize) -> Result<()> {
+        self.connections.clear();
+        for _ in 0..connections {
+            self.connections.push(S::connect(node).await?);
+        }
+        Ok(())
     }
 
     /// Applies an operation to random keys for some time.

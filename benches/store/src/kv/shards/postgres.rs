@@ -47,7 +47,7 @@ impl Servers {
         Ok(Self([Server::start(programs, parent)?, Server::start(programs, parent)?]))
     }
 
-    /// Creates the table, and connects some clients.
+    /// Connects some clients. The first one creates the tables.
     pub async fn connect(&self, clients: u16) -> Result<Vec<Coordinator>> {
         let ([even, odd], mut coordinators) = (&self.0, Vec::new());
         for id in 0..clients {
