@@ -7,8 +7,8 @@ use proofmark_models::problems::{
     consensus, mutual_exclusion, ownership, register, replicated_log, transaction_commit, voting,
 };
 use proofmark_models::{
-    failover, failure_detector, multi_paxos, paxos, paxos_commit, raft, raft_rules, sharding, single_decree_paxos,
-    transactions, two_phase,
+    failover, failure_detector, multi_paxos, paxos, paxos_commit, raft, raft_rules, serializable_transactions,
+    sharding, single_decree_paxos, transactions, two_phase,
 };
 
 /// Returns every model and every system of this repository.
@@ -27,6 +27,7 @@ pub fn registry() -> Registry {
         .model_entry(transaction_commit::row())
         .model_entry(two_phase::row())
         .model_entry(transactions::row())
+        .model_entry(serializable_transactions::row())
         .model_entry(paxos_commit::row())
         .model_entry(mutual_exclusion::row())
         .model_entry(locks::naive::row())
@@ -44,6 +45,7 @@ pub fn registry() -> Registry {
         .system_entry(proofmark_mapping_lock_service::row())
         .system_entry(proofmark_mapping_sharding::row())
         .system_entry(proofmark_mapping_failure_detector::row())
+        .system_entry(proofmark_mapping_distributed_transactions::row())
         .service_entry(proofmark_mapping_kv::row())
         .service_entry(proofmark_mapping_kv::lock_row())
         .service_entry(proofmark_mapping_kv::shards_row())

@@ -48,6 +48,17 @@ const WHOLE: &[(&str, &[&str])] = &[
     ),
     ("failure-detector", &["a suspicion ends"]),
     ("distributed-transactions", &["an ended transaction holds no lock", "non-blocking"]),
+    (
+        "serializable-transactions",
+        &[
+            "a request takes effect once",
+            "an answer is the logged outcome",
+            "atomicity",
+            "no deadlock",
+            "no lock or decision is left behind",
+            "strict serializability",
+        ],
+    ),
     ("naive-lock", &["every waiter is granted, times out or is cancelled"]),
     ("lease-lock", &["every waiter is granted, times out or is cancelled"]),
     (
@@ -95,6 +106,7 @@ const NEVER: &[(&str, &[&str])] = &[
     ("lock-table.cluster", &["Crash", "Fire", "Receive", "Restart", "Torn"]),
     ("lock-service.cluster", &["Crash", "Fire", "Lose", "Receive", "Restart", "Sync"]),
     ("sharding.cluster", &["Sync"]),
+    ("distributed-transactions.cluster", &["Sync"]),
     ("failure-detector.cluster", &["Request", "Sync"]),
 ];
 

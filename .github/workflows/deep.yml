@@ -31,7 +31,7 @@ jobs:
           - bounds multi-paxos
           - bounds raft
           - bounds raft-rules
-          - bounds transaction-commit two-phase-commit distributed-transactions paxos-commit
+          - bounds transaction-commit two-phase-commit distributed-transactions serializable-transactions paxos-commit
           - bounds mutual-exclusion naive-lock lease-lock lock-table
           - bounds lock-service
           - bounds ownership sharding

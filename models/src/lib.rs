@@ -23,6 +23,7 @@
 //! mutual-exclusion       <-  naive-lock, where nothing breaks it
 //! replicated-log         <-  lock-service, what its masters know
 //! ownership              <-  sharding
+//!                            serializable-transactions, whose properties judge whole histories
 //!                            failure-detector, which refines nothing: it may be wrong for as long as it likes
 //! ```
 //!
@@ -54,6 +55,7 @@ pub use proofmark_model_paxos_commit as paxos_commit;
 pub use proofmark_model_problems as problems;
 pub use proofmark_model_raft as raft;
 pub use proofmark_model_raft_rules as raft_rules;
+pub use proofmark_model_serializable_transactions as serializable_transactions;
 pub use proofmark_model_sharding as sharding;
 pub use proofmark_model_single_decree_paxos as single_decree_paxos;
 pub use proofmark_model_two_phase_commit as two_phase;

@@ -15,6 +15,7 @@ use proofmark_models::problems::{
 };
 use proofmark_models::raft::Raft;
 use proofmark_models::raft_rules::RaftRules;
+use proofmark_models::serializable_transactions::SerializableTransactions;
 use proofmark_models::sharding::Sharding;
 use proofmark_models::single_decree_paxos::SingleDecreePaxos;
 use proofmark_models::transactions::Transactions;
@@ -147,6 +148,12 @@ fn two_phase_commit() {
 fn distributed_transactions() {
     // A prime, so that every bug meets constants of all kinds.
     every_so_many_keep::<Transactions>(61);
+}
+
+#[test]
+fn serializable_transactions() {
+    // A prime, so that every bug meets constants of all kinds.
+    every_so_many_keep::<SerializableTransactions>(61);
 }
 
 #[test]

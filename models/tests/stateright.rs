@@ -15,6 +15,7 @@ use proofmark_models::problems::{
 };
 use proofmark_models::raft::Raft;
 use proofmark_models::raft_rules::RaftRules;
+use proofmark_models::serializable_transactions::SerializableTransactions;
 use proofmark_models::sharding::Sharding;
 use proofmark_models::single_decree_paxos::SingleDecreePaxos;
 use proofmark_models::transactions::Transactions;
@@ -58,6 +59,7 @@ fn problems_have_the_recorded_counts() {
 fn algorithms_have_the_recorded_counts() {
     holds::<TwoPhase>();
     holds_up_to::<Transactions>(100_000);
+    holds_up_to::<SerializableTransactions>(100_000);
     holds_up_to::<PaxosCommit>(100_000);
     holds::<SingleDecreePaxos>();
     holds::<Paxos>();

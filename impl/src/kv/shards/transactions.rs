@@ -6,6 +6,7 @@
 //! how the log is replicated, or where a shard is. The order of fields and variants is part of the formats.
 
 mod coordinator;
+mod inspect;
 mod leader;
 mod locks;
 mod queue;
@@ -15,6 +16,7 @@ mod shard;
 mod tests;
 mod work;
 
+pub use inspect::AttemptView;
 pub use leader::{Leader, LeaderConfig};
 pub use shard::Shard;
 pub use work::{Reads, Work, route};
