@@ -68,12 +68,15 @@ verify() {
     "$proofmark" verify --check-counts --corpus tests/corpus --junit target/verify.xml "${github[@]}" "$@"
 }
 
-# Runs the store as real processes for this long, and the other fault tests and mutants of both services.
+# Runs the store as real processes for this long, and the other fault tests and mutants of all services. The second
+# argument is the number of seeds for the sharded store.
 services() {
     step "faults of the store" "$proofmark" conform kv --duration "$1"
     step "mutants of the store" "$proofmark" mutants kv
     step "faults of the lock service" "$proofmark" conform lock-cluster
     step "mutants of the lock service" "$proofmark" mutants lock-cluster
+    step "faults of the sharded store" "$proofmark" conform shards --seeds "${2:-50}"
+    step "mutants of the sharded store" "$proofmark" mutants shards
 }
 
 on_page() {

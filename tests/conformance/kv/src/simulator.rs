@@ -16,7 +16,7 @@ mod unsharded;
 mod upgrade;
 mod world;
 
-pub(crate) use sharded::AGREEMENT;
+pub(crate) use sharded::{AGREEMENT, CHECKPOINTS};
 pub(crate) use upgrade::{NO_EARLY_USE, NO_NEEDLESS_REFUSAL};
 
 use crate::history::LAST_VOTER;

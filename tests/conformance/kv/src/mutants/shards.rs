@@ -1,8 +1,10 @@
-//! The bugs of the sharded store that its simulation must find. `mutants distributed-transactions` plants the others.
+//! The bugs of the sharded store that its simulation must find.
+//!
+//! `mutants distributed-transactions` plants the other bugs of transactions, and a test of the node `RefusesAfterSend`.
 
 use super::Mutant;
 use crate::shards::history::{ACCOUNTS, ANSWERS, BACKUPS, LISTS, REGISTERS};
-use crate::simulator::AGREEMENT;
+use crate::simulator::{AGREEMENT, CHECKPOINTS};
 use crate::workload::PROGRESS;
 use proofmark_conform::links::Link;
 use proofmark_impl::kv::shards::Bug;
@@ -81,12 +83,6 @@ pub(crate) const OF_SHARDS: &[Mutant<Bug>] = &[
         lesson: "Participants take the attempts of a new leader for those of its predecessor.",
     },
     Mutant {
-        name: "read-not-confirmed",
-        bug: Bug::ReadNotConfirmed,
-        expected: (Link::L5, ACCOUNTS),
-        lesson: "A deposed coordinator still gets votes, while its successor releases their locks.",
-    },
-    Mutant {
         name: "snapshot-omits-prepared",
         bug: Bug::SnapshotOmitsPrepared,
         expected: (Link::L5, AGREEMENT),
@@ -111,12 +107,6 @@ pub(crate) const OF_SHARDS: &[Mutant<Bug>] = &[
         lesson: "A group needs a quorum of its old replicas in order to leave them.",
     },
     Mutant {
-        name: "refuses-after-send",
-        bug: Bug::RefusesAfterSend,
-        expected: (Link::L5, LISTS),
-        lesson: "A leader refuses one copy of a forwarded write, and another copy may take effect.",
-    },
-    Mutant {
         name: "forwards-with-new-number",
         bug: Bug::ForwardsWithNewNumber,
         expected: (Link::L5, ANSWERS),
@@ -125,7 +115,7 @@ pub(crate) const OF_SHARDS: &[Mutant<Bug>] = &[
     Mutant {
         name: "placement-not-written",
         bug: Bug::PlacementNotWritten,
-        expected: (Link::L5, AGREEMENT),
+        expected: (Link::L5, CHECKPOINTS),
         lesson: "A node that forgets a replica forgets the entries that it has acknowledged.",
     },
     Mutant {

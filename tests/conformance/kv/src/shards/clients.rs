@@ -118,7 +118,7 @@ impl Workload for Client {
     }
 
     fn accepts_refusal(&self) -> bool {
-        self.timeout().is_some()
+        matches!(self.role, Role::Small(_)) && self.phase == Phase::Faults
     }
 }
 
@@ -240,7 +240,7 @@ fn next(counter: &Cell<i64>) -> i64 {
 }
 
 /// The longest pause before a large transaction or a backup.
-const LARGE_PACE: Duration = Duration::from_millis(1_000);
+const LARGE_PACE: Duration = Duration::from_secs(1);
 /// The number of readers in a crowd, and the time by which they precede the end of the faults.
 const CROWD: usize = 16;
 const CROWD_LEAD: Duration = Duration::from_millis(100);

@@ -29,7 +29,9 @@ pub(crate) fn check(recording: &Recording, evidence: Option<&str>) -> Result<Con
         }
     }
     // Without the effect of an operation, the checkers would blame others.
-    for family in if violations.is_empty() { &Family::ALL[..] } else { &[] } {
+    let families = if violations.is_empty() { &Family::ALL[..] } else { &[] };
+    let matters = |family: &&Family| evidence.is_none_or(|evidence| [BACKUPS, property(**family)].contains(&evidence));
+    for family in families.iter().filter(matters) {
         let result = judge(*family, operations, effects.iter())?;
         if result.undecided.is_some() {
             found.verdict = ConformVerdict::Incomplete;

@@ -52,5 +52,5 @@ impl Workload for Operator {
 }
 
 /// The longest pause before a change of the members.
-const PACE: Duration = Duration::from_millis(2_000);
+const PACE: Duration = Duration::from_secs(2);
 const POLL: Duration = Duration::from_millis(100);

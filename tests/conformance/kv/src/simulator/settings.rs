@@ -12,7 +12,8 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Settings {
     pub(super) founders: u16,
-    pub(super) has_spare: bool,
+    /// The number of founders that leaves no room for a spare node.
+    pub(super) most_nodes: u16,
     pub(super) election: Wait,
     pub(super) heartbeat: Wait,
     pub(super) log: replicated::Limits,
@@ -47,13 +48,13 @@ impl Settings {
         Self {
             founders,
             // The model of Multi-Paxos has at most five nodes.
-            has_spare: founders < 5 || load == Load::Shards,
+            most_nodes: if load == Load::Shards { u16::MAX } else { 5 },
             election: Wait { least, most: least + Duration::from_millis(100 + rng.below(301)) },
             heartbeat: Wait::of(least / rng.one_of(&[3, 3, 5])),
             log: log_limits(rng),
             store: if load == Load::Shards { kv::Limits { quota_bytes: u64::MAX, ..store } } else { store },
             snapshot_every: if takes_snapshots { snapshot_every } else { u64::MAX },
-            checkpoints: rng.one_of(&[20, 80, 150]),
+            checkpoints: rng.one_of(if load == Load::Shards { &[0, 20, 80, 150] } else { &[20, 80, 150] }),
             in_background: load != Load::Locks && rng.per_mille(850),
             deletes_in_steps: load == Load::Store && rng.per_mille(700),
             download_bytes: rng.one_of(&[64, 128, 512]),
@@ -72,7 +73,7 @@ impl Settings {
     /// Returns the nodes.
     pub(super) fn nodes(&self) -> Nodes {
         let node = |id| (NodeId(id), format!("node{id}:1"));
-        let spare = self.has_spare.then(|| node(self.founders));
+        let spare = (self.founders < self.most_nodes).then(|| node(self.founders));
         Nodes { founders: (0..self.founders).map(node).collect(), spare, is_simulated: true }
     }
 }

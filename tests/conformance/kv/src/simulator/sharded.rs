@@ -17,10 +17,10 @@ use crate::Load;
 use crate::recording::violation;
 use crate::shards::{clients, operator::Operator};
 use proofmark_conform::outcome::FoundDivergence;
-use proofmark_core::{NodeId, Wait};
+use proofmark_core::{Core, NodeId, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::kv::Entry;
-use proofmark_impl::kv::shards::{Bug, Bundle, Config, Finish, Message, Node, Prepare, Timer, Vote};
+use proofmark_impl::kv::shards::{Bug, Bundle, Config, Finish, Group, Message, Node, Prepare, ShardId, Timer, Vote};
 use proofmark_impl::raft::Raft;
 use proofmark_impl::replicated::{ReplicatedLog, Service};
 use proofmark_scenario::Plan;
@@ -32,6 +32,8 @@ use std::time::Duration;
 pub(super) struct Sharded {
     shards: u16,
     moves: usize,
+    /// The time after which a client without an answer tries another node, until the faults are over.
+    attempt_timeout: Duration,
     /// The number of failure domains. Without one, each node is its own.
     domains: Option<u16>,
     /// The time after which a node holds a peer dead that it does not reach, if the nodes have a failure detector.
@@ -90,6 +92,7 @@ impl Sharded {
             remove_dead_after,
             lost,
             leaving: (may_remove && rng.per_mille(700)).then_some(NodeId((first + 1) % founders)),
+            attempt_timeout: rng.one_of(&[SHORT_TIMEOUT, SHORT_TIMEOUT, CLIENT_TIMEOUT]),
         }
     }
 }
@@ -101,7 +104,7 @@ impl System for Sharded {
     /// A node repeats a call by itself, so each further attempt adds a copy. Impatient clients test those, but would keep
     /// a cluster with small limits overloaded after the faults.
     fn attempt_timeout(world: &World<Self>) -> Duration {
-        if world.faults_are_over() { CLIENT_TIMEOUT } else { Duration::from_millis(400) }
+        if world.faults_are_over() { CLIENT_TIMEOUT } else { world.system.attempt_timeout }
     }
 
     fn is_tick(timer: &Timer) -> bool {
@@ -145,6 +148,15 @@ impl System for Sharded {
         }
     }
 
+    /// Fails the run unless a node would recover the same replicas from its disk as from its full log.
+    fn check_recovery(world: &mut World<Self>, id: NodeId) {
+        let host = &world.hosts[id.index()];
+        let [kept, all] = [&host.disk, &host.full_log].map(|records| promises(&Node::recover(&host.config, records).0));
+        if kept != all {
+            world.fail(CHECKPOINTS, format_args!("node {id} recovers {kept:?}, but its full log has {all:?}"));
+        }
+    }
+
     fn sending(world: &mut World<Self>, _: NodeId, bundle: &Bundle) {
         for message in bundle.transaction_messages() {
             world.recording.count(match message {
@@ -162,6 +174,16 @@ impl System for Sharded {
 /// Returns the configuration of a node without a failure domain. One that joins later has no founders.
 fn node_config(id: NodeId, founders: BTreeMap<NodeId, String>, settings: &Settings, shards: u16) -> Config {
     Config::new(configure::<Raft<Entry>>(id, founders, settings, Bugs::default()), shards)
+}
+
+/// Describes what the replicas of a node must not forget.
+fn promises(node: &Node) -> Vec<String> {
+    let of_replica = |(shard, group): (ShardId, &Group)| {
+        let (raft, last) = (group.log(), group.log().log().last());
+        let (id, term, vote, last_term) = (raft.config().id, raft.term(), raft.voted_for(), raft.log().term(last));
+        format!("shard {shard}: replica {id}, term {term}, vote {vote:?}, last entry {last} of term {last_term}")
+    };
+    node.replicas().map(of_replica).collect()
 }
 
 /// Tells a node what a failure detector would. This one asks no third node, so it errs more often than the real one.
@@ -185,8 +207,11 @@ fn detect_failures(world: &World<Sharded>, process: &mut Process<Sharded>, detec
 
 /// The time after which `kv::Client` tries another node.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(2);
+const SHORT_TIMEOUT: Duration = Duration::from_millis(400);
 const LONGEST_PATIENCE: Duration = Duration::from_secs(2);
 const LATEST_LOSS: Duration = Duration::from_secs(5);
+
+pub(crate) const CHECKPOINTS: &str = "checkpoints keep the votes and the last entries of all replicas";
 
 const CONFLICT: &str = "vote against an attempt";
 const ORDERED_PREPARE: &str = "prepare of an ordered attempt";

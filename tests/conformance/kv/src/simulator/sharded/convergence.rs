@@ -64,14 +64,14 @@ fn check_group(shard: ShardId, replicas: &BTreeMap<NodeId, &Group>) -> Result<()
     let last_index = of_leader.status().last_index;
     for (node, group) in replicas {
         let status = group.status();
+        if status.commit_index != last_index {
+            return Err((AGREEMENT, format!("shard {shard} has {last_index} entries, but node {node} has {status:?}")));
+        }
         if status.voters != voters || !status.learners.is_empty() || !status.is_settled {
             return Err((
                 PLACEMENT,
                 format!("shard {shard} has the replicas {voters:?}, but node {node} has {status:?}"),
             ));
-        }
-        if status.commit_index != last_index {
-            return Err((AGREEMENT, format!("shard {shard} has {last_index} entries, but node {node} has {status:?}")));
         }
     }
     // A snapshot leaves out what may differ between replicas.

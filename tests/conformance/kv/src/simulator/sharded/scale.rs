@@ -22,11 +22,11 @@ use std::time::Duration;
 fn the_work_of_a_node_does_not_grow_with_the_cluster() {
     let sizes: &[_] = if std::env::var_os("PROOFMARK_DEEP").is_some() { &[5, 20, 100] } else { &[4, 8] };
     let rows: Vec<_> = sizes.iter().map(|&nodes| measure(nodes)).collect();
-    println!("| Nodes | Load | Requests | Network messages | Group messages | Steps |\n|---|---|---|---|---|---|");
+    println!("| Nodes | Load | Requests | Messages | Bundles | Steps |\n|---|---|---|---|---|---|");
     for Row { nodes, idle, loaded, .. } in &rows {
         for (load, rates) in [("idle", idle), ("loaded", loaded)] {
             let [network, group, steps] = rates.work.map(|(mean, most)| format!("{mean:.0} ({most:.0})"));
-            println!("| {nodes} | {load} | {:.1} | {network} | {group} | {steps} |", rates.requests);
+            println!("| {nodes} | {load} | {:.1} | {group} | {network} | {steps} |", rates.requests);
         }
     }
     for Row { nodes, idle, loaded, moved } in &rows {
