@@ -27,7 +27,7 @@ enum Suite {
     Http(kv::HttpOptions),
     /// The lock service on three durable nodes, compared with etcd and Redis
     Locks(kv::locks::Options),
-    /// Three durable nodes with shards, compared with the store without shards and with PostgreSQL
+    /// Three durable nodes with shards, compared with the store without shards and with Postgres
     Shards(kv::shards::Options),
     /// Three nodes in one process, compared with openraft
     Cluster(cluster::Options),

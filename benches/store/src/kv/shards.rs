@@ -1,4 +1,4 @@
-//! Three durable nodes with shards, compared with the same nodes without shards, and with two PostgreSQL servers.
+//! Three durable nodes with shards, compared with the same nodes without shards, and with two Postgres servers.
 
 mod bank;
 mod postgres;
@@ -25,7 +25,7 @@ pub struct Options {
     /// Our server: proofmark-kv or proofmark
     #[arg(long, value_name = "PROGRAM", default_value = "target/release/proofmark-kv")]
     server: PathBuf,
-    /// Directory with PostgreSQL's `initdb` (default: the latest version below /usr/lib/postgresql)
+    /// Directory with Postgres's `initdb` (default: the latest version below /usr/lib/postgresql)
     #[arg(long, value_name = "DIR")]
     postgresql: Option<PathBuf>,
     /// Measure only these contenders

@@ -1,4 +1,4 @@
-//! Two PostgreSQL servers with default durability and without replicas. One has the even accounts, and one the odd ones.
+//! Two Postgres servers with default durability and without replicas. One has the even accounts, and one the odd ones.
 //!
 //! The client coordinates two-phase commit. It does not log its decision, as a real coordinator would have to.
 
@@ -76,7 +76,7 @@ impl Server {
         Ok(server)
     }
 
-    /// Runs one of PostgreSQL's programs. They refuse to run as root.
+    /// Runs one of Postgres's programs. They refuse to run as root.
     fn run(&self, program: &str, arguments: &[&str]) -> Result<()> {
         let program = self.programs.join(program);
         let mut command = Command::new(&program);
