@@ -187,7 +187,9 @@ impl SerializableTransactions {
                     Phase::Deciding(_) => &[Step::Decide, Step::Abandon],
                     Phase::Confirming => &[Step::Confirm, Step::Abandon],
                 };
-                steps.iter().for_each(|step| add(step(attempt.id)));
+                for step in steps {
+                    add(step(attempt.id));
+                }
             }
         }
     }

@@ -108,7 +108,7 @@ impl Protocol for Transactions {
         let requests = requests.map(|request| (NodeId(keys.in_model(request).coordinator.into()), request));
         let scenario = Scenario::new((0..keys.shards).map(|id| self.config(NodeId(id))).collect())
             .requests(requests.collect(), |_, _| true)
-            .numbered(Request::numbered)
+            .numbered(|request: &Request, number| request.numbered(number))
             .requests_in_run(40)
             .crashes(self.crashes)
             .within(within);

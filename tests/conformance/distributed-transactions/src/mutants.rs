@@ -22,7 +22,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "2pc-commit-twice-two-ts",
         bug: Bug::CommitsTwice,
         bound: "ci",
-        expected: &[EXPLORED, SIMULATED],
+        expected: &[EXPLORED, SIMULATED, (Link::L3, "Decide")],
         lesson: "a participant must remember a commit, or a repeated prepare takes the lock again (tikv/tikv#10600)",
     },
     CodeMutant {
@@ -36,7 +36,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "horizon-ignored",
         bug: Bug::HorizonIgnored,
         bound: "repeated",
-        expected: &[EXPLORED, SIMULATED],
+        expected: &[EXPLORED, SIMULATED, ANOMALY],
         lesson: "a participant that forgets an attempt must still refuse its prepare",
     },
     CodeMutant {
@@ -64,7 +64,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "2pc-rollback-leaves-locks",
         bug: Bug::AbortLeavesLocks,
         bound: "timeout",
-        expected: &[EXPLORED, SIMULATED, STUCK],
+        expected: &[EXPLORED, SIMULATED, (Link::L3, "RaiseHorizon"), STUCK],
         lesson: "an abort must release the locks (tikv/client-rust#547)",
     },
     CodeMutant {
@@ -120,28 +120,28 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "decides-at-first-vote",
         bug: Bug::DecidesAtFirstVote,
         bound: "ci",
-        expected: &[EXPLORED, SIMULATED, ANOMALY],
+        expected: &[EXPLORED, SIMULATED, (Link::L3, "RaiseHorizon"), ANOMALY],
         lesson: "a commit needs the votes of all participants",
     },
     CodeMutant {
         name: "answers-before-decision",
         bug: Bug::AnswersBeforeDecision,
         bound: "ci",
-        expected: &[EXPLORED, SIMULATED, ANOMALY],
+        expected: &[EXPLORED, SIMULATED, (Link::L3, "RaiseHorizon"), ANOMALY],
         lesson: "an outcome that is not in the log can be lost",
     },
     CodeMutant {
         name: "forgets-before-acknowledged",
         bug: Bug::ForgetsBeforeAcknowledged,
         bound: "ci",
-        expected: &[EXPLORED, SIMULATED, ANOMALY],
+        expected: &[EXPLORED, SIMULATED, (Link::L3, "Tell"), ANOMALY],
         lesson: "a commit that is forgotten too early is presumed to be an abort",
     },
     CodeMutant {
         name: "retry-commits-again",
         bug: Bug::RetryCommitsAgain,
         bound: "ci",
-        expected: &[EXPLORED, SIMULATED, ANOMALY],
+        expected: &[EXPLORED, SIMULATED, (Link::L3, "Recall"), ANOMALY],
         lesson: "a repeated request gets the answer of the first",
     },
     CodeMutant {
@@ -169,7 +169,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "never-waits",
         bug: Bug::NeverWaits,
         bound: "rivals",
-        expected: &[EXPLORED, SIMULATED],
+        expected: &[EXPLORED, SIMULATED, (Link::L3, "RaiseHorizon")],
         lesson: "a transaction that never waits for a lock can starve",
     },
 ];

@@ -67,7 +67,7 @@ impl Request {
     }
 
     /// Returns the call with this number. A write that is drawn twice in a round is a retry, and a read never is.
-    pub(super) fn numbered(&self, number: u64) -> Self {
+    pub(super) fn numbered(self, number: u64) -> Self {
         let call = number as u8;
         let is_read = matches!(self.kind, Kind::Audit0 | Kind::Scan1 | Kind::Get0 | Kind::Get1);
         Self { kind: self.kind, round: if is_read { call } else { call - call % CALLS_IN_ROUND }, call }
@@ -93,10 +93,10 @@ impl Request {
 
 impl Keys {
     pub(super) fn new(shards: u16) -> Self {
-        let find = |mut bytes: std::ops::Range<u8>, shard| {
+        let find = |mut bytes: std::ops::RangeInclusive<u8>, shard| {
             bytes.find(|byte| shard_of(&[*byte], shards) == ShardId(shard % shards)).expect("some byte is of the shard")
         };
-        Self { shards, letters: [0, 1, 2].map(|shard| find(b'a'..b'z', shard)), before_all: find(b'0'..b'Z', 1) }
+        Self { shards, letters: [0, 1, 2].map(|shard| find(b'a'..=b'z', shard)), before_all: find(b'0'..=b'Z', 1) }
     }
 
     /// Returns a request as the model has it.

@@ -112,8 +112,8 @@ fn attempt(group: &Group, view: &AttemptView) -> Attempt {
         Command::Confirm(attempt) if *attempt == view.id => Some(Phase::Confirming),
         _ => None,
     });
-    assert_eq!(view.is_deciding, proposed.is_some(), "whether {:?} waits for the log", view.id);
-    let (request, phase) = (keys.in_model(Request::of_origin(view.origin)), proposed.unwrap_or(Phase::Voting));
+    let phase = if view.is_deciding { proposed.expect("its outcome is proposed") } else { Phase::Voting };
+    let request = keys.in_model(Request::of_origin(view.origin));
     Attempt { id: id(view.id), request, is_ordered: view.is_ordered, votes, phase }
 }
 
