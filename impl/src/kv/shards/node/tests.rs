@@ -91,6 +91,20 @@ fn a_write_whose_answer_is_lost_takes_effect_once_or_is_unknown() {
     assert!(cluster.up().all(|node| node.replicas[&ShardId(0)].server.machine().store().revision() == 4));
 }
 
+/// The simulation rarely has the timing for this bug.
+#[cfg(feature = "mutants")]
+#[test]
+fn a_gateway_that_refuses_after_sending_denies_a_write_that_has_taken_effect() {
+    let mut cluster = Cluster::new(3, |config| config.planted = Planted::some(Bug::RefusesAfterSend));
+    cluster.write_all(NodeId(0), "first");
+    cluster.run_for(Duration::from_secs(2));
+    let gateway = NodeId((cluster.leader(ShardId(0)).0 + 1) % 3);
+    cluster.loses_answers = true;
+    let id = cluster.start(gateway, Request::Put(put(0, "second")));
+    assert_eq!(cluster.reply(id), Reply::Busy { id });
+    assert!(cluster.up().all(|node| node.replicas[&ShardId(0)].server.machine().store().revision() == 3));
+}
+
 #[test]
 fn replicas_move_by_snapshots_to_a_node_that_joins_and_away_from_one_that_is_removed() {
     let mut cluster = Cluster::new(3, |_| {});
