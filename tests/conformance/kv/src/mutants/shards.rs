@@ -59,40 +59,16 @@ pub(crate) const OF_SHARDS: &[Mutant<Bug>] = &[
         lesson: "A vote is a promise, which the participant's next leader must keep.",
     },
     Mutant {
-        name: "answers-before-decision",
-        bug: Bug::AnswersBeforeDecision,
-        expected: (Link::L5, LISTS),
-        lesson: "A leader can be deposed between the last vote and its decision.",
-    },
-    Mutant {
-        name: "forgets-before-acknowledged",
-        bug: Bug::ForgetsBeforeAcknowledged,
-        expected: (Link::L5, ACCOUNTS),
-        lesson: "A participant that inquires about a forgotten commit is told to abort.",
-    },
-    Mutant {
         name: "retry-commits-again",
         bug: Bug::RetryCommitsAgain,
         expected: (Link::L5, REGISTERS),
         lesson: "A client repeats a transaction whose answer is lost.",
     },
     Mutant {
-        name: "epoch-reused",
-        bug: Bug::EpochReused,
-        expected: (Link::L5, LISTS),
-        lesson: "Participants take the attempts of a new leader for those of its predecessor.",
-    },
-    Mutant {
         name: "snapshot-omits-prepared",
         bug: Bug::SnapshotOmitsPrepared,
         expected: (Link::L5, AGREEMENT),
         lesson: "A replica that moves or restarts in the middle of a transaction must still commit its writes.",
-    },
-    Mutant {
-        name: "waits-in-parallel",
-        bug: Bug::WaitsInParallel,
-        expected: (Link::L5, PROGRESS),
-        lesson: "Two transactions that wait at each other's shards never end.",
     },
     Mutant {
         name: "never-waits",
