@@ -148,7 +148,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         name: "epoch-reused",
         bug: Bug::EpochReused,
         bound: "ci",
-        expected: &[EXPLORED, SIMULATED, (Link::L3, "TakeOver")],
+        expected: &[EXPLORED, SIMULATED, (Link::L3, "RaiseHorizon"), STUCK],
         lesson: "the attempts of a new leader need new names",
     },
     CodeMutant {
