@@ -218,7 +218,7 @@ impl Protocol for Transactions {
     fn wrong_guards(&self) -> Vec<(&'static str, [SerializableTransactions; 2])> {
         let wrong = |bug| SerializableTransactions { bug: Some(bug), ..self.model() };
         let both = |&guard: &Guard| (guard.name(), [model::Bug::Drop(guard), model::Bug::Never(guard)].map(wrong));
-        Guard::ALL.iter().map(both).collect()
+        GUARDS.iter().map(both).collect()
     }
 
     fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
@@ -247,3 +247,14 @@ impl Protocol for Transactions {
 pub fn row() -> SystemEntry {
     SystemEntry::of_protocol::<Transactions>()
 }
+
+/// The guards whose absence L3 notices. The others need an inquiry from another shard, or more operations in the log.
+const GUARDS: &[Guard] = &[
+    Guard::NotBehindHorizon,
+    Guard::NoConflict,
+    Guard::Unlocked,
+    Guard::AllVoted,
+    Guard::CurrentEpoch,
+    Guard::NotAnswered,
+    Guard::AllAcknowledged,
+];
