@@ -28,6 +28,8 @@ pub(super) struct History {
     /// The revision of the last huge deletion, and the history up to it. It stays while the next revision can be
     /// watched, so that watches get past the deletion. It is no part of the state: snapshots lack it.
     displaced: Option<(u64, Box<History>)>,
+    /// The last revision that has deleted keys, and the size of their events. It is no part of the state either.
+    deleted: (u64, u64),
 }
 
 /// The effect of one operation.
@@ -60,7 +62,11 @@ impl History {
     /// Adds a change, and drops the oldest revisions while the events exceed `limit` bytes. The latest revision stays,
     /// so that a large deletion does not end the watches that are up to date.
     pub(super) fn push(&mut self, revision: u64, change: Change, limit: u64) {
-        let is_huge = matches!(change, Change::Delete(_)) && Size::of(&change).bytes() > HUGE_BYTES.max(limit / 2);
+        if matches!(change, Change::Delete(_)) {
+            let earlier = if self.deleted.0 == revision { self.deleted.1 } else { 0 };
+            self.deleted = (revision, earlier + Size::of(&change).bytes());
+        }
+        let is_huge = self.deleted.0 == revision && self.deleted.1 > HUGE_BYTES.max(limit / 2);
         if is_huge && self.displaced.as_ref().is_none_or(|(last, _)| *last < revision) {
             discard(self.displaced.take());
             self.displaced = Some((revision, Box::new(self.clone())));
@@ -270,7 +276,7 @@ impl<'de> Deserialize<'de> for History {
 static ALL: KeyRange = KeyRange { key: bytes::Bytes::new(), range_end: bytes::Bytes::from_static(&[0]) };
 /// The number of events whose making takes about a millisecond.
 const LARGE_DELETION: u64 = 10_000;
-/// The size of its events above which a deletion is huge, if that is also more than half of the history's limit.
+/// The size of their events above which the deletions of a revision are huge, if that is also more than half of the history's limit.
 const HUGE_BYTES: u64 = 1 << 20;
 /// The number of compacted changes that are removed together.
 const BATCH: usize = 64;

@@ -128,6 +128,18 @@ fn watches_get_past_a_deletion_that_is_larger_than_the_history() {
 }
 
 #[test]
+fn watches_get_past_deletions_that_are_huge_only_together() {
+    let mut store = Store { limits: Limits { history_bytes: 10_000, ..Limits::default() }, ..Store::default() };
+    (0..5_000).for_each(|number| drop(execute(&mut store, Request::Put(put(number, 0)))));
+    let delete = |first| RequestOp::DeleteRange(KeyRange { key: key(first), range_end: key(first + 2_500) });
+    execute(&mut store, Request::Txn(TxnRequest { success: vec![delete(0), delete(2_500)], ..TxnRequest::default() }));
+    execute(&mut store, Request::Put(put(0, 0)));
+    let (response, _) =
+        store.watch(&WatchRequest { range: KeyRange::prefix(""), start_revision: 5_002 }, false).unwrap();
+    assert_eq!((response.events.len(), response.next_revision), (5_000, 5_003));
+}
+
+#[test]
 fn previous_keys_are_known_only_after_the_snapshot() {
     let mut store = Store::default();
     execute(&mut store, Request::Put(put(1, 0)));
