@@ -284,8 +284,8 @@ fn a_server_sends_the_snapshot_that_it_has_recovered<L: Protocol>() {
     cluster.assert_caught_up();
 }
 
-#[test]
-fn a_raft_follower_applies_a_long_log_in_steps_after_a_restart() {
+/// Returns a cluster in which server 1 has restarted and begun to apply 5,000 entries, and the number before them.
+fn replaying_cluster() -> (Cluster<Raft<Proposal<Bytes>>>, usize) {
     type L = Raft<Proposal<Bytes>>;
     let mut cluster = Cluster::<L>::new();
     let (mut records, applied) = (cluster.step(1, Server::begin_checkpoint)(), cluster.nodes[1].machine().0.len());
@@ -293,10 +293,25 @@ fn a_raft_follower_applies_a_long_log_in_steps_after_a_restart() {
     (0..5_000).for_each(|_| cluster.write(&"a".into()));
     records.push(raft::Record::Entries { previous, entries: cluster.nodes[1].log().log().after(previous).into() });
     cluster.nodes[1] = Server::recover(&config::<L>(1), &records).0;
-
-    // One heartbeat is enough, since each step returns a task that leads to the next one.
     cluster.take(0, Input::Fired(L::HEARTBEAT));
     assert!(cluster.nodes[1].postpones_checkpoint());
+    (cluster, applied)
+}
+
+#[test]
+fn a_raft_follower_stops_applying_in_steps_when_it_loses_its_leader() {
+    let (mut cluster, applied) = replaying_cluster();
+    // Its requests for votes are lost.
+    drop(cluster.nodes[1].step(cluster.now, Input::Fired(raft::Timer::Election)));
+    assert!(!cluster.nodes[1].postpones_checkpoint());
+    cluster.take(1, Input::Fired(raft::Timer::Election));
+    assert_eq!(cluster.nodes[1].machine().0.len() - applied, 5_000);
+}
+
+#[test]
+fn a_raft_follower_applies_a_long_log_in_steps_after_a_restart() {
+    // One heartbeat is enough, since each step returns a task that leads to the next one.
+    let (mut cluster, applied) = replaying_cluster();
     let mut steps = Vec::new();
     while !cluster.tasks[1].is_empty() {
         steps.push(cluster.nodes[1].machine().0.len() - applied);

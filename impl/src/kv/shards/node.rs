@@ -47,6 +47,8 @@ pub struct Node {
     now: Time,
     ticks: u64,
     is_disk_full: bool,
+    /// Whether a replica applies a long log in steps. As a leader, it would apply the rest at once.
+    is_replaying: bool,
     /// The tick until which the node declines to lead, because its driver has asked it to hand over.
     declines_until: u64,
     /// The shards that it has handed over then.
@@ -98,6 +100,7 @@ impl Core for Node {
             now: Time::default(),
             ticks: 0,
             is_disk_full: false,
+            is_replaying: false,
             declines_until: 0,
             handed_over: Vec::new(),
             installing: Vec::new(),
@@ -459,7 +462,7 @@ impl Node {
 
     /// Returns whether the node wants to lead no shard.
     fn declines(&self) -> bool {
-        self.is_disk_full || self.ticks < self.declines_until
+        self.is_disk_full || self.is_replaying || self.ticks < self.declines_until
     }
 }
 

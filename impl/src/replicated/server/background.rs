@@ -154,8 +154,14 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         Some(Box::new(move || Prepared { index, contents: Contents::Encoded(encode_snapshot(&machine)) }))
     }
 
-    /// Returns whether committed entries wait to be applied. A checkpoint would copy all of them.
-    pub(super) fn is_replaying(&self) -> bool {
+    /// Returns whether committed entries are being applied in steps. A checkpoint would copy all of them. That stops
+    /// without another leader, and a server that leads may have to send a snapshot before it can commit anything.
+    pub(crate) fn is_replaying(&self) -> bool {
+        self.withholds_commit() && !self.log.leads() && self.log.status().leader.is_some()
+    }
+
+    /// Returns whether it knows of more committed entries than it has applied.
+    pub(crate) fn withholds_commit(&self) -> bool {
         self.snapshots.as_ref().is_some_and(|snapshots| self.applied < snapshots.withheld_commit)
     }
 

@@ -51,6 +51,7 @@ impl Node {
             let (id, task) = (replica.id, replica.with_server(step, |server, inner| server.maintain(now, inner)));
             tasks.add(task, move |prepared| Finished::Replica(shard, id, prepared));
         }
+        self.is_replaying = self.replicas.values().any(|replica| replica.server.is_replaying());
         tasks.combine(self.settings.id)
     }
 
@@ -69,6 +70,7 @@ impl Node {
                 Item::Raft { shard, from, to, ref mut message } => {
                     let Some(replica) = self.replicas.get_mut(&shard).filter(|own| own.id == to) else { continue };
                     let task = replica.server.screen(now, from, message);
+                    self.is_replaying |= replica.server.withholds_commit();
                     tasks.add(task, move |prepared| Finished::Replica(shard, to, prepared));
                 }
                 _ => {}

@@ -13,6 +13,7 @@ use crate::kv::{Call, Outcome, Request, Store, WatchRequest};
 use crate::replicated::{self, Response, Service};
 use proofmark_core::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 /// The state of a replica while it leads in one term. Gateways repeat the calls that it has not answered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -190,7 +191,7 @@ impl Replica {
         if age.is_multiple_of(REPEAT_TICKS) {
             self.with_leader(step, Leader::repeat);
         }
-        if age > 0 && age.is_multiple_of(EXPIRE_TICKS) {
+        if age > 0 && age.is_multiple_of(step.settings.ticks(EXPIRE).max(3 * REPEAT_TICKS)) {
             self.with_leader(step, Leader::expire);
         }
     }
@@ -294,7 +295,7 @@ const MOST_POSTPONED: usize = 1_024;
 const MOST_POSTPONED_BYTES: u64 = 16 << 20;
 /// The ticks between two calls of [`Leader::repeat`].
 const REPEAT_TICKS: u64 = 5;
-/// The ticks between two calls of [`Leader::expire`].
-const EXPIRE_TICKS: u64 = 30;
+/// The time between two calls of [`Leader::expire`], unless messages are repeated only rarely.
+const EXPIRE: Duration = Duration::from_secs(3);
 /// The election timeouts between two transfers that a leader begins.
 const TRANSFER_PAUSE: u64 = 5;
