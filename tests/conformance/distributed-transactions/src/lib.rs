@@ -1,7 +1,7 @@
 //! Transactions over shards: each step of the store's `Shard` and `Leader` is one of
 //! `proofmark_model_serializable_transactions`.
 //!
-//! Shard `i` of the model is node `i`, a [`Group`] with one key. Replication is assumed: the system `raft` checks it.
+//! Shard `i` of the model is node `i`, a group of replicas with one key. Replication is assumed: the system `raft` checks it.
 //!
 //! | model | implementation |
 //! |---|---|
