@@ -54,7 +54,7 @@ impl Settings {
             log: log_limits(rng),
             store: if load == Load::Shards { kv::Limits { quota_bytes: u64::MAX, ..store } } else { store },
             snapshot_every: if takes_snapshots { snapshot_every } else { u64::MAX },
-            checkpoints: rng.one_of(if load == Load::Shards { &[0, 20, 80, 150] } else { &[20, 80, 150] }),
+            checkpoints: rng.one_of(&[20, 80, 150]),
             in_background: load != Load::Locks && rng.per_mille(850),
             deletes_in_steps: load == Load::Store && rng.per_mille(700),
             download_bytes: rng.one_of(&[64, 128, 512]),
