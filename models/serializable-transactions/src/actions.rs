@@ -343,8 +343,11 @@ impl At<'_> {
         change(&mut effect);
         let mut s = effect.s;
         if self.m.prunes {
-            // Without one of these guards, a prepare is useful after its attempt has ended.
-            let keeps_prepares = matches!(self.m.bug, Some(Bug::Drop(Guard::NotFinished | Guard::NotBehindHorizon)));
+            // With one of these bugs, a prepare is useful after its attempt has ended.
+            let keeps_prepares = matches!(
+                self.m.bug,
+                Some(Bug::Drop(Guard::NotFinished | Guard::NotBehindHorizon) | Bug::AbortRecordCollapsed)
+            );
             let is_kept = |message| keeps_prepares && matches!(message, Message::About(_, _, Body::Prepare { .. }));
             s.network.retain(|message| is_kept(message) || message.is_useful(&s.shards));
         }

@@ -97,4 +97,13 @@ const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
     ),
     ("deposed", "two leaders take the same request", "workload=transfer retries=1 deposals=1", [439_429, 34_362, 30]),
     ("deposed-reader", "a deposed leader collects reads", "workload=reader deposals=1", [121_212, 11_217, 18]),
+    ("skew-crash", "two transactions, and a crash of either leader", "workload=skew crashes=1", [438_529, 38_992, 29]),
+    ("deep-skew-timeout", "two transactions, and a timeout", "workload=skew timeouts=1", [404_462, 34_532, 28]),
+    ("deep-skew-deposed", "two transactions, and a deposed leader", "workload=skew deposals=1", [735_868, 59_435, 29]),
+    (
+        "deep-one-coordinator",
+        "a horizon moves while two attempts of one coordinator run",
+        "workload=one-coordinator horizons=true",
+        [3_236_064, 204_546, 30],
+    ),
 ];

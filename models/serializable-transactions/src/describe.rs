@@ -89,6 +89,7 @@ impl Describe for SerializableTransactions {
             ("follows", Shown::list(s.history.follows[..self.requests.len()].iter().copied().map(ids))),
             ("written", of_requests(&s.history.written)),
             ("repeated", ids(s.history.repeated)),
+            ("unrecorded", Shown::set(s.history.unrecorded.iter().map(|(id, i)| format!("{id} at {i}")))),
         ])
     }
 

@@ -80,7 +80,7 @@ pub struct State {
 }
 
 /// Variables that only properties read. They name requests by their positions in the constants.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct History {
     /// For each request, those that had an answer when it began.
     follows: [Few; MOST_REQUESTS],
@@ -88,6 +88,8 @@ struct History {
     written: [Few; MOST_REQUESTS],
     /// The requests whose write some shard has executed twice.
     repeated: Few,
+    /// The attempts that have ended at a shard which has no record of that, each with the shard. Only a bug adds one.
+    unrecorded: Vec<(AttemptId, usize)>,
 }
 
 /// An action, with the shard that takes it.
@@ -246,7 +248,9 @@ impl Model for SerializableTransactions {
     }
 
     fn next_state(&self, s: &State, action: Action) -> Option<State> {
-        self.take(s, action).ok()
+        let mut next = self.take(s, action).ok()?;
+        properties::note_unrecorded(s, action, &mut next);
+        Some(next)
     }
 
     /// A read that is repeated after its answer is another read, which the constants do not have.

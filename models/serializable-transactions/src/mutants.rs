@@ -63,7 +63,8 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
         bug: Bug::Drop(Guard::Unlocked),
         bound: "local",
         property: SERIALIZABLE,
-        lesson: "a read of a locked key can miss a write that was already answered",
+        lesson: "a request that ignores a lock can change what a prepared transaction has read, or miss a write that \
+                 was already answered",
     },
     Mutant {
         name: "drop-all-voted",

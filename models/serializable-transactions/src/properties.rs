@@ -1,6 +1,6 @@
 //! The properties.
 
-use super::shard::find;
+use super::shard::{find, insert};
 use super::{
     Action, AttemptId, Branch, MOST_SHARDS, Outcome, Phase, Request, SerializableTransactions as Model, State, Step,
     Value, Work,
@@ -61,12 +61,22 @@ pub(super) fn of_states(m: &Model) -> Vec<Property<Model>> {
 pub(super) fn of_steps() -> Vec<Temporal<Model>> {
     let is_fault = |Action(_, step): &Action| matches!(step, Step::Crash | Step::TimeOut(_));
     vec![
-        Temporal::step(STAYS_ENDED, |_, before: &State, &Action(i, step): &Action, after: &State| {
-            let told = if let Step::Finish(id, _) = step { Some(id) } else { None };
-            before.shards[i].finished.iter().copied().chain(told).all(|id| after.shards[i].has_ended(id))
+        Temporal::step(STAYS_ENDED, |_, before: &State, &Action(i, _): &Action, after: &State| {
+            let has_ended = |id| before.shards[i].has_ended(id) || before.history.unrecorded.contains(&(id, i));
+            after.shards[i].prepared.iter().all(|&(id, _)| before.shards[i].is_prepared(id) || !has_ended(id))
         }),
         Temporal::always_can(NO_LOCK_LEFT, |_, s| is_clean(s), Some(Box::new(is_fault))),
     ]
+}
+
+/// Adds to the history each attempt whose end the shard does not record in this step, or no longer records after it.
+pub(super) fn note_unrecorded(before: &State, Action(i, step): Action, after: &mut State) {
+    let told = if let Step::Finish(id, _) = step { Some(id) } else { None };
+    for id in before.shards[i].finished.iter().copied().chain(told) {
+        if !after.shards[i].finished.contains(&id) && !after.shards[i].is_behind_horizon(id) {
+            insert(&mut after.history.unrecorded, (id, i));
+        }
+    }
 }
 
 /// Returns whether the requests in `done`, which have left these values, begin an order that explains the answers.

@@ -95,6 +95,7 @@ pub(super) const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
         "workload=skew proposed=2 crashes=0",
         [8_055, 1_558, 30],
     ),
+    ("skew-crash", "two transactions and a failover", "workload=skew proposed=2", [163_487, 32_336, 38]),
     (
         "local",
         "a read and a write within one shard meet a transaction",

@@ -154,7 +154,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant {
         name: "read-not-confirmed",
         bug: Bug::ReadNotConfirmed,
-        bound: "scan",
+        bound: "deposed-reader",
         expected: &[EXPLORED, SIMULATED],
         lesson: "the successor of a deposed coordinator may have released its read locks",
     },
@@ -170,6 +170,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         bug: Bug::NeverWaits,
         bound: "rivals",
         expected: &[EXPLORED, SIMULATED, (Link::L3, "RaiseHorizon")],
-        lesson: "a transaction that never waits for a lock can starve",
+        lesson: "a transaction that never waits for a lock can starve; the links notice only that its steps are not \
+                 the model's",
     },
 ];
