@@ -61,6 +61,23 @@ fn transactions_wait_for_room_in_a_full_log_and_not_for_a_repetition() {
 }
 
 #[test]
+fn repetitions_take_no_more_entries_while_the_log_is_slow() {
+    let mut cluster = Cluster::new(3, |_| {});
+    cluster.write_all(NodeId(0), "first");
+    cluster.run_for(Duration::from_secs(2));
+    let leader = cluster.leader(ShardId(0));
+    let call = cluster.in_session(leader, Request::Put(put(0, "second")));
+    let last = |cluster: &Cluster| cluster.node(leader).replicas[&ShardId(0)].server.status().last_index;
+    let before = last(&cluster);
+    for follower in cluster.ids().into_iter().filter(|id| *id != leader) {
+        cluster.kill(follower);
+    }
+    cluster.submit(leader, call);
+    cluster.run_for(Duration::from_millis(800));
+    assert_eq!(last(&cluster), before + 1);
+}
+
+#[test]
 fn a_leader_keeps_few_large_writes_for_a_full_log() {
     let mut cluster = Cluster::new(3, |config| config.control.server.log.limits.uncommitted_entries = 1);
     cluster.write_all(NodeId(0), "first");

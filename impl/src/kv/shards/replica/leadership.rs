@@ -6,7 +6,8 @@ use crate::Planted;
 use crate::kv::shards::bundle::{Item, Lead, Step};
 use crate::kv::shards::placement::{ReplicaId, Replicas};
 use crate::kv::shards::{
-    Actions, Answer, Command, Leader, LeaderConfig, Message, Operation, Origin, Output, Shard, ShardId,
+    Actions, Answer, AttemptId, Branch, Command, Leader, LeaderConfig, Message, Operation, Origin, Output, Shard,
+    ShardId,
 };
 use crate::kv::watches::Watches;
 use crate::kv::{Call, Outcome, Request, Store, WatchRequest};
@@ -29,9 +30,11 @@ pub(super) struct Leadership {
     queued: Vec<replicated::Operation<Command>>,
     /// The operations without a result.
     pending: BTreeMap<u64, Operation>,
+    /// Their names. A repetition takes no other entry, or a slow log would fall further behind with each one.
+    names: BTreeSet<Name>,
     /// Those of them for which the log had no room. A transaction would keep its locks until they are sent again.
     postponed: Vec<u64>,
-    /// The size of their commands. Each repetition of a request is another copy.
+    /// The size of their commands.
     postponed_bytes: u64,
     watches: Watches,
     watchers: BTreeMap<u64, Origin>,
@@ -43,6 +46,29 @@ pub(super) struct Leadership {
     next_transfer: u64,
     /// The last version of the placement whose voters it has seen as the group's committed members.
     settled_version: u64,
+}
+
+/// That which an operation has in common with its repetitions.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Name {
+    Execute(Origin),
+    Prepare(AttemptId),
+    Finish(AttemptId, Option<Branch>),
+    Forget,
+    Place(u64),
+}
+
+impl Name {
+    fn of(operation: &Operation) -> Option<Self> {
+        match &operation.command {
+            Command::Execute(_) => operation.origin.map(Self::Execute),
+            Command::Prepare(prepare) => Some(Self::Prepare(prepare.attempt)),
+            Command::Finish(finish) => Some(Self::Finish(finish.attempt, finish.commit)),
+            Command::Forget(_) => Some(Self::Forget),
+            Command::Place { version, .. } => Some(Self::Place(*version)),
+            Command::TakeOver(_) | Command::Decide { .. } | Command::Confirm(_) => None,
+        }
+    }
 }
 
 impl Leadership {
@@ -58,6 +84,7 @@ impl Leadership {
             last_id: term << 40,
             queued: Vec::new(),
             pending: BTreeMap::new(),
+            names: BTreeSet::new(),
             postponed: Vec::new(),
             postponed_bytes: 0,
             watches: Watches::default(),
@@ -81,6 +108,9 @@ impl Leadership {
     }
 
     fn begin(&mut self, operation: Operation, step: &mut Step) {
+        if Name::of(&operation).is_some_and(|name| !self.names.insert(name)) {
+            return;
+        }
         self.last_id += 1;
         self.queue(self.last_id, operation.command.clone(), step);
         self.pending.insert(self.last_id, operation);
@@ -210,6 +240,9 @@ impl Replica {
             Response::Unknown { .. } => return,
         };
         if let Some(operation) = leadership.pending.remove(&id) {
+            if let Some(name) = Name::of(&operation) {
+                leadership.names.remove(&name);
+            }
             self.with_leader(step, |leader, shard, actions| leader.completed(shard, operation, output, actions));
         }
     }
