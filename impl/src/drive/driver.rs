@@ -49,6 +49,8 @@ pub struct Driver<S: Service> {
     last_id: u64,
     /// The leader and the addresses at the last tick.
     leader: Option<NodeId>,
+    /// The voters at the last tick.
+    voters: BTreeSet<NodeId>,
     addresses: BTreeMap<NodeId, String>,
     observer: Option<Arc<dyn Observer<S>>>,
     requests: Counter,
@@ -150,6 +152,7 @@ impl<S: Service> Driver<S> {
             callers: HashMap::default(),
             last_id,
             leader: None,
+            voters: BTreeSet::new(),
             requests: counter!("proofmark_requests_total"),
         })
     }
@@ -455,6 +458,11 @@ impl<S: Service> Driver<S> {
         if std::mem::replace(&mut self.leader, leader) != leader {
             tracing::info!(term, "{} leads", leader.map_or("no node".to_owned(), |leader| format!("node {leader}")));
         }
+        if !self.voters.is_empty() {
+            self.voters.difference(&voters).for_each(|node| tracing::info!("node {node} is no longer a voter"));
+            voters.difference(&self.voters).for_each(|node| tracing::info!("node {node} is now a voter"));
+        }
+        self.voters = voters;
         gauge!("proofmark_has_leader").set(u8::from(leader.is_some()));
         gauge!("proofmark_is_leader").set(u8::from(leader == Some(self.id)));
         gauge!("proofmark_disk_full").set(u8::from(self.space.is_full));

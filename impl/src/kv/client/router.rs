@@ -122,7 +122,8 @@ impl Router {
             }
             if timeout_at(deadline, backoff.wait()).await.is_err() {
                 let problems = attempts.problems.iter().map(|(address, problem)| format!("{address}: {problem}"));
-                break ClientError::Unavailable(problems.collect::<Vec<_>>().join("; "));
+                let hint = self.reads_shards(&call).then(|| "a shard may be down, which `kv status` shows".to_owned());
+                break ClientError::Unavailable(problems.chain(hint).collect::<Vec<_>>().join("; "));
             }
         };
         Err(if attempts.in_doubt > 0 && has_effect(&call) { error.into_unknown() } else { error })
