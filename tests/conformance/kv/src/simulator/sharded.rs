@@ -12,7 +12,7 @@ use super::hosts::Process;
 use super::random::{Draw, Stream};
 use super::settings::Settings;
 use super::unsharded::{Bugs, configure};
-use super::world::{Event, RECOVERY_LIMIT, System, World};
+use super::world::{Event, System, World};
 use crate::Load;
 use crate::recording::violation;
 use crate::shards::{clients, operator::Operator};
@@ -101,6 +101,9 @@ impl System for Sharded {
     type Node = Node;
     type Knowledge = Suspects;
 
+    /// With a window of one entry, eight shards and a crowd of readers, a single transaction can take six seconds.
+    const RECOVERY_LIMIT: Duration = Duration::from_secs(30);
+
     /// A node repeats a call by itself, so each further attempt adds a copy. Impatient clients test those, but would keep
     /// a cluster with small limits overloaded after the faults.
     fn attempt_timeout(world: &World<Self>) -> Duration {
@@ -142,7 +145,7 @@ impl System for Sharded {
         convergence::note_states(world);
         match convergence::check(world) {
             Err((property, observed)) if world.clients.iter().all(|client| client.has_finished) => {
-                violation(property, format_args!("{observed}, {RECOVERY_LIMIT:?} after the last fault"))
+                violation(property, format_args!("{observed}, {:?} after the last fault", Self::RECOVERY_LIMIT))
             }
             _ => world.stalled_clients(),
         }

@@ -48,6 +48,9 @@ pub(super) trait System: Sized {
     /// The facts that the checks keep about a process, and forget when it crashes.
     type Knowledge: Default;
 
+    /// The time after the last fault within which a run must settle.
+    const RECOVERY_LIMIT: Duration = Duration::from_secs(15);
+
     /// Returns the time after which a client without an answer tries another node.
     fn attempt_timeout(world: &World<Self>) -> Duration;
 
@@ -147,7 +150,7 @@ impl<S: System> World<S> {
         (0..self.clients.len()).for_each(|client| self.open_session(client));
         (0..self.lockers.len()).for_each(|locker| self.locker_event(locker, LockerEvent::Step));
         self.schedule_faults();
-        let deadline = self.end_of_faults() + RECOVERY_LIMIT;
+        let deadline = self.end_of_faults() + S::RECOVERY_LIMIT;
         while !self.has_settled() {
             if !self.take_event_before(deadline) {
                 self.recording.failure = self.recording.failure.take().or_else(|| Some(S::stall(&mut self)));
@@ -203,8 +206,8 @@ impl<S: System> World<S> {
         let clients = self.clients.iter().enumerate().filter(|(_, client)| !client.has_finished);
         let unfinished: Vec<_> = clients.map(|(number, client)| (number, &*client.workload)).collect();
         match self.lockers.iter().filter(|locker| !locker.has_finished()).count() {
-            0 => workload::stalled(&unfinished, RECOVERY_LIMIT),
-            lockers => workload::starved(lockers, RECOVERY_LIMIT),
+            0 => workload::stalled(&unfinished, S::RECOVERY_LIMIT),
+            lockers => workload::starved(lockers, S::RECOVERY_LIMIT),
         }
     }
 
@@ -214,6 +217,3 @@ impl<S: System> World<S> {
             && S::has_converged(self)
     }
 }
-
-/// The time after the last fault within which a run must settle.
-pub(super) const RECOVERY_LIMIT: Duration = Duration::from_secs(15);
