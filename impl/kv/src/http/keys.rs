@@ -84,7 +84,9 @@ impl Caller {
             linearizable.serializable = false;
             // After a restart, the store is at its last checkpoint. Patroni would take that for a lost leader key.
             if self.gateway.first_revision.get().is_none_or(|first| result.revision < *first) {
-                return execute(linearizable).await;
+                let confirmed = execute(linearizable).await?;
+                self.gateway.first_revision.get_or_init(|| confirmed.revision);
+                return Ok(confirmed);
             }
             if result.revision < reported
                 && let Ok(Ok(recent)) = timeout(super::CATCH_UP, execute(linearizable)).await
