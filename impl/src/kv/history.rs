@@ -276,7 +276,7 @@ impl<'de> Deserialize<'de> for History {
 static ALL: KeyRange = KeyRange { key: bytes::Bytes::new(), range_end: bytes::Bytes::from_static(&[0]) };
 /// The number of events whose making takes about a millisecond.
 const LARGE_DELETION: u64 = 10_000;
-/// The size of their events above which the deletions of a revision are huge, if that is also more than half of the history's limit.
+/// The deletions of a revision are huge if their events exceed both this size and half of the history's limit.
 const HUGE_BYTES: u64 = 1 << 20;
 /// The number of compacted changes that are removed together.
 const BATCH: usize = 64;
