@@ -22,4 +22,6 @@ pub enum Bug {
     DeletesBeforeSnapshot,
     /// A snapshot is renamed before it is synced. Violates `Durability`.
     SnapshotRenamedBeforeSync,
+    /// The space of the old snapshot is freed before the new one is durable. Violates `Durability`.
+    OldSnapshotFreedEarly,
 }

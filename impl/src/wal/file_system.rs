@@ -91,6 +91,9 @@ pub trait File: Send + Debug {
     /// # Errors
     /// Fails like `fdatasync`. Unsynced writes may then be lost, even if a later call succeeds.
     fn sync(&mut self) -> io::Result<()>;
+
+    /// Closes a file whose deletion is durable. It may free the space gradually, so that other files need not wait.
+    fn close_deleted(self: Box<Self>) {}
 }
 
 /// A guard that unlocks a directory when it is dropped.
@@ -175,6 +178,19 @@ impl File for DiskFile {
     fn sync(&mut self) -> io::Result<()> {
         self.0.sync_data()
     }
+
+    /// Freeing gigabytes at once can delay the syncs of other files for seconds, above all if the blocks are discarded.
+    #[cfg(unix)]
+    fn close_deleted(self: Box<Self>) {
+        use std::os::unix::fs::MetadataExt;
+
+        // A file with another name may be someone's backup.
+        let bytes =
+            self.0.metadata().ok().filter(|metadata| metadata.nlink() == 0).map_or(0, |metadata| metadata.len());
+        let mut lengths = (1..bytes.div_ceil(FREE_STEP_BYTES)).rev().map(|steps| steps * FREE_STEP_BYTES);
+        // After an error, closing frees the rest.
+        let _ = lengths.try_for_each(|length| self.0.set_len(length).and_then(|()| self.0.sync_data()));
+    }
 }
 
 #[derive(Debug)]
@@ -186,3 +202,7 @@ impl Drop for DiskLock {
         let _ = self.0.unlock();
     }
 }
+
+/// Bytes of a deleted file that are freed between two syncs.
+#[cfg(unix)]
+const FREE_STEP_BYTES: u64 = 8 << 20;

@@ -47,6 +47,9 @@ impl SnapshotWriter {
         let mut summary = Summary::default();
         buffered(&mut summary).expect("the data of a snapshot can be encoded");
         let (data_checksum, file_bytes) = (summary.checksum.finalize(), FILE_HEADER_BYTES + summary.bytes);
+        // While the old snapshot is open, the rename does not free its space.
+        let mut old = self.directory.file_system.open(&self.directory.path(Name::Snapshot)).ok();
+        mutate!(self.directory, OldSnapshotFreedEarly => old.take().map(super::File::close_deleted));
         self.directory.create(
             Name::Snapshot,
             &FileHeader { data_checksum, file_bytes, start: self.start },
@@ -54,6 +57,9 @@ impl SnapshotWriter {
         )?;
         self.directory.pool.refill(&self.directory, self.start.segment)?;
         self.directory.remove_segments_before(self.start.segment)?;
+        if let Some(old) = old {
+            old.close_deleted();
+        }
         Ok(summary.bytes as u64)
     }
 }

@@ -58,7 +58,8 @@ impl fmt::Display for Property {
     }
 }
 
-/// Every bug, with the property that [`check`] must report for it.
+/// Bugs with the property that [`check`] must report for each. The length is part of the released type, so
+/// [`Bug::OldSnapshotFreedEarly`] is not among them. `proofmark mutants kv.wal` runs all bugs.
 pub const MUTANTS: [(Bug, Property); 9] = [
     (Bug::NoSync, Property::Durability),
     (Bug::NoDirectorySync, Property::Durability),

@@ -49,6 +49,23 @@ fn compaction_runs_beside_appends_and_deletes_only_its_own_files() {
 }
 
 #[test]
+fn a_replaced_snapshot_is_freed_in_steps_unless_it_has_another_name() {
+    let root = tempfile::tempdir().unwrap();
+    let (path, backup) = (root.path().join("snapshot.wal"), root.path().join("backup"));
+    let (mut wal, _) = Wal::open(root.path(), options(Disk, 4096)).unwrap();
+    let mut replace = |bytes| wal.begin_snapshot().unwrap().write(&vec![8; bytes]).unwrap();
+    replace(9 << 20);
+    fs::hard_link(&path, &backup).unwrap();
+    let linked = fs::read(&backup).unwrap();
+    replace(17 << 20);
+    assert!(fs::read(&backup).unwrap() == linked);
+
+    let reader = fs::File::open(&path).unwrap();
+    replace(1);
+    assert_eq!(reader.metadata().unwrap().len(), 8 << 20);
+}
+
+#[test]
 fn a_group_costs_one_write_and_one_sync_even_at_a_segment_change() {
     let disk = SimulatedDisk::new(0);
     let (mut wal, _) = open(&disk).unwrap();

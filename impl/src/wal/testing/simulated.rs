@@ -195,6 +195,14 @@ impl File for SimulatedFile {
         state.storage.inode(self.inode)?.write_back(|| result.is_ok() || state.rng.bool());
         result
     }
+
+    /// Empties the file durably. That shows only if a crash brings its name back.
+    fn close_deleted(self: Box<Self>) {
+        let state = &mut *self.disk.0.lock();
+        if let (Ok(()), Ok(inode)) = (state.check_running(), state.storage.inode(self.inode)) {
+            *inode = Inode::default();
+        }
+    }
 }
 
 #[derive(Debug)]

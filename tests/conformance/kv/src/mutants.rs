@@ -124,6 +124,12 @@ pub(crate) const OF_WAL: &[Mutant<wal::Bug>] = &[
         expected: (Link::L5, "Durability"),
         lesson: "A rename can reach the disk before the contents of the file.",
     },
+    Mutant {
+        name: "old-snapshot-freed-early",
+        bug: wal::Bug::OldSnapshotFreedEarly,
+        expected: (Link::L5, "Durability"),
+        lesson: "A crash brings the old snapshot back until the rename of the new one is durable.",
+    },
 ];
 
 pub(crate) const OF_STORE: &[Mutant<kv::Bug>] = &[
