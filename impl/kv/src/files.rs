@@ -71,7 +71,8 @@ async fn write_snapshot(path: &Path, client: &Client, from: Option<&Path>) -> Re
     let mut file = temporary.as_file();
     let mut write = |offset, part: &[u8]| {
         let start = if offset == 0 { file.set_len(0).and_then(|()| file.rewind()) } else { Ok(()) };
-        start.and_then(|()| file.write_all(part)).map_err(failed(path))
+        // One sync of gigabytes would delay those of a node on the same disk.
+        start.and_then(|()| file.write_all(part)).and_then(|()| file.sync_data()).map_err(failed(path))
     };
     match from {
         Some(directory) => write(0, &salvage(directory)?)?,
