@@ -21,7 +21,7 @@
 //!
 //! Recovery relies on four invariants:
 //!
-//! 1. A file gets its final name only when it is complete and durable. Its length never changes afterwards.
+//! 1. A file gets its final name only when it is complete and durable. It keeps its length while it has that name.
 //! 2. A group of frames is written only when all earlier groups are durable, so only the last group can be torn.
 //! 3. A group overwrites only durable zeros or sectors with a recorded checksum, so a lost write can be recognized.
 //! 4. A segment is sealed only when its successor is durable, so a missing successor is never the result of a crash.
@@ -48,8 +48,11 @@ pub use error::{Damage, Error};
 pub use file_system::{Disk, File, FileSystem, Lock};
 pub use snapshot::SnapshotWriter;
 
+pub(crate) use format::Position;
+
 use crate::Planted;
 use directory::Directory;
+use recovery::Repaired;
 use segment::Segment;
 use spare::Spare;
 
@@ -69,10 +72,28 @@ impl Wal {
     /// Fails if the log is in use, damaged or of an unknown version, and changes no file in these cases. Also fails on
     /// an I/O error, and if there is no space for a new log. An existing log opens on a full disk.
     pub fn open(directory: &Path, options: Options) -> Result<(Self, Recovered), Error> {
+        let mut frames = Vec::new();
+        let (wal, recovered, _) = Self::open_with(directory, options, &mut |frame| frames.push(frame.to_vec()))?;
+        Ok((wal, Recovered { frames, ..recovered }))
+    }
+
+    /// Does the same as [`Self::open`], but passes the frames to `take` instead of keeping them in memory. Also
+    /// returns the position of the first one.
+    pub(crate) fn open_with(
+        directory: &Path,
+        options: Options,
+        take: &mut dyn FnMut(&[u8]),
+    ) -> Result<(Self, Recovered, Position), Error> {
         let directory = Arc::new(Directory::open(directory, options)?);
-        let (tail, spare, recovered) = recovery::recover(&directory)?;
+        let Repaired { start, tail, spare, recovered } = recovery::recover(&directory, take)?;
         let spare = Spare::new(Arc::clone(&directory), tail.end().segment + 1, spare)?;
-        Ok((Self { directory, tail, spare }, recovered))
+        Ok((Self { directory, tail, spare }, recovered, start))
+    }
+
+    /// Reads the frames that recovery has found again. Call it before the first append.
+    #[cfg(feature = "drive")]
+    pub(crate) fn read_again(&self, start: Position, take: &mut dyn FnMut(&[u8])) -> Result<(), Error> {
+        recovery::read_again(&self.directory, (start, self.tail.end()), take)
     }
 
     /// Appends one frame, which is durable after the next [`sync`](Self::sync) at the latest.

@@ -1,10 +1,11 @@
-//! The driver's promise to any core: a message leaves only when all records before it are durable. Consensus hides most
-//! breaches of it from clients, so each message is compared with the disk.
+//! The driver's promises to any core. The main one is that a message leaves only when all records before it are
+//! durable. Consensus hides most breaches of it from clients, so each message is compared with the disk.
 
 use proofmark_core::{Core, Effects, Input, Never, NodeId, Output, Time};
 use proofmark_impl::drive::{Driver, Identity, Network, Opened, Options, Storage};
 use proofmark_impl::replicated::{Operation, Response, Service, Status};
 use proofmark_impl::wal::{self, testing::SimulatedDisk};
+use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,18 +14,22 @@ use tokio::time::{sleep, timeout};
 
 /// Stores each command that is not empty. After every command, it tells a peer how many it has stored.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Journal(Vec<Vec<u8>>);
+struct Journal {
+    records: Vec<Vec<u8>>,
+    /// The number of records that can be committed. It is the journal's configuration.
+    most_committed: u64,
+}
 
 impl Core for Journal {
-    type Config = ();
+    type Config = u64;
     type Message = usize;
     type Record = Vec<u8>;
     type Request = Operation<Vec<u8>>;
     type Reply = Response<()>;
     type Timer = Never;
 
-    fn recover((): &(), records: &[Vec<u8>]) -> (Self, Effects<Self>) {
-        (Self(records.to_vec()), Effects::none())
+    fn recover(&most_committed: &u64, records: &[Vec<u8>]) -> (Self, Effects<Self>) {
+        (Self { records: records.to_vec(), most_committed }, Effects::none())
     }
 
     fn step(&mut self, _: Time, input: Input<Self>) -> Effects<Self> {
@@ -32,10 +37,10 @@ impl Core for Journal {
         if let Input::Request(Operation { id, command }) = input {
             effects.push_early_reply(Response::Done { id, output: () });
             if self.writes(&command) {
-                self.0.push(command.clone());
+                self.records.push(command.clone());
                 effects.push_record(command);
             }
-            effects.push(Output::Send { to: NodeId(1), message: self.0.len() });
+            effects.push(Output::Send { to: NodeId(1), message: self.records.len() });
         }
         effects
     }
@@ -56,11 +61,12 @@ impl Service for Journal {
     }
 
     fn status(&self) -> Status {
-        Status::default()
+        let last_index = self.records.len() as u64;
+        Status { last_index, commit_index: last_index.min(self.most_committed), ..Status::default() }
     }
 
     fn checkpoint(&mut self, _: Time, _: &mut Effects<Self>) -> Vec<Vec<u8>> {
-        self.0.clone()
+        self.records.clone()
     }
 
     fn hand_over(&mut self, _: Time, _: &[NodeId], _: &mut Effects<Self>) -> bool {
@@ -86,6 +92,13 @@ impl Network<Journal> for Peer {
     }
 }
 
+/// A network that loses all messages.
+struct Lossy;
+
+impl Network<Journal> for Lossy {
+    fn send(&mut self, _: NodeId, _: usize) {}
+}
+
 fn open(disk: &SimulatedDisk) -> Opened {
     let mut options = wal::Options::default();
     (options.file_system, options.segment_bytes) = (Arc::new(disk.clone()), 1 << 10);
@@ -103,7 +116,7 @@ async fn no_message_leaves_before_the_records_of_earlier_steps_are_durable() {
         let storage = blank.initialize::<Vec<u8>>(Identity::default(), &[]).unwrap();
         let mut options = Options::default();
         options.checkpoint_bytes = checkpoint_bytes;
-        let driver = Driver::<Journal>::recover(storage, &(), options).unwrap();
+        let driver = Driver::<Journal>::recover(storage, &u64::MAX, options).unwrap();
         let (handle, (received, mut count)) = (driver.handle(), watch::channel(0));
         let peer = Peer { disk: disk.clone(), records, received };
         let client = async {
@@ -116,4 +129,57 @@ async fn no_message_leaves_before_the_records_of_earlier_steps_are_durable() {
         };
         timeout(Duration::from_mins(1), driver.run(peer, client)).await.expect("all messages leave").unwrap();
     }
+}
+
+/// Returns a directory whose log has three records after an empty checkpoint.
+async fn used_directory() -> tempfile::TempDir {
+    let directory = tempfile::tempdir().unwrap();
+    let Ok(Opened::Blank(blank)) = Storage::open(directory.path(), wal::Options::default()) else { panic!("in use") };
+    let storage = blank.initialize::<Vec<u8>>(Identity::default(), &[]).unwrap();
+    let driver = Driver::<Journal>::recover(storage, &0, Options::default()).unwrap();
+    let handle = driver.handle();
+    let client = async {
+        for record in ["first", "second", "third"] {
+            handle.call(record.repeat(100).into()).await.unwrap();
+        }
+    };
+    driver.run(Lossy, client).await.unwrap();
+    directory
+}
+
+fn reopen(directory: &Path) -> Storage {
+    let Ok(Opened::Used(storage)) = Storage::open(directory, wal::Options::default()) else { panic!("not used") };
+    storage
+}
+
+#[tokio::test]
+async fn a_frame_that_is_damaged_after_the_log_was_opened_is_an_error() {
+    let directory = used_directory().await;
+    let storage = reopen(directory.path());
+    let segment = directory.path().join("00000000000000000001.wal");
+    let mut bytes = fs::read(&segment).unwrap();
+    let at = bytes.windows(5).position(|window| window == b"first").unwrap();
+    bytes[at] ^= 1;
+    fs::write(segment, bytes).unwrap();
+    let error = Driver::<Journal>::recover(storage, &0, Options::default()).err().expect("records are lost");
+    assert!(error.to_string().contains("00000000000000000001.wal"), "{error}");
+}
+
+#[tokio::test]
+async fn a_checkpoint_after_a_restart_waits_for_a_commit() {
+    let directory = used_directory().await;
+    let checkpoint_bytes = || fs::metadata(directory.path().join("snapshot.wal")).unwrap().len();
+    let (empty, mut options) = (checkpoint_bytes(), Options::default());
+    options.checkpoint_bytes = 1;
+    let stuck = Driver::<Journal>::recover(reopen(directory.path()), &0, options).unwrap();
+    stuck.run(Lossy, sleep(Duration::from_millis(300))).await.unwrap();
+    assert_eq!(checkpoint_bytes(), empty);
+
+    let driver = Driver::<Journal>::recover(reopen(directory.path()), &u64::MAX, options).unwrap();
+    let written = async {
+        while checkpoint_bytes() == empty {
+            sleep(Duration::from_millis(10)).await;
+        }
+    };
+    timeout(Duration::from_mins(1), driver.run(Lossy, written)).await.expect("a checkpoint is written").unwrap();
 }

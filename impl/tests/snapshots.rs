@@ -284,6 +284,59 @@ fn a_server_sends_the_snapshot_that_it_has_recovered<L: Protocol>() {
     cluster.assert_caught_up();
 }
 
+with_each_protocol!(a_server_frees_the_snapshot_of_its_checkpoint_before_it_reads_the_log);
+fn a_server_frees_the_snapshot_of_its_checkpoint_before_it_reads_the_log<L: Protocol>() {
+    let mut cluster = Cluster::<L>::new();
+    let (index, expected) = (cluster.nodes[0].status().commit_index, cluster.nodes[0].machine().clone());
+    let snapshot = Bytes::from(postcard::to_allocvec(&expected).unwrap());
+    let checkpoint = cluster.nodes[0].log().checkpoint(index, snapshot.clone());
+    let read_log = |_: &mut Vec<_>| snapshot.is_unique().then_some(()).ok_or("the snapshot is still in memory");
+    cluster.nodes[0] = Server::recover_from_checkpoint(&config::<L>(0), checkpoint, read_log).unwrap().0;
+    assert_eq!(*cluster.nodes[0].machine(), expected);
+
+    cluster.take(0, Input::Fired(L::ELECTION));
+    cluster.heartbeat();
+    cluster.send_snapshot();
+    assert!(cluster.run_task(LATE).is_some());
+    cluster.assert_caught_up();
+}
+
+with_each_protocol!(a_later_snapshot_in_the_log_replaces_that_of_the_checkpoint);
+fn a_later_snapshot_in_the_log_replaces_that_of_the_checkpoint<L: Protocol>() {
+    let mut cluster = Cluster::<L>::new();
+    let checkpoint = cluster.step(0, Server::begin_checkpoint)();
+    cluster.write(&"later".into());
+    let later = cluster.step(0, Server::begin_checkpoint)();
+    let read_log = |records: &mut Vec<_>| {
+        records.extend(later);
+        Ok::<_, ()>(())
+    };
+    let (server, _) = Server::<L, Sizes>::recover_from_checkpoint(&config::<L>(0), checkpoint, read_log).unwrap();
+    assert_eq!(server.machine(), cluster.nodes[0].machine());
+}
+
+with_each_protocol!(a_leader_keeps_only_the_end_of_a_long_recovered_log_for_a_late_follower);
+fn a_leader_keeps_only_the_end_of_a_long_recovered_log_for_a_late_follower<L: Protocol>() {
+    let (mut cluster, large) = (Cluster::<L>::new(), Bytes::from(vec![0; 40 << 20]));
+    cluster.send_snapshot();
+    assert!(cluster.run_task(LATE).is_some());
+    cluster.assert_caught_up();
+    let start = cluster.nodes[0].status().commit_index;
+    let snapshot = postcard::to_allocvec(cluster.nodes[0].machine()).unwrap();
+    (0..9).for_each(|_| cluster.write(&large));
+
+    let records = cluster.nodes[0].log().checkpoint(start, snapshot.into());
+    let config = Config { log: L::configure(NodeId(0), Limits::default()), ..config::<L>(0) };
+    (cluster.nodes[0], cluster.is_cut_off) = (Server::recover(&config, &records).0, true);
+    cluster.take(0, Input::Fired(L::ELECTION));
+    cluster.write(&"later".into());
+    cluster.heartbeat();
+    assert_eq!(cluster.nodes[0].log().start(), start + 8);
+
+    cluster.is_cut_off = false;
+    cluster.assert_caught_up();
+}
+
 /// Returns a cluster in which server 1 has restarted and begun to apply 5,000 entries, and the number before them.
 fn replaying_cluster() -> (Cluster<Raft<Proposal<Bytes>>>, usize) {
     type L = Raft<Proposal<Bytes>>;

@@ -104,7 +104,7 @@ impl<S: Service> Driver<S> {
     /// Rebuilds a node from its storage. It must be called within a tokio runtime.
     ///
     /// # Errors
-    /// If the records are of another service, or no thread can be started for the disk.
+    /// If the records cannot be read or are of another service, or no thread can be started for the disk.
     pub fn recover(storage: Storage, config: &S::Config, options: Options) -> Result<Self, Error> {
         Self::recover_observed(storage, config, options, None)
     }
@@ -119,10 +119,13 @@ impl<S: Service> Driver<S> {
         options: Options,
         observer: Option<Arc<dyn Observer<S>>>,
     ) -> Result<Self, Error> {
-        let mut records = storage.take_records()?;
+        let (node, effects) = S::recover_from_checkpoint(config, storage.take_checkpoint()?, |records| {
+            let mut frames = storage.read_frames()?;
+            mutate!(options, LastFrameIgnored => frames.pop());
+            records.extend(frames.into_iter().flatten());
+            Ok::<_, Error>(())
+        })?;
         let Storage { identity, wal, sizes, .. } = storage;
-        mutate!(options, LastFrameIgnored if records.len() > 1 => records.pop());
-        let (node, effects) = S::recover(config, &records.into_iter().flatten().collect::<Vec<_>>());
         let probes = mpsc::channel(MESSAGES);
         let (handle, inbox) = Handle::new(options.queue_bytes, probes.0);
         // The log and the network may still have operations of an earlier start.
@@ -401,7 +404,15 @@ impl<S: Service> Driver<S> {
 
     fn wants_checkpoint(&self) -> bool {
         let Checkpoints { is_due, lacks_addresses, .. } = self.checkpoints;
-        self.disk.is_some() && (lacks_addresses || is_due && (self.space.is_full || !self.node.postpones_checkpoint()))
+        let can_wait = || self.node.postpones_checkpoint() || self.awaits_commit();
+        self.disk.is_some() && (lacks_addresses || is_due && (self.space.is_full || !can_wait()))
+    }
+
+    /// Returns whether entries wait for their commit, and none was applied since the start or the last attempt at a
+    /// checkpoint. After a restart on Raft, a checkpoint would only copy the whole log.
+    fn awaits_commit(&self) -> bool {
+        let Status { last_index, commit_index, .. } = self.node.status();
+        last_index > commit_index && self.node.applied_entries() == self.checkpoints.index
     }
 
     fn carry_out(&mut self, outputs: Vec<Output<S>>, network: &mut dyn Network<S>) {

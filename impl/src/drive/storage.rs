@@ -15,8 +15,10 @@ use std::str::FromStr;
 pub struct Storage {
     pub(super) identity: Identity,
     directory: PathBuf,
-    /// The encoded records of the checkpoint, then those of each frame.
-    encoded: Vec<Vec<u8>>,
+    /// The encoded records of the checkpoint.
+    checkpoint: Option<Vec<u8>>,
+    /// The start of the later frames, if there are any. They stay on the disk until they are decoded.
+    first_frame: Option<wal::Position>,
     pub(super) wal: Option<Wal>,
     pub(super) sizes: Sizes,
 }
@@ -67,31 +69,37 @@ impl Storage {
     /// # Errors
     /// If it is in use, damaged, or of an unknown version.
     pub fn open(directory: &Path, options: wal::Options) -> Result<Opened, Error> {
-        let (wal, recovered) = Wal::open(directory, options)?;
+        let mut frames = None;
+        let mut count = |frame: &[u8]| *frames.get_or_insert(0) += frame.len() as u64;
+        let (wal, recovered, start) = Wal::open_with(directory, options, &mut count)?;
         let refuse = |problem: String| Error::Format { directory: directory.to_owned(), problem };
         if recovered.torn_bytes > 0 {
             tracing::warn!(bytes = recovered.torn_bytes, "discarded an incomplete write at the end of the log");
         }
         let mut checkpoint = match recovered.snapshot {
-            None if recovered.frames.is_empty() => {
-                return Ok(Opened::Blank(Blank { wal, directory: directory.to_owned() }));
-            }
+            None if frames.is_none() => return Ok(Opened::Blank(Blank { wal, directory: directory.to_owned() })),
             None => return Err(refuse("the log has no checkpoint, so it is not that of a node".to_owned())),
             Some(checkpoint) => checkpoint,
         };
-        let frames = recovered.frames.iter().map(|frame| frame.len() as u64).sum();
-        let sizes = Sizes { checkpoint: checkpoint.len() as u64, frames };
+        let sizes = Sizes { checkpoint: checkpoint.len() as u64, frames: frames.unwrap_or(0) };
         let (identity, records) = decode_header(&checkpoint).map_err(refuse)?;
         checkpoint.drain(..checkpoint.len() - records.len());
-        let encoded = [checkpoint].into_iter().chain(recovered.frames).collect();
-        Ok(Opened::Used(Self { identity, directory: directory.to_owned(), encoded, wal: Some(wal), sizes }))
+        let (directory, checkpoint, first_frame) = (directory.to_owned(), Some(checkpoint), frames.and(Some(start)));
+        Ok(Opened::Used(Self { identity, directory, checkpoint, first_frame, wal: Some(wal), sizes }))
     }
 
     /// Returns a storage that keeps nothing, for tests and benchmarks. Its node must never start again. It takes no
     /// checkpoints, so the service must compact its own log.
     pub fn volatile(node: NodeId) -> Self {
         let identity = Identity { node, ..Identity::default() };
-        Self { identity, directory: PathBuf::new(), encoded: Vec::new(), wal: None, sizes: Sizes::default() }
+        Self {
+            identity,
+            directory: PathBuf::new(),
+            checkpoint: None,
+            first_frame: None,
+            wal: None,
+            sizes: Sizes::default(),
+        }
     }
 
     /// Returns its owner.
@@ -102,15 +110,27 @@ impl Storage {
     /// Closes it, and returns its records, for tools that read a stopped node.
     ///
     /// # Errors
-    /// If they are not of this type.
+    /// If they are not of this type, or cannot be read.
     pub fn into_records<R: Part>(mut self) -> Result<Vec<R>, Error> {
-        Ok(self.take_records()?.into_iter().flatten().collect())
+        Ok(self.take_checkpoint()?.into_iter().chain(self.read_frames()?.into_iter().flatten()).collect())
     }
 
-    /// Decodes the records of the checkpoint, then those of each frame.
-    pub(super) fn take_records<R: Part>(&mut self) -> Result<Vec<Vec<R>>, Error> {
-        let records: Result<_, _> = self.encoded.drain(..).map(|bytes| decode(&bytes)).collect();
-        records.map_err(|error| Error::Format {
+    /// Decodes the records of the checkpoint, and frees its bytes.
+    pub(super) fn take_checkpoint<R: Part>(&mut self) -> Result<Vec<R>, Error> {
+        self.checkpoint.take().map_or(Ok(Vec::new()), |bytes| self.decode(&bytes))
+    }
+
+    /// Reads and decodes the records of each frame after the checkpoint.
+    pub(super) fn read_frames<R: Part>(&self) -> Result<Vec<Vec<R>>, Error> {
+        let mut frames = Vec::new();
+        if let Some((wal, start)) = self.wal.as_ref().zip(self.first_frame) {
+            wal.read_again(start, &mut |frame| frames.push(self.decode(frame)))?;
+        }
+        frames.into_iter().collect()
+    }
+
+    fn decode<R: Part>(&self, bytes: &[u8]) -> Result<Vec<R>, Error> {
+        decode(bytes).map_err(|error| Error::Format {
             directory: self.directory.clone(),
             problem: format!("the log is of another service: {error}"),
         })
@@ -126,7 +146,14 @@ impl Blank {
         let checkpoint = write_checkpoint(self.wal.begin_snapshot()?, &identity, records)?;
         let (sizes, mut encoded) = (Sizes { checkpoint, frames: 0 }, Vec::with_capacity(checkpoint as usize));
         encode(&records, &mut encoded);
-        Ok(Storage { identity, directory: self.directory, encoded: vec![encoded], wal: Some(self.wal), sizes })
+        Ok(Storage {
+            identity,
+            directory: self.directory,
+            checkpoint: Some(encoded),
+            first_frame: None,
+            wal: Some(self.wal),
+            sizes,
+        })
     }
 }
 

@@ -105,33 +105,7 @@ impl<L: ReplicatedLog<Entry>> Core for Node<L> {
     type Timer = Timer<L::Timer>;
 
     fn recover(config: &Self::Config, records: &[L::Record]) -> (Self, Effects<Self>) {
-        let (server, recovered) = Server::recover(&config.server, records);
-        let mut node = Self {
-            id: config.server.id,
-            server,
-            founders: Arc::new(config.founders.clone()),
-            limits: config.limits,
-            is_disk_full: false,
-            leads: false,
-            must_configure: false,
-            configured_at: 0,
-            revision: 0,
-            recent_commit: 0,
-            watches: Watches::default(),
-            awaited: None,
-            last_awaited: 0,
-            expiry: Expiry::default(),
-            downloads: Downloads::default(),
-            master: None,
-            master_ran: Time::default(),
-            version: *VERSIONS.end(),
-            peer_versions: None,
-            planted: config.planted,
-            planted_in_locks: config.planted_in_locks,
-        };
-        let mut effects = Effects::none().arm(Timer::Tick, TICK);
-        node.react(Time::default(), recovered, &mut effects);
-        (node, effects)
+        Self::start(config, Server::recover(&config.server, records))
     }
 
     fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self> {
@@ -159,6 +133,14 @@ impl<L: ReplicatedLog<Entry>> Core for Node<L> {
 impl<L: ReplicatedLog<Entry>> Service for Node<L> {
     type Command = Call;
     type Output = Outcome;
+
+    fn recover_from_checkpoint<E>(
+        config: &Self::Config,
+        records: Vec<L::Record>,
+        read_log: impl FnOnce(&mut Vec<L::Record>) -> Result<(), E>,
+    ) -> Result<(Self, Effects<Self>), E> {
+        Ok(Self::start(config, Server::recover_from_checkpoint(&config.server, records, read_log)?))
+    }
 
     fn submit(&mut self, now: Time, operations: impl IntoIterator<Item = Self::Request>, effects: &mut Effects<Self>) {
         let for_log: Vec<_> = operations.into_iter().filter_map(|call| self.route(now, call, effects)).collect();
@@ -251,6 +233,36 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     /// Returns the node of the log.
     pub fn log(&self) -> &L {
         self.server.log()
+    }
+
+    /// Returns a node for a server that has recovered.
+    fn start(config: &Config<L::Config>, (server, recovered): (Inner<L>, Effects<Inner<L>>)) -> (Self, Effects<Self>) {
+        let mut node = Self {
+            id: config.server.id,
+            server,
+            founders: Arc::new(config.founders.clone()),
+            limits: config.limits,
+            is_disk_full: false,
+            leads: false,
+            must_configure: false,
+            configured_at: 0,
+            revision: 0,
+            recent_commit: 0,
+            watches: Watches::default(),
+            awaited: None,
+            last_awaited: 0,
+            expiry: Expiry::default(),
+            downloads: Downloads::default(),
+            master: None,
+            master_ran: Time::default(),
+            version: *VERSIONS.end(),
+            peer_versions: None,
+            planted: config.planted,
+            planted_in_locks: config.planted_in_locks,
+        };
+        let mut effects = Effects::none().arm(Timer::Tick, TICK);
+        node.react(Time::default(), recovered, &mut effects);
+        (node, effects)
     }
 
     /// Handles an operation here, or returns it for the log.

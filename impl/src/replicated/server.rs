@@ -121,28 +121,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Core for Server
     /// # Panics
     /// If the configuration of the log is invalid, or is that of another node.
     fn recover(config: &Self::Config, records: &[Self::Record]) -> (Self, Effects<Self>) {
-        let (mut log, effects) = L::recover(&config.log, records);
-        // Two servers with one identifier would answer their clients with the results of each other's operations.
-        if let Some(other) = log.node_id().filter(|id| *id != config.id) {
-            panic!("invalid server configuration: `id` is {}, but `log` is for node {other}; use the same", config.id);
-        }
-        // A server that takes snapshots by itself writes them as records, so its log must hold no placeholder.
-        let in_background = S::CLONES_CHEAPLY && config.snapshot_every == u64::MAX && log.snapshot_storage().is_some();
-        let mut server = Self {
-            id: config.id,
-            snapshot_every: config.snapshot_every,
-            log,
-            machine: S::default(),
-            applied: 0,
-            saved: 0,
-            snapshot_bytes: None,
-            snapshots: in_background.then(Box::default),
-            waiting: BTreeSet::new(),
-            queries: BTreeMap::new(),
-        };
-        let mut all = Effects::none();
-        server.carry_out(effects, &mut all);
-        (server, all)
+        Self::recover_with(config, records, None)
     }
 
     fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self> {
@@ -167,6 +146,16 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Core for Server
 impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Server<L, S> {
     type Command = S::Command;
     type Output = S::Output;
+
+    fn recover_from_checkpoint<E>(
+        config: &Self::Config,
+        mut records: Vec<Self::Record>,
+        read_log: impl FnOnce(&mut Vec<Self::Record>) -> Result<(), E>,
+    ) -> Result<(Self, Effects<Self>), E> {
+        let decoded = Self::take_snapshot(config, &mut records);
+        read_log(&mut records)?;
+        Ok(Self::recover_with(config, &records, decoded))
+    }
 
     fn submit(&mut self, now: Time, operations: impl IntoIterator<Item = Self::Request>, effects: &mut Effects<Self>) {
         let (mut reads, mut proposals) = (Vec::new(), Batch::new());
@@ -271,6 +260,38 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         self.request(now, Request::SetMembers { voters, learners })
     }
 
+    /// Recovers from records whose snapshot may be a placeholder for the `decoded` state machine with its index.
+    fn recover_with(
+        config: &Config<L::Config>,
+        records: &[L::Record],
+        decoded: Option<(u64, S)>,
+    ) -> (Self, Effects<Self>) {
+        let (mut log, effects) = L::recover(&config.log, records);
+        // Two servers with one identifier would answer their clients with the results of each other's operations.
+        if let Some(other) = log.node_id().filter(|id| *id != config.id) {
+            panic!("invalid server configuration: `id` is {}, but `log` is for node {other}; use the same", config.id);
+        }
+        let in_background = Self::keeps_clones(config) && log.snapshot_storage().is_some();
+        let mut server = Self {
+            id: config.id,
+            snapshot_every: config.snapshot_every,
+            log,
+            machine: S::default(),
+            applied: 0,
+            saved: 0,
+            snapshot_bytes: None,
+            snapshots: in_background.then(Box::default),
+            waiting: BTreeSet::new(),
+            queries: BTreeMap::new(),
+        };
+        let mut all = Effects::none();
+        server.find_backlog();
+        server.set_decoded(decoded);
+        server.carry_out(effects, &mut all);
+        server.set_decoded(None);
+        (server, all)
+    }
+
     fn request(&mut self, now: Time, request: Request<ProposalOf<S>>) -> Effects<Self> {
         let mut effects = Effects::none();
         self.step_log(now, Input::Request(request), &mut effects);
@@ -339,7 +360,13 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
                 (self.applied, self.saved, self.snapshot_bytes) = (index, index, Some(snapshot.len()));
             }
             Reply::Committed { first, commands } => {
-                (first..).zip(commands).for_each(|(index, proposal)| self.apply(index, proposal, effects));
+                let backlog = self.snapshots.as_deref().map_or(0, Snapshots::backlog);
+                for (index, proposal) in (first..).zip(commands) {
+                    self.apply(index, proposal, effects);
+                    if index < backlog {
+                        self.trim_backlog(effects);
+                    }
+                }
             }
             Reply::NotLeader { commands, leader } => {
                 self.refuse(commands.iter().map(Proposal::id), |id| Response::NotLeader { id, leader }, effects);

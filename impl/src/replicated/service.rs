@@ -20,6 +20,20 @@ pub trait Service:
     /// The size of the largest message that a node accepts from a peer.
     const MESSAGE_BYTES: usize = 4 << 20;
 
+    /// Does the same as [`Core::recover`] with the records of a checkpoint and those that `read_log` appends. A
+    /// node can decode and free the checkpoint's snapshot first, so that it is not in memory together with the log.
+    ///
+    /// # Errors
+    /// That of `read_log`.
+    fn recover_from_checkpoint<E>(
+        config: &Self::Config,
+        mut records: Vec<Self::Record>,
+        read_log: impl FnOnce(&mut Vec<Self::Record>) -> Result<(), E>,
+    ) -> Result<(Self, Effects<Self>), E> {
+        read_log(&mut records)?;
+        Ok(Self::recover(config, &records))
+    }
+
     /// Takes several operations in one step, so that they share records and messages.
     fn submit(&mut self, now: Time, operations: impl IntoIterator<Item = Self::Request>, effects: &mut Effects<Self>);
 

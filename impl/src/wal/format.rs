@@ -58,8 +58,8 @@ impl fmt::Display for Name {
 }
 
 /// A place in the log where a frame can start.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Position {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Position {
     pub segment: u64,
     /// Random identity of the segment. Each of its frames starts with it.
     pub salt: u64,

@@ -1,5 +1,7 @@
 //! Recovery: reads and verifies the whole log, and only then repairs it.
 
+use std::borrow::Cow;
+
 use bytes::Buf;
 
 use super::directory::Directory;
@@ -10,26 +12,36 @@ use super::segment::Segment;
 use super::stale::{self, SectorTable};
 use super::{Bug, Damage, Error, Recovered, snapshot};
 
-/// Returns the segment to append to, the spare if there is one, and the contents of the log.
-pub(super) fn recover(directory: &Directory) -> Result<(Segment, Option<Segment>, Recovered), Error> {
+/// A log that is verified and repaired.
+pub(super) struct Repaired {
+    /// Position of the first frame after the snapshot.
+    pub start: Position,
+    /// Segment to append to.
+    pub tail: Segment,
+    pub spare: Option<Segment>,
+    /// Contents without the frames.
+    pub recovered: Recovered,
+}
+
+/// Recovers the log, and passes the payload of each frame to `take`.
+pub(super) fn recover(directory: &Directory, take: &mut dyn FnMut(&[u8])) -> Result<Repaired, Error> {
     let names = directory.list()?;
     let last = names.iter().filter_map(|name| name.segment()).max();
     let (start, snapshot) = names.contains(&Name::Snapshot).then(|| snapshot::read(directory)).transpose()?.unzip();
-    let mut tail = match (start, last) {
+    let reader = match (start, last) {
         (Some(start), _) => Reader::open_at(directory, start)?,
         (None, Some(_)) => Reader::open(directory, FIRST_SEGMENT)?,
-        (None, None) => return Ok((Segment::create(directory, FIRST_SEGMENT, 0)?, None, Recovered::default())),
+        (None, None) => {
+            let tail = Segment::create(directory, FIRST_SEGMENT, 0)?;
+            return Ok(Repaired { start: tail.end(), tail, spare: None, recovered: Recovered::default() });
+        }
     };
-    let first = tail.at.segment;
+    let start = reader.at;
 
-    let (mut frames, mut sealed) = (Vec::new(), None);
-    while let Some(next) = tail.read_frames(&mut frames) {
-        sealed = Some(tail);
-        tail = Reader::open_at(directory, next)?;
-    }
+    let (sealed, mut tail) = reader.read_segments(take)?;
     tail.clear_stale();
     let torn_bytes = tail.verify_torn_tail()? as u64;
-    let spare = tail.verify_spare(last.unwrap_or(first))?;
+    let spare = tail.verify_spare(last.unwrap_or(start.segment))?;
 
     // The previous process may have died between a rename and the directory sync.
     directory.sync()?;
@@ -40,8 +52,19 @@ pub(super) fn recover(directory: &Directory) -> Result<(Segment, Option<Segment>
     let tail = tail.repair()?;
     let spare = spare.map(|spare| spare.open_for_writing()).transpose()?;
     directory.remove(|name| name == name.temporary())?;
-    directory.remove_segments_before(first)?;
-    Ok((tail, spare, Recovered { snapshot, frames, torn_bytes }))
+    directory.remove_segments_before(start.segment)?;
+    Ok(Repaired { start, tail, spare, recovered: Recovered { snapshot, frames: Vec::new(), torn_bytes } })
+}
+
+/// Reads the frames of a repaired log again. They must end at `end`, as they did during recovery.
+#[cfg(feature = "drive")]
+pub(super) fn read_again(
+    directory: &Directory,
+    (start, end): (Position, Position),
+    take: &mut dyn FnMut(&[u8]),
+) -> Result<(), Error> {
+    let (_, tail) = Reader::open_at(directory, start)?.read_segments(take)?;
+    if tail.at == end { Ok(()) } else { Err(tail.corrupt(Damage::Checksum)) }
 }
 
 /// A cursor over the contents of a segment.
@@ -84,8 +107,18 @@ impl<'a> Reader<'a> {
         Ok(Self { at, durable: at.offset, ..reader })
     }
 
-    /// Collects payloads up to the first invalid frame. Returns the start of the next segment if this one is sealed.
-    fn read_frames(&mut self, payloads: &mut Vec<Vec<u8>>) -> Option<Position> {
+    /// Reads all valid frames from here on. Returns the last sealed segment, if there is one, and the unsealed one.
+    fn read_segments(mut self, take: &mut dyn FnMut(&[u8])) -> Result<(Option<Self>, Self), Error> {
+        let mut sealed = None;
+        while let Some(next) = self.read_frames(take) {
+            let next = Self::open_at(self.directory, next)?;
+            sealed = Some(std::mem::replace(&mut self, next));
+        }
+        Ok((sealed, self))
+    }
+
+    /// Reads payloads up to the first invalid frame. Returns the start of the next segment if this one is sealed.
+    fn read_frames(&mut self, take: &mut dyn FnMut(&[u8])) -> Option<Position> {
         loop {
             let mut frame = Frame::decode(&self.bytes, self.at)?;
             let mut is_intact = frame.is_intact();
@@ -99,11 +132,11 @@ impl<'a> Reader<'a> {
                 let salt = frame.payload.get_u64_le();
                 return Some(Position { segment: self.at.segment + 1, salt, offset: FILE_HEADER_BYTES });
             }
-            let mut payload = frame.payload.to_vec();
+            let mut payload = Cow::from(frame.payload);
             if self.table.is_some() {
-                stale::mask(&mut payload, self.at.salt);
+                stale::mask(payload.to_mut(), self.at.salt);
             }
-            payloads.push(payload);
+            take(&payload);
         }
     }
 

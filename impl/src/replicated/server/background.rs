@@ -9,7 +9,7 @@
 //! behind its log. For the same reason, a follower with a long log to apply withholds most of the leader's commit
 //! index, and gives it to its log in steps.
 
-use super::{ProposalOf, Server};
+use super::{Config, ProposalOf, Server};
 use crate::replicated::{Bytes, ReplicatedLog, SnapshotStorage, StateMachine, Status, Task, discard, encode_snapshot};
 use proofmark_core::{Core, Effects, Input, NodeId, Time};
 use std::any::Any;
@@ -67,6 +67,8 @@ pub(super) struct Snapshots<S> {
     incoming: Incoming<S>,
     /// The index up to which entries are known to be committed. The log may not have been told yet.
     withheld_commit: u64,
+    /// The last index of the recovered log, if that was long enough to be compacted. Otherwise it is 0.
+    backlog: u64,
     /// Whether a task that does nothing is under way.
     is_waking: bool,
 }
@@ -94,6 +96,49 @@ enum Incoming<S> {
 type Storage<'a, L> = dyn SnapshotStorage<<L as Core>::Message, <L as Core>::Record> + 'a;
 
 impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
+    /// Returns whether the state machine and the configuration allow placeholders. A server that takes snapshots by
+    /// itself writes them as records, so its log must hold none.
+    pub(super) fn keeps_clones(config: &Config<L::Config>) -> bool {
+        S::CLONES_CHEAPLY && config.snapshot_every == u64::MAX
+    }
+
+    /// Replaces the snapshot in a checkpoint by a placeholder, if that is allowed. Returns its index and its state.
+    pub(super) fn take_snapshot(config: &Config<L::Config>, checkpoint: &mut [L::Record]) -> Option<(u64, S)> {
+        let (mut log, _) = Self::keeps_clones(config).then(|| L::recover(&config.log, checkpoint))?;
+        let storage = log.snapshot_storage()?;
+        let (index, snapshot) = Some(storage.current()).filter(|(index, _)| *index > 0)?;
+        storage.fill()(checkpoint, &Bytes::new());
+        Some((index, super::decode(snapshot)))
+    }
+
+    /// Sets the state machine from which the server continues if the log restores a snapshot with this index.
+    pub(super) fn set_decoded(&mut self, decoded: Option<(u64, S)>) {
+        if let Some(snapshots) = &mut self.snapshots {
+            snapshots.incoming = decoded.map_or(Incoming::None, |(index, machine)| Incoming::Decoded(index, machine));
+        }
+    }
+
+    /// Notes whether the log that was just recovered is long.
+    pub(super) fn find_backlog(&mut self) {
+        let last = self.log.status().last_index;
+        if let Some((snapshots, storage)) = self.snapshots()
+            && memory::<L>(storage, storage.current().0, last) >= TRIM_BYTES
+        {
+            snapshots.backlog = last;
+        }
+    }
+
+    /// Compacts the recovered log while it is applied, so that only its end remains after the step. A single compaction
+    /// would keep all entries and the old state, or else none of the entries that a follower may still lack.
+    pub(super) fn trim_backlog(&mut self, effects: &mut Effects<Self>) {
+        let (saved, applied) = (self.saved, self.applied);
+        let Some((snapshots, storage)) = self.snapshots() else { return };
+        if !snapshots.keeps_log && memory::<L>(storage, saved, applied) >= TRIM_BYTES {
+            // A compaction does not read the clock.
+            self.trim(Time::default(), effects);
+        }
+    }
+
     /// Returns a task that returns the records of a checkpoint as of now, unless snapshots are taken in the foreground.
     pub(super) fn checkpoint_task(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Vec<L::Record>>> {
         let (snapshots, storage) = self.snapshots()?;
@@ -288,6 +333,10 @@ impl<S: StateMachine> Snapshots<S> {
         self.keeps_log
     }
 
+    pub(super) fn backlog(&self) -> u64 {
+        self.backlog
+    }
+
     /// Returns a task that does nothing, unless one is under way.
     fn wake<M>(&mut self) -> Option<Task<Prepared<M>>> {
         if std::mem::replace(&mut self.is_waking, true) {
@@ -300,7 +349,7 @@ impl<S: StateMachine> Snapshots<S> {
     pub(super) fn restore(&mut self, index: u64, snapshot: &[u8]) -> S {
         let machine = match std::mem::replace(&mut self.incoming, Incoming::Installed) {
             Incoming::Decoded(decoded, machine) if decoded == index => machine,
-            // The server is recovering, or the snapshot has only one part.
+            // The snapshot has only one part, or was not decoded before the recovery.
             other => {
                 self.incoming = other;
                 super::decode(snapshot)
