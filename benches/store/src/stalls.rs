@@ -109,8 +109,16 @@ impl Run<'_> {
         // The nodes free the keys after they have answered.
         sleep(Duration::from_secs(5)).await;
         self.add("longest pause, milliseconds", self.nodes.highest(Nodes::longest_pause)?.max(pause).max(first_pause));
-        self.add("peak memory of a node, MiB", self.nodes.highest(Nodes::peak_memory)?.max(peak).max(first_peak));
-        self.add("new terms", (self.client.member_list().await?.log.term - self.term) as f64);
+        let peak = peak.max(self.nodes.highest(Nodes::peak_memory)?).max(first_peak);
+        let terms = self.new_terms().await?;
+        self.add("new terms", terms as f64);
+
+        // The checkpoints normally still have the keys, and the logs end with their deletion.
+        (0..nodes::COUNT).for_each(|index| self.nodes.kill(index));
+        self.phase("restart all", async |run| run.start_all_again().await).await?;
+        self.add("longest pause at a restart of all, milliseconds", self.nodes.highest(Nodes::longest_pause)?);
+        self.add("new terms at a restart of all", (self.new_terms().await? - terms) as f64);
+        self.add("peak memory of a node, MiB", self.nodes.highest(Nodes::peak_memory)?.max(peak));
         Ok(self.figures)
     }
 
@@ -120,7 +128,7 @@ impl Run<'_> {
         phase(self).await.with_context(|| format!("cannot {name}"))?;
         let seconds = start.elapsed().as_secs_f64();
         let (pauses, peaks) = (self.nodes.each(Nodes::longest_pause)?, self.nodes.each(Nodes::peak_memory)?);
-        let terms = self.client.member_list().await?.log.term - self.term;
+        let terms = self.new_terms().await?;
         eprintln!("  {name}: {seconds:.2} s; so far pauses of {pauses:.0?} ms, {peaks:.0?} MiB, {terms} new terms");
         self.add(&format!("{name}, seconds"), seconds);
         Ok(())
@@ -148,16 +156,38 @@ impl Run<'_> {
         tasks.join_all().await.into_iter().collect()
     }
 
+    /// Writes one key, and returns the new revision.
+    async fn touch(&self) -> Result<u64> {
+        Ok(self.client.put(format!("{:016x}", 0), "").await?)
+    }
+
+    async fn new_terms(&self) -> Result<u64> {
+        Ok(self.client.member_list().await?.log.term - self.term)
+    }
+
     async fn follower(&self) -> Result<usize> {
         let leader = self.client.member_list().await?.log.leader.context("no node leads")?;
         Ok((leader.index() + 1) % nodes::COUNT)
     }
 
-    /// Starts a node, and waits until it has the latest revision and the leader knows that.
     async fn start_again(&mut self, index: usize) -> Result<()> {
-        let (revision, start) = (self.client.put(format!("{:016x}", 0), "").await?, Instant::now());
+        let revision = self.touch().await?;
         self.nodes.spawn(index)?;
-        let node = self.nodes.client(index..=index);
+        self.await_revision(index, revision).await
+    }
+
+    async fn start_all_again(&mut self) -> Result<()> {
+        (0..nodes::COUNT).try_for_each(|index| self.nodes.spawn(index))?;
+        let revision = self.touch().await?;
+        for index in 0..nodes::COUNT {
+            self.await_revision(index, revision).await?;
+        }
+        Ok(())
+    }
+
+    /// Waits until a node has a revision, and the leader knows that all nodes have its log.
+    async fn await_revision(&self, index: usize, revision: u64) -> Result<()> {
+        let (node, start) = (self.nodes.client(index..=index), Instant::now());
         loop {
             interrupt::check()?;
             if node.status().await.is_ok_and(|status| status.revision >= revision) {

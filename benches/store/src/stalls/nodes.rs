@@ -61,7 +61,7 @@ impl Nodes {
         Client::new(indexes.map(|index| self.addresses[index].to_string()), options)
     }
 
-    /// Runs `kv snapshot save`, and deletes its file.
+    /// Runs `kv snapshot save`. Its file stays, since deleting it would delay the syncs of the nodes.
     pub async fn save_snapshot(&self) -> Result<()> {
         let endpoints: Vec<_> = self.addresses[..COUNT].iter().map(ToString::to_string).collect();
         let (mut command, file) = (Command::new(&self.program), self.directory.path().join("snapshot"));
@@ -71,7 +71,7 @@ impl Nodes {
             interrupt::check()?;
             if let Some(status) = process.0.try_wait()? {
                 ensure!(status.success(), "{status}: {}", fs::read_to_string(self.log("save"))?);
-                return Ok(fs::remove_file(file)?);
+                return Ok(());
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
