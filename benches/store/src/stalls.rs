@@ -165,7 +165,9 @@ impl Run<'_> {
         Ok(self.client.member_list().await?.log.term - self.term)
     }
 
+    /// Returns a follower to kill, once all nodes have caught up. One that is installing a snapshot is in no quorum.
     async fn follower(&self) -> Result<usize> {
+        self.await_all().await?;
         let leader = self.client.member_list().await?.log.leader.context("no node leads")?;
         Ok((leader.index() + 1) % nodes::COUNT)
     }
@@ -178,6 +180,10 @@ impl Run<'_> {
 
     async fn start_all_again(&mut self) -> Result<()> {
         (0..nodes::COUNT).try_for_each(|index| self.nodes.spawn(index))?;
+        self.await_all().await
+    }
+
+    async fn await_all(&self) -> Result<()> {
         let revision = self.touch().await?;
         for index in 0..nodes::COUNT {
             self.await_revision(index, revision).await?;
