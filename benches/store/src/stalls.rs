@@ -54,6 +54,8 @@ struct Run<'a> {
     keys: u64,
     /// The term of the first leader.
     term: u64,
+    /// The divisor that turns a reported term into a count of elections.
+    term_unit: u64,
     /// The names and values of the metrics so far.
     figures: Vec<(String, f64)>,
 }
@@ -77,8 +79,10 @@ fn run_once(options: &Options, quota: u64, values: Values) -> Result<Vec<(String
     let mut nodes = Nodes::start(&options.server, flags.into(), &options.directory)?;
     let result = load::runtime()?.block_on(async {
         let (client, keys) = (nodes.client(0..nodes::COUNT), (quota << 20) / (values.bytes() + KEY_BYTES));
-        let term = client.member_list().await?.log.term;
-        Run { nodes: &mut nodes, client, values, keys, term, figures: Vec::new() }.measure().await
+        // The term of Multi-Paxos is a ballot, whose last five digits name the proposer.
+        let term_unit = if options.protocol == "paxos" { 100_000 } else { 1 };
+        let term = client.member_list().await?.log.term / term_unit;
+        Run { nodes: &mut nodes, client, values, keys, term, term_unit, figures: Vec::new() }.measure().await
     });
     result.with_context(|| format!("the run failed; the logs of its nodes end with:\n{}cause", nodes.logs()))
 }
@@ -162,7 +166,7 @@ impl Run<'_> {
     }
 
     async fn new_terms(&self) -> Result<u64> {
-        Ok(self.client.member_list().await?.log.term - self.term)
+        Ok(self.client.member_list().await?.log.term / self.term_unit - self.term)
     }
 
     /// Returns a follower to kill, once all nodes have caught up. One that is installing a snapshot is in no quorum.
