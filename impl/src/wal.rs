@@ -42,6 +42,7 @@ pub mod testing;
 
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 pub use bug::Bug;
 pub use error::{Damage, Error};
@@ -151,7 +152,10 @@ impl Wal {
 
     /// Seals and syncs the current segment, and continues in one with at least `room` free bytes.
     fn change_segment(&mut self, room: usize) -> Result<(), Error> {
-        let next = self.spare.take(room)?;
+        self.directory.is_segment_awaited.store(true, Ordering::Relaxed);
+        let next = self.spare.take(room);
+        self.directory.is_segment_awaited.store(false, Ordering::Relaxed);
+        let next = next?;
         self.tail.seal(&next);
         self.tail.sync(&self.directory)?;
         self.tail = next;

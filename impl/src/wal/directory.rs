@@ -2,7 +2,7 @@
 
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
@@ -19,6 +19,8 @@ pub(super) struct Directory {
     pub segment_bytes: usize,
     pub planted: Planted<Bug>,
     pub has_snapshot_writer: AtomicBool,
+    /// Whether an append waits for the next segment.
+    pub is_segment_awaited: AtomicBool,
     pub pool: Pool,
     path: PathBuf,
     poison: OnceLock<Error>,
@@ -45,6 +47,7 @@ impl Directory {
             segment_bytes: segment_bytes.clamp(MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES) as usize,
             planted,
             has_snapshot_writer: AtomicBool::new(false),
+            is_segment_awaited: AtomicBool::new(false),
             pool: Pool::default(),
             path: path.into(),
             poison: OnceLock::new(),
@@ -119,7 +122,9 @@ impl Directory {
         let temporary = self.path(name.temporary());
         let mut file = self.file_system.create(&temporary)?;
         file.write(0, &header.encode(name))?;
-        let mut out = BulkWriter { file: file.as_mut(), written: FILE_HEADER_BYTES, synced: 0, error: None };
+        let is_awaited = name.segment().map(|_| &self.is_segment_awaited);
+        let mut out =
+            BulkWriter { file: file.as_mut(), is_awaited, written: FILE_HEADER_BYTES, synced: 0, error: None };
         let result = body(&mut out);
         out.error.map_or(result, Err)?;
         assert_eq!(out.written, header.file_bytes);
@@ -176,6 +181,8 @@ impl Directory {
 /// Appends to a new file, with a sync after every [`BULK_SYNC_BYTES`].
 struct BulkWriter<'a> {
     file: &'a mut dyn File,
+    /// Whether an append waits for this file. Its syncs would then only lengthen that wait, so they are left out.
+    is_awaited: Option<&'a AtomicBool>,
     written: usize,
     synced: usize,
     /// The first error. The file is not touched after it, and an encoder cannot hide its cause.
@@ -184,7 +191,8 @@ struct BulkWriter<'a> {
 
 impl BulkWriter<'_> {
     fn append(&mut self, chunk: &[u8]) -> io::Result<()> {
-        if self.written - self.synced >= BULK_SYNC_BYTES {
+        let is_awaited = self.is_awaited.is_some_and(|is_awaited| is_awaited.load(Ordering::Relaxed));
+        if self.written - self.synced >= BULK_SYNC_BYTES && !is_awaited {
             self.file.sync()?;
             self.synced = self.written;
         }

@@ -66,6 +66,20 @@ fn a_replaced_snapshot_is_freed_in_steps_unless_it_has_another_name() {
 }
 
 #[test]
+fn a_segment_that_an_append_waits_for_is_synced_only_once() {
+    let disk = SimulatedDisk::new(0);
+    let (mut wal, _) = open(&disk).unwrap();
+    let mut operations = |bytes| {
+        let before = disk.operations();
+        write_group(&mut wal, &[&vec![1; bytes]]);
+        disk.operations() - before
+    };
+    // Each frame needs a larger segment, whose zeros are written in pieces of 64 KiB.
+    let small = operations(64 << 10);
+    assert_eq!(operations(17 * (64 << 10)), small + 16);
+}
+
+#[test]
 fn a_group_costs_one_write_and_one_sync_even_at_a_segment_change() {
     let disk = SimulatedDisk::new(0);
     let (mut wal, _) = open(&disk).unwrap();
