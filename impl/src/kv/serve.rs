@@ -139,6 +139,8 @@ fn boxed(options: ServeOptions, stop: Boxed<()>) -> Boxed<Result<(), ServeError>
 async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeError> {
     options.validate().map_err(ServeError::Settings)?;
     let (directory, settings) = (options.directory.clone(), options.wal.clone());
+    // Recovery can take half a minute.
+    tracing::info!("opening {}", directory.display());
     let opened = host::blocking(move || Storage::open(&directory, settings)).await?;
     match &opened {
         Opened::Used(storage) => options.adopt(storage.identity()),

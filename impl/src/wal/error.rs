@@ -40,7 +40,7 @@ pub enum Error {
         damage: Damage,
     },
     /// A segment is missing, and no snapshot covers it.
-    #[error("{path} is missing and no snapshot covers it; the log cannot be repaired, so replace this node")]
+    #[error("{path} is missing, or the snapshot.wal that covers it; the log cannot be repaired, so replace this node")]
     Missing {
         /// Missing segment.
         path: PathBuf,
