@@ -59,7 +59,7 @@ impl fmt::Display for Property {
 }
 
 /// Bugs with the property that [`check`] must report for each. The length is part of the released type, so
-/// [`Bug::OldSnapshotFreedEarly`] is not among them. `proofmark mutants kv.wal` runs all bugs.
+/// [`Bug::OldSnapshotFreedEarly`] is not among them. `proofmark mutants kv` runs all bugs.
 pub const MUTANTS: [(Bug, Property); 9] = [
     (Bug::NoSync, Property::Durability),
     (Bug::NoDirectorySync, Property::Durability),
