@@ -8,6 +8,7 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::{ValueEnum, value_parser};
 use nodes::Nodes;
 use proofmark_impl::kv::{Client, KeyRange, Op, OpResult, RangeOp};
+use proofmark_impl::paxos::Ballot;
 use proofmark_impl::replicated::Bytes;
 use proofmark_measurement::{Measurement, json};
 use std::num::NonZeroUsize;
@@ -54,8 +55,8 @@ struct Run<'a> {
     keys: u64,
     /// The term of the first leader.
     term: u64,
-    /// The divisor that turns a reported term into a count of elections.
-    term_unit: u64,
+    /// Turns a reported term into a count of elections.
+    round_of: fn(u64) -> u64,
     /// The names and values of the metrics so far.
     figures: Vec<(String, f64)>,
 }
@@ -79,10 +80,10 @@ fn run_once(options: &Options, quota: u64, values: Values) -> Result<Vec<(String
     let mut nodes = Nodes::start(&options.server, flags.into(), &options.directory)?;
     let result = load::runtime()?.block_on(async {
         let (client, keys) = (nodes.client(0..nodes::COUNT), (quota << 20) / (values.bytes() + KEY_BYTES));
-        // The term of Multi-Paxos is a ballot, whose last five digits name the proposer.
-        let term_unit = if options.protocol == "paxos" { 100_000 } else { 1 };
-        let term = client.member_list().await?.log.term / term_unit;
-        Run { nodes: &mut nodes, client, values, keys, term, term_unit, figures: Vec::new() }.measure().await
+        let round_of: fn(u64) -> u64 =
+            if options.protocol == "paxos" { |term| Ballot::from_number(term).round() } else { |term| term };
+        let term = round_of(client.member_list().await?.log.term);
+        Run { nodes: &mut nodes, client, values, keys, term, round_of, figures: Vec::new() }.measure().await
     });
     result.with_context(|| format!("the run failed; the logs of its nodes end with:\n{}cause", nodes.logs()))
 }
@@ -166,7 +167,7 @@ impl Run<'_> {
     }
 
     async fn new_terms(&self) -> Result<u64> {
-        Ok(self.client.member_list().await?.log.term / self.term_unit - self.term)
+        Ok((self.round_of)(self.client.member_list().await?.log.term) - self.term)
     }
 
     /// Returns a follower to kill, once all nodes have caught up. One that is installing a snapshot is in no quorum.

@@ -32,6 +32,11 @@ impl Ballot {
     pub fn number(self) -> u64 {
         self.0
     }
+
+    /// Returns the ballot with this [number](Self::number).
+    pub fn from_number(number: u64) -> Self {
+        Self(number)
+    }
 }
 
 impl fmt::Debug for Ballot {
