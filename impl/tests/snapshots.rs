@@ -68,6 +68,8 @@ impl Protocol for Paxos<Proposal<Bytes>> {
 /// Three servers with instant disks and messages. Tasks run only when a test says so.
 struct Cluster<L: Protocol> {
     nodes: [Server<L, Sizes>; 3],
+    /// The records of all steps, without checkpoints.
+    disks: [Vec<L::Record>; 3],
     tasks: [VecDeque<Task<Prepared<L::Message>>>; 3],
     leader: usize,
     is_cut_off: bool,
@@ -82,6 +84,7 @@ impl<L: Protocol> Cluster<L> {
         let nodes = [0, 1, 2].map(|id| Server::recover(&config::<L>(id), &[]).0);
         let mut cluster = Self {
             nodes,
+            disks: Default::default(),
             tasks: Default::default(),
             leader: 0,
             is_cut_off: true,
@@ -95,6 +98,15 @@ impl<L: Protocol> Cluster<L> {
             drop(cluster.step(at, Server::begin_checkpoint));
             assert_eq!(cluster.nodes[at].log().start(), cluster.nodes[at].status().commit_index);
         }
+        cluster
+    }
+
+    /// Returns a cluster in which [`LATE`] has installed a snapshot and lacks nothing.
+    fn caught_up() -> Self {
+        let mut cluster = Self::new();
+        cluster.send_snapshot();
+        assert!(cluster.run_task(LATE).is_some());
+        cluster.assert_caught_up();
         cluster
     }
 
@@ -146,6 +158,7 @@ impl<L: Protocol> Cluster<L> {
         let result = step(&mut self.nodes[at], self.now, &mut effects);
         let mut queue = VecDeque::from([(NodeId(at as u16), effects)]);
         while let Some((from, effects)) = queue.pop_front() {
+            self.disks[from.index()].extend_from_slice(effects.records());
             for output in effects.release(&mut MemoryLog::new()).unwrap() {
                 let Output::Send { to, mut message } = output else { continue };
                 if !(self.is_cut_off && [from.index(), to.index()].contains(&LATE)) {
@@ -317,10 +330,7 @@ fn a_later_snapshot_in_the_log_replaces_that_of_the_checkpoint<L: Protocol>() {
 
 with_each_protocol!(a_leader_keeps_only_the_end_of_a_long_recovered_log_for_a_late_follower);
 fn a_leader_keeps_only_the_end_of_a_long_recovered_log_for_a_late_follower<L: Protocol>() {
-    let (mut cluster, large) = (Cluster::<L>::new(), Bytes::from(vec![0; 40 << 20]));
-    cluster.send_snapshot();
-    assert!(cluster.run_task(LATE).is_some());
-    cluster.assert_caught_up();
+    let (mut cluster, large) = (Cluster::<L>::caught_up(), Bytes::from(vec![0; 40 << 20]));
     let start = cluster.nodes[0].status().commit_index;
     let snapshot = postcard::to_allocvec(cluster.nodes[0].machine()).unwrap();
     (0..9).for_each(|_| cluster.write(&large));
@@ -334,6 +344,38 @@ fn a_leader_keeps_only_the_end_of_a_long_recovered_log_for_a_late_follower<L: Pr
     assert_eq!(cluster.nodes[0].log().start(), start + 8);
 
     cluster.is_cut_off = false;
+    cluster.assert_caught_up();
+}
+
+with_each_protocol!(a_new_leader_keeps_its_latest_entries_for_a_follower_that_has_not_answered);
+fn a_new_leader_keeps_its_latest_entries_for_a_follower_that_has_not_answered<L: Protocol>() {
+    let (mut cluster, mut limits) = (Cluster::<L>::caught_up(), Limits::default());
+    limits.keep_entries = 3;
+    let config = Config { log: L::configure(NodeId(1), limits), ..config::<L>(1) };
+    cluster.nodes[1] = Server::recover(&config, &cluster.disks[1]).0;
+    cluster.heartbeat();
+
+    (cluster.leader, cluster.is_cut_off) = (1, true);
+    cluster.take(1, Input::Fired(L::ELECTION));
+    cluster.write(&"later".into());
+    drop(cluster.step(1, Server::begin_checkpoint));
+    cluster.is_cut_off = false;
+    cluster.assert_caught_up();
+}
+
+with_each_protocol!(followers_need_no_snapshot_after_an_idle_cluster_restarts);
+fn followers_need_no_snapshot_after_an_idle_cluster_restarts<L: Protocol>() {
+    let mut cluster = Cluster::<L>::caught_up();
+    cluster.write(&"last".into());
+    (0..2).for_each(|_| cluster.heartbeat());
+    let disks = cluster.disks.clone();
+    (0..2).for_each(|_| cluster.heartbeat());
+    assert_eq!(cluster.disks, disks, "an idle cluster keeps writing");
+
+    cluster.disks[0] = cluster.step(0, Server::begin_checkpoint)();
+    cluster.nodes = [0, 1, 2].map(|id| Server::recover(&config::<L>(id), &cluster.disks[usize::from(id)]).0);
+    cluster.take(0, Input::Fired(L::ELECTION));
+    cluster.write(&"later".into());
     cluster.assert_caught_up();
 }
 

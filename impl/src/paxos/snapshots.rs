@@ -30,14 +30,16 @@ impl<C: Part> Paxos<C> {
         self.deferred.get_or_insert((slot, bytes));
     }
 
-    /// Whether a member that is not too far behind lacks a slot. Only a leader can rule that out.
+    /// Whether a member that is not too far behind lacks a slot. Only a leader can rule that out. A member that has
+    /// acknowledged nothing yet may have all slots before the next one that it is sent.
     fn is_needed_by_follower(&self, slot: u64) -> bool {
         let (limits, last) = (&self.config.limits, self.log.accepted());
         let needs = |has: u64| {
             has < slot && last - has <= limits.keep_entries && self.log.bytes(has, last) <= limits.keep_bytes
         };
+        let has = |peer: &Progress| if peer.accepted == 0 { peer.sent.min(slot - 1) } else { peer.accepted };
         match &self.role {
-            Role::Leader(leader) => leader.progress.iter().any(|peer| needs(peer.accepted.max(self.log.start()))),
+            Role::Leader(leader) => leader.progress.iter().any(|peer| needs(has(peer).max(self.log.start()))),
             _ => needs(slot - 1),
         }
     }
@@ -164,5 +166,11 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Paxos<C> {
                 }
             }
         }
+    }
+
+    /// A new ballot voids the votes that are not known to be chosen, so a leader that has trimmed their slots would
+    /// have to send its snapshot.
+    fn commit_record(&self) -> Option<Record<C>> {
+        Some(self.log.promise_record())
     }
 }

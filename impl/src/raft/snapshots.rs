@@ -4,7 +4,8 @@
 //! lost. Heartbeats go on meanwhile: the follower's answers tell the leader whether it still lacks the snapshot.
 
 use super::replication::SendIf;
-use super::{Batch, Bug, Bytes, IndexedMembership, Message, Outbox, ProgressState, Raft, Record, Reply, Role, Stamp};
+use super::{Batch, Bug, Bytes, IndexedMembership, Message, Outbox, Progress, ProgressState};
+use super::{Raft, Record, Reply, Role, Stamp};
 use crate::replicated::{Assembly, Parts, SnapshotStorage, discard};
 use proofmark_core::{NodeId, Part};
 use std::ops::Range;
@@ -50,7 +51,8 @@ impl<C: Part> Raft<C> {
     }
 
     /// Whether a follower that is not too far behind needs the entry at `index`. One that gets the current snapshot
-    /// needs all entries after it. A server that does not lead may soon, and must assume that there is such a follower.
+    /// needs all entries after it. One that has acknowledged nothing yet may have all before its next entry. A server
+    /// that does not lead may soon, and must assume that there is such a follower.
     fn is_needed_by_follower(&self, index: u64) -> bool {
         let (limits, last) = (&self.config.limits, self.log.last());
         let needs = |has: u64| {
@@ -58,8 +60,9 @@ impl<C: Part> Raft<C> {
                 && last.saturating_sub(has) <= limits.keep_entries
                 && self.log.bytes(has, last) <= limits.keep_bytes
         };
+        let has = |peer: &Progress| if peer.matched == 0 { peer.next.clamp(1, index) - 1 } else { peer.matched };
         match &self.role {
-            Role::Leader(progress) => progress.iter().any(|peer| needs(peer.matched.max(self.log.start()))),
+            Role::Leader(progress) => progress.iter().any(|peer| needs(has(peer).max(self.log.start()))),
             _ => needs(index - 1),
         }
     }

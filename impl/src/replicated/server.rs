@@ -285,7 +285,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
             queries: BTreeMap::new(),
         };
         let mut all = Effects::none();
-        server.find_backlog();
+        server.inspect_recovered();
         server.set_decoded(decoded);
         server.carry_out(effects, &mut all);
         server.set_decoded(None);

@@ -69,7 +69,8 @@ pub trait Service:
     }
 
     /// Compacts the log in memory if it has grown, and returns a task if a follower needs a snapshot. Call it about ten
-    /// times a second and after each task, while no write is in flight. It also applies the next part of a long log.
+    /// times a second and after each task, while no write is in flight. It also applies the next part of a long log,
+    /// and may write a record with the commit index.
     fn maintain(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Prepared<Self::Message>>> {
         let _ = (now, effects);
         None

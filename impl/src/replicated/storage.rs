@@ -1,5 +1,5 @@
 //! Access to the snapshots in a log's memory, so that a server can encode and decode them in the background, and
-//! to the commit index in its messages, so that a server can apply a long log in several steps.
+//! to its commit index, so that a server can store it and apply a long log in several steps.
 
 use super::Bytes;
 use proofmark_core::NodeId;
@@ -33,6 +33,12 @@ pub trait SnapshotStorage<M, R> {
 
     /// Returns a function that sets the bytes of the snapshot in the records of a checkpoint.
     fn fill(&self) -> fn(&mut [R], &Bytes);
+
+    /// Returns a record that stores the commit index, if followers need that to keep their entries after a restart.
+    /// It must be one that a checkpoint would have too. By default there is none.
+    fn commit_record(&self) -> Option<R> {
+        None
+    }
 
     /// Lowers the commit index in a message that would commit more than `entries` of those that the log already has.
     /// Returns the index up to which those are committed. By default it does nothing.

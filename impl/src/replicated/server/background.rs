@@ -69,6 +69,10 @@ pub(super) struct Snapshots<S> {
     withheld_commit: u64,
     /// The last index of the recovered log, if that was long enough to be compacted. Otherwise it is 0.
     backlog: u64,
+    /// The commit index at the last call of `maintain`.
+    last_commit: u64,
+    /// A commit index that needs no further record.
+    stored_commit: u64,
     /// Whether a task that does nothing is under way.
     is_waking: bool,
 }
@@ -118,13 +122,13 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         }
     }
 
-    /// Notes whether the log that was just recovered is long.
-    pub(super) fn find_backlog(&mut self) {
-        let last = self.log.status().last_index;
-        if let Some((snapshots, storage)) = self.snapshots()
-            && memory::<L>(storage, storage.current().0, last) >= TRIM_BYTES
-        {
-            snapshots.backlog = last;
+    /// Notes the commit index of the log that was just recovered, and whether that log is long.
+    pub(super) fn inspect_recovered(&mut self) {
+        let Status { last_index, commit_index, .. } = self.log.status();
+        let Some((snapshots, storage)) = self.snapshots() else { return };
+        snapshots.stored_commit = commit_index;
+        if memory::<L>(storage, storage.current().0, last_index) >= TRIM_BYTES {
+            snapshots.backlog = last_index;
         }
     }
 
@@ -160,8 +164,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         }))
     }
 
-    /// Compacts the log if it has grown enough, frees a snapshot that no follower needs, and returns a task that
-    /// encodes one that is needed.
+    /// Stores the commit index of an idle log, compacts one that has grown enough, frees a snapshot that no follower
+    /// needs, and returns a task that encodes one that is needed.
     pub(super) fn maintain_snapshots(
         &mut self,
         now: Time,
@@ -172,6 +176,11 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         }
         let (status, saved, applied) = (self.log.status(), self.saved, self.applied);
         let (snapshots, storage) = self.snapshots()?;
+        if snapshots.has_become_idle(applied)
+            && let Some(record) = storage.commit_record()
+        {
+            effects.push_record(record);
+        }
         snapshots.update_receivers::<L>(now, &status, storage);
         let has_grown = memory::<L>(storage, saved, applied) >= TRIM_BYTES || applied - saved >= TRIM_ENTRIES;
         if !snapshots.keeps_log && has_grown {
@@ -335,6 +344,13 @@ impl<S: StateMachine> Snapshots<S> {
 
     pub(super) fn backlog(&self) -> u64 {
         self.backlog
+    }
+
+    /// Returns true once for each commit index that stays the same between two calls. Under load, the records of later
+    /// entries store it.
+    fn has_become_idle(&mut self, commit: u64) -> bool {
+        std::mem::replace(&mut self.last_commit, commit) == commit
+            && std::mem::replace(&mut self.stored_commit, commit) < commit
     }
 
     /// Returns a task that does nothing, unless one is under way.
