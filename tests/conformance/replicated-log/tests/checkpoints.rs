@@ -141,7 +141,7 @@ fn checkpoints_lose_nothing() {
 #[test]
 fn lost_commands_and_lost_promises_are_reported() {
     let why = on_raft(Planted::some(raft::Bug::OlderSnapshotRestored)).unwrap_err();
-    assert!(why.contains("after entry") && why.contains("the state is List("), "{why}");
+    assert!(why.contains("after entry") && why.contains("is absent instead of"), "{why}");
     let why = on_paxos(Planted::some(paxos::Bug::CheckpointDropsPromise)).unwrap_err();
     assert!(why.contains("`log.log.promised"), "{why}");
 }
