@@ -24,10 +24,19 @@ finish() {
 }
 trap finish EXIT
 
+# The second after which no step starts, if there is one, and the names of the steps that were left out for that.
+latest_start=
+declare -a left_out=()
+
 step() {
     current=$1
     local name=$1 begin=$SECONDS
     shift
+    if [ -n "$latest_start" ] && [ "$begin" -gt "$latest_start" ]; then
+        echo "== $name: NOT run, since no time remains"
+        left_out+=("$name")
+        return
+    fi
     echo "== $name: $*"
     "$@"
     echo "== $name: done in $((SECONDS - begin)) s"
@@ -83,7 +92,7 @@ on_page() {
     (cd "$page" && "$@")
 }
 
-# The committed page must be the one that its sources make.
+# The committed page must be the one that its sources make. This renews its files, so cargo then compiles them again.
 built_page() {
     on_page npm run build
     local changed
@@ -95,14 +104,11 @@ built_page() {
     fi
 }
 
-page() {
+# Checks the sources of the page, and tests the page that is built into the program.
+test_page() {
     step "install the browser" "$page/install"
     step "types and unit tests of the page" on_page npm run check
-    step "built page" built_page
-}
-
-browser_tests() {
-    PROOFMARK="$proofmark" on_page npm test
+    PROOFMARK="$proofmark" step "browser tests" on_page npm test
 }
 
 # Runs cargo in another workspace. Cargo locks its target directory, so those have their own.
