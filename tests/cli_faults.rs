@@ -2,12 +2,12 @@
 
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
-use std::io::{self, BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
-use std::{env, fs, thread};
+use std::{fs, thread};
 use tempfile::TempDir;
 
 /// Both nodes record that they have prepared. When one restarts, it records its crash and the action `restart`.
@@ -99,9 +99,7 @@ fn no_process_is_left_after_ctrl_c_or_sigkill() {
 /// Returns a directory with the test and a plan, unless Python is missing.
 fn directory(duration_ms: u64, faults: &str) -> Option<TempDir> {
     if !succeeds(&["python3", "-S", "-c", ""]) {
-        assert!(env::var_os("CI").is_none(), "python3 is missing");
-        // Tests that pass do not show what they print.
-        let _ = writeln!(io::stderr(), "not tested: python3 is missing");
+        proofmark_test_support::report_missing("python3");
         return None;
     }
     let here = tempfile::tempdir().unwrap();

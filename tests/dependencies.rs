@@ -9,6 +9,7 @@ use std::path::Path;
 /// a violation, so a new one is entered here before it is built.
 const RULE: &[Row] = &[
     Row { name: "proofmark-api", ours: &[], stateright: false },
+    Row { name: SUPPORT, ours: &[], stateright: false },
     Row { name: "proofmark-core", ours: &[], stateright: false },
     Row { name: "proofmark-ring", ours: &[], stateright: false },
     Row { name: "proofmark-ring-cli", ours: &["proofmark-ring", "proofmark-input"], stateright: false },
@@ -206,6 +207,9 @@ const RULE: &[Row] = &[
     Row { name: "tally", ours: &["proofmark-openraft"], stateright: false },
 ];
 
+/// The crate that all tests may import. It imports none of ours.
+const SUPPORT: &str = "proofmark-test-support";
+
 /// Packages that are workspaces of their own, with their directories.
 const ALONE: &[(&str, &str)] = &[
     ("proofmark-benches", "benches"),
@@ -255,6 +259,7 @@ fn violations(graph: &Graph) -> Vec<String> {
             let ours = import.starts_with("proofmark") || graph.contains_key(import);
             let allowed = match import.as_str() {
                 "stateright" => row.stateright,
+                SUPPORT => true,
                 _ if ours => row.ours.iter().any(|pattern| covers(pattern, import)),
                 _ => true,
             };

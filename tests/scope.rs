@@ -4,10 +4,7 @@ use proofmark_harness::registry::{ModelEntry, Registry, SystemEntry};
 use std::env;
 use std::sync::LazyLock;
 
-/// Returns whether `PROOFMARK_DEEP` is set, which asks for the slow and thorough form of each test.
-pub(crate) fn is_deep() -> bool {
-    env::var_os("PROOFMARK_DEEP").is_some()
-}
+pub(crate) use proofmark_test_support::is_deep;
 
 /// Returns the models and clusters that a test loops over: all, or those that `PROOFMARK_ONLY` names.
 pub(crate) fn rows(registry: &Registry) -> Vec<&ModelEntry> {

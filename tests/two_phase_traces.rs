@@ -23,10 +23,8 @@ fn an_early_commit_is_found_despite_hidden_steps() {
 /// The traces are the benchmarks of the repository `lbinria/TwoPhase` (MIT), and are not part of this one.
 #[test]
 fn tla_traces_of_a_java_program_get_their_verdicts() {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/traces/two-phase");
-    let Ok(expected) = std::fs::read_to_string(directory.join("expected.tsv")) else {
-        return eprintln!("skipped: other people's traces are not in {}", directory.display());
-    };
+    let Some(directory) = proofmark_test_support::public_data("traces/two-phase") else { return };
+    let expected = std::fs::read_to_string(directory.join("expected.tsv")).unwrap();
     let rows: Vec<Vec<_>> = expected.lines().skip(1).map(|row| row.split('\t').collect()).collect();
     assert!(!rows.is_empty());
     for row in rows {

@@ -1,7 +1,8 @@
 //! The things that tests need from the machine, and ways to run a test without them.
 
 use proofmark_faults::network::{Host, Network};
-use std::io::{self, Write};
+use proofmark_test_support::{report_missing, skip};
+use std::io;
 use std::process::Command;
 use std::sync::LazyLock;
 use std::{env, thread};
@@ -10,8 +11,7 @@ use std::{env, thread};
 pub(crate) fn has_python() -> bool {
     static WORKS: LazyLock<bool> = LazyLock::new(|| succeeds(&["python3", "-S", "-c", ""]));
     if !*WORKS {
-        assert!(env::var_os("CI").is_none(), "python3 is missing");
-        skip("python3 is missing");
+        report_missing("python3");
     }
     *WORKS
 }
@@ -49,9 +49,4 @@ pub(crate) fn is_after(wrapper: &[&str], script: &str) -> bool {
 
 fn succeeds(command: &[&str]) -> bool {
     Command::new(command[0]).args(&command[1..]).output().is_ok_and(|output| output.status.success())
-}
-
-/// Says that a test is incomplete. Tests that pass do not show what they print with `eprintln!`.
-fn skip(reason: &str) {
-    let _ = writeln!(io::stderr(), "not tested: {reason}");
 }

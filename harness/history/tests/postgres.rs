@@ -7,12 +7,12 @@ mod record;
 
 use proofmark_history::transactions::{Consistency, Workload, check};
 use proofmark_history::{Limits, RecordedHistory};
-use std::io::{self, Write};
+use proofmark_test_support::report_missing;
+use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::Command;
-use std::{env, fs};
 use tempfile::TempDir;
 
 #[test]
@@ -20,10 +20,7 @@ fn each_isolation_level_of_postgres_shows_its_anomalies() {
     let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
     let Some(programs) = versions.map(|version| version.path().join("bin")).find(|bin| bin.join("initdb").exists())
     else {
-        let missing = "PostgreSQL is missing; .ci/install-tools installs it";
-        assert!(env::var_os("CI").is_none(), "{missing}");
-        // Tests that pass do not show what they print.
-        return writeln!(io::stderr(), "not tested: {missing}").unwrap();
+        return report_missing("PostgreSQL");
     };
     let postgres = Postgres::start(programs);
     let record = |level| record::record(&|| postgres.psql(), level, 300).unwrap();

@@ -89,7 +89,10 @@ fn memory() {
 
 /// Measures Porcupine's test sets.
 fn porcupine(is_selected: &dyn Fn(&str) -> bool) {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/histories/porcupine");
+    let Some(public) = std::env::var_os("PROOFMARK_PUBLIC_DATA") else {
+        return Skipped::new(BENCH, "Porcupine's test sets: PROOFMARK_PUBLIC_DATA is not set").print();
+    };
+    let root = Path::new(&public).join("histories/porcupine");
     let Ok(expected) = std::fs::read_to_string(root.join("expected.tsv")) else {
         return Skipped::new(BENCH, &format!("Porcupine's test sets: {} is absent", root.display())).print();
     };

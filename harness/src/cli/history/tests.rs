@@ -149,13 +149,10 @@ fn json_and_github_locate_an_anomaly() {
     assert!(annotations.starts_with("::error file=skew.edn,line=4,title=violated"), "{annotations}");
 }
 
-/// The histories of Porcupine, Knossos and elle-cli are not ours, so they are read from beside the repository.
+/// The histories of Porcupine, Knossos and elle-cli are not ours, so they are not in the repository.
 #[test]
 fn public_histories_get_their_expected_verdicts() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/histories");
-    if !root.exists() {
-        return eprintln!("skipped: {} is absent", root.display());
-    }
+    let Some(root) = proofmark_test_support::public_data("histories") else { return };
     let mut count = 0;
     for tool in ["porcupine", "knossos", "elle-cli"] {
         for row in fs::read_to_string(root.join(tool).join("expected.tsv")).unwrap().lines().skip(1) {

@@ -1,7 +1,7 @@
 //! Programs, their ports, and waiting for them.
 
+use proofmark_test_support::report_missing;
 use std::fs::{self, File};
-use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -69,10 +69,7 @@ pub(crate) fn command(program: &str) -> Command {
 pub(crate) fn is_installed(name: &str, check: &[&str]) -> bool {
     let works = command(check[0]).args(&check[1..]).output().is_ok_and(|output| output.status.success());
     if !works {
-        let missing = format!("{name} is missing; .ci/install-tools installs it");
-        assert!(env::var_os("CI").is_none(), "{missing}");
-        // Tests that pass do not show what they print.
-        io::stderr().write_all(format!("not tested: {missing}\n").as_bytes()).unwrap();
+        report_missing(name);
     }
     works
 }

@@ -2,8 +2,8 @@
 
 use crate::cluster::{Cluster, assert_has, in_time, wait_until};
 use proofmark_impl::kv::Protocol;
+use proofmark_test_support::report_missing;
 use rustix::process::{Signal, geteuid};
-use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::{env, fs};
@@ -13,14 +13,6 @@ use tokio::process::Command;
 
 fn example(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("examples").join(name)
-}
-
-/// Reports a program that is missing, and fails in CI.
-pub(crate) fn report_missing(program: &str) {
-    let missing = format!("{program} is missing; .ci/install-tools installs it");
-    assert!(env::var_os("CI").is_none(), "{missing}");
-    // Tests that pass do not show what they print.
-    io::stderr().write_all(format!("not tested: {missing}\n").as_bytes()).unwrap();
 }
 
 #[tokio::test]

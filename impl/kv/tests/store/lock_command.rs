@@ -252,7 +252,7 @@ mod another_user {
     /// Only root can start processes of two users. CI has `sudo`, which `.ci/install-tools` needs too.
     async fn run_as_root() {
         if std::env::var_os("CI").is_none() {
-            return std::io::stderr().write_all(b"not tested: commands of another user need root\n").unwrap();
+            return proofmark_test_support::skip("commands of another user need root");
         }
         let mut sudo = Command::new("sudo");
         let output = sudo.arg("-n").arg(std::env::current_exe().unwrap()).arg("another_user").output().await.unwrap();

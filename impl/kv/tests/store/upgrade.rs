@@ -1,13 +1,12 @@
 //! A cluster of the last release is upgraded one node at a time, while clients write.
 
 use crate::cluster::{address, assert_has, patient, wait_for, wait_until};
-use crate::examples::report_missing;
 use crate::process::{Process, Shell};
 use proofmark_core::NodeId;
 use proofmark_impl::kv::*;
+use proofmark_test_support::{is_deep, report_missing, skip};
 use rustix::process::Signal;
 use std::collections::BTreeMap;
-use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -33,7 +32,7 @@ struct Load {
 
 with_each_protocol!(a_rolling_upgrade_loses_nothing);
 async fn a_rolling_upgrade_loses_nothing(protocol: Protocol) {
-    let Some(released) = released_program().await else { return };
+    let Some(released) = released_program() else { return };
     let mut nodes = Nodes::start(released, protocol).await;
     let load = Load::start(&nodes.addresses);
     load.continues().await;
@@ -85,20 +84,18 @@ async fn a_rolling_upgrade_loses_nothing(protocol: Protocol) {
     assert_has(&released.output(), "yes");
 }
 
-/// Returns the program of the release, or says why it is missing.
-async fn released_program() -> Option<PathBuf> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let program = root.join("target/released/proofmark-kv");
-    if program.exists() {
-        return Some(program);
+/// Returns the program of the release, or says why the test does not run.
+fn released_program() -> Option<PathBuf> {
+    if !is_deep() {
+        skip("the rolling upgrade needs a build of the release; `.ci/deep upgrade` runs it");
+        return None;
     }
-    let commit = Command::new("git").args(["cat-file", "-e", "23e537b^{commit}"]).current_dir(root).output().await;
-    if commit.is_ok_and(|output| output.status.success()) {
-        report_missing("the store of the last release");
-    } else {
-        io::stderr().write_all(b"not tested: the rolling upgrade needs a clone with commit 23e537b\n").unwrap();
+    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/released/proofmark-kv");
+    if !program.exists() {
+        report_missing("the store of the release");
+        return None;
     }
-    None
+    Some(program)
 }
 
 impl Nodes {

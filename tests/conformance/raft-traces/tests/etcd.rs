@@ -9,6 +9,7 @@ mod writer;
 use proofmark_conform::external_trace::{FileError, Input, Source, TraceResult, Traces};
 use proofmark_conform::outcome::Conformance;
 use proofmark_mapping_raft_traces::RaftTraces;
+use proofmark_test_support::{is_deep, public_data};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -67,21 +68,13 @@ fn own_runs() -> Vec<Trace> {
     traces_in(&own_folder(), "run-")
 }
 
-/// Returns the traces in `../shared/traces`, beside the repository. They are other people's, so they may be absent.
-fn shared_runs() -> Vec<Trace> {
-    let shared = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../../shared/traces");
-    let archive = shared.join("etcd-runs.tar.xz");
-    if !archive.exists() {
-        eprintln!("skipped the traces in {}, which is absent", shared.display());
-        return Vec::new();
-    }
+/// Returns the public traces of etcd's library. They are other people's, so they may be absent.
+fn public_runs() -> Vec<Trace> {
+    let Some(public) = public_data("traces") else { return Vec::new() };
+    let archive = public.join("etcd-runs.tar.xz");
+    assert!(archive.exists(), "{} is missing", archive.display());
     let unpacked = tempfile::tempdir().unwrap();
     let status = Command::new("tar").arg("-xf").arg(archive).arg("-C").arg(unpacked.path()).status();
     assert!(status.expect("tar is installed").success(), "tar needs xz to unpack the traces");
-    [traces_in(&unpacked.path().join("etcd-runs"), ""), traces_in(&shared, "etcd-raft-example")].concat()
-}
-
-/// Returns whether `PROOFMARK_DEEP` is set, which asks for more cases.
-fn is_deep() -> bool {
-    std::env::var_os("PROOFMARK_DEEP").is_some()
+    [traces_in(&unpacked.path().join("etcd-runs"), ""), traces_in(&public, "etcd-raft-example")].concat()
 }

@@ -2,7 +2,7 @@
 //!
 //! With `PROOFMARK_DEEP` and `--nocapture`, these tests print the figures of `docs/how-to/etcd.md`.
 
-use super::{Trace, is_deep, judge, own_runs, server_of, shared_runs};
+use super::{Trace, is_deep, judge, own_runs, public_runs, server_of};
 use proofmark_conform::outcome::ConformVerdict;
 use serde_json::Value;
 
@@ -80,7 +80,7 @@ fn is_unconfirmed(&Alteration { lines, at, events, .. }: &Alteration<'_>) -> boo
 }
 
 fn runs() -> Vec<Trace> {
-    [own_runs(), if is_deep() { shared_runs() } else { Vec::new() }].concat()
+    [own_runs(), if is_deep() { public_runs() } else { Vec::new() }].concat()
 }
 
 /// A value that the reader infers is confirmed by the server's next event, unless there is none or that replaces it.

@@ -1,6 +1,6 @@
 //! Correct runs of the library conform. `traces/README.md` describes them.
 
-use super::{Trace, by_server, judge, own_folder, own_runs, read, shared_runs, traces_in};
+use super::{Trace, by_server, judge, own_folder, own_runs, public_runs, read, traces_in};
 use proofmark_conform::outcome::ConformVerdict;
 
 /// Checks each trace as one file, and as one file for each server in both orders.
@@ -28,7 +28,7 @@ fn random_runs_with_every_feature_conform() {
 
 #[test]
 fn the_shared_traces_conform() {
-    assert_conform(&shared_runs());
+    assert_conform(&public_runs());
 }
 
 #[test]

@@ -1,0 +1,47 @@
+//! What the tests of several packages need from their environment.
+//!
+//! Rust's test harness cannot skip a test at run time, so a test that lacks something passes and prints a line that
+//! starts with `not tested:`. The scripts in `.ci` repeat these lines at their end.
+
+use std::io::{self, Write};
+use std::path::PathBuf;
+use std::{env, thread};
+
+/// Returns whether `PROOFMARK_DEEP` is set, which asks for the slow and thorough form of each test.
+pub fn is_deep() -> bool {
+    env::var_os("PROOFMARK_DEEP").is_some()
+}
+
+/// Reports that the current test, or a part of it, does not run.
+pub fn skip(reason: &str) {
+    let line = format!("not tested: {}: {reason}\n", thread::current().name().unwrap_or("a test"));
+    // The harness captures `eprintln!`, and shows it only if the test fails.
+    let _ = io::stderr().write_all(line.as_bytes());
+}
+
+/// Reports that the current test does not run, because a program is missing.
+///
+/// # Panics
+///
+/// Panics if `CI` is set.
+pub fn report_missing(program: &str) {
+    let missing = format!("{program} is missing; .ci/install-tools installs it");
+    assert!(env::var_os("CI").is_none(), "{missing}");
+    skip(&missing);
+}
+
+/// Returns a path below `PROOFMARK_PUBLIC_DATA`, the directory of other people's histories and traces. If that variable
+/// is not set, this reports that the current test does not run.
+///
+/// # Panics
+///
+/// Panics if the variable is set and the path does not exist.
+pub fn public_data(path: &str) -> Option<PathBuf> {
+    let Some(directory) = env::var_os("PROOFMARK_PUBLIC_DATA") else {
+        skip(&format!("it reads {path} in PROOFMARK_PUBLIC_DATA, which is not set; see CONTRIBUTING.md"));
+        return None;
+    };
+    let path = PathBuf::from(directory).join(path);
+    assert!(path.exists(), "{} is missing; set PROOFMARK_PUBLIC_DATA to an absolute path, or unset it", path.display());
+    Some(path)
+}
