@@ -1,8 +1,8 @@
 //! `check` with a disk, with checkpoints, on several processes, and as random walks.
 
+use proofmark_test_support::reserve_address;
 use serde_json::Value;
 use std::fs;
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::LazyLock;
@@ -82,8 +82,7 @@ fn await_checkpoint(directory: &Path, states: u64) {
 
 /// Writes the file `hosts` with two free ports.
 fn write_hosts(directory: &Path) {
-    let listeners = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
-    let [one, other] = listeners.map(|listener| listener.local_addr().unwrap());
+    let [one, other] = [reserve_address(), reserve_address()];
     fs::write(directory.join("hosts"), format!("\u{feff}# Hosts\r\n{one}\r\n\r\n{other}\r\n")).unwrap();
 }
 

@@ -8,10 +8,11 @@ use proofmark_harness::interleave::Runner;
 use proofmark_harness::registry::Registry;
 use proofmark_harness::store::Store;
 use proofmark_models::two_phase::TwoPhase;
+use proofmark_test_support::reserve_address;
 use proofmark_vocabulary::{Catalogued, Checkable, Constants};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, VecDeque};
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -194,8 +195,8 @@ fn serve_by_stateright<M>(model: M) -> SocketAddr
 where
     M: Checkable + Clone,
 {
-    // It takes no listener, so the port is one that was free a moment ago.
-    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    // It takes no listener, and does not tell which port it has bound.
+    let address = reserve_address();
     std::thread::spawn(move || {
         let _ = model.checker().serve(address);
     });

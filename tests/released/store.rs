@@ -3,8 +3,8 @@
 use super::program::{path_of, run};
 use super::{files, releases};
 use crate::project;
+use proofmark_test_support::reserve_address;
 use std::fs;
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
@@ -38,7 +38,7 @@ struct Node {
 
 impl Node {
     fn start(directory: &Path) -> Self {
-        let address = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).unwrap().to_string();
+        let address = reserve_address().to_string();
         let child = Command::new(path_of("proofmark"))
             .args(["serve", "--id", "1", "--data-dir", "data", "--peers", &format!("1={address}")])
             .current_dir(directory)

@@ -2,13 +2,13 @@
 
 use proofmark_check::large::Network;
 use proofmark_network::{Dataflow, Hosts};
+use proofmark_test_support::reserve_ports;
 use std::io::Write;
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::thread;
 
 fn hosts(size: usize) -> Hosts {
-    let listeners: Vec<_> = (0..size).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
-    let ports: Vec<_> = listeners.iter().map(|listener| listener.local_addr().unwrap().port().to_string()).collect();
+    let ports: Vec<_> = (0..size).map(|_| reserve_ports(1).to_string()).collect();
     Hosts::parse(&ports.join("\n")).unwrap()
 }
 

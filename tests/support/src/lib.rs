@@ -3,6 +3,10 @@
 //! Rust's test harness cannot skip a test at run time, so a test that lacks something passes and prints a line that
 //! starts with `not tested:`. The scripts in `.ci` repeat these lines at their end.
 
+mod ports;
+
+pub use ports::{reserve_address, reserve_ports};
+
 use std::io::{self, Write};
 use std::path::PathBuf;
 use std::{env, thread};

@@ -1,13 +1,11 @@
 //! Programs, their ports, and waiting for them.
 
-use proofmark_test_support::report_missing;
+use proofmark_test_support::{report_missing, reserve_ports};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 use std::{env, thread};
-use tokio::net::TcpSocket;
 
 /// A program in the background. Dropping it kills it, and prints the end of its output if the test has failed.
 pub(crate) struct Process {
@@ -74,13 +72,9 @@ pub(crate) fn is_installed(name: &str, check: &[&str]) -> bool {
     works
 }
 
-/// Returns a free port. It is above those of the store's other tests, and below those of outgoing connections.
+/// Returns a free port.
 pub(crate) fn port() -> u16 {
-    static NEXT: AtomicU16 = AtomicU16::new(0);
-    let next = || 27_000 + (std::process::id() % 10) as u16 * 500 + NEXT.fetch_add(1, Ordering::Relaxed) % 500;
-    // A probe that listened could live on in a process that another test is starting.
-    let is_free = |&port: &u16| TcpSocket::new_v4().unwrap().bind(([127, 0, 0, 1], port).into()).is_ok();
-    std::iter::repeat_with(next).take(500).find(is_free).expect("no port is free")
+    reserve_ports(1)
 }
 
 #[track_caller]

@@ -3,11 +3,10 @@
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{self, Client, ClientOptions, Protocol, ServeError, ServeOptions};
 use proofmark_impl::wal::testing::SimulatedDisk;
+use proofmark_test_support::{reserve_address, reserve_ports};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
-use tokio::net::TcpSocket;
 use tokio::sync::oneshot;
 
 pub(crate) struct Cluster {
@@ -88,23 +87,11 @@ impl Node {
 
 /// Returns the first of three free ports.
 pub(crate) fn ports() -> u16 {
-    consecutive_ports(3)
-}
-
-/// Returns the first of some free ports. They are below those of outgoing connections, so none of these takes them.
-pub(crate) fn consecutive_ports(count: u16) -> u16 {
-    static NEXT: AtomicU16 = AtomicU16::new(0);
-    let next = || 10_000 + (std::process::id() % 16) as u16 * 1_000 + NEXT.fetch_add(count, Ordering::Relaxed);
-    // A probe that listened could live on in a process that another test is starting.
-    let is_free = |port| {
-        let socket = TcpSocket::new_v4().unwrap();
-        socket.set_reuseaddr(true).and_then(|()| socket.bind(([127, 0, 0, 1], port).into())).is_ok()
-    };
-    std::iter::repeat_with(next).find(|&first| (first..first + count).all(is_free)).unwrap()
+    reserve_ports(3)
 }
 
 pub(crate) fn address() -> String {
-    format!("127.0.0.1:{}", consecutive_ports(1))
+    reserve_address().to_string()
 }
 
 pub(crate) fn patient() -> ClientOptions {

@@ -1,11 +1,12 @@
 //! The command line of a store with shards, and the guide in its manual.
 
 use super::{fill, placement_with, sharded};
-use crate::cluster::{Cluster, address, assert_has, consecutive_ports, wait_for, wait_until};
+use crate::cluster::{Cluster, address, assert_has, wait_for, wait_until};
 use crate::operations::healthy;
 use crate::process::{PROGRAM, Process, Shell, send, suggested};
 use proofmark_impl::kv::Protocol;
 use proofmark_impl::kv::shards::shard_of;
+use proofmark_test_support::reserve_ports;
 use rustix::process::Signal;
 use std::path::Path;
 use std::{env, fs};
@@ -45,7 +46,7 @@ impl Terminal {
 
 #[tokio::test]
 async fn the_guide_works_as_written() {
-    let (port, page) = (consecutive_ports(6), fs::read_to_string(format!("{ROOT}/docs/operating/shards.md")).unwrap());
+    let (port, page) = (reserve_ports(6), fs::read_to_string(format!("{ROOT}/docs/operating/shards.md")).unwrap());
     let terminal = Terminal::new(&[0, 1, 2].map(|node| format!("127.0.0.1:{}", port + node)));
     let blocks = page.split("```sh\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
     let mut lines = blocks.flat_map(str::lines).map(|line| line.replace(":7006", &format!(":{}", port + 5)));
