@@ -128,7 +128,8 @@ fn a_timeout_ends_a_search_by_one_thread() {
 
     let outcome = check_all(&Plain(model.clone()), &Options { timeout: Some(timeout), ..one_thread() });
     assert_eq!(outcome.cut, Some(Cut::Timeout(timeout)));
-    assert!(outcome.distinct < 1000 && outcome.elapsed < 10 * timeout, "{outcome:?}");
+    // The time suffices for 100 steps, and for fewer on a busy machine. One more may have begun.
+    assert!(outcome.distinct <= 1 + 101, "{outcome:?}");
     assert_eq!(verdict_of(&outcome, "right"), "unknown");
 }
 

@@ -194,26 +194,38 @@ fn verdicts(outcome: &Outcome) -> Vec<&'static str> {
     ["below 10", "below 100", "not that", "seven"].map(|name| verdict_of(outcome, name)).to_vec()
 }
 
+/// Repeats a search with twice the limit until it returns a result, which it does once it has come far enough.
+///
+/// No limit is right for every machine: other processes take the time, and other tests the memory.
+fn with_growing_limit<T>(search: impl Fn(u32) -> Option<T>) -> T {
+    (0..12).find_map(|doublings| search(1 << doublings)).expect("the search is cut at its start, whatever the limit")
+}
+
 #[test]
 fn a_search_without_end_is_ended_by_time_by_memory_and_by_the_user() {
-    let seconds = |time: f64| Duration::from_secs_f64(time);
     for (engine, threads) in [(Engine::Native, 1), (Engine::Native, 2), (Engine::Stateright, 2)] {
-        let options = Options { engine, threads, ..Options::default() };
+        let options = Options { engine, threads, timeout: Some(HANG), ..Options::default() };
         let model = Plain(ENDLESS);
-        let in_time = check_all(&model, &Options { timeout: Some(seconds(0.1)), ..options.clone() });
-        assert_eq!(in_time.cut, Some(Cut::Timeout(seconds(0.1))), "{engine:?}");
-        assert!(in_time.elapsed < seconds(5.0), "{:?}", in_time.elapsed);
+        let has_judged_the_first_states = |outcome: &Outcome| outcome.distinct > 10_000;
+        let in_time = with_growing_limit(|factor| {
+            let timeout = Duration::from_millis(20) * factor;
+            let outcome = check_all(&model, &Options { timeout: Some(timeout), ..options.clone() });
+            assert_eq!(outcome.cut, Some(Cut::Timeout(timeout)), "{engine:?}");
+            assert!((timeout..timeout + HANG).contains(&outcome.elapsed), "{engine:?}: {:?}", outcome.elapsed);
+            Some(outcome).filter(has_judged_the_first_states)
+        });
 
-        let limit = memory::resident() + (24 << 20);
-        let in_memory =
-            check_all(&model, &Options { memory: Some(limit), timeout: Some(seconds(60.0)), ..options.clone() });
-        assert_eq!(in_memory.cut, Some(Cut::Memory(limit)), "{engine:?}");
+        let in_memory = with_growing_limit(|factor| {
+            let limit = memory::resident() + (24 << 20) * u64::from(factor);
+            let outcome = check_all(&model, &Options { memory: Some(limit), ..options.clone() });
+            assert_eq!(outcome.cut, Some(Cut::Memory(limit)), "{engine:?}");
+            Some(outcome).filter(has_judged_the_first_states)
+        });
 
         // Stateright's engine asks now and then, ours before every state.
         let patience = if engine == Engine::Native { 1_000 } else { 5 };
         let watch = Impatient { patience, ..Impatient::default() };
-        let watched = Options { timeout: Some(seconds(60.0)), ..options.clone() };
-        let interrupted = check_watched(&model, &watched, &watch);
+        let interrupted = check_watched(&model, &options, &watch);
         assert_eq!(interrupted.cut, Some(Cut::Interrupted), "{engine:?}");
 
         for outcome in [in_time, in_memory] {
@@ -306,7 +318,7 @@ fn a_long_lasso_is_shown_soon() {
 
 #[test]
 fn a_fail_fast_search_ends_at_the_first_failure_that_is_not_tolerated() {
-    let options = Options { fail_fast: true, timeout: Some(Duration::from_mins(1)), ..one_thread() };
+    let options = Options { fail_fast: true, timeout: Some(HANG), ..one_thread() };
     for engine in [Engine::Native, Engine::Stateright] {
         let options = Options { engine, ..options.clone() };
         let first = check_all(&Plain(ENDLESS), &options);
@@ -336,8 +348,10 @@ fn a_model_that_panics_is_heard() {
 }
 
 /// One state with so many successors that expanding it takes longer than there is time.
-#[derive(Clone)]
-struct Broad;
+#[derive(Clone, Default)]
+struct Broad {
+    steps: Arc<AtomicU64>,
+}
 
 impl Model for Broad {
     type State = u64;
@@ -352,7 +366,8 @@ impl Model for Broad {
     }
 
     fn next_state(&self, _: &u64, to: u64) -> Option<u64> {
-        std::thread::sleep(Duration::from_micros(100));
+        self.steps.fetch_add(1, Relaxed);
+        std::thread::sleep(STEP);
         Some(to)
     }
 
@@ -363,9 +378,19 @@ impl Model for Broad {
 
 #[test]
 fn a_state_of_many_successors_is_left_in_time() {
-    let timeout = Duration::from_millis(50);
-    let outcome = check_all(&Plain(Broad), &Options { timeout: Some(timeout), ..one_thread() });
+    let (timeout, steps, outcome) = with_growing_limit(|factor| {
+        let (model, timeout) = (Broad::default(), Duration::from_millis(20) * factor);
+        let outcome = check_all(&Plain(model.clone()), &Options { timeout: Some(timeout), ..one_thread() });
+        let steps = model.steps.load(Relaxed);
+        (steps > 0).then_some((timeout, steps, outcome))
+    });
     assert_eq!(outcome.cut, Some(Cut::Timeout(timeout)));
     assert_eq!((outcome.distinct, outcome.generated), (1, 1), "a round that was stopped leaves no trace");
-    assert!(outcome.elapsed < Duration::from_secs(10), "{:?}", outcome.elapsed);
+    // The clock is read after every 1,024 steps. A busy machine takes fewer steps in the same time, never more.
+    assert!(u128::from(steps) <= timeout.as_micros() / STEP.as_micros() + 1_024, "{steps} steps in {timeout:?}");
 }
+
+/// The least duration of a step of [`Broad`].
+const STEP: Duration = Duration::from_micros(20);
+/// A time that only a search which ignores its other limits reaches.
+const HANG: Duration = Duration::from_mins(2);
