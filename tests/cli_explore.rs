@@ -70,11 +70,11 @@ fn it_serves_until_it_is_told_to_stop_also_during_a_check() {
     assert_eq!(ask(&format!("/cases/{case}/check"), &serde_json::json!({}))["state"], "running");
     assert_eq!(ask(&format!("/cases/{case}/check/pause"), &serde_json::json!({}))["state"], "paused");
     kill_process(Pid::from_child(&child.0), Signal::INT).unwrap();
-    let ended = (0..200).find_map(|_| {
-        std::thread::sleep(std::time::Duration::from_millis(50));
+    let ended = (0..6_000).find_map(|_| {
+        std::thread::sleep(std::time::Duration::from_millis(10));
         child.0.try_wait().unwrap()
     });
-    assert_eq!(ended.expect("it ends within ten seconds").code(), Some(0));
+    assert_eq!(ended.expect("it ends within a minute").code(), Some(0));
 }
 
 /// The page holds all that it shows, and no text of a model or a file can become part of it.

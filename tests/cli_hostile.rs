@@ -146,12 +146,16 @@ fn ctrl_c_at_any_moment_ends_cleanly() {
             let mut child = proofmark(here.path());
             let child = child.args(arguments).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
             std::thread::sleep(Duration::from_millis(wait));
+            // A shell's background job starts with the signal ignored, and would lose one that precedes the handler.
+            while ignores_ctrl_c(child.id()) {
+                std::thread::sleep(Duration::from_millis(1));
+            }
             // It may have ended by itself: then nobody is there to be told.
             let pid = Pid::from_child(&child);
             let _ = kill_process(pid, Signal::INT);
             let (ended, hears) = mpsc::channel::<()>();
             let again = std::thread::spawn(move || {
-                // Where a shell has it ignored from the start, one that comes before the handler is lost.
+                // Without `/proc`, the signal may have been lost nevertheless.
                 if hears.recv_timeout(Duration::from_secs(20)) == Err(mpsc::RecvTimeoutError::Timeout) {
                     let _ = kill_process(pid, Signal::INT);
                 }
@@ -174,6 +178,16 @@ fn ctrl_c_at_any_moment_ends_cleanly() {
             }
         }
     }
+}
+
+/// Returns whether `/proc` shows that a running process ignores `SIGINT`.
+#[cfg(unix)]
+fn ignores_ctrl_c(process: u32) -> bool {
+    const SIGINT_BIT: u64 = 1 << 1;
+    let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
+    let field = |name| status.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
+    let has_ended = field("State:").is_some_and(|state| state.starts_with('Z'));
+    !has_ended && field("SigIgn:").is_some_and(|mask| u64::from_str_radix(mask, 16).unwrap() & SIGINT_BIT != 0)
 }
 
 /// Ctrl-C also ends the benchmarks' child processes, even if only this program receives it.

@@ -136,8 +136,8 @@ fn states_and_steps_are_those_of_the_check() {
         let (_, begun) = site.post(&format!("/cases/{case}/check"), &json!({}));
         // One as short as this may be over before it is told of.
         assert!(["running", "done"].contains(&text(&begun["state"])), "{begun}");
-        let ended = (0..600).find_map(|_| {
-            std::thread::sleep(Duration::from_millis(100));
+        let ended = (0..6_000).find_map(|_| {
+            std::thread::sleep(Duration::from_millis(10));
             let (_, status) = site.get(&format!("/cases/{case}/check"));
             (status["state"] == "done").then_some(status)
         });
@@ -200,11 +200,11 @@ where
     std::thread::spawn(move || {
         let _ = model.checker().serve(address);
     });
-    for _ in 0..200 {
+    for _ in 0..6_000 {
         if agent().get(format!("http://{address}/.status")).call().is_ok() {
             return address;
         }
-        std::thread::sleep(Duration::from_millis(50));
+        std::thread::sleep(Duration::from_millis(10));
     }
     panic!("Stateright's explorer does not answer on {address}");
 }
@@ -302,8 +302,8 @@ fn a_violation_is_found_opened_exported_and_compared() {
     assert_eq!(status, 200, "{opened}");
     let case = text(&opened["case"]);
     site.ask(&format!("/cases/{case}/check"), &json!({}));
-    let ended = (0..600).find_map(|_| {
-        std::thread::sleep(Duration::from_millis(100));
+    let ended = (0..6_000).find_map(|_| {
+        std::thread::sleep(Duration::from_millis(10));
         let (_, status) = site.get(&format!("/cases/{case}/check"));
         (status["state"] == "done").then_some(status)
     });

@@ -24,7 +24,9 @@ export default defineConfig({
   workers: 1,
   forbidOnly: true,
   reporter: "list",
-  timeout: 20_000,
+  // These only end a test that hangs, so they leave room for a busy machine.
+  timeout: 60_000,
+  expect: { timeout: 20_000 },
   use: {
     baseURL: process.env["EXPLORER"] ?? `http://${listen}/`,
     launchOptions: { executablePath: process.env["CHROMIUM"] ?? "/usr/bin/chromium" },

@@ -175,6 +175,9 @@ fn each_bug_is_told_by_its_evidence(directory: &Path) {
 
 /// L6 gives the expected result for each mutant, except the one with a wrong expectation and those that reach a limit.
 fn the_matrix_has_a_column(directory: &Path) {
+    // Each run waits for the time limit of the mutant that never ends, so they wait together.
+    let other = tempfile::tempdir().unwrap();
+    let as_text = thread::spawn(move || run(other.path(), &["mutants", "lamp"]));
     let (code, found) = json(directory, &["mutants", "lamp"]);
     assert_eq!(code, 31);
     let by_cases: Vec<_> = found.into_iter().filter(|line| line["link"] == "L6").map(timeless).collect();
@@ -199,7 +202,7 @@ fn the_matrix_has_a_column(directory: &Path) {
     });
     assert_eq!(by_cases[2], first);
 
-    let (_, out, _) = run(directory, &["mutants", "lamp"]);
+    let (_, out, _) = as_text.join().unwrap();
     assert!(out.contains("stress tests alone catch 1 of 8 mutants that L6 kills"), "{out}");
 }
 
