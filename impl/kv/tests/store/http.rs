@@ -30,10 +30,16 @@ async fn every_node_answers_and_watches_and_locks_survive_the_leader(protocol: p
     let urls: Vec<_> = cluster.nodes.iter().map(|node| json!([format!("http://127.0.0.1:{}", node.port)])).collect();
     for (version, node) in (1..).zip(&cluster.nodes) {
         let revision = node.put("k", "v").await;
-        // A node that is behind its own answers tries for a second to catch up.
-        let start = Instant::now();
-        let local = node.ok("kv/range", json!({"key": b64("k"), "serializable": true})).await;
-        assert!(number(&local["header"]["revision"]) == revision || start.elapsed().as_secs() >= 1);
+        // A node that is behind its own answers catches up first. If no quorum helps it within a second, it answers
+        // from its old state, and only then is it asked again.
+        let local = wait_for(async || {
+            let start = Instant::now();
+            let local = node.ok("kv/range", json!({"key": b64("k"), "serializable": true})).await;
+            let has_given_up = number(&local["header"]["revision"]) < revision && start.elapsed().as_secs() >= 1;
+            (!has_given_up).then_some(local)
+        })
+        .await;
+        assert_eq!((number(&local["kvs"][0]["version"]), number(&local["header"]["revision"])), (version, revision));
         let read = node.ok("kv/range", json!({"key": b64("k")})).await;
         assert_eq!((number(&read["kvs"][0]["version"]), number(&read["header"]["revision"])), (version, revision));
         assert_eq!(number(&read["header"]["member_id"]), version);
