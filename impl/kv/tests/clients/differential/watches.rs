@@ -31,10 +31,19 @@ struct Reader {
 
 impl Stream {
     /// Creates some watches, and compares the replies.
+    ///
+    /// Since 3.4.25, etcd answers a `progress_request` only if the stream has a watch, and none that is catching up.
+    /// Recent versions also want none that starts in the future. So a stream that asks for its progress begins with a
+    /// watch of one key, which is never refused, and all its watches start now.
     pub(super) fn open(pair: &mut Pair, random: &mut Generator) -> Self {
         let (mut request, mut watches) = (String::new(), Vec::new());
-        for _ in 0..=random.below(3) {
-            let (message, watch) = Watch::random(random);
+        let asks_progress = random.one_in(4);
+        for index in 0..=random.below(3) {
+            let now = random.revision;
+            let starts = [0, 0, 0, 1, (now - 20).max(1), now, now + 1, now + 5];
+            let start_revision = if asks_progress { 0 } else { random.pick(&starts) };
+            let range_end = if asks_progress && index == 0 { Value::Null } else { random.range_end(4) };
+            let (message, watch) = Watch::random(random, start_revision, range_end);
             // Go's server discards the body once it has answered, and etcd reads 512 bytes at a time.
             if request.len() + message.len() < 400 {
                 request += &message;
@@ -47,20 +56,22 @@ impl Stream {
             request += r#"{"create_request":{"key":"eA==","watch_id":99}}{"cancel_request":{"watch_id":99}}"#;
             replies += 2;
         }
-        if random.one_in(4) {
+        if asks_progress {
             request += r#"{"progress_request":{}}"#;
             replies += 1;
         }
         pair.catch_up();
         let mut readers = pair.call_both("watch", &request).map(|call| Reader::new(call.response().unwrap()));
-        let [expected, ours] = readers.each_mut().map(|reader| {
+        let [mut expected, ours] = readers.each_mut().map(|reader| {
             reader.read_until(|reader| reader.replies.len() >= replies);
             reader.take_replies()
         });
+        // Since 3.4.25, etcd sends this reply through the queue of events, so it can overtake the other replies.
+        expected.messages.sort_by_key(is_progress);
         for (watch, reply) in watches.iter_mut().zip(&expected.messages) {
             watch.id = number(&reply["result"]["watch_id"]);
         }
-        watches.retain(|watch| watch.id != REFUSED);
+        watches.retain(|watch| watch.id != NO_WATCH);
         pair.compare("watch", &request, expected, ours);
         Self { request, node: pair.node, watches, readers }
     }
@@ -88,14 +99,13 @@ impl Stream {
 }
 
 impl Watch {
-    fn random(random: &mut Generator) -> (String, Self) {
-        let (id, now) = (random.pick(&[0, 0, 0, 1, 2, i64::MAX]), random.revision);
-        let start_revision = random.pick(&[0, 0, 0, 1, (now - 20).max(1), now, now + 1, now + 5]);
+    fn random(random: &mut Generator, start_revision: i64, range_end: Value) -> (String, Self) {
+        let id = random.pick(&[0, 0, 0, 1, 2, i64::MAX]);
         let (has_puts, has_deletions, key) = (!random.one_in(4), !random.one_in(4), random.key());
         let filters = [has_puts, has_deletions].into_iter().enumerate().filter(|(_, is_wanted)| !is_wanted);
         let fields = [
             ("key", key.clone()),
-            ("range_end", random.range_end(4)),
+            ("range_end", range_end),
             ("start_revision", random.integer(start_revision)),
             ("filters", filters.map(|(index, _)| random.variant(index, &["NOPUT", "NODELETE"])).collect()),
             ("prev_kv", random.one_in(2).into()),
@@ -164,9 +174,13 @@ fn allow_intended_difference((expected, ours): (&mut Value, &mut Value)) {
     }
 }
 
+fn is_progress(reply: &Value) -> bool {
+    number(&reply["result"]["watch_id"]) == NO_WATCH && reply["result"]["created"].is_null()
+}
+
 fn revision(event: Option<&Value>) -> i64 {
     event.map_or(0, |event| number(&event["kv"]["mod_revision"]))
 }
 
-/// The ID in the reply to a watch that was not created.
-const REFUSED: i64 = -1;
+/// The ID in the reply to a watch that was not created, and in that to a `progress_request`.
+const NO_WATCH: i64 = -1;
