@@ -11,13 +11,14 @@ mod store;
 
 use crate::project::{self, copy};
 use command_line::CommandLine;
-use program::{path_of, run_json};
+use program::{path_of, run_json, search_path};
 use proofmark_harness::corpus::{self, PinnedResult};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// Commands that are run one after the other in the same directory.
 #[derive(Serialize, Deserialize)]
@@ -25,6 +26,9 @@ use std::path::{Path, PathBuf};
 struct Session {
     /// `proofmark`, or a program of the release's crate.
     program: String,
+    /// The release's program that a fault test starts as its nodes and clients. It is put on the `PATH`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    under_test: Option<String>,
     commands: Vec<Invocation>,
 }
 
@@ -51,9 +55,9 @@ fn programs_still_build_and_behave_as_before() {
 
 #[test]
 fn pinned_counterexamples_still_hold() {
-    for release in releases() {
-        let pinned = files(&release.join("files").join("corpus"), "json");
-        assert!(!pinned.is_empty(), "{}: nothing is pinned", release.display());
+    for directory in parts("files/corpus") {
+        let pinned = files(&directory, "json");
+        assert!(!pinned.is_empty(), "{}: nothing is pinned", directory.display());
         for file in pinned {
             let judged = corpus::judge(&proofmark::registry(), &file).unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(judged, PinnedResult::Holds, "{}", file.display());
@@ -63,8 +67,8 @@ fn pinned_counterexamples_still_hold() {
 
 #[test]
 fn links_to_the_explorer_still_open() {
-    for release in releases() {
-        explorer::follow(&read(&release.join("links.json")));
+    for file in parts("links.json") {
+        explorer::follow(&read(&file));
     }
 }
 
@@ -72,38 +76,46 @@ fn links_to_the_explorer_still_open() {
 fn the_command_line_has_all_that_it_had() {
     let here = tempfile::tempdir().unwrap();
     let today = CommandLine::of(&path_of("proofmark"), here.path());
-    for release in releases() {
-        let old: CommandLine = recorded(&release.join("command-line.json"), || &today);
+    for file in recorded("command-line.json", &today) {
+        let old: CommandLine = read(&file);
         assert!(old.exit_codes.len() > 10 && old.commands.len() > 10, "{old:?}");
-        assert_eq!(old.lost(&today), Vec::<String>::new(), "removed since {}", release.display());
+        assert_eq!(old.lost(&today), Vec::<String>::new(), "removed since {}", file.display());
     }
 }
 
 #[test]
 fn the_http_api_has_all_that_it_had() {
     let today: Value = serde_json::from_str(&proofmark_harness::explore::server::document()).unwrap();
-    for release in releases() {
-        let old: Value = recorded(&release.join("http.json"), || &today);
-        assert_eq!(http::lost(&old, &today), Vec::<String>::new(), "removed since {}", release.display());
+    for file in recorded("http.json", &today) {
+        assert_eq!(http::lost(&read(&file), &today), Vec::<String>::new(), "removed since {}", file.display());
     }
 }
 
 /// Runs the commands of a session again, and compares exit codes and JSON.
 fn repeat(release: &Path, file: &Path) {
     let mut session: Session = read(file);
+    if session.under_test.is_some() && !cfg!(unix) {
+        return proofmark_test_support::skip(&format!("{} is a fault test, which needs Unix", file.display()));
+    }
     let here = tempfile::tempdir().unwrap();
-    if session.program == "proofmark" {
-        copy(&release.join("files"), here.path());
+    let stored = release.join("files");
+    let names_a_file = |command: &Invocation| command.arguments.iter().any(|argument| stored.join(argument).is_file());
+    if session.program == "proofmark" || session.commands.iter().any(names_a_file) {
+        copy(&stored, here.path());
     }
     let mut is_new = false;
     for Invocation { arguments, code, printed } in &mut session.commands {
-        let words: Vec<_> = arguments.iter().map(String::as_str).collect();
-        let (today, lines) = run_json(&path_of(&session.program), here.path(), &words);
-        if code.is_none() && is_recording() {
+        let mut command = Command::new(path_of(&session.program));
+        command.args(arguments.iter()).current_dir(&here);
+        if let Some(name) = &session.under_test {
+            command.env("PATH", search_path(name));
+        }
+        let (today, lines) = run_json(&mut command);
+        if code.is_none() && is_recording(release) {
             (*code, *printed, is_new) = (Some(today), lines, true);
             continue;
         }
-        let place = format!("{}: {} {}", file.display(), session.program, words.join(" "));
+        let place = format!("{}: {} {}", file.display(), session.program, arguments.join(" "));
         assert_eq!(Some(today), *code, "{place}: {lines:?}");
         assert!(lines.len() >= printed.len(), "{place}: lines are missing: {lines:?}");
         let lost = json::lost(&Value::from(printed.clone()), &Value::from(lines));
@@ -123,6 +135,13 @@ pub(crate) fn releases() -> Vec<PathBuf> {
     releases
 }
 
+/// Returns the file or directory of this name in each release that has it. A release omits what it has not changed.
+fn parts(name: &str) -> Vec<PathBuf> {
+    let parts: Vec<_> = releases().iter().map(|release| release.join(name)).filter(|part| part.exists()).collect();
+    assert!(!parts.is_empty(), "no release has {name}");
+    parts
+}
+
 fn files(directory: &Path, extension: &str) -> Vec<PathBuf> {
     let entries = fs::read_dir(directory).unwrap_or_else(|error| panic!("{}: {error}", directory.display()));
     let paths = entries.map(|entry| entry.unwrap().path());
@@ -131,17 +150,20 @@ fn files(directory: &Path, extension: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Reads what a release recorded. A file that does not exist yet is written first, if that is asked for.
-fn recorded<'a, T: DeserializeOwned, N: Serialize + 'a>(file: &Path, today: impl FnOnce() -> &'a N) -> T {
-    if is_recording() && !file.exists() {
-        write(file, today());
+/// Returns the [`parts`] of this name. A release that is being recorded first gets one, unless that would be a copy.
+fn recorded<T: DeserializeOwned + Serialize + PartialEq>(name: &str, today: &T) -> Vec<PathBuf> {
+    if let Some(file) = releases().iter().find(|release| is_recording(release)).map(|release| release.join(name))
+        && !file.exists()
+        && parts(name).iter().all(|earlier| read::<T>(earlier) != *today)
+    {
+        write(&file, today);
     }
-    read(file)
+    parts(name)
 }
 
-/// Whether files of a new release are written. Those that exist are never changed.
-fn is_recording() -> bool {
-    std::env::var_os("RELEASED").is_some_and(|asked| asked == "record")
+/// Returns whether `RECORD_RELEASE` names this release. Its missing parts are then written, and nothing else changes.
+fn is_recording(release: &Path) -> bool {
+    std::env::var_os("RECORD_RELEASE").is_some_and(|commit| release.file_name() == Some(&commit))
 }
 
 fn read<T: DeserializeOwned>(file: &Path) -> T {
