@@ -157,7 +157,11 @@ fn states_and_steps_are_those_of_the_explorer_of_stateright() {
     let opened = site.ask("/cases", &json!({ "model": "plain" }));
     let case = text(&opened["case"]);
 
-    let theirs = |path: &str| read(site.agent.get(format!("http://{address}/.states{path}")).call().unwrap()).1;
+    // On a connection that is used again, each answer of Stateright's server waits 40 ms for a delayed ACK.
+    let theirs = |path: &str| {
+        let request = site.agent.get(format!("http://{address}/.states{path}")).header("connection", "close");
+        read(request.call().unwrap()).1
+    };
     let mut twins: BTreeMap<String, String> = BTreeMap::new();
     let mut ahead = VecDeque::new();
     for (at, (id, twin)) in list(&opened["initial"]).iter().zip(list(&theirs("/"))).enumerate() {
