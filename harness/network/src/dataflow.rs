@@ -57,8 +57,9 @@ impl Dataflow {
         // Its `drop` would wait for processes that hang. `Sockets` ends the threads instead.
         std::mem::forget(threads);
         let allocator = Allocator::Tcp(builders.remove(0).build());
-        // Spinning would take the processor from the threads that the worker waits for.
-        let mut worker = Worker::new(Config::default().idle_spin(Duration::ZERO), allocator, None);
+        // Spinning would take the processor from the threads that the worker waits for. A worker without a start time
+        // never parks.
+        let mut worker = Worker::new(Config::default().idle_spin(Duration::ZERO), allocator, Some(Instant::now()));
         let (mut input, inbox) = (InputHandleVec::new(), Rc::new(RefCell::new(vec![VecDeque::new(); names.len()])));
         let arrived = Rc::clone(&inbox);
         worker.dataflow(|scope| {

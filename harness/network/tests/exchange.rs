@@ -93,3 +93,25 @@ fn different_lists_are_refused() {
     assert!(two.connect(2, &mut || Ok(())).err().unwrap().contains("no rank 2"));
     assert_eq!(two.connect(0, &mut || Err("stopped".to_owned())).err().unwrap(), "stopped");
 }
+
+/// A worker that never parks would have no voluntary context switches here, and would slow down the one that it awaits.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_process_sleeps_while_it_waits() {
+    let sleeps = || {
+        let status = std::fs::read_to_string("/proc/thread-self/status").unwrap();
+        let count = status.lines().find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"));
+        count.unwrap().trim().parse::<u64>().unwrap()
+    };
+    let slept = on_each(&hosts(2), |mut network| {
+        let before = sleeps();
+        for _ in 0..20 {
+            if network.rank() == 1 {
+                thread::sleep(std::time::Duration::from_millis(50));
+            }
+            network.exchange(vec![vec![1]; 2]).unwrap();
+        }
+        sleeps() - before
+    });
+    assert!(slept[0] >= 10, "{slept:?}");
+}
