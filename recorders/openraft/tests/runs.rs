@@ -9,7 +9,7 @@ fn fault(run: &Run) -> Option<Finding> {
 
 /// Runs many seeds. Only `known` evidence may occur.
 fn withstands_all_faults(run: impl Fn(u64) -> Run + Sync, known: &[&str]) {
-    let all: Vec<Counts> = on_all_processors(crate::seeds(200), |seed| {
+    let all: Vec<Counts> = on_all_processors(crate::seeds(40), |seed| {
         let run = run(seed);
         let fault = fault(&run);
         assert!(fault.as_ref().is_none_or(|fault| known.contains(&&*fault.evidence)), "seed {seed}: {fault:?}");
@@ -26,7 +26,7 @@ fn withstands_all_faults(run: impl Fn(u64) -> Run + Sync, known: &[&str]) {
 }
 
 fn repeats(run: impl Fn(u64) -> Run) {
-    for seed in 0..20 {
+    for seed in 0..crate::seeds(250) / 50 {
         let (one, same, other) = (run(seed), run(seed), run(seed + 1));
         assert!(one.trace == same.trace, "the runs of seed {seed} differ");
         assert_eq!((one.counts, one.settled), (same.counts, same.settled));

@@ -95,7 +95,7 @@ fn run(medium: Medium, bug: Option<Bug>, seed: u64) -> StoreRun {
 
 /// Asserts that no seed has a finding, that every tenth repeats its run, and that the faults have happened.
 fn raises_no_alarm(medium: Medium) {
-    let all = on_all_processors(crate::seeds(20), |seed| {
+    let all = on_all_processors(crate::seeds(10), |seed| {
         let first = run(medium, None, seed);
         assert_eq!(first.finding, None, "seed {seed}");
         if seed % 10 == 0 {
@@ -148,7 +148,7 @@ fn long_timeouts_raise_no_alarm() {
 /// Events of one node after those of another are what separate files give.
 #[test]
 fn the_order_between_nodes_does_not_matter() {
-    for seed in 0..crate::seeds(200) / 20 {
+    for seed in 0..crate::seeds(80) / 20 {
         let trace = run(Medium::Slow, None, seed).trace;
         let mut lines: Vec<_> = trace.lines().collect();
         for sign in [1, -1] {

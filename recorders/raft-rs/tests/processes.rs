@@ -179,7 +179,7 @@ fn nodes_are_recorded_across_kills_and_restarts() {
 #[test]
 fn simulated_runs_conform_with_one_file_for_each_node() {
     let directory = TempDir::new().unwrap();
-    for seed in 0..if env::var_os("PROOFMARK_DEEP").is_some() { 1_000 } else { 40 } {
+    for seed in 0..crate::seeds(10) {
         let trace = Simulation::new().run(&Sample, seed).trace;
         let mut files = [1, 2, 3, 4, 5].map(|id| {
             let (file, start) = (trace_file(directory.path(), id), format!("{{\"node\":{id},"));

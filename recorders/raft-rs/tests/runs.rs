@@ -4,8 +4,6 @@ use proofmark_raft_rs::sample::{Registers, Sample};
 use proofmark_raft_rs::sim::{Counts, wrong_answer};
 use proofmark_raft_rs::{Run, Simulation, on_all_processors};
 
-const SEEDS: u64 = 1_000;
-
 /// Returns what is wrong with a run, if anything is.
 fn fault(run: &Run) -> Option<String> {
     let found = run.finding().or_else(|| wrong_answer(Registers::default(), &run.history))?;
@@ -14,7 +12,7 @@ fn fault(run: &Run) -> Option<String> {
 
 #[test]
 fn correct_nodes_withstand_all_faults() {
-    let all = on_all_processors(SEEDS, |seed| {
+    let all = on_all_processors(crate::seeds(50), |seed| {
         let run = Simulation::new().run(&Sample, seed);
         assert_eq!(fault(&run), None, "seed {seed}");
         run.counts

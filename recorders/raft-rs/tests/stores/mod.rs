@@ -27,7 +27,7 @@ const REPORT: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/store.jsonl");
 
 /// Returns a simulation of so many seeds, or of 1,000 if `PROOFMARK_DEEP` is set.
 fn simulation(seeds: u64) -> Simulation {
-    Simulation::new().seeds(if std::env::var_os("PROOFMARK_DEEP").is_some() { 1_000 } else { seeds })
+    Simulation::new().seeds(crate::seeds(seeds))
 }
 
 fn in_memory(bug: Option<Bug>) -> impl Fn(&StoreContext) -> StoreResult<TableStore<InMemory>> + Copy {
