@@ -14,32 +14,52 @@ PATH="$tools/bin:$PATH"
 # again.
 proofmark="$PWD/target/debug/proofmark"
 
+# Other people's histories and traces, which some tests compare us with: see CONTRIBUTING.md.
+if [ -z "${PROOFMARK_PUBLIC_DATA:-}" ] && [ -d ../shared ]; then
+    PROOFMARK_PUBLIC_DATA=$(cd ../shared && pwd)
+    export PROOFMARK_PUBLIC_DATA
+fi
+
+# Steps and tests append to these files, also from other processes.
+notes=$(mktemp -d)
+readonly notes
+times="$notes/times"
+export PROOFMARK_SKIPPED="$notes/skipped"
+touch "$times" "$PROOFMARK_SKIPPED"
+
 current="nothing"
 finish() {
     local status=$? job
     for job in $(jobs -p); do
         kill -- "-$job" 2>/dev/null || true
     done
+    rm -rf "$notes"
     [ "$status" -eq 0 ] || echo "== failed after ${SECONDS} s in: $current (exit $status)" >&2
 }
 trap finish EXIT
-
-# The second after which no step starts, if there is one, and the names of the steps that were left out for that.
-latest_start=
-declare -a left_out=()
 
 step() {
     current=$1
     local name=$1 begin=$SECONDS
     shift
-    if [ -n "$latest_start" ] && [ "$begin" -gt "$latest_start" ]; then
-        echo "== $name: NOT run, since no time remains"
-        left_out+=("$name")
-        return
-    fi
     echo "== $name: $*"
     "$@"
     echo "== $name: done in $((SECONDS - begin)) s"
+    printf '%s\t%s\n' "$((SECONDS - begin))" "$name" >>"$times"
+}
+
+# Reports a check that cannot run here, in the same way as the tests do.
+skip() {
+    echo "not tested: $1" | tee -a "$PROOFMARK_SKIPPED"
+}
+
+list_skipped() {
+    if [ -s "$PROOFMARK_SKIPPED" ]; then
+        echo "== these were skipped:"
+        sort -u "$PROOFMARK_SKIPPED" | sed 's/^not tested: /   /'
+    else
+        echo "== no test was skipped"
+    fi
 }
 
 # Settings for a machine that builds everything once.
@@ -77,15 +97,15 @@ verify() {
     "$proofmark" verify --check-counts --corpus tests/corpus --junit target/verify.xml "${github[@]}" "$@"
 }
 
-# Runs the store as real processes for this long, and the other fault tests and mutants of all services. The second
-# argument is the number of seeds for the sharded store.
-services() {
-    step "faults of the store" "$proofmark" conform kv --duration "$1"
-    step "mutants of the store" "$proofmark" mutants kv
-    step "faults of the lock service" "$proofmark" conform lock-cluster
-    step "mutants of the lock service" "$proofmark" mutants lock-cluster
-    step "faults of the sharded store" "$proofmark" conform shards --seeds "${2:-50}"
-    step "mutants of the sharded store" "$proofmark" mutants shards
+# Runs a few seeds of each service in its simulator, and the store and the lock service as real processes.
+short_services() {
+    step "faults of the store" "$proofmark" conform kv --seeds 20 --duration 10s
+    step "faults of the lock service" "$proofmark" conform lock-cluster --seeds 20 --duration 10s
+    step "faults of the sharded store" "$proofmark" conform shards --seeds 10
+}
+
+short_systems() {
+    step "fault tests of etcd and Redis" .ci/systems "$proofmark" --brief
 }
 
 on_page() {
@@ -118,29 +138,18 @@ in_workspace() {
     CARGO_TARGET_DIR="$PWD/target/others" cargo "$command" --manifest-path "$workspace/Cargo.toml" "$@"
 }
 
-# Lints and tests packages of the workspace `recorders`. With `only_build` set, the tests are not run.
+# Tests the whole workspace `recorders` in one build. Its example enables the feature `storage-v2` of openraft 0.9.
 test_recorders() {
-    in_workspace recorders clippy -p shared-features "$@" --all-targets -- -D warnings
-    in_workspace recorders test -p shared-features "$@" ${only_build:+--no-run}
+    in_workspace recorders test --workspace --features proofmark-sim/trace,quorum/guide "$@"
 }
 
-# These features of openraft 0.9 change it for the whole build.
-readonly -a openraft_features=(-p proofmark-openraft --features "v0_10,storage-v2,single-term-leader")
-
-# shellcheck disable=SC2120 # .ci/deep passes options for cargo.
-simulated_services() {
-    step "the store and the lock service in the simulator" test_recorders -p proofmark-simulation-tests "$@"
-}
-
-recorders() {
+# The features of openraft change it for the whole build, so clippy runs with none and with all of them.
+lint_recorders() {
     step "format of the recorders" in_workspace recorders fmt --all --check
-    step "recorders" test_recorders -p proofmark-raft-runs -p proofmark-raft-rs -p proofmark-openraft
-    step "the simulator" test_recorders -p proofmark-sim
-    step "examples of the recorders and the simulator" \
-        test_recorders -p counter -p tally -p quorum --features quorum/guide
-    simulated_services
-    step "clippy with openraft's other features" \
-        in_workspace recorders clippy -p shared-features "${openraft_features[@]}" --all-targets -- -D warnings
+    step "clippy of the recorders" in_workspace recorders clippy --workspace --exclude tally \
+        --features proofmark-sim/trace --all-targets -- -D warnings
+    step "clippy of the recorders, with all features" \
+        in_workspace recorders clippy --workspace --all-features --all-targets -- -D warnings
 }
 
 benches() {
@@ -166,6 +175,7 @@ install_tool() {
     fi
     CARGO_TARGET_DIR="$PWD/target/tools-build" \
         cargo install "$name" --locked --version "$version" --debug --root "$tools"
+    rm -rf target/tools-build
 }
 
 install_deny() {
@@ -213,7 +223,7 @@ deny() {
     if timeout 120 cargo deny fetch db >/dev/null 2>&1; then
         databases+=(advisories)
     else
-        echo "== advisories: NOT checked, since their database cannot be fetched from here"
+        skip "advisories of dependencies: their database cannot be fetched from here"
     fi
     for manifest in Cargo.toml benches/Cargo.toml recorders/Cargo.toml; do
         cargo deny --manifest-path "$manifest" --workspace --log-level error check "${databases[@]}"

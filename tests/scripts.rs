@@ -1,4 +1,4 @@
-//! `.ci/quick` selects the checks that a change can affect, and the scheduled workflow names all models.
+//! `.ci/quick` selects the checks that a change can affect, and the workflows name all jobs and models.
 
 use std::fs;
 use std::path::Path;
@@ -35,7 +35,7 @@ fn a_change_to_a_protocol_selects_its_system() {
     {
         let selected = selection(&[&format!("impl/src/{module}.rs")]);
         assert_eq!(listed(&selected, "at all bounds"), [system]);
-        assert!(listed(&selected, "packages").contains(&"proofmark-impl"), "{selected}");
+        assert!(listed(&selected, "packages").contains(&"proofmark-impl-tests"), "{selected}");
     }
     assert!(listed(&selection(&["impl/src/raft.rs", "impl/src/wal.rs"]), "packages").contains(&"proofmark-kv"));
 }
@@ -85,10 +85,25 @@ fn crates_are_named_after_their_models_and_systems() {
     }
 }
 
+fn read(path: &str) -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap()
+}
+
+#[test]
+fn the_workflows_run_every_job() {
+    for (script, workflow) in [(".ci/run", ".github/workflows/ci.yml"), (".ci/deep", ".github/workflows/deep.yml")] {
+        let (script, workflow) = (read(script), read(workflow));
+        let jobs: Vec<_> = script.lines().filter_map(|line| line.strip_prefix("job_")?.strip_suffix("() {")).collect();
+        let (_, matrix) = workflow.split_once("matrix:").unwrap();
+        let (matrix, _) = matrix.split_once("steps:").unwrap();
+        let named: Vec<_> = matrix.split([' ', '\n', ',', '[', ']']).collect();
+        assert!(jobs.len() >= 5 && jobs.iter().all(|job| named.contains(job)), "{jobs:?} are not all in {matrix}");
+    }
+}
+
 #[test]
 fn the_scheduled_workflow_checks_the_deep_bounds_of_everything() {
-    let workflow =
-        fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(".github/workflows/deep.yml")).unwrap();
+    let workflow = read(".github/workflows/deep.yml");
     let jobs = workflow.lines().filter_map(|line| line.trim().strip_prefix("- bounds "));
     let named: Vec<_> = jobs.flat_map(str::split_whitespace).collect();
     for row in proofmark::registry().models_and_clusters() {

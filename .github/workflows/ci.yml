@@ -25,8 +25,6 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-          # The test of a rolling upgrade builds the last release from the history.
-          fetch-depth: 0
       # Downloads, tools and compiled dependencies. Cargo builds our own crates again, since a checkout makes them newer.
       - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
@@ -39,8 +37,9 @@ jobs:
             target/**/debug/deps/lib*
             target/**/debug/deps/*.d
             !target/**/debug/deps/libproofmark*
-          key: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml', 'rust-toolchain.toml', '.ci/steps.sh') }}
-          restore-keys: ci-${{ matrix.job }}-${{ runner.os }}-
+          # The scripts use any version of a tool that they find, so a change to them starts with an empty cache.
+          key: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('rust-toolchain.toml', '.ci/steps.sh', '.ci/lint-workflows') }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml') }}
+          restore-keys: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('rust-toolchain.toml', '.ci/steps.sh', '.ci/lint-workflows') }}-
       # Ubuntu denies user namespaces to most programs, and the fault tests need them for partitions.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run "$JOB"

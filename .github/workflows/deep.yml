@@ -16,14 +16,21 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The deep bounds are split, so that each job ends within the runner's time limit. A test checks that every model
-        # and system is named.
+        # Tests check that each job of the script is named, and each model and system.
         job:
           - verify
+          - guided
           - tests
-          - services
+          - projects
+          - clients
+          - upgrade
+          - store
+          - locks
+          - shards
           - systems
           - recorders
+          - openraft
+          - simulator
           - unreached
           - install
           - bounds consensus voting single-decree-paxos replicated-log register
@@ -40,6 +47,8 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
+          # The test of a rolling upgrade builds a release from the history.
+          fetch-depth: 0
       # Ubuntu denies user namespaces to most programs, and the fault tests need them for partitions.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: |

@@ -1,12 +1,14 @@
 //! What the tests of several packages need from their environment.
 //!
 //! Rust's test harness cannot skip a test at run time, so a test that lacks something passes and prints a line that
-//! starts with `not tested:`. The scripts in `.ci` repeat these lines at their end.
+//! starts with `not tested:`. The scripts in `.ci` collect these lines in the file that `PROOFMARK_SKIPPED` names, and
+//! list them at their end.
 
 mod ports;
 
 pub use ports::{reserve_address, reserve_ports};
 
+use std::fs::File;
 use std::io::{self, Write};
 use std::path::PathBuf;
 use std::{env, thread};
@@ -17,10 +19,18 @@ pub fn is_deep() -> bool {
 }
 
 /// Reports that the current test, or a part of it, does not run.
+///
+/// # Panics
+///
+/// Panics if `PROOFMARK_SKIPPED` names a file that cannot be written.
 pub fn skip(reason: &str) {
     let line = format!("not tested: {}: {reason}\n", thread::current().name().unwrap_or("a test"));
     // The harness captures `eprintln!`, and shows it only if the test fails.
     let _ = io::stderr().write_all(line.as_bytes());
+    if let Some(list) = env::var_os("PROOFMARK_SKIPPED") {
+        let written = File::options().append(true).open(list).and_then(|mut file| file.write_all(line.as_bytes()));
+        written.expect("PROOFMARK_SKIPPED names a file that can be written");
+    }
 }
 
 /// Reports that the current test does not run, because a program is missing.
