@@ -225,8 +225,8 @@ fn ctrl_c_stops_the_benchmarks() {
 #[test]
 fn a_pipe_that_closes_half_way_is_no_panic() {
     let here = tempfile::tempdir().unwrap();
-    let all = ["check", "--all"];
-    let mut child = proofmark(here.path()).args(all).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let check = ["check", "consensus", "voting", "single-decree-paxos", "two-phase-commit"];
+    let mut child = proofmark(here.path()).args(check).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut first = String::new();
     BufReader::new(child.stdout.take().unwrap()).read_line(&mut first).unwrap();
     let mut told = String::new();

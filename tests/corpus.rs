@@ -1,20 +1,10 @@
-//! Each pinned counterexample is reproduced with its bug, and is harmless without it.
+//! A pinned counterexample that no longer shows its bug fails `verify`, which CI runs on all of `tests/corpus`.
 
 use proofmark_harness::corpus::{self, PinnedResult};
 use std::path::Path;
 use std::process::Command;
 
 const CORPUS: &str = "tests/corpus";
-
-#[test]
-fn every_pinned_counterexample_holds() {
-    let files = corpus::files(&Path::new(env!("CARGO_MANIFEST_DIR")).join(CORPUS));
-    assert!(files.len() >= 4, "the corpus was lost: {files:?}");
-    for file in files {
-        let judged = corpus::judge(&proofmark::registry(), &file).unwrap_or_else(|error| panic!("{error}"));
-        assert_eq!(judged, PinnedResult::Holds, "{}", file.display());
-    }
-}
 
 /// A pinned counterexample of sound code would fail if the code had the bug: here the bug is there all along.
 #[test]

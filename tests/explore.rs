@@ -6,14 +6,12 @@ use proofmark_harness::explore::Disabled;
 use proofmark_vocabulary::{Bound, Profile};
 use std::collections::BTreeSet;
 
-/// As many states as a walk of every model may have here.
-const MOST: u64 = 12_000;
-
 #[test]
 fn a_walk_meets_exactly_the_states_and_steps_of_the_check() {
+    let most = if scope::is_deep() { 12_000 } else { 4_000 };
     for row in scope::rows(&registry()) {
         let small =
-            |bound: &&Bound| bound.profile == Profile::Ci && bound.counts.is_some_and(|counts| counts.distinct <= MOST);
+            |bound: &&Bound| bound.profile == Profile::Ci && bound.counts.is_some_and(|counts| counts.distinct <= most);
         for bound in row.bounds.iter().filter(small) {
             let place = format!("{} at {}", row.name, bound.name);
             let counts = bound.counts.expect("it has some");

@@ -37,7 +37,10 @@ fn the_readme_has_the_recorded_counts() {
 #[test]
 fn the_transcripts_of_the_guide_to_locks_are_real() {
     if ["naive-lock", "lease-lock", "lock-service"].into_iter().any(scope::includes) {
-        transcripts_are_real(&page("docs/tutorials/locks.md"));
+        // This section runs all mutants of the lock service, as `verify` does.
+        let page = page("docs/tutorials/locks.md");
+        let (without_mutants, _) = page.split_once("## 7. Test the check").expect("the guide has this section");
+        transcripts_are_real(if scope::is_deep() { &page } else { without_mutants });
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 #[test]
 fn bugs_are_planted_only_by_the_macro() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../src");
     let (mut sites, mut problems) = (0, Vec::new());
     for path in sources(&root) {
         // These define the macro, list the bugs, or test them.

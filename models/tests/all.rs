@@ -3,7 +3,4 @@
 mod catalogue;
 mod stateright;
 
-/// Returns whether `PROOFMARK_DEEP` is set, which asks for the slow and thorough form of each test.
-fn is_deep() -> bool {
-    std::env::var_os("PROOFMARK_DEEP").is_some()
-}
+use proofmark_test_support::is_deep;

@@ -27,7 +27,7 @@ fn exact(options: &Options) -> Settings {
 }
 
 fn systems(count: u64) -> impl Iterator<Item = (System, Options)> {
-    let count = if std::env::var_os("PROOFMARK_DEEP").is_some() { count * 20 } else { count };
+    let count = if proofmark_test_support::is_deep() { count * 20 } else { count };
     (0..count).map(|seed| {
         let fingerprint = if seed % 5 == 0 { Fingerprint::Bits128 } else { Fingerprint::Bits64 };
         let options =

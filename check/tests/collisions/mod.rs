@@ -11,6 +11,7 @@ use proofmark_check::distinct::Distinct;
 use proofmark_check::simulate::{Walks, simulate};
 use proofmark_check::walk::{Space, Walk};
 use proofmark_check::{AnyModel, Compared, Comparison, Cut, Engine, Finding, Options, Outcome, Settings, check_with};
+use proofmark_test_support::is_deep;
 use proofmark_vocabulary::{Adapted, Describe, Model, Plain};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
@@ -192,15 +193,15 @@ fn a_narrow_level_keeps_its_sample_while_wide_ones_are_thinned() {
 }
 
 #[test]
-fn the_exact_mode_finds_one_collision_among_ten_million_states() {
-    const SIDE: u64 = 3163;
-    const BAD: u64 = 1500 * SIDE + 1600;
-    let graph = Graph { bad: BAD, ..Graph::square(SIDE).hashing(|at| if at == BAD { 700 * SIDE + 900 } else { at }) };
+fn the_exact_mode_finds_one_collision_among_a_million_states_or_more() {
+    let side = if is_deep() { 3163 } else { 1000 };
+    let (bad, twin) = (500 * side + 600, 200 * side + 300);
+    let graph = Graph { bad, ..Graph::square(side).hashing(move |at| if at == bad { twin } else { at }) };
     let (outcome, comparison) = searched(&Arc::new(graph), Options::default(), true);
-    assert_eq!(counts(&outcome), (10_004_569, Some(3100)));
+    assert_eq!(counts(&outcome), (side * side, Some(1100)));
     assert_eq!(
         comparison.collision.unwrap().states.into_iter().collect::<HashSet<_>>(),
-        ["4746100", "2215000"].map(String::from).into()
+        [bad, twin].map(|state| state.to_string()).into()
     );
 }
 

@@ -154,7 +154,7 @@ impl Describe for Graph {
 
 #[test]
 fn verdicts_and_loops_agree_with_brute_force() {
-    let seeds = if std::env::var_os("PROOFMARK_DEEP").is_some() { 20_000 } else { 400 };
+    let seeds = if proofmark_test_support::is_deep() { 20_000 } else { 400 };
     let (mut holding, mut extended) = (0, 0);
     for seed in 0..seeds {
         let graph = Graph::random(seed);

@@ -6,6 +6,7 @@ use std::path::Path;
 use proofmark_impl::Planted;
 use proofmark_impl::wal::testing::{Fault, MUTANTS, SimulatedDisk, check};
 use proofmark_impl::wal::{Error, Recovered, Wal};
+use proofmark_test_support::is_deep;
 use proptest::collection::vec;
 use proptest::prelude::*;
 
@@ -18,12 +19,10 @@ fn the_log_survives_faults_at_every_point() {
         println!("{counts:?}");
         assert!(counts.torn_tails > 0 && counts.interrupted_recoveries > 0 && counts.io_errors > 0);
         assert!(counts.corruptions_reported > 0 && counts.full_disks > 0);
+        if seed == 0 {
+            assert_eq!(check(seed, Planted::none()).unwrap(), counts, "the seed determines the result");
+        }
     }
-}
-
-#[test]
-fn the_seed_determines_the_result() {
-    assert_eq!(check(3, Planted::none()).unwrap(), check(3, Planted::none()).unwrap());
 }
 
 #[test]
@@ -35,11 +34,6 @@ fn each_bug_violates_its_property() {
             assert_eq!(violation.property, property, "seed {seed}: {bug:?}: {violation}");
         }
     }
-}
-
-/// Returns whether `PROOFMARK_DEEP` is set, which asks for more seeds.
-fn is_deep() -> bool {
-    std::env::var_os("PROOFMARK_DEEP").is_some()
 }
 
 proptest! {

@@ -175,7 +175,7 @@ fn agrees_with_brute_force() {
     let bugs = [None, Some(Bug::ReadsAnyVersion), Some(Bug::SkipsConflictCheck), Some(Bug::LosesWrites)];
     let bugs = [&bugs[..], &bugs, &[Some(Bug::PublishesEachWrite), Some(Bug::HidesOwnWrites), Some(Bug::WritesTwice)]];
     let (bugs, mut seen) = (bugs.concat(), BTreeSet::new());
-    for seed in 0..if std::env::var_os("PROOFMARK_DEEP").is_some() { 300_000 } else { 2_000 } {
+    for seed in 0..if proofmark_test_support::is_deep() { 300_000 } else { 2_000 } {
         let (workload, level) = ([ListAppend, RwRegister][seed % 2], Consistency::ALL[seed / 2 % 4]);
         let (bug, transactions, keys) = (bugs[seed % bugs.len()], 3 + seed / 8 % 4, 1 + seed % 3);
         let history = database::run(Setup { workload, level, bug, transactions, clients: 3, keys }, seed as u64);

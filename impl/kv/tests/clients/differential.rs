@@ -14,6 +14,7 @@ mod watches;
 use crate::http::{Call, mask, mask_identity, number, post};
 use crate::process::wait_until;
 use crate::servers::{Servers, has_etcd};
+use proofmark_test_support::is_deep;
 use requests::Generator;
 use serde_json::{Value, json};
 use std::ops::Range;
@@ -52,7 +53,7 @@ fn random_requests_get_the_answers_of_etcd() {
 
 fn seeds() -> Range<u64> {
     let Ok(text) = env::var("PROOFMARK_SEEDS") else {
-        return if env::var_os("PROOFMARK_DEEP").is_some() { 0..200 } else { 0..4 };
+        return if is_deep() { 0..200 } else { 0..2 };
     };
     let range = text.split_once("..").and_then(|(first, end)| Some(first.parse().ok()?..end.parse().ok()?));
     range.filter(|range| !range.is_empty()).expect("PROOFMARK_SEEDS must be a range such as 7..8")

@@ -4,6 +4,7 @@ use crate::http::{base64, number, post};
 use crate::manual::{blocks, page, replace_ports};
 use crate::process::{Process, command, is_installed, port, wait_for, wait_until};
 use crate::servers::{PROGRAM, wait_until_ready};
+use proofmark_test_support::{is_deep, skip};
 use rustix::process::{Pid, Signal, geteuid, kill_process};
 use serde_json::{Value, json};
 use std::os::unix::fs::chown;
@@ -14,6 +15,9 @@ use tempfile::TempDir;
 
 #[test]
 fn postgresql_fails_over_only_when_its_primary_is_killed() {
+    if !is_deep() {
+        return skip("Patroni's timeouts take over a minute; `.ci/deep clients` runs it");
+    }
     let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
     let programs = versions.map(|version| version.path().join("bin")).find(|bin| bin.join("initdb").exists());
     let programs = programs.unwrap_or_default().display().to_string();

@@ -190,7 +190,6 @@ async fn the_end_of_a_command_is_noticed_although_the_caller_has_blocked_sigchld
 #[cfg(target_os = "linux")]
 mod another_user {
     use super::*;
-    use std::io::Write;
     use tokio::process::Command;
 
     #[tokio::test]

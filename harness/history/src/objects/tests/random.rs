@@ -206,7 +206,7 @@ fn cases(model: Model) -> impl Iterator<Item = (Case, RecordedHistory)> {
 }
 
 fn longer_cases(model: Model, operations: u8, count: u64) -> impl Iterator<Item = (Case, RecordedHistory)> {
-    let count = if std::env::var_os("PROOFMARK_DEEP").is_some() { 20 * count } else { count };
+    let count = if proofmark_test_support::is_deep() { 20 * count } else { count };
     (0..count).map(move |seed| {
         let mut random = fastrand::Rng::with_seed(seed);
         let initial = random.bool().then_some(0).into();

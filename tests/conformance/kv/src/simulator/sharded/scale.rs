@@ -20,7 +20,7 @@ use std::time::Duration;
 
 #[test]
 fn the_work_of_a_node_does_not_grow_with_the_cluster() {
-    let sizes: &[_] = if std::env::var_os("PROOFMARK_DEEP").is_some() { &[5, 20, 100] } else { &[4, 8] };
+    let sizes: &[_] = if proofmark_test_support::is_deep() { &[5, 20, 100] } else { &[4, 8] };
     let rows: Vec<_> = sizes.iter().map(|&nodes| measure(nodes)).collect();
     println!("| Nodes | Load | Requests | Messages | Bundles | Steps |\n|---|---|---|---|---|---|");
     for Row { nodes, idle, loaded, .. } in &rows {
