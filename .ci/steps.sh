@@ -101,7 +101,7 @@ verify() {
 short_services() {
     step "faults of the store" "$proofmark" conform kv --seeds 20 --duration 10s
     step "faults of the lock service" "$proofmark" conform lock-cluster --seeds 20 --duration 10s
-    step "faults of the sharded store" "$proofmark" conform shards --seeds 10
+    step "faults of the sharded store" "$proofmark" conform shards --seeds 50
 }
 
 short_systems() {
