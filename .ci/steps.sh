@@ -27,16 +27,25 @@ times="$notes/times"
 export PROOFMARK_SKIPPED="$notes/skipped"
 touch "$times" "$PROOFMARK_SKIPPED"
 
+# The seconds of the first command in a fresh clone, if this run has measured them, and the budgets that were exceeded.
+unit=
+declare -a warnings=()
+
 current="nothing"
 finish() {
     local status=$? job
     for job in $(jobs -p); do
         kill -- "-$job" 2>/dev/null || true
     done
+    if [ "$status" -ne 0 ]; then
+        [ ! -s "$times" ] || summary
+        echo "== failed after ${SECONDS} s in: $current (exit $status)" >&2
+    fi
     rm -rf "$notes"
-    [ "$status" -eq 0 ] || echo "== failed after ${SECONDS} s in: $current (exit $status)" >&2
 }
 trap finish EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM
 
 step() {
     current=$1
@@ -44,8 +53,9 @@ step() {
     shift
     echo "== $name: $*"
     "$@"
-    echo "== $name: done in $((SECONDS - begin)) s"
-    printf '%s\t%s\n' "$((SECONDS - begin))" "$name" >>"$times"
+    step_seconds=$((SECONDS - begin))
+    echo "== $name: done in $step_seconds s"
+    printf '%s\t%s\n' "$step_seconds" "$name" >>"$times"
 }
 
 # Reports a check that cannot run here, in the same way as the tests do.
@@ -53,7 +63,15 @@ skip() {
     echo "not tested: $1" | tee -a "$PROOFMARK_SKIPPED"
 }
 
-list_skipped() {
+# Prints the time of each step that has passed, the exceeded budgets, and the skipped tests.
+summary() {
+    local warning
+    echo "== times${unit:+, also as multiples of the first command (F)}:"
+    printf '%s\ttotal\n' "$SECONDS" | cat "$times" - |
+        awk -F '\t' -v unit="$unit" '{ printf "   %5d s%s  %s\n", $1, unit ? sprintf(" %5.2f F", $1 / unit) : "", $2 }'
+    for warning in "${warnings[@]}"; do
+        echo "warning: $warning"
+    done
     if [ -s "$PROOFMARK_SKIPPED" ]; then
         echo "== these were skipped:"
         sort -u "$PROOFMARK_SKIPPED" | sed 's/^not tested: /   /'

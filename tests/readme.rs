@@ -40,7 +40,11 @@ fn the_transcripts_of_the_guide_to_locks_are_real() {
         // This section runs all mutants of the lock service, as `verify` does.
         let page = page("docs/tutorials/locks.md");
         let (without_mutants, _) = page.split_once("## 7. Test the check").expect("the guide has this section");
-        transcripts_are_real(if scope::is_deep() { &page } else { without_mutants });
+        if scope::is_deep() {
+            return transcripts_are_real(&page);
+        }
+        proofmark_test_support::skip("the transcript of the mutants repeats `verify`; `.ci/deep tests` runs it");
+        transcripts_are_real(without_mutants);
     }
 }
 

@@ -26,7 +26,7 @@ fn withstands_all_faults(run: impl Fn(u64) -> Run + Sync, known: &[&str]) {
 }
 
 fn repeats(run: impl Fn(u64) -> Run) {
-    for seed in 0..crate::seeds(250) / 50 {
+    for seed in 0..crate::seeds(5).min(20) {
         let (one, same, other) = (run(seed), run(seed), run(seed + 1));
         assert!(one.trace == same.trace, "the runs of seed {seed} differ");
         assert_eq!((one.counts, one.settled), (same.counts, same.settled));

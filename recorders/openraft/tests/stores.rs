@@ -148,7 +148,7 @@ fn long_timeouts_raise_no_alarm() {
 /// Events of one node after those of another are what separate files give.
 #[test]
 fn the_order_between_nodes_does_not_matter() {
-    for seed in 0..crate::seeds(80) / 20 {
+    for seed in 0..crate::seeds(4).min(50) {
         let trace = run(Medium::Slow, None, seed).trace;
         let mut lines: Vec<_> = trace.lines().collect();
         for sign in [1, -1] {

@@ -83,6 +83,6 @@ fn is_free(port: u16) -> bool {
 }
 
 /// These are above the ports that the documentation uses.
-const PORTS: Range<u16> = 8_100..12_000;
+const PORTS: Range<u16> = 9_200..12_000;
 const BLOCK_SIZE: u16 = 50;
 const MOST_BLOCKS: usize = 20;

@@ -4,7 +4,7 @@ use crate::cluster::{address, assert_has, patient, wait_for, wait_until};
 use crate::process::{Process, Shell};
 use proofmark_core::NodeId;
 use proofmark_impl::kv::*;
-use proofmark_test_support::skip;
+use proofmark_test_support::{is_deep, skip};
 use rustix::process::Signal;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -90,7 +90,9 @@ fn released_program() -> Option<PathBuf> {
     if program.exists() {
         return Some(program);
     }
-    skip("the store of the release is not built; `.ci/deep upgrade` builds it and runs this test");
+    let missing = "the store of the release is not built; `.ci/deep upgrade` builds it and runs this test";
+    assert!(!is_deep() || std::env::var_os("CI").is_none(), "{missing}");
+    skip(missing);
     None
 }
 
