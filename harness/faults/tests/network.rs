@@ -189,9 +189,15 @@ mod namespaces {
             .arg(directory.path().join(programs[0].file_name().unwrap()))
             .args(["a_partition_loses_datagrams", "a_reset_reaches_both_ends", "a_host_has_only_the_route"])
             .current_dir(&directory)
+            // That user cannot write to this file.
+            .env_remove("PROOFMARK_SKIPPED")
             .output()
             .unwrap();
         assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 3 passed"), "{output:?}");
+        let errors = String::from_utf8_lossy(&output.stderr);
+        for skipped in errors.lines().filter_map(|line| line.strip_prefix("not tested: ")) {
+            proofmark_test_support::skip(skipped);
+        }
     }
 
     #[test]
