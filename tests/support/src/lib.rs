@@ -1,4 +1,4 @@
-//! What the tests of several packages need from their environment.
+//! Ports, public data and reports of skipped tests, for the tests of all packages.
 //!
 //! Rust's test harness cannot skip a test at run time, so a test that lacks something passes and prints a line that
 //! starts with `not tested:`. The scripts in `.ci` collect these lines in the file that `PROOFMARK_SKIPPED` names, and
