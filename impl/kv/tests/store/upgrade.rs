@@ -40,13 +40,13 @@ async fn a_rolling_upgrade_loses_nothing(protocol: Protocol) {
         nodes.stop(id, if id == 2 { Signal::KILL } else { Signal::TERM }).await;
         load.continues().await;
         if id == 3 {
-            assert_eq!(nodes.use_version_4().await, Err(Rejection::NotUpgraded(NodeId(3)).into()));
+            nodes.expect_first_use(Err(Rejection::NotUpgraded(NodeId(3)).into())).await;
         }
         nodes.run(id, false);
         nodes.lead(id).await;
         load.continues().await;
         if id < 3 {
-            assert_eq!(nodes.use_version_4().await, Err(Rejection::NotUpgraded(NodeId(id + 1)).into()));
+            nodes.expect_first_use(Err(Rejection::NotUpgraded(NodeId(id + 1)).into())).await;
             // A node of the release can still lead the upgraded ones.
             nodes.lead(3).await;
             load.continues().await;
@@ -61,7 +61,7 @@ async fn a_rolling_upgrade_loses_nothing(protocol: Protocol) {
             }
         }
     }
-    nodes.use_version_4().await.unwrap();
+    nodes.expect_first_use(Ok(())).await;
     // From now on, a member that is down holds nothing up.
     nodes.stop(3, Signal::KILL).await;
     nodes.use_version_4().await.unwrap();
@@ -124,6 +124,17 @@ impl Nodes {
 
     async fn lead(&self, id: u16) {
         wait_until(async || self.client.move_leader(NodeId(id)).await.is_ok()).await;
+    }
+
+    /// Requires this answer to the first write of version 4. A leader that has just restarted needs only one peer to be
+    /// elected, so it rightly refuses because of the other until that one has connected again.
+    async fn expect_first_use(&self, expected: Result<(), ClientError>) {
+        let answer = wait_for(async || {
+            let answer = self.use_version_4().await;
+            let is_refused = matches!(answer, Err(ClientError::Rejected(Rejection::NotUpgraded(_))));
+            (answer == expected || !is_refused).then_some(answer)
+        });
+        assert_eq!(answer.await, expected);
     }
 
     /// Sends a write of version 4. An election can leave its outcome unknown.
