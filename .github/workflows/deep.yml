@@ -31,6 +31,7 @@ jobs:
           - recorders
           - openraft
           - simulator
+          - simulated_services
           - unreached
           - install
           - bounds consensus voting single-decree-paxos replicated-log register

@@ -13,7 +13,7 @@ mod v0_10;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Returns the number of seeds of a campaign: 1,000 if `PROOFMARK_DEEP` is set.
+/// Returns the number of seeds of a campaign: the usual one, unless `PROOFMARK_SEEDS` is set.
 fn seeds(usual: u64) -> u64 {
-    if std::env::var_os("PROOFMARK_DEEP").is_some() { 1_000 } else { usual }
+    std::env::var("PROOFMARK_SEEDS").map_or(usual, |text| text.parse().expect("PROOFMARK_SEEDS must be a number"))
 }

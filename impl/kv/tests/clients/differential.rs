@@ -3,7 +3,7 @@
 //! [`normalise`] removes what differs between any two clusters. The other differences are listed in [`intended`], and
 //! the random requests avoid them; one is in [`watches`].
 //!
-//! `PROOFMARK_SEEDS=FIRST..END` chooses the seeds, and `PROOFMARK_DEEP=1` runs many.
+//! `PROOFMARK_SEEDS=FIRST..END` chooses the seeds.
 
 mod borderline;
 mod intended;
@@ -14,7 +14,6 @@ mod watches;
 use crate::http::{Call, mask, mask_identity, number, post};
 use crate::process::wait_until;
 use crate::servers::{Servers, has_etcd};
-use proofmark_test_support::is_deep;
 use requests::Generator;
 use serde_json::{Value, json};
 use std::ops::Range;
@@ -52,9 +51,7 @@ fn random_requests_get_the_answers_of_etcd() {
 }
 
 fn seeds() -> Range<u64> {
-    let Ok(text) = env::var("PROOFMARK_SEEDS") else {
-        return if is_deep() { 0..200 } else { 0..2 };
-    };
+    let Ok(text) = env::var("PROOFMARK_SEEDS") else { return 0..2 };
     let range = text.split_once("..").and_then(|(first, end)| Some(first.parse().ok()?..end.parse().ok()?));
     range.filter(|range| !range.is_empty()).expect("PROOFMARK_SEEDS must be a range such as 7..8")
 }

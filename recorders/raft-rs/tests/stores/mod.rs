@@ -25,7 +25,7 @@ const EXPECTED: [(Bug, &str); 7] = [
 /// The file for the trace of a test that fails.
 const REPORT: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/store.jsonl");
 
-/// Returns a simulation of so many seeds, or of 1,000 if `PROOFMARK_DEEP` is set.
+/// Returns a simulation of so many seeds, unless `PROOFMARK_SEEDS` is set.
 fn simulation(seeds: u64) -> Simulation {
     Simulation::new().seeds(crate::seeds(seeds))
 }
