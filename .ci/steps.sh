@@ -14,9 +14,14 @@ PATH="$tools/bin:$PATH"
 # again.
 proofmark="$PWD/target/debug/proofmark"
 
-# Other people's histories and traces, which some tests compare us with: see CONTRIBUTING.md.
-if [ -z "${PROOFMARK_PUBLIC_DATA:-}" ] && [ -d ../shared ]; then
-    PROOFMARK_PUBLIC_DATA=$(cd ../shared && pwd)
+# Other people's histories and traces, with the verdicts that some tests compare ours with: see CONTRIBUTING.md.
+[ -v PROOFMARK_PUBLIC_DATA ] || [ ! -d ../shared ] || PROOFMARK_PUBLIC_DATA=../shared
+if [ -n "${PROOFMARK_PUBLIC_DATA:-}" ]; then
+    if [ ! -d "$PROOFMARK_PUBLIC_DATA" ]; then
+        echo "error: PROOFMARK_PUBLIC_DATA is '$PROOFMARK_PUBLIC_DATA', which is not a directory in $PWD" >&2
+        exit 2
+    fi
+    PROOFMARK_PUBLIC_DATA=$(cd "$PROOFMARK_PUBLIC_DATA" && pwd)
     export PROOFMARK_PUBLIC_DATA
 fi
 
@@ -38,12 +43,13 @@ finish() {
         kill -- "-$job" 2>/dev/null || true
     done
     if [ "$status" -ne 0 ]; then
-        [ ! -s "$times" ] || summary
+        [ ! -s "$times" ] || summary failed
         echo "== failed after ${SECONDS} s in: $current (exit $status)" >&2
     fi
     rm -rf "$notes"
 }
 trap finish EXIT
+# Bash runs these only after the current step. So signal the whole process group, as Ctrl-C does.
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
@@ -63,7 +69,8 @@ skip() {
     echo "not tested: $1" | tee -a "$PROOFMARK_SKIPPED"
 }
 
-# Prints the time of each step that has passed, the exceeded budgets, and the skipped tests.
+# Prints the time of each step that has passed, the exceeded budgets, and the skipped tests. After a failure, the
+# argument is `failed`.
 summary() {
     local warning
     echo "== times${unit:+, also as multiples of the first command (F)}:"
@@ -75,7 +82,7 @@ summary() {
     if [ -s "$PROOFMARK_SKIPPED" ]; then
         echo "== these were skipped:"
         sort -u "$PROOFMARK_SKIPPED" | sed 's/^not tested: /   /'
-    else
+    elif [ "${1:-}" != failed ]; then
         echo "== no test was skipped"
     fi
 }
@@ -85,6 +92,8 @@ build_once() {
     export CI=true
     # Incremental files take time, and more of the disk than all else.
     export CARGO_INCREMENTAL=0
+    # These would make the tests check less, or accept whatever they get.
+    unset PROOFMARK_ONLY PROOFMARK_SEED PROOFMARK_SEEDS PROOFMARK_DEEP TRYCMD SNAPSHOTS RECORD_RELEASE
 }
 
 # The lock files are the ones that were reviewed.
@@ -130,7 +139,7 @@ on_page() {
     (cd "$page" && "$@")
 }
 
-# The committed page must be the one that its sources make. This renews its files, so cargo then compiles them again.
+# The committed page must be the one that its sources make. This rewrites its files, so cargo then compiles them again.
 built_page() {
     on_page npm run build
     local changed
@@ -238,7 +247,7 @@ manual() {
 deny() {
     local manifest
     local -a databases=(licenses bans sources)
-    if timeout 120 cargo deny fetch db >/dev/null 2>&1; then
+    if timeout --foreground 120 cargo deny fetch db >/dev/null 2>&1; then
         databases+=(advisories)
     else
         skip "advisories of dependencies: their database cannot be fetched from here"

@@ -45,10 +45,12 @@ fn a_reader_that_goes_away_changes_no_verdict() {
     }
 }
 
-/// A disk without room, where the system has one to try.
+/// Writes to `/dev/full` fail like those to a full disk.
 #[test]
 fn output_that_is_lost_is_not_success() {
-    let Ok(full) = File::options().write(true).open("/dev/full") else { return };
+    let Ok(full) = File::options().write(true).open("/dev/full") else {
+        return proofmark_test_support::skip("this system has no /dev/full");
+    };
     let here = tempfile::tempdir().unwrap();
     for arguments in [&["list"][..], &["--help"], &["check", "voting"], &["check", "voting", "--format", "json"]] {
         let output = proofmark(here.path()).args(arguments).stdout(full.try_clone().unwrap()).output().unwrap();

@@ -45,17 +45,18 @@ pub fn report_missing(program: &str) {
 }
 
 /// Returns a path below `PROOFMARK_PUBLIC_DATA`, the directory of other people's histories and traces. If that variable
-/// is not set, this reports that the current test does not run.
+/// is empty or not set, this reports that the current test does not run.
 ///
 /// # Panics
 ///
 /// Panics if the variable is set and the path does not exist.
 pub fn public_data(path: &str) -> Option<PathBuf> {
-    let Some(directory) = env::var_os("PROOFMARK_PUBLIC_DATA") else {
+    let Some(directory) = env::var_os("PROOFMARK_PUBLIC_DATA").filter(|directory| !directory.is_empty()) else {
         skip(&format!("it reads {path} in PROOFMARK_PUBLIC_DATA, which is not set; see CONTRIBUTING.md"));
         return None;
     };
     let path = PathBuf::from(directory).join(path);
-    assert!(path.exists(), "{} is missing; set PROOFMARK_PUBLIC_DATA to an absolute path, or unset it", path.display());
+    let remedy = "set PROOFMARK_PUBLIC_DATA to an absolute path, or to nothing to skip this test";
+    assert!(path.exists(), "{} is missing; {remedy}", path.display());
     Some(path)
 }

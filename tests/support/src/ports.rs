@@ -26,7 +26,7 @@ pub fn reserve_address() -> SocketAddr {
 pub fn reserve_ports(count: u16) -> u16 {
     static POOL: Mutex<Pool> = Mutex::new(Pool { blocks: VecDeque::new(), unused: 0..0 });
     let mut pool = POOL.lock().unwrap_or_else(PoisonError::into_inner);
-    let mut candidates = PORTS.map(|_| pool.take(count));
+    let mut candidates = std::iter::repeat_with(|| pool.take(count)).take(PORTS.len());
     candidates.find(|ports| ports.clone().all(is_free)).expect("too few ports are free on loopback").start
 }
 
@@ -82,7 +82,7 @@ fn is_free(port: u16) -> bool {
     probe.bind(&SocketAddr::from((Ipv4Addr::LOCALHOST, port)).into()).is_ok()
 }
 
-/// These are above the ports that the documentation uses.
+/// The ports that tests reserve, which are above those that the documentation uses.
 const PORTS: Range<u16> = 9_200..12_000;
 const BLOCK_SIZE: u16 = 50;
 const MOST_BLOCKS: usize = 20;
