@@ -36,13 +36,14 @@ touch "$times" "$PROOFMARK_SKIPPED"
 unit=
 declare -a warnings=()
 
-current="nothing"
+# The name of the step that runs or has run last.
+current=
 finish() {
     local status=$? job
     for job in $(jobs -p); do
         kill -- "-$job" 2>/dev/null || true
     done
-    if [ "$status" -ne 0 ]; then
+    if [ "$status" -ne 0 ] && [ -n "$current" ]; then
         [ ! -s "$times" ] || summary failed
         echo "== failed after ${SECONDS} s in: $current (exit $status)" >&2
     fi
