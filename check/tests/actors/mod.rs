@@ -59,7 +59,9 @@ fn so_they_have_on_disk_on_several_processes_and_after_a_checkpoint() {
         let (model, directory) = (Arc::new(system.model()), tempfile::tempdir().unwrap());
         let search = |processes, disk, options: &Options| {
             let mut plan = Plan::default();
-            (plan.disk, plan.buffers) = (disk, Some(20_000));
+            // Small buffers make a search use its disk. One without a disk would end when they are full.
+            plan.buffers = (!matches!(disk, Disk::Unused)).then_some(20_000);
+            plan.disk = disk;
             let searched = Processes(processes, None)
                 .run(&|network| actors::search(&Arc::new(system.model()), &safety, (options, &plan), network, &()));
             searched.unwrap().outcome
