@@ -63,7 +63,7 @@ pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
     let format = GeneralFormat::new(STEPS.map(|(name, _)| name), KNOWN);
     let stream = Stream::scan(format, inputs, |_, event| survey.add(&event))?;
     let names = survey.names()?;
-    let syncs = survey.syncing.iter().filter_map(|node| names.number(node)).collect();
+    let syncs = survey.syncing().filter_map(|node| names.number(node)).collect();
     let mut run = Run::new(names.clone(), survey.at_once, &syncs);
     // The events that can be shown, and the number of those before them.
     let (mut latest, mut dropped, mut end) = (VecDeque::new(), 0, None);

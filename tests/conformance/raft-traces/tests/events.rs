@@ -131,6 +131,26 @@ fn writes_survive_a_crash_if_they_were_synced() {
 }
 
 #[test]
+fn a_server_may_crash_before_its_first_sync() {
+    let write = json!({ "node": "b", "action": "Write", "state": { "write": 1 } });
+    let restart = json!({ "node": "b", "action": "Start", "state": { "current_term": 1, "voted_for": "none" } });
+    let forgets = json!({ "node": "b", "action": "Start", "state": { "current_term": 0, "voted_for": "none" } });
+    let other_syncs = json!({ "node": "c", "action": "Sync" });
+    let sends_vote = json!({ "node": "b", "sent": [vote("b", "a", 1)] });
+    let with = |more: &[&Value]| {
+        let mut events = voted("a", "b", 1);
+        events.extend(more.iter().copied().cloned());
+        evidence(&events)
+    };
+    assert_eq!(with(&[&other_syncs, &write, &forgets]), None);
+    // A server that sends its vote without a `Sync` does not record syncs, so its writes count as durable.
+    assert_eq!(with(&[&other_syncs, &write, &sends_vote]), None);
+    assert_eq!(with(&[&other_syncs, &write, &sends_vote, &restart]).as_deref(), Some("voted_for"));
+    // So do those of all servers if none records syncs.
+    assert_eq!(with(&[&write, &restart]).as_deref(), Some("voted_for"));
+}
+
+#[test]
 fn a_restart_may_show_its_log_as_a_list() {
     let with = |log: Value| {
         let mut events = committed();

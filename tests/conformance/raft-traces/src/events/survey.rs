@@ -11,8 +11,10 @@ use std::collections::BTreeSet;
 pub(super) struct Survey {
     servers: BTreeSet<Value>,
     term_pairs: BTreeSet<Value>,
-    /// The servers that record when their writes are synced.
-    pub(super) syncing: BTreeSet<Value>,
+    /// The servers that have a `Sync`.
+    syncing: BTreeSet<Value>,
+    /// The servers that do something which needs a sync before it.
+    relying_on_disk: BTreeSet<Value>,
     /// Whether the latest configuration is always in force. Such a program starts with `latest_voters` alone.
     pub(super) at_once: bool,
     /// The variables that no event has had so far.
@@ -25,6 +27,7 @@ impl Survey {
             servers: BTreeSet::new(),
             term_pairs: BTreeSet::new(),
             syncing: BTreeSet::new(),
+            relying_on_disk: BTreeSet::new(),
             at_once: false,
             missing: known().collect(),
         }
@@ -36,6 +39,9 @@ impl Survey {
             Some(Step::Sync) => insert(&mut self.syncing, &event.node),
             Some(Step::Start) => self.at_once |= voters.is_none() && latest_voters.is_some(),
             _ => {}
+        }
+        if relies_on_disk(event) {
+            insert(&mut self.relying_on_disk, &event.node);
         }
         // A server may have joined and recorded nothing yet.
         let receivers = event.sent.iter().filter_map(|sent| match sent {
@@ -58,10 +64,35 @@ impl Survey {
         Ok(Names::of(self.servers.clone(), self.term_pairs.clone()))
     }
 
+    /// Returns the servers whose writes are durable only after a `Sync`. If any server records syncs, these include a
+    /// server that has never needed one: it may have crashed before its first.
+    pub(super) fn syncing(&self) -> impl Iterator<Item = &Value> {
+        self.servers.iter().filter(|&server| {
+            self.syncing.contains(server) || !self.syncing.is_empty() && !self.relying_on_disk.contains(server)
+        })
+    }
+
     /// Returns the variables that no event has.
     pub(super) fn missing(&self) -> Vec<String> {
         self.missing.iter().map(|&variable| variable.to_owned()).collect()
     }
+}
+
+/// Returns whether the server of an event leads, grants a vote or acknowledges entries.
+fn relies_on_disk(event: &Event) -> bool {
+    let leads = matches!(event.state.get("role"), Some(Value::Text(role)) if role.eq_ignore_ascii_case("leader"));
+    let is_promise = |message: &Value| {
+        let Value::Record(fields) = message else { return false };
+        let is_true = |name: &str| matches!(fields.get(name), Some(Value::Boolean(true)));
+        let Some(Value::Text(kind)) = fields.get("type") else { return false };
+        match kind.as_str() {
+            "AppendEntries" | "InstallSnapshot" => true,
+            "RequestVoteResponse" => is_true("vote_granted"),
+            "AppendEntriesResponse" => is_true("success"),
+            _ => false,
+        }
+    };
+    leads || event.sent.iter().any(is_promise)
 }
 
 /// Inserts a value, and clones it only if it is new.
