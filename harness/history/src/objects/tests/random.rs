@@ -228,7 +228,11 @@ fn with_all_steps(case: &Case, history: &RecordedHistory, test: impl FnOnce(&Spe
 
 /// Returns the verdict of the general search alone, unless that takes long.
 fn searched(spec: &Spec, key: &Key<Action>) -> Option<bool> {
-    match linearize(spec, key.searched(), 5_000) {
+    searched_within(spec, key, 5_000)
+}
+
+fn searched_within(spec: &Spec, key: &Key<Action>, budget: u64) -> Option<bool> {
+    match linearize(spec, key.searched(), budget) {
         Linearizability::Unknown => None,
         found => Some(matches!(found, Linearizability::Linearizable(_))),
     }
@@ -245,7 +249,8 @@ fn verdicts_and_explanations_agree_with_brute_force() {
             assert!(result.undecided.as_ref().is_none_or(|reason| reason.ends_with("nothing was checked.")));
             verdicts[usize::from(is_valid)] += 1;
             with_all_steps(&case, &history, |spec, steps| {
-                let found = searched(spec, &Key::new(&history, steps, &Limits::default()));
+                // The search must decide, since it takes no longer than brute force.
+                let found = searched_within(spec, &Key::new(&history, steps, &Limits::default()), 100_000_000);
                 assert_eq!(found, Some(is_valid), "{history:?}");
             });
             // A count of acquisitions is about operations that are not shown.
