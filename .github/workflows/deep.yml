@@ -12,7 +12,8 @@ jobs:
   run:
     name: ${{ matrix.job }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    # Each job must take less than an hour on two cores. Split one that outgrows that.
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
