@@ -210,6 +210,10 @@ fn agrees_in_parts<S: Sequential>(spec: S, history: &History<S::Operation, S::Re
             prop_assert!(named.map(part).all(|named| named == part(&stuck.overdue)));
             prop_assert!(history.response(stuck.overdue).is_some() && !stuck.prefix.contains(&stuck.overdue));
         }
+        // The search of the whole object may exceed its budget where those of its parts do not.
+        (Linearizability::Linearizable(_) | Linearizability::NotLinearizable { .. }, Linearizability::Unknown) => {
+            return Err(TestCaseError::reject("the search of the whole object takes too long"));
+        }
         (by_parts, whole) => prop_assert!(false, "{:?} by parts, {:?} as a whole", by_parts, whole),
     }
     Ok(())
