@@ -2,7 +2,6 @@
 //! traces are refused with what to do.
 
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -136,7 +135,7 @@ fn no_file_is_lost() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(11), ..ProptestConfig::with_cases(100) })]
+    #![proptest_config(ProptestConfig::with_cases(100))]
 
     /// A damaged trace is judged or refused, soon and with the line and the cause.
     #[test]

@@ -417,7 +417,6 @@ fn is_behaviour(graph: &Graph, counterexample: &Counterexample) -> bool {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        rng_seed: proptest::test_runner::RngSeed::Fixed(1),
         failure_persistence: None,
         ..ProptestConfig::default()
     })]

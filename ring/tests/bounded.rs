@@ -1,11 +1,11 @@
 //! Bounded loads.
 
-use crate::common::{members, seeded};
+use crate::common::{members, with_cases};
 use proofmark_ring::{BoundedLoads, Error, Member, Ring};
 use proptest::prelude::*;
 
 proptest! {
-    #![proptest_config(seeded(128))]
+    #![proptest_config(with_cases(128))]
 
     #[test]
     fn a_set_of_keys_is_placed_within_the_bound_in_any_order(

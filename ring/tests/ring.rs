@@ -1,12 +1,12 @@
 //! Balance, monotonicity and replicas of the ring.
 
-use crate::common::{members, seeded};
+use crate::common::{members, with_cases};
 use proofmark_ring::{Error, Member, Ring};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 
 proptest! {
-    #![proptest_config(seeded(128))]
+    #![proptest_config(with_cases(128))]
 
     #[test]
     fn the_order_of_members_does_not_matter(members in members()) {

@@ -111,8 +111,6 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(1), ..Default::default() })]
-
         #[test]
         fn values_have_one_digest_exactly_if_they_are_equal(values in prop::collection::vec(nested(), 1..30)) {
             for one in &values {

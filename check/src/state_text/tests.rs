@@ -1,6 +1,5 @@
 use super::*;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use std::collections::{HashMap, HashSet};
 use std::fmt::Debug;
 
@@ -170,7 +169,7 @@ fn characters(text: &str) -> Vec<char> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(5), ..ProptestConfig::with_cases(2_000) })]
+    #![proptest_config(ProptestConfig::with_cases(2_000))]
 
     /// A value that is read from `{:#?}` is written as `{:?}` writes it.
     #[test]

@@ -14,7 +14,6 @@ use proofmark_check::{AnyModel, Compared, Comparison, Cut, Engine, Finding, Opti
 use proofmark_test_support::is_deep;
 use proofmark_vocabulary::{Adapted, Describe, Model, Plain};
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -98,7 +97,7 @@ fn a_field_that_the_hash_omits_counts() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 120, rng_seed: RngSeed::Fixed(41), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig::with_cases(120))]
 
     /// Counts, verdicts and counterexamples are those of the same model with a complete `Hash`.
     #[test]

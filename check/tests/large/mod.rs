@@ -10,7 +10,6 @@ use proofmark_check::large::{Disk, Failure, Plan};
 use proofmark_check::{Cut, Finding, Fingerprint, Options, Outcome, Progress, Watch, check, panics};
 use proofmark_vocabulary::{Describe, Plain};
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use std::mem::discriminant;
 use std::sync::Arc;
 use std::time::Duration;
@@ -72,7 +71,7 @@ fn options() -> impl Strategy<Value = Options> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 150, rng_seed: RngSeed::Fixed(26), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig::with_cases(150))]
 
     #[test]
     fn results_do_not_depend_on_memory_threads_or_processes(
@@ -96,7 +95,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 30, rng_seed: RngSeed::Fixed(27), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig::with_cases(30))]
 
     #[test]
     fn a_model_that_only_changes_its_order_has_the_same_verdicts(

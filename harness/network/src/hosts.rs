@@ -86,7 +86,6 @@ fn address(word: &str) -> Option<String> {
 mod tests {
     use super::*;
     use proptest::prelude::*;
-    use proptest::test_runner::RngSeed;
 
     #[test]
     fn separators_case_and_comments_do_not_matter() {
@@ -112,8 +111,6 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(26), ..ProptestConfig::default() })]
-
         #[test]
         fn any_text_is_refused_or_reads_the_same_again(text in r#"([aB1:\[\]#,; \n"é.]|:80|\[::1\]){0,12}"#) {
             if let Ok(hosts) = Hosts::parse(&text) {

@@ -47,11 +47,8 @@ fn words(text: &str) -> Result<Vec<String>, &'static str> {
 mod tests {
     use super::*;
     use crate::quote;
-    use proptest::test_runner::{Config, RngSeed};
 
     proptest::proptest! {
-        #![proptest_config(Config { rng_seed: RngSeed::Fixed(1), ..Config::default() })]
-
         #[test]
         fn quoted_text_is_kept(key in "[^\0]*", value in "[a #'\"\\\\\n$]*") {
             let parsed = operation(&format!("PUT {}  {}", quote(&key), quote(&value)));

@@ -4,7 +4,6 @@ use super::{acquire, open, ticket};
 use proofmark_impl::locks::service::{Acquire, Command, Locks, Mode, Request, Response, SessionId, Subject, Ticket};
 use proofmark_impl::replicated::StateMachine;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 fn expire(locks: &mut Locks, subject: &Subject) {
     locks.apply(&Command::Expire(locks.countdown(subject).unwrap().0));
@@ -122,7 +121,7 @@ fn any_command() -> impl Strategy<Value = Command> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(24), ..ProptestConfig::with_cases(500) })]
+    #![proptest_config(ProptestConfig::with_cases(500))]
 
     #[test]
     fn any_commands_can_be_repeated_and_survive_a_snapshot(commands in prop::collection::vec(any_command(), 0..80)) {

@@ -5,7 +5,6 @@ use proofmark_core::Core;
 use proofmark_impl::paxos::{Log, Timer};
 use proofmark_impl::replicated::ReplicatedLog;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 const ALL: [usize; 5] = [0, 1, 2, 3, 4];
 
@@ -35,8 +34,6 @@ fn step(cluster: &mut Cluster, kind: u8, number: usize) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(23), ..ProptestConfig::default() })]
-
     #[test]
     fn servers_agree_and_recover(quorum in 0..4_usize, steps in prop::collection::vec((0..100_u8, 0..1_usize << 20), 0..4_000)) {
         let mut cluster = Cluster::new(ALL.len(), 3, |config| {

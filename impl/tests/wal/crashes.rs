@@ -10,7 +10,7 @@ use proofmark_test_support::is_deep;
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use super::{open, options, seeded};
+use super::{open, options, with_cases};
 
 #[test]
 fn the_log_survives_faults_at_every_point() {
@@ -37,7 +37,7 @@ fn each_bug_violates_its_property() {
 }
 
 proptest! {
-    #![proptest_config(seeded(500))]
+    #![proptest_config(with_cases(500))]
 
     #[test]
     fn the_log_matches_a_list_across_restarts(seed: u64, processes in vec(process(), 1..10)) {

@@ -6,7 +6,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::Index;
 
-use super::{open, seeded, segment, write_group};
+use super::{open, segment, with_cases, write_group};
 
 #[test]
 fn a_torn_group_is_erased_and_its_intact_frames_never_return() {
@@ -87,7 +87,7 @@ fn an_unknown_version_differs_from_a_damaged_one() {
 }
 
 proptest! {
-    #![proptest_config(seeded(2000))]
+    #![proptest_config(with_cases(2000))]
 
     #[test]
     fn overwritten_bytes_are_reported_or_harmless(

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use proofmark_impl::wal::testing::SimulatedDisk;
 use proofmark_impl::wal::{Error, FileSystem, Options, Recovered, Wal};
-use proptest::test_runner::{Config, RngSeed};
+use proptest::test_runner::Config;
 
 fn options(file_system: impl FileSystem + 'static, segment_bytes: u64) -> Options {
     let mut options = Options::default();
@@ -36,6 +36,6 @@ fn write_group(wal: &mut Wal, payloads: &[&[u8]]) {
     wal.sync().unwrap();
 }
 
-fn seeded(cases: u32) -> Config {
-    Config { cases, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() }
+fn with_cases(cases: u32) -> Config {
+    Config { cases, failure_persistence: None, ..Config::default() }
 }

@@ -2,11 +2,10 @@
 
 use proofmark_ring::Member;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
-/// Returns settings with which every run tests the same cases.
-pub(crate) fn seeded(cases: u32) -> ProptestConfig {
-    ProptestConfig { cases, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() }
+/// Returns settings that write no file of failed cases.
+pub(crate) fn with_cases(cases: u32) -> ProptestConfig {
+    ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() }
 }
 
 /// Generates 2 to 11 members with distinct names, in any order.

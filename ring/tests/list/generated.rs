@@ -1,6 +1,6 @@
 //! Configuration files that are written at random, whole and damaged.
 
-use crate::common::{members, seeded};
+use crate::common::{members, with_cases};
 use proofmark_ring::Member;
 use proofmark_ring::list::{parse, parse_pool};
 use proptest::prelude::*;
@@ -15,7 +15,7 @@ struct Format {
 }
 
 proptest! {
-    #![proptest_config(seeded(400))]
+    #![proptest_config(with_cases(400))]
 
     #[test]
     fn each_pool_is_read_back((text, pools) in configurations(), newline in select(&["\n", "\r\n", "\r"][..])) {

@@ -7,7 +7,7 @@ mod twemproxy;
 mod urls;
 mod variables;
 
-use crate::common::{members, seeded};
+use crate::common::{members, with_cases};
 use proofmark_ring::list::{MAX_IGNORED, MAX_LEN, ServerList, parse, parse_pool};
 use proofmark_ring::{Member, Ring};
 use proptest::prelude::*;
@@ -136,7 +136,7 @@ fn limits_are_enforced() {
 }
 
 proptest! {
-    #![proptest_config(seeded(3000))]
+    #![proptest_config(with_cases(3000))]
 
     #[test]
     fn written_lists_are_read_back(

@@ -1,7 +1,7 @@
 //! Lists of URLs, and their credentials.
 
 use super::{assert_refused, read};
-use crate::common::seeded;
+use crate::common::with_cases;
 use proofmark_ring::list::parse;
 use proptest::prelude::*;
 
@@ -34,7 +34,7 @@ fn unclear_urls_are_refused() {
 }
 
 proptest! {
-    #![proptest_config(seeded(2000))]
+    #![proptest_config(with_cases(2000))]
 
     #[test]
     fn passwords_are_never_shown(

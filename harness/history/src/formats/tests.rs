@@ -3,7 +3,6 @@ use crate::{Limits, Operation, RecordedHistory, Value};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
-use proptest::test_runner::RngSeed;
 use std::io::{self, Read};
 
 const EDN: &str = "[#jepsen.history.Op{:process 0, :type :invoke, :f :cas, :value [1 \"é\"]} ; a comment
@@ -304,7 +303,6 @@ fn values() -> impl Strategy<Value = serde_json::Value> {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        rng_seed: RngSeed::Fixed(1),
         failure_persistence: None,
         ..ProptestConfig::with_cases(1_000)
     })]

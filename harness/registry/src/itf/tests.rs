@@ -2,7 +2,6 @@ use super::*;
 use itf::de::{As, Integer};
 use proofmark_check::Step;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use serde::Deserialize;
 
 fn saved(states: Vec<Value>) -> Saved {
@@ -192,7 +191,7 @@ fn any_value() -> impl Strategy<Value = Value> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(15), ..ProptestConfig::with_cases(300) })]
+    #![proptest_config(ProptestConfig::with_cases(300))]
 
     /// A counterexample survives a round trip through ITF.
     #[test]

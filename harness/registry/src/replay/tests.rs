@@ -4,7 +4,6 @@ use crate::{InputError, Registry};
 use proofmark_check::Options;
 use proofmark_vocabulary::{Constant, Constants, Domain, Model, Property, Value};
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use std::path::Path as FilePath;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -360,7 +359,7 @@ fn every_sample_is_sound() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(7), ..ProptestConfig::with_cases(1_000) })]
+    #![proptest_config(ProptestConfig::with_cases(1_000))]
 
     /// Any file is quickly either replayed or rejected, with the location and the cause.
     #[test]

@@ -320,7 +320,7 @@ mod tests {
     use proptest::collection::vec;
     use proptest::prelude::*;
     use proptest::sample::Index;
-    use proptest::test_runner::{Config, RngSeed};
+    use proptest::test_runner::Config;
     use serde_json::{Value, json};
     use std::convert::Infallible;
     use std::pin::Pin;
@@ -367,7 +367,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(Config { rng_seed: RngSeed::Fixed(1), cases: 1_000, ..Config::default() })]
+        #![proptest_config(Config::with_cases(1_000))]
 
         #[test]
         fn a_stream_has_the_same_messages_wherever_it_is_cut(

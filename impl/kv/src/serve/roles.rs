@@ -122,11 +122,6 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig {
-            rng_seed: proptest::test_runner::RngSeed::Fixed(1),
-            ..ProptestConfig::default()
-        })]
-
         #[test]
         fn any_text_gives_only_rights_that_it_names(text in "(app |read|write|administer|[ ,'\"#*\\\\\n\0é/]){0,12}") {
             let bare = text.replace(['\'', '"', '\\'], "");

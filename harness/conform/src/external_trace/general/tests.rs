@@ -1,6 +1,5 @@
 use super::*;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 /// Returns the event of a line in words, `skipped`, `header`, or the error.
 fn read(line: &str) -> String {
@@ -124,7 +123,7 @@ fn a_cut_line_is_an_error() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(5), ..ProptestConfig::with_cases(2000) })]
+    #![proptest_config(ProptestConfig::with_cases(2000))]
 
     #[test]
     fn an_event_with_one_wrong_character_is_never_skipped(at in 0..PLAIN.len(), with in "[ -~é]?") {

@@ -194,8 +194,6 @@ fn the_limit_does_not_bound_the_length_of_a_trace() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
-
     #[test]
     fn the_search_explains_what_the_definition_does(
         events in prop::collection::vec((prop::option::of(0..4_usize), prop::option::of((0..3_usize, 0..4_u8))), 1..8),

@@ -1,7 +1,6 @@
 use super::*;
 use crate::external_trace::{GeneralFormat, Source, ordered, read_events};
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use serde_json::json;
 
 fn sends(node: usize, message: usize) -> String {
@@ -140,8 +139,6 @@ fn any_files() -> impl Strategy<Value = Vec<Vec<String>>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(3), ..ProptestConfig::default() })]
-
     #[test]
     fn any_window_gives_the_order_of_events_in_memory(files in any_files(), window in 1..400_usize) {
         let texts: Vec<_> = files.iter().map(|lines| lines.join("\n")).collect();

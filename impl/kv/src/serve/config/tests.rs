@@ -1,7 +1,6 @@
 use super::*;
 use crate::Failure;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 /// Returns the settings as sorted flags, or the error. The file is `HERE/node.toml`.
 fn collect(line: &str, variables: &str, file: impl AsRef<[u8]>) -> std::result::Result<String, String> {
@@ -115,8 +114,6 @@ fn the_example_for_systemd_is_valid() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
-
     #[test]
     fn any_file_gives_settings_or_an_error_that_names_it(
         text in r#"((id|peers|data-dir|quota|\[peers\]|1|é)( = |\.)?(['"]?(1=a:1|-|é|64MB|\\u0000|0x1|9{40})['"]?|[\[\]{},]|true){0,3}\n?){0,4}"#
