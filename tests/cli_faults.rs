@@ -70,7 +70,8 @@ fn without_namespaces_the_faults_that_are_left_out_are_named() {
     // This limit belongs to the new user namespace. Where that cannot be created, no limit is needed.
     let wrapper = ["unshare", "-Ur", "sh", "-c", r#"echo 0 > /proc/sys/user/max_user_namespaces && exec "$@""#, "sh"];
     let wrapper = if succeeds(&["unshare", "-Ur", "true"]) { &wrapper[..] } else { &[] };
-    let json = result(&mut faults(wrapper, here.path()), 0);
+    assert_eq!(result(&mut faults(wrapper, here.path()), 20)["verdict"], "incomplete");
+    let json = result(faults(wrapper, here.path()).arg("--allow-missing-faults"), 0);
     assert_eq!(json["faults"].as_array().unwrap().len(), 1);
     let note = json["notes"][0].as_str().unwrap();
     assert!(note.contains("namespaces are not available") && note.ends_with(": partition."), "{note}");

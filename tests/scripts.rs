@@ -110,3 +110,16 @@ fn the_scheduled_workflow_checks_the_deep_bounds_of_everything() {
         assert!(named.contains(&row.target.0), "deep.yml has no job for {}", row.target.0);
     }
 }
+
+#[test]
+fn the_action_fails_if_the_program_writes_no_results() {
+    let here = tempfile::tempdir().unwrap();
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join(".ci/action");
+    // A function stands in for cargo. The last argument is the file of the results.
+    for (cargo, code) in [("true", 21), (r#"echo results > "${!#}""#, 0)] {
+        let mut bash = Command::new("bash");
+        bash.args(["-c", &format!(r#"cargo() {{ {cargo}; }}; source "$0" run"#)]).arg(&script);
+        let output = bash.env("RUNNER_TEMP", here.path()).env("GITHUB_OUTPUT", here.path().join("out")).output();
+        assert_eq!(output.unwrap().status.code(), Some(code), "{cargo}");
+    }
+}

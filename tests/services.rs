@@ -115,7 +115,8 @@ mod processes {
             kill_process(Pid::from_child(&parent), signal).unwrap();
             assert_eq!(parent.wait().unwrap().code(), code);
             wait_for_processes(here.path(), |count| count == 0);
-            assert!(code.is_none() || fs::read_dir(here.path()).unwrap().next().is_none(), "files are left");
+            let left: Vec<_> = fs::read_dir(here.path()).unwrap().collect();
+            assert!(code.is_none() || left.is_empty(), "files are left: {left:?}");
         }
     }
 

@@ -38,6 +38,8 @@ pub struct Actors<A: CheckableActor, C = (), H: CheckableHistory = ()> {
     remembers_delivery: bool,
     /// Whether the model may have a boundary.
     has_boundary: bool,
+    /// The properties of [`Describe::trusts_boundary`].
+    trusted: Vec<&'static str>,
 }
 
 type Representation<S> = fn(&S) -> S;
@@ -90,17 +92,27 @@ impl<A: CheckableActor, C, H: CheckableHistory> Actors<A, C, H> {
             representative: None,
             remembers_delivery: true,
             has_boundary,
+            trusted: Vec::new(),
         }
     }
 
     /// Lets `--symmetry` reduce the states by Stateright's [`Representative`], which renames the actors. That is sound
-    /// only if all actors are interchangeable, also for the properties and the boundary.
+    /// only if actors with equal states are interchangeable, also for the properties and the boundary, and if no timer
+    /// holds an `Id`. The checker tests that on a sample of states, and otherwise searches without the reduction.
     #[must_use]
     pub fn symmetric(self) -> Self
     where
         ActorModelState<A, H>: Representative,
     {
         Self { representative: Some(Representative::representative), ..self }
+    }
+
+    /// Accepts that the `eventually` of this name is out of reach from some states at the boundary. See
+    /// [`Describe::trusts_boundary`].
+    #[must_use]
+    pub fn trust_boundary(mut self, property: &'static str) -> Self {
+        self.trusted.push(property);
+        self
     }
 
     /// Keeps a duplicating network from remembering the message that it has delivered last, which multiplies the states.
@@ -233,6 +245,20 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Describe 
 
     fn fairness(&self, action: &Self::Action) -> ActionFairness {
         self.fairness.of(action)
+    }
+
+    fn excuses(
+        &self,
+        before: &Self::State,
+        action: &Self::Action,
+        after: Option<&Self::State>,
+        excused: &mut Vec<Self::Action>,
+    ) {
+        fairness::excuses(&self.model, before, action, after, excused);
+    }
+
+    fn trusts_boundary(&self, property: &str) -> bool {
+        self.trusted.contains(&property)
     }
 }
 

@@ -192,6 +192,14 @@ impl Describe for AnyModel {
         self.0.fairness(action)
     }
 
+    fn excuses(&self, before: &AnyState, action: &AnyAction, after: Option<&AnyState>, excused: &mut Vec<AnyAction>) {
+        self.0.excuses(before, action, after, excused);
+    }
+
+    fn trusts_boundary(&self, property: &str) -> bool {
+        self.0.trusts_boundary(property)
+    }
+
     fn forbids_deadlock(&self) -> bool {
         self.0.forbids_deadlock()
     }
@@ -236,6 +244,8 @@ trait ErasedModel: Any + Send + Sync {
     fn file(&self) -> Option<&'static str>;
     fn claims(&self) -> Vec<Temporal<AnyModel>>;
     fn fairness(&self, action: &AnyAction) -> ActionFairness;
+    fn excuses(&self, before: &AnyState, action: &AnyAction, after: Option<&AnyState>, excused: &mut Vec<AnyAction>);
+    fn trusts_boundary(&self, property: &str) -> bool;
     fn forbids_deadlock(&self) -> bool;
     fn may_end(&self, state: &AnyState) -> bool;
     fn canonical(&self, state: &AnyState) -> Option<AnyState>;
@@ -329,6 +339,16 @@ impl<D: Describe> ErasedModel for D {
 
     fn fairness(&self, action: &AnyAction) -> ActionFairness {
         Describe::fairness(self, action.get())
+    }
+
+    fn excuses(&self, before: &AnyState, action: &AnyAction, after: Option<&AnyState>, excused: &mut Vec<AnyAction>) {
+        let mut listed = Vec::new();
+        Describe::excuses(self, before.get(), action.get(), after.map(AnyState::get), &mut listed);
+        excused.extend(listed.into_iter().map(|action| AnyAction(Arc::new(action))));
+    }
+
+    fn trusts_boundary(&self, property: &str) -> bool {
+        Describe::trusts_boundary(self, property)
     }
 
     fn forbids_deadlock(&self) -> bool {

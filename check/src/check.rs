@@ -9,7 +9,7 @@ use crate::graph::{Classes, GraphClaim};
 use crate::retry::{Merged, Observed, Steady, in_any_order};
 use crate::search::Search;
 use crate::stepper::{AnyStepper, Stepper};
-use crate::{Collision, Compared, Comparison, Cut, Engine, Options, Outcome, Settings, Watch, judge, oracle};
+use crate::{Collision, Compared, Comparison, Cut, Engine, Options, Outcome, Settings, Watch, judge, oracle, symmetry};
 use proofmark_vocabulary::{Describe, Model};
 use std::cell::Cell;
 use std::sync::Arc;
@@ -20,6 +20,8 @@ const _: () = assert!(usize::BITS == 64, "state spaces are indexed by 64 bits");
 
 /// Explores every reachable state of `model` within its boundary and judges those of its claims whose names
 /// are selected.
+///
+/// If the model's symmetry fails a test, the outcome is that of a search without [`Options::symmetry`].
 ///
 /// `watch` receives the progress of the search, and may stop it.
 ///
@@ -74,29 +76,57 @@ type Native<'a> = dyn Fn(Found<'_>, &mut Observed) -> Result<(Outcome, Compared)
 fn check_any(
     any: &AnyModel,
     selected: &dyn Fn(&str) -> bool,
-    Settings { options, exact }: &Settings,
+    settings: &Settings,
     watch: &dyn Watch,
     native: &Native<'_>,
 ) -> Result<(Outcome, Comparison), String> {
     let claims = Arc::new(Claims::new(any, selected));
     claims.refuse_twins()?;
-    if options.symmetry {
-        refuse_symmetry(any, &claims)?;
+    let (started, undecided) = (Instant::now(), Cell::new(Vec::new()));
+    let native: &Native<'_> = &|found, observed| {
+        let ended = native(found, observed);
+        undecided.set(std::mem::take(&mut observed.undecided));
+        ended
+    };
+    let search = |settings: &Settings| search_any((any, &claims), settings, (watch, started), native);
+    if !settings.options.symmetry {
+        let (outcome, comparison) = search(settings)?;
+        return Ok((outcome, Comparison { undecided: undecided.take(), ..comparison }));
     }
+    refuse_symmetry(any, &claims)?;
+    let (outcome, comparison) = search(settings)?;
+    // A violation is real in any case, so only a search that has ended relies on the symmetry.
+    if outcome.cut.is_some() {
+        return Ok((outcome, comparison));
+    }
+    let asymmetry = symmetry::test(any, &claims, watch);
+    if asymmetry.is_none() && !watch.interrupted() {
+        return Ok((outcome, comparison));
+    }
+    let unreduced = Settings { options: Options { symmetry: false, ..settings.options.clone() }, ..*settings };
+    search(&unreduced).map(|(outcome, comparison)| (outcome, Comparison { asymmetry, ..comparison }))
+}
+
+/// Searches by fingerprints, and again with whole states if that turns out to be necessary.
+fn search_any(
+    (any, claims): (&AnyModel, &Arc<Claims<AnyModel>>),
+    Settings { options, exact }: &Settings,
+    (watch, started): (&dyn Watch, Instant),
+    native: &Native<'_>,
+) -> Result<(Outcome, Comparison), String> {
     let hash_omits = any.hash_omits().filter(|_| !exact);
     if let Some(omitted) = hash_omits {
-        refuse_omission(omitted, &claims)?;
+        refuse_omission(omitted, claims)?;
     }
-    let (started, compared) = (Instant::now(), Cell::new(Compared::None));
+    let compared = Cell::new(Compared::None);
     let search = |table: Option<&Arc<Table>>, watch: &dyn Watch| match options.engine {
         Engine::Native => in_any_order(&|order, observed| {
             let key = table.map_or(Key::Hash, |table| Key::Exact(table));
-            let (outcome, states) =
-                native(Found::new((any, order, key), &claims, options, (watch, started)), observed)?;
+            let (outcome, states) = native(Found::new((any, order, key), claims, options, (watch, started)), observed)?;
             compared.set(states);
             Ok(outcome)
         }),
-        Engine::Stateright => oracle::check((any, table), &claims, options, watch),
+        Engine::Stateright => oracle::check((any, table), claims, options, watch),
     };
     let exactly = |known| exactly(&|table, watch| search(Some(table), watch), known, watch);
     // Stateright's search has no levels to sample, so it compares all states.
@@ -148,7 +178,7 @@ fn exactly(
         )
     });
     let collision = known.or_else(|| table.collision());
-    Ok((outcome, Comparison { compared: Compared::All, hash_omits: None, collision, unresolved }))
+    Ok((outcome, Comparison { compared: Compared::All, collision, unresolved, ..Comparison::default() }))
 }
 
 /// Refuses liveness properties of a model whose `Hash` omits variables: a loop of its search need not be a behaviour.

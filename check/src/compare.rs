@@ -10,11 +10,13 @@ use crate::any_model::ErasedState;
 use crate::fingerprint::Print;
 use crate::state_text;
 use crate::text::abridge;
+use crate::{Asymmetry, Undecided};
 use serde::{Deserialize, Serialize};
 use std::fmt::{self, Debug};
 use table::Table;
 
-/// The method by which a search compared states. Serialised, it is the field `comparison` of `--format json`.
+/// The method by which a search compared states, and the results that [`Outcome`](crate::Outcome) has no fields for.
+/// Serialised, it is the field `comparison` of `--format json`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Comparison {
@@ -29,6 +31,12 @@ pub struct Comparison {
     /// The reason why such states could not be kept apart. The search is then incomplete.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unresolved: Option<String>,
+    /// The evidence against the model's symmetry. The outcome is then that of a search without the reduction.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub asymmetry: Option<Asymmetry>,
+    /// The liveness properties that are unknown because of the boundary.
+    #[serde(skip)]
+    pub undecided: Vec<Undecided>,
 }
 
 /// The states that a search has compared with `==`.
@@ -74,8 +82,20 @@ impl Comparison {
         self.collision.is_some() || self.hash_omits.is_some()
     }
 
+    /// Returns whether the result is worth a warning: the model's `Hash` omits something, or its symmetry is wrong.
+    pub fn has_warning(&self) -> bool {
+        self.is_hash_partial() || self.asymmetry.is_some()
+    }
+
     /// Returns the result in words, in one line for each sentence and each state.
     pub fn lines(&self) -> Vec<String> {
+        let mut lines = self.asymmetry.as_ref().map(Asymmetry::lines).unwrap_or_default();
+        lines.extend(self.asymmetry.as_ref().map(|_| "the search was repeated without symmetry reduction".to_owned()));
+        lines.extend(self.lines_of_hashes());
+        lines
+    }
+
+    fn lines_of_hashes(&self) -> Vec<String> {
         let summary = match (self.hash_omits, self.compared) {
             (Some(omitted), _) => Some(format!(
                 "the model declares that its Hash omits {omitted}; states that differ only there count as one"
@@ -107,7 +127,7 @@ impl Comparison {
 impl fmt::Display for Comparison {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let lines = self.lines();
-        f.write_str(&lines.iter().map(|line| line.trim_start()).collect::<Vec<_>>().join("; ").replacen(":;", ":", 1))
+        f.write_str(&lines.iter().map(|line| line.trim_start()).collect::<Vec<_>>().join("; ").replace(":;", ":"))
     }
 }
 
@@ -133,4 +153,4 @@ impl Key<'_> {
 }
 
 /// Longer lines are cut for the screen. The JSON output has all of them.
-const LONGEST_LINE: usize = 2000;
+pub(crate) const LONGEST_LINE: usize = 2000;

@@ -5,7 +5,7 @@ use super::claims::Findings;
 use super::compare::Key;
 use super::compare::sample::{Rate, Selected};
 use super::crash::{Panicked, Question};
-use super::fairness::StepClasses;
+use super::fairness::{Excuse, StepClasses};
 use super::fingerprint::{Fingerprinter, Print};
 use super::frontier::{Child, FULL, Piece, States};
 use super::graph::ClassSet;
@@ -110,6 +110,10 @@ pub(super) struct Recording {
     pub(super) fair_steps: Vec<StepClasses>,
     /// The steps with such classes that leave the boundary, each with the index of its parent.
     pub(super) fair_exits: Vec<(u32, StepClasses)>,
+    /// The classes that actions excuse, in the order of their parents.
+    pub(super) excuses: Vec<Excuse>,
+    /// The index of the current parent's first candidate.
+    first_candidate: usize,
     /// Number of candidates of each parent.
     pub(super) degrees: Vec<u32>,
     /// For each parent the classes of actions that leave the boundary there.
@@ -279,9 +283,17 @@ impl Recording {
         }
     }
 
-    /// Ends the steps of a parent, which began after that many candidates.
-    pub(super) fn push_parent(&mut self, candidates_before: usize, leaving: ClassSet, escapes: u64) {
-        self.degrees.push((self.labels.len() - candidates_before) as u32);
+    /// Records that the next candidate's step excuses an action or, if there is no step, that the parent itself does.
+    pub(super) fn push_excuse(&mut self, fairness: &ActionFairness, is_step: bool) {
+        let place = if is_step { (self.labels.len() - self.first_candidate) as u32 } else { Excuse::NO_STEP };
+        let excuse = Excuse { state: self.degrees.len() as u32, place, classes: StepClasses::of(fairness) };
+        self.excuses.extend(Some(excuse).filter(|excuse| excuse.classes != StepClasses::NONE));
+    }
+
+    /// Ends the steps of a parent.
+    pub(super) fn push_parent(&mut self, leaving: ClassSet, escapes: u64) {
+        self.degrees.push((self.labels.len() - self.first_candidate) as u32);
+        self.first_candidate = self.labels.len();
         self.leaving.push(leaving);
         self.escapes.push(escapes);
     }
@@ -290,6 +302,8 @@ impl Recording {
         self.labels.clear();
         self.fair_steps.clear();
         self.fair_exits.clear();
+        self.excuses.clear();
+        self.first_candidate = 0;
         self.degrees.clear();
         self.leaving.clear();
         self.escapes.clear();

@@ -1,7 +1,10 @@
 //! The fairness classes of [`Describe::fairness`], which apply to Stateright's `eventually`, and fair loops.
 //!
 //! A stuttering step does not count as taking a class, nor as enabling it. A step that leaves the boundary enables its
-//! classes. The IDs of classes depend on the timing of threads, so no result may depend on their order.
+//! classes. A class also counts as taken if [`Describe::excuses`] names one of its actions, for a step of the loop or
+//! for an action that one of its states does not enable.
+//!
+//! The IDs of classes depend on the timing of threads, so no result may depend on their order.
 
 use crate::distinct::equal;
 use proofmark_vocabulary::{ActionFairness, Describe, Strength};
@@ -18,11 +21,28 @@ pub(super) struct Class {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct StepClasses([u32; 2]);
 
+/// The classes of an action that a step or a state excuses.
+#[derive(Clone, Copy)]
+pub(super) struct Excuse {
+    pub(super) state: u32,
+    /// The index of the step among those of the state, or [`Self::NO_STEP`].
+    pub(super) place: u32,
+    pub(super) classes: StepClasses,
+}
+
+impl Excuse {
+    pub(super) const NO_STEP: u32 = u32::MAX;
+}
+
 impl StepClasses {
     pub(super) const NONE: Self = Self([u32::MAX; 2]);
 
     pub(super) fn of(fairness: &ActionFairness) -> Self {
         Self([Strength::Weak, Strength::Strong].map(|strength| fairness.class(strength).unwrap_or(u32::MAX)))
+    }
+
+    pub(super) fn contains(self, class: Class) -> bool {
+        self.0[usize::from(class.is_strong)] == class.id
     }
 
     pub(super) fn iter(self) -> impl Iterator<Item = Class> {
@@ -48,9 +68,9 @@ impl Obligations {
         Self { weak, strong: strong.into_iter().collect(), taken: HashSet::new() }
     }
 
-    /// Takes a step of these classes to a state that enables others.
-    pub(super) fn step(&mut self, classes: StepClasses, enabled: &[Class]) {
-        for class in classes.iter() {
+    /// Takes a step by which some classes count as taken, to a state that enables others.
+    pub(super) fn step(&mut self, met: &[Class], enabled: &[Class]) {
+        for &class in met {
             self.taken.insert(class);
             self.strong.remove(&class);
         }
@@ -59,8 +79,8 @@ impl Obligations {
     }
 
     /// Returns whether such a step would meet an open obligation.
-    pub(super) fn is_advanced_by(&self, classes: StepClasses, enabled: &[Class]) -> bool {
-        classes.iter().any(|class| self.is_open(class)) || self.weak.iter().any(|class| !enabled.contains(class))
+    pub(super) fn is_advanced_by(&self, met: &[Class], enabled: &[Class]) -> bool {
+        met.iter().any(|&class| self.is_open(class)) || self.weak.iter().any(|class| !enabled.contains(class))
     }
 
     pub(super) fn are_met(&self) -> bool {
@@ -93,8 +113,10 @@ impl<D: Describe> Loop<'_, D> {
         let classes = |action: &D::Action| StepClasses::of(&self.model.fairness(action));
         let enabled = |at| self.moves(at).flat_map(|(action, _)| classes(&action).iter()).collect::<Vec<_>>();
         let mut obligations = Obligations::new(&enabled(0));
+        let excused: Vec<_> = self.excused().iter().flat_map(|(action, _)| classes(action).iter()).collect();
+        obligations.step(&excused, &enabled(0));
         for (at, action) in self.taken() {
-            obligations.step(classes(action), &enabled(at + 1));
+            obligations.step(&classes(action).iter().collect::<Vec<_>>(), &enabled(at + 1));
         }
         if obligations.are_met() {
             return None;
@@ -105,7 +127,8 @@ impl<D: Describe> Loop<'_, D> {
     }
 
     /// Names an action that the loop neglects, and the option that would rule the loop out. It prefers an action that
-    /// reaches the goal, and then one that is always enabled.
+    /// reaches the goal, and then one that is always enabled. If no option would help, it names an action that the loop
+    /// excuses.
     pub(super) fn advice(&self, goal: impl Fn(&D::State) -> bool) -> Option<String> {
         // Actions need not be `Hash`, so they are grouped by their text.
         let mut enabled: HashMap<String, Enabled<D::Action>> = HashMap::new();
@@ -120,6 +143,17 @@ impl<D: Describe> Loop<'_, D> {
         for (_, action) in self.taken() {
             enabled.remove(&format!("{action:?}"));
         }
+        let mut excuses = Vec::new();
+        for (action, by) in self.excused() {
+            if let Some(Enabled { reaches_goal, .. }) = enabled.remove(&format!("{action:?}")) {
+                excuses.push((!reaches_goal, self.excuse_in_words(&action, &by)));
+            }
+        }
+        self.neglect(&enabled).or_else(|| excuses.into_iter().min().map(|(_, words)| words))
+    }
+
+    /// Describes the best option that would make the loop take one of these actions.
+    fn neglect(&self, enabled: &HashMap<String, Enabled<D::Action>>) -> Option<String> {
         let neglected = enabled.values().filter_map(|Enabled { action, states, reaches_goal }| {
             let (fairness, is_always) = (self.model.fairness(action), states.len() == self.states.len());
             let option = fairness.option(Strength::Weak).filter(|_| is_always).or(fairness.option(Strength::Strong))?;
@@ -134,6 +168,36 @@ impl<D: Describe> Loop<'_, D> {
                  take it, assume so with `{option}`"
             )
         })
+    }
+
+    fn excuse_in_words(&self, action: &D::Action, by: &D::Action) -> String {
+        let reason = if action == by {
+            "it may always occur while it has no effect".to_owned()
+        } else {
+            format!("\"{}\" may always come first", self.model.action_in_words(by))
+        };
+        format!("no fairness forces the action \"{}\": {reason}", self.model.action_in_words(action))
+    }
+
+    /// Returns the actions that the loop excuses, each with the action that does so.
+    fn excused(&self) -> Vec<(D::Action, D::Action)> {
+        let mut all = Vec::new();
+        let mut add = |before, by: &D::Action, after| {
+            let mut excused = Vec::new();
+            self.model.excuses(before, by, after, &mut excused);
+            all.extend(excused.into_iter().map(|action| (action, by.clone())));
+        };
+        for (at, state) in self.states.iter().enumerate() {
+            let mut actions = Vec::new();
+            self.model.actions(state, &mut actions);
+            for action in actions.iter().filter(|&action| self.model.next_state(state, action.clone()).is_none()) {
+                add(state, action, None);
+            }
+            if let Some(action) = self.actions.get(at) {
+                add(state, action, Some(&self.states[at + 1]));
+            }
+        }
+        all
     }
 
     /// Returns the loop's actions that do not stutter, each with the index of the state before it.

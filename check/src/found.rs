@@ -165,7 +165,7 @@ impl<'a> Found<'a> {
     /// Returns what a search in another order of actions must find too.
     pub(super) fn observed(&self) -> Observed {
         let violated = self.findings.iter().map(|(at, _)| at).filter(|&at| !self.claims.is_can(at));
-        Observed { levels: self.levels.clone(), violated: violated.collect() }
+        Observed { levels: self.levels.clone(), violated: violated.collect(), undecided: Vec::new() }
     }
 
     /// Returns which states were compared with `==`.

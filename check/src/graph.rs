@@ -2,7 +2,7 @@
 
 use super::claims::Claims;
 use super::expander::Recording;
-use super::fairness::{Class, StepClasses};
+use super::fairness::{Class, Excuse, StepClasses};
 use super::visited::PARTITIONS;
 use proofmark_vocabulary::{ActionPredicate, Describe, Fairness, Formula, StatePredicate, Strength};
 use std::collections::HashMap;
@@ -57,6 +57,8 @@ pub(super) struct Graph {
     fair_steps: Vec<StepClasses>,
     /// The steps with such classes that leave the boundary, sorted by their source.
     fair_exits: Vec<(u32, StepClasses)>,
+    /// The classes that [`Describe::excuses`] lets count as taken, sorted by state.
+    excuses: Vec<Excuse>,
     /// For each expanded state, the classes of which an action is enabled that does not stutter.
     pub(super) enabled: Vec<ClassSet>,
     /// For each expanded state, the `always-can` claims whose allowed actions leave the boundary there, and
@@ -192,6 +194,7 @@ impl Graph {
             label_of: HashMap::new(),
             fair_steps: Vec::new(),
             fair_exits: Vec::new(),
+            excuses: Vec::new(),
             enabled: Vec::new(),
             escapes: Vec::new(),
             states: 0,
@@ -227,6 +230,7 @@ impl Graph {
         }
         let first = self.expanded() as u32;
         self.fair_exits.extend(recording.fair_exits.iter().map(|&(parent, classes)| (first + parent, classes)));
+        self.excuses.extend(recording.excuses.iter().map(|excuse| Excuse { state: first + excuse.state, ..*excuse }));
         let mut candidate = 0;
         for (at, &degree) in recording.degrees.iter().enumerate() {
             let source = self.expanded() as u32;
@@ -314,9 +318,26 @@ impl Graph {
         steps.chain(exits).flat_map(StepClasses::iter)
     }
 
-    /// Returns the number of steps, including those with a fairness class that leave the boundary.
+    /// Returns the excuses of a state and of its steps, each with the state that it leads to.
+    pub(super) fn excuses(&self, state: u32) -> impl Iterator<Item = (u32, &Excuse)> {
+        let excuses = &self.excuses[self.excuses.partition_point(|excuse| excuse.state < state)..];
+        let target = move |place: u32| self.targets(state).get(place as usize).copied().unwrap_or(state);
+        excuses.iter().take_while(move |excuse| excuse.state == state).map(move |excuse| (target(excuse.place), excuse))
+    }
+
+    /// Returns the classes that count as taken by the step with this index: its own, those that it excuses, and those
+    /// that its target excuses.
+    pub(super) fn fair_met(&self, state: u32, place: usize) -> Vec<Class> {
+        let excused = |state, place| {
+            self.excuses(state).filter(move |(_, excuse)| excuse.place == place).map(|(_, excuse)| excuse.classes)
+        };
+        let excused = excused(state, place as u32).chain(excused(self.targets(state)[place], Excuse::NO_STEP));
+        excused.chain([self.fair_classes(state, place)]).flat_map(StepClasses::iter).collect()
+    }
+
+    /// Returns the number of steps, including excuses and the steps with a fairness class that leave the boundary.
     pub(super) fn step_count(&self) -> u64 {
-        (self.targets.len() + self.fair_exits.len()) as u64
+        (self.targets.len() + self.fair_exits.len() + self.excuses.len()) as u64
     }
 
     /// The level of a state, the initial ones being 0.
@@ -328,7 +349,7 @@ impl Graph {
     pub(super) fn bytes(&self) -> u64 {
         let states = self.marks.capacity() * 8 + self.enabled.capacity() * 24 + self.offsets.capacity() * 8;
         let numbers: usize = self.numbers.iter().map(|numbers| numbers.capacity() * 4).sum();
-        let fair = self.fair_steps.capacity() * 8 + self.fair_exits.capacity() * 12;
+        let fair = self.fair_steps.capacity() * 8 + self.fair_exits.capacity() * 12 + self.excuses.capacity() * 16;
         (states + numbers + fair + self.targets.capacity() * 4 + self.labels.capacity() * 2) as u64
     }
 }

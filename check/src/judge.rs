@@ -4,10 +4,13 @@ use crate::claims::{DEADLOCK, Evidence};
 use crate::crash::Question;
 use crate::found::{Failed, Found};
 use crate::graph::{Form, Graph, GraphClaim};
+use crate::liveness::Stopped;
 use crate::path::Path;
 use crate::retry::Observed;
 use crate::scope::Scope;
-use crate::{ActionCoverage, Compared, Cut, Details, Finding, Outcome, PropertyOutcome, fingerprint, liveness, memory};
+use crate::{
+    ActionCoverage, Compared, Cut, Details, Finding, Outcome, PropertyOutcome, fingerprint, liveness, memory, probe,
+};
 use proofmark_vocabulary::{Describe, Formula};
 use std::time::{Duration, Instant};
 
@@ -156,11 +159,10 @@ impl Liveness<'_, '_> {
                 }
                 None if !exhaustive => Finding::Unknown,
                 None => {
-                    let Ok(scope) = Scope::of(self.graph, &claim.form, initial, &stop) else {
+                    let Ok(finding) = self.unviolated(claim, outcome, observed, &stop) else {
                         return Ok(Some(cut()));
                     };
-                    outcome.witnessed = scope.counts();
-                    if scope.is_tested { Finding::Holds } else { Finding::Unmet }
+                    finding?
                 }
             };
             self.found.watch.details(&|| self.details(properties));
@@ -173,6 +175,29 @@ impl Liveness<'_, '_> {
             }
         }
         Ok(None)
+    }
+
+    /// Judges a claim without a counterexample in the whole graph, by what the boundary may hide.
+    fn unviolated(
+        &self,
+        claim: &GraphClaim,
+        outcome: &mut PropertyOutcome,
+        observed: &mut Observed,
+        stop: &dyn Fn() -> bool,
+    ) -> Result<Result<Finding, Failed>, Stopped> {
+        let scope = Scope::of(self.graph, &claim.form, self.found.log.initial_states(), stop)?;
+        outcome.witnessed = scope.counts();
+        if !scope.is_tested {
+            return Ok(Ok(Finding::Unmet));
+        }
+        if outcome.witnessed.is_empty() || self.found.any.trusts_boundary(&outcome.name) {
+            return Ok(Ok(Finding::Holds));
+        }
+        Ok(probe::undecided(self.graph, claim, self.found, stop)?.map(|undecided| {
+            let finding = if undecided.is_some() { Finding::Unknown } else { Finding::Holds };
+            observed.undecided.extend(undecided);
+            finding
+        }))
     }
 
     /// Properties decided so far, and the coverage of actions.

@@ -34,7 +34,7 @@ pub enum PropertyVerdict {
     /// Nothing tested the property: no state satisfies a `can` or the condition of a `leads-to`, all behaviours leave
     /// the model's boundary before it is decided, the model has no states, or an expected failure did not occur.
     Unmet,
-    /// The search was cut before it decided the property.
+    /// The search was cut before it decided the property, or the boundary leaves it undecided.
     Unknown,
 }
 
@@ -80,7 +80,7 @@ pub struct Judgement {
     pub verdict: Verdict,
     /// Whether the search was exhaustive.
     pub complete: bool,
-    /// Reason why it was not exhaustive.
+    /// Reason why it was not exhaustive, or why an exhaustive search has not decided a property.
     pub cut: Option<String>,
     /// Whether the user stopped the search.
     pub interrupted: bool,

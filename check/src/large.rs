@@ -177,7 +177,7 @@ fn search_any(
     watch: &dyn Watch,
 ) -> Result<Part, String> {
     let claims = Claims::new(model, selected);
-    refuse_unfit((model, &claims), options, network.size())?;
+    refuse_unfit((model, &claims), options, network.size(), watch)?;
     let identity = checkpoint::identity(plan, &claims, options, network.size())?;
     let mut worker = Worker::new(rebuilders, (options, plan), identity, network, watch)?;
     if worker.rank() > 0 {
@@ -207,6 +207,7 @@ fn refuse_unfit(
     (model, claims): (&AnyModel, &Claims<AnyModel>),
     options: &Options,
     processes: usize,
+    watch: &dyn Watch,
 ) -> Result<(), String> {
     claims.refuse_twins()?;
     if options.engine != Engine::Native {
@@ -221,7 +222,15 @@ fn refuse_unfit(
             claim.name
         ));
     }
-    if options.symmetry { refuse_symmetry(model, claims) } else { Ok(()) }
+    if !options.symmetry {
+        return Ok(());
+    }
+    refuse_symmetry(model, claims)?;
+    // A search of this size may be hopeless without the reduction, so the user decides.
+    match crate::symmetry::test(model, claims, watch) {
+        Some(asymmetry) => Err(format!("{}\nleave out --symmetry", asymmetry.lines().join("\n"))),
+        None => Ok(()),
+    }
 }
 
 impl Default for Plan {

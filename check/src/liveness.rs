@@ -90,21 +90,9 @@ pub(super) fn leading_to(
     ends: impl Fn(u32) -> bool,
     stop: &dyn Fn() -> bool,
 ) -> Result<Vec<bool>, Stopped> {
-    let states = graph.expanded() as u32;
-    let allowed = |state: u32| graph.steps(state).filter(|&(_, label)| label & excluded == 0).map(|(to, _)| to);
-    let reversed = Reversed::new(states, |state| allowed(state).filter(|&to| to < states), stop)?;
-    let mut leads: Vec<_> = (0..states).map(ends).collect();
-    let mut queue: VecDeque<_> = (0..states).filter(|&state| leads[state as usize]).collect();
-    while let Some(state) = queue.pop_front() {
-        if stop() {
-            return Err(Stopped);
-        }
-        for &from in reversed.sources_of(state) {
-            if !std::mem::replace(&mut leads[from as usize], true) {
-                queue.push_back(from);
-            }
-        }
-    }
+    let mut leads = vec![false; graph.expanded()];
+    let ends = (0..graph.expanded() as u32).filter(|&state| ends(state));
+    Reversed::of(graph, excluded, stop)?.spread(ends, &mut leads, stop)?;
     Ok(leads)
 }
 
@@ -120,17 +108,17 @@ pub(super) fn stays(
 }
 
 /// The steps of a graph backwards.
-struct Reversed {
+pub(super) struct Reversed {
     offsets: Vec<usize>,
     sources: Vec<u32>,
 }
 
 impl Reversed {
-    fn new<I: Iterator<Item = u32>>(
-        states: u32,
-        steps: impl Fn(u32) -> I,
-        stop: &dyn Fn() -> bool,
-    ) -> Result<Self, Stopped> {
+    /// Reverses the steps between expanded states, except those of the excluded classes.
+    pub(super) fn of(graph: &Graph, excluded: ClassSet, stop: &dyn Fn() -> bool) -> Result<Self, Stopped> {
+        let states = graph.expanded() as u32;
+        let steps =
+            |state| graph.steps(state).filter(|&(to, label)| label & excluded == 0 && to < states).map(|(to, _)| to);
         let mut offsets = vec![0; states as usize + 1];
         for state in 0..states {
             if stop() {
@@ -152,6 +140,24 @@ impl Reversed {
             }
         }
         Ok(Self { offsets, sources })
+    }
+
+    /// Marks some states, and all that lead to them. The sources of a marked state must be marked already.
+    pub(super) fn spread(
+        &self,
+        ends: impl IntoIterator<Item = u32>,
+        is_marked: &mut [bool],
+        stop: &dyn Fn() -> bool,
+    ) -> Result<(), Stopped> {
+        let mut mark = |state: &u32| !std::mem::replace(&mut is_marked[*state as usize], true);
+        let mut queue: VecDeque<_> = ends.into_iter().filter(&mut mark).collect();
+        while let Some(state) = queue.pop_front() {
+            if stop() {
+                return Err(Stopped);
+            }
+            queue.extend(self.sources_of(state).iter().copied().filter(&mut mark));
+        }
+        Ok(())
     }
 
     fn sources_of(&self, state: u32) -> &[u32] {

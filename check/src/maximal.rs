@@ -51,16 +51,17 @@ pub(super) fn fair_loop(
             if stop() {
                 return Err(Stopped);
             }
-            obligations.step(graph.fair_classes(here, taken.place), &enabled(taken.to));
-            // A stutter is of no use in a loop that has to go on.
-            if taken.to != here || obligations.are_met() {
+            let (met, enabled) = (graph.fair_met(here, taken.place), enabled(taken.to));
+            // A stutter that meets no obligation is of no use in a loop that has to go on.
+            if taken.to != here || obligations.are_met() || obligations.is_advanced_by(&met, &enabled) {
+                obligations.step(&met, &enabled);
                 steps.push(taken);
             }
             here = taken.to;
         }
         walk = if !obligations.are_met() {
             inner.walk(here, |from, taken| {
-                obligations.is_advanced_by(graph.fair_classes(from, taken.place), &enabled(taken.to))
+                obligations.is_advanced_by(&graph.fair_met(from, taken.place), &enabled(taken.to))
             })
         } else if here != entry {
             inner.walk(here, |_, taken| taken.to == entry)
@@ -75,7 +76,8 @@ pub(super) fn fair_loop(
 fn is_trap(graph: &Graph, state: u32) -> bool {
     let targets = graph.targets(state);
     let ends = targets.is_empty() && graph.escapes[state as usize] & LEAVES == 0;
-    ends || targets.contains(&state) && graph.fair_enabled(state).next().is_none()
+    let is_excused = |class| graph.excuses(state).any(|(to, excuse)| to == state && excuse.classes.contains(class));
+    ends || targets.contains(&state) && graph.fair_enabled(state).all(is_excused)
 }
 
 /// Removes states of a component that no fair loop visits: those that enable a strong class of which no step remains,
@@ -163,7 +165,8 @@ impl<'a> Pruning<'a> {
                 doomed.push(from);
             }
         }
-        for class in incoming.chain(outgoing).filter(remains).flat_map(|(_, classes)| classes.iter()) {
+        let outgoing = outgoing.filter(|step| step.0 == state || remains(step));
+        for class in incoming.filter(remains).chain(outgoing).flat_map(|(_, classes)| classes.iter()) {
             let usage = self.classes.get_mut(&class).expect("the step was counted");
             usage.steps -= 1;
             if usage.steps == 0 && class.is_strong {
@@ -173,10 +176,10 @@ impl<'a> Pruning<'a> {
     }
 }
 
-/// Returns the steps of a state that stay in a component: the index of the target there, and the classes.
+/// Returns the steps of a state that stay in a component: the index of the target there, and the classes. Each excuse
+/// counts as a further step.
 fn inner_steps(graph: &Graph, component: &[u32], state: u32) -> impl Iterator<Item = (u32, StepClasses)> {
-    let steps = graph.targets(state).iter().enumerate();
-    steps.filter_map(move |(place, to)| {
-        Some((component.binary_search(to).ok()? as u32, graph.fair_classes(state, place)))
-    })
+    let steps = graph.targets(state).iter().enumerate().map(move |(place, &to)| (to, graph.fair_classes(state, place)));
+    let excuses = graph.excuses(state).map(|(to, excuse)| (to, excuse.classes));
+    steps.chain(excuses).filter_map(|(to, classes)| Some((component.binary_search(&to).ok()? as u32, classes)))
 }

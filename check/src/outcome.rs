@@ -57,7 +57,8 @@ pub enum Finding {
     /// The search was exhaustive and nothing tested the property: no state satisfies a `can`, or no behaviour within the
     /// model's boundary decides a property of behaviours.
     Unmet,
-    /// The search was cut before it decided the property.
+    /// The search was cut before it decided the property, or the boundary leaves it
+    /// [undecided](crate::Undecided).
     Unknown,
 }
 

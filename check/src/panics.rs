@@ -11,7 +11,7 @@ pub fn install() {
     let print = panic::take_hook();
     let wordy = std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0");
     panic::set_hook(Box::new(move |panic| {
-        if wordy {
+        if wordy && !EXPECTED.get() {
             print(panic);
         }
         let place = panic.location().map_or_else(String::new, |place| format!(" ({place})"));
@@ -64,6 +64,14 @@ pub fn isolate<T>(work: impl FnOnce() -> T) -> Result<T, Caught> {
     })
 }
 
+/// Runs `work`, or returns `None` if it panics. That is no error, so the hook of [`install`] never prints it.
+pub(crate) fn tolerate<T>(work: impl FnOnce() -> T) -> Option<T> {
+    let outer = EXPECTED.replace(true);
+    let done = isolate(work).ok();
+    EXPECTED.set(outer);
+    done
+}
+
 impl Caught {
     /// Panics again, with `context` in front of the message.
     ///
@@ -92,6 +100,8 @@ static SAID: Mutex<Option<(String, String)>> = Mutex::new(None);
 thread_local! {
     /// Whether this thread is within [`isolate`].
     static ISOLATED: Cell<bool> = const { Cell::new(false) };
+    /// Whether this thread is within [`tolerate`].
+    static EXPECTED: Cell<bool> = const { Cell::new(false) };
     /// Source position of the last panic within [`isolate`].
     static PLACE: RefCell<Option<String>> = const { RefCell::new(None) };
 }

@@ -133,7 +133,7 @@ impl Path {
         Ok(())
     }
 
-    fn describe(
+    pub(super) fn describe(
         &self,
         (model, order): (&AnyModel, Order),
         back_to: Option<usize>,

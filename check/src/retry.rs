@@ -2,7 +2,7 @@
 
 use crate::found::Failed;
 use crate::order::{Order, Unsteady};
-use crate::{Collision, Finding, Outcome};
+use crate::{Collision, Finding, Outcome, Undecided};
 use serde::{Deserialize, Serialize};
 
 /// One search. It records what it observes, even if it fails.
@@ -14,6 +14,9 @@ pub(super) struct Observed {
     pub(super) levels: Levels,
     /// The indices of the claims that were violated.
     pub(super) violated: Vec<usize>,
+    /// The liveness properties that the boundary leaves undecided. Only a search in one process judges any.
+    #[serde(skip)]
+    pub(super) undecided: Vec<Undecided>,
 }
 
 /// A checksum of each level. Its high half sums the states' short fingerprints, and its low half counts them.

@@ -44,6 +44,14 @@ pub(crate) fn on_one_line(text: &str) -> String {
     Tree::read(text).map_or_else(|| text.lines().map(str::trim).collect::<Vec<_>>().join(" "), |tree| tree.to_string())
 }
 
+/// Returns a state as the model shows it, on one line.
+pub(crate) fn value_on_one_line(state: &Value) -> String {
+    match state {
+        Value::Text(text) => on_one_line(text),
+        state => state.to_string(),
+    }
+}
+
 fn whole(tree: &Tree<'_>) -> Value {
     let Tree::Group(Group { open, parts }) = tree else {
         return match tree.to_string() {

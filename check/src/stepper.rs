@@ -207,7 +207,6 @@ impl<D: Describe> Stepper<'_, D> {
         work: &mut Work,
     ) {
         let (model, classes, number) = (self.model, self.classes, work.number);
-        let candidates_before = work.recording.labels.len();
         let (mut is_final, mut leaving, mut escapes) = (true, 0, 0);
         for (index, action) in actions.drain(..).enumerate() {
             // A state may have more successors than there is time or memory for.
@@ -218,12 +217,21 @@ impl<D: Describe> Stepper<'_, D> {
             let kept = open.keeps_actions.then(|| action.clone());
             // By reference: moving the state out of the option costs more than making it.
             let reached = model.next_state(state, action);
-            let Some(next) = &reached else { continue };
+            let fair = kept.as_ref().filter(|_| classes.is_some_and(|classes| classes.asks_fairness));
+            let Some(next) = &reached else {
+                if let Some(action) = fair {
+                    self.record_excuses((state, action, None), work);
+                }
+                continue;
+            };
             is_final = false;
             let label = classes.map(|classes| kept.as_ref().map_or(0, |action| classes.label(action)));
             let is_within_boundary = model.within_boundary(next);
-            if let Some(action) = kept.as_ref().filter(|_| classes.is_some_and(|classes| classes.asks_fairness)) {
+            if let Some(action) = fair {
                 work.recording.push_fairness(&model.fairness(action), is_within_boundary);
+                if is_within_boundary {
+                    self.record_excuses((state, action, Some(next)), work);
+                }
             }
             if !is_within_boundary {
                 work.report.tally.left_boundary += 1;
@@ -254,7 +262,17 @@ impl<D: Describe> Stepper<'_, D> {
             }
         }
         if classes.is_some() {
-            work.recording.push_parent(candidates_before, leaving, escapes);
+            work.recording.push_parent(leaving, escapes);
+        }
+    }
+
+    /// Records the classes that an action excuses, before its step is recorded.
+    #[inline(never)]
+    fn record_excuses(&self, (before, action, after): (&D::State, &D::Action, Option<&D::State>), work: &mut Work) {
+        let mut excused = Vec::new();
+        self.model.excuses(before, action, after, &mut excused);
+        for action in &excused {
+            work.recording.push_excuse(&self.model.fairness(action), after.is_some());
         }
     }
 }

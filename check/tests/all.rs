@@ -1,8 +1,10 @@
 //! Tests of the search engines.
 
 mod actors;
+mod boundary;
 mod collisions;
 mod fairness;
 mod large;
 mod large_states;
 mod simulate;
+mod symmetry;

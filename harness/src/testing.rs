@@ -230,8 +230,11 @@ pub fn trace(registry: &Registry, model: &str, files: &[impl AsRef<Path>]) {
     if let Some(skipped) = &judged.skipped {
         eprintln!("note: {skipped}");
     }
-    if judged.found.verdict == ConformVerdict::Ok {
-        return;
+    match judged.found.verdict {
+        ConformVerdict::Ok if judged.missing.is_empty() => return,
+        ConformVerdict::Ok => return eprintln!("note: the trace does not record {}", judged.missing.join(", ")),
+        ConformVerdict::Vacuous => panic!("the trace is vacuous: it has no step of {model}, so nothing was checked"),
+        _ => {}
     }
     let names: Vec<_> = files.iter().map(|file| file.as_ref().display().to_string()).collect();
     let mut next = String::new();
@@ -260,8 +263,11 @@ fn judge(row: &ModelEntry, bound: Option<&str>, mut settings: Settings) -> Judge
         settings.options.memory = settings.options.memory.or_else(memory::safe_share);
         case.check_with(&settings, &())
     });
-    if comparison.is_hash_partial() {
+    if comparison.has_warning() {
         eprintln!("warning: {}: {}", row.name, comparison.lines().join("\n  "));
+    }
+    for clause in human::partly_tested(&judgement) {
+        eprintln!("note: {}: {clause}", row.name);
     }
     judgement
 }
@@ -290,6 +296,7 @@ fn accept(title: &str, judgement: &Judgement, next: &str) {
         Verdict::Ok => return,
         Verdict::Violated => panic!("{}{next}", violation(title, judgement)),
         Verdict::Vacuous => "Change the model or its constants so that this can happen, or remove what cannot.",
+        Verdict::Incomplete if judgement.complete && judgement.cut.is_some() => human::BOUNDARY_ADVICE,
         Verdict::Incomplete => "Choose smaller constants, limit the model by `within_boundary`, or raise the limit.",
     };
     panic!("{title} is {}\n{next}", without_colour(&human::verdict(judgement)));

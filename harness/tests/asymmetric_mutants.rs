@@ -92,8 +92,9 @@ impl Catalogued for Counters {
 fn bugs_that_break_the_symmetry_are_killed() {
     let row = ModelEntry::of::<Counters>();
     let cases: Vec<_> = row.mutants.iter().map(|mutant| mutants::case(&row, mutant).unwrap()).collect();
-    let reduced = cases[0].subject.check(&|_| true, &Options { symmetry: true, ..Options::default() }, &()).unwrap();
-    assert!(reduced.properties[0].counterexample().is_none(), "the reduction misses the first bug");
+    let settings = Options { symmetry: true, ..Options::default() }.into();
+    let (judgement, comparison) = cases[0].check_with(&settings, &()).unwrap();
+    assert!(comparison.asymmetry.is_some() && !judgement.symmetry && judgement.exit_code() == 12, "{comparison}");
     for (mutant, case) in row.mutants.iter().zip(&cases) {
         let result = mutants::judge(&row, mutant, case, &Options::default(), &()).unwrap().unwrap();
         assert_eq!((result.verdict, result.events), (MutantVerdict::Killed, Some(2)), "{}", mutant.name);

@@ -67,8 +67,9 @@ proptest! {
             let nearest = naive::nearest_violation(&graph, &explored, claim);
             let wanted = match nearest {
                 Some(_) => "violated",
-                None if naive::is_tested(&graph, &explored, claim) => "holds",
-                None => "unmet",
+                None if !naive::is_tested(&graph, &explored, claim) => "unmet",
+                None if naive::is_out_of_reach(&graph, &explored, claim) => "unknown",
+                None => "holds",
             };
             prop_assert_eq!(verdict_of(&ours, name), wanted, "{:?}", claim);
             if let Some(found) = property(&ours, name).counterexample() {

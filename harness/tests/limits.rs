@@ -82,8 +82,15 @@ fn assert_honest(graph: &Graph, outcome: &Outcome, limit: Limit) -> Result<(), T
         let verdict = verdict_of(outcome, name);
         match (verdict, claim) {
             ("holds", Claim::Can(_)) | ("violated", _) => prop_assert!(evidence.is_some(), "{:?}", claim),
+            // The search may be complete, and the interrupt come while a later claim is judged.
+            ("holds" | "unmet", _) if is_of_behaviours && outcome.cut == Some(Cut::Interrupted) => {
+                prop_assert!(outcome.distinct == states && evidence.is_none(), "{:?}", claim);
+                prop_assert_eq!(verdict == "holds", naive::is_tested(graph, &explored, claim));
+                prop_assert!(verdict == "unmet" || !naive::is_out_of_reach(graph, &explored, claim));
+            }
             ("holds", _) => prop_assert!(outcome.cut.is_none() && evidence.is_none(), "{:?} {:?}", claim, outcome.cut),
             ("unmet", _) => prop_assert!(outcome.cut.is_none() && evidence.is_none()),
+            ("unknown", _) if is_of_behaviours && naive::is_out_of_reach(graph, &explored, claim) => {}
             (verdict, _) => prop_assert!(verdict == "unknown" && outcome.cut.is_some(), "{:?} {:?}", claim, verdict),
         }
         if let Some(found) = property(outcome, name).counterexample() {

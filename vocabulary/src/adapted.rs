@@ -14,6 +14,7 @@ pub struct Adapted<M: Model> {
     rules: Vec<FairnessRule<M::Action>>,
     representative: Option<Representation<M::State>>,
     hash_omits: Option<&'static str>,
+    trusted: Vec<&'static str>,
 }
 
 /// The fairness classes of one call of a builder method.
@@ -31,7 +32,7 @@ type Representation<S> = fn(&S) -> S;
 impl<M: Model> Adapted<M> {
     /// Wraps a model without changing it.
     pub fn new(model: M) -> Self {
-        Self { plain: Plain(model), rules: Vec::new(), representative: None, hash_omits: None }
+        Self { plain: Plain(model), rules: Vec::new(), representative: None, hash_omits: None, trusted: Vec::new() }
     }
 
     /// Assumes weak fairness for one class of actions: if the class stays enabled, one of its actions is taken.
@@ -91,6 +92,14 @@ impl<M: Model> Adapted<M> {
     #[must_use]
     pub fn hash_omits(self, variables: &'static str) -> Self {
         Self { hash_omits: Some(variables), ..self }
+    }
+
+    /// Accepts that the `eventually` of this name is out of reach from some states at the boundary. See
+    /// [`Describe::trusts_boundary`].
+    #[must_use]
+    pub fn trust_boundary(mut self, property: &'static str) -> Self {
+        self.trusted.push(property);
+        self
     }
 
     fn rule(mut self, name: &'static str, strength: Strength, class: Classifier<M::Action>) -> Self {
@@ -157,6 +166,10 @@ impl<M: Checkable> Describe for Adapted<M> {
             fairness = fairness.assume(rule.strength, number.saturating_mul(rules).saturating_add(index));
         }
         fairness
+    }
+
+    fn trusts_boundary(&self, property: &str) -> bool {
+        self.trusted.contains(&property)
     }
 
     fn canonical(&self, state: &Self::State) -> Option<Self::State> {

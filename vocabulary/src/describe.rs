@@ -122,6 +122,28 @@ pub trait Describe: Checkable {
         ActionFairness::NONE.offer(Strength::Strong, "Describe::fairness")
     }
 
+    /// Adds the actions that need never be taken if `action` occurs in `before` again and again, such as the timeout of
+    /// a timer that it restarts. Their classes of [`Self::fairness`] then count as taken.
+    ///
+    /// It is called for every listed action. `after` is `None` if the action is not enabled; it may then still occur in
+    /// the real system, as when a message is ignored.
+    fn excuses(
+        &self,
+        before: &Self::State,
+        action: &Self::Action,
+        after: Option<&Self::State>,
+        excused: &mut Vec<Self::Action>,
+    ) {
+        let _ = (before, action, after, excused);
+    }
+
+    /// Returns whether the liveness property of this name may be out of reach from a state at the boundary. Otherwise
+    /// the checker looks for its goal beyond the boundary, and the result is *incomplete* if it finds none.
+    fn trusts_boundary(&self, property: &str) -> bool {
+        let _ = property;
+        false
+    }
+
     /// Returns whether a state without successors is a violation, except those that [`Self::may_end`] allows.
     fn forbids_deadlock(&self) -> bool {
         false
@@ -134,7 +156,8 @@ pub trait Describe: Checkable {
     }
 
     /// Returns a representative of `state`'s orbit under the model's symmetry, or `None` for every state if there is no
-    /// symmetry. Actions, properties and the boundary must treat all members of an orbit alike.
+    /// symmetry. Actions, properties and the boundary must treat all members of an orbit alike. The checker tests that
+    /// on a sample of states, and does not use a symmetry that fails the test.
     ///
     /// The representative must be a member of the orbit, and equal states must get equal ones. If an orbit has several
     /// representatives, verdicts stay the same and the search visits more states.

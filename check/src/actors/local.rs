@@ -26,8 +26,14 @@ pub(super) struct Local<A: CheckableActor> {
     pub(super) ignored: [AtomicU64; 4],
 }
 
-/// The messages of a step, each with its receiver.
-pub(super) type Sent<A> = Vec<(Id, <A as stateright::actor::Actor>::Msg)>;
+/// The result of one actor's step.
+pub(super) struct Handled<A: CheckableActor> {
+    pub(super) next: Local<A>,
+    /// The messages, each with its receiver.
+    pub(super) sent: Vec<(Id, A::Msg)>,
+    /// The timeouts of the timers that were running, and that the handler has set again.
+    pub(super) postponed: Vec<Action<A>>,
+}
 
 impl<A: CheckableActor> Local<A> {
     /// Returns the part of a system's state that belongs to one actor.
@@ -74,9 +80,9 @@ impl<A: CheckableActor> Local<A> {
         .collect()
     }
 
-    /// Returns the local state after an action and the messages that are sent, or `None` if the action is no step. An
-    /// ordered network delivers a message even if the actor ignores it.
-    pub(super) fn step(&self, actor: &A, action: &Action<A>, is_ordered: bool) -> Option<(Self, Sent<A>)> {
+    /// Returns the result of an action, or `None` if the action is no step. An ordered network delivers a message even
+    /// if the actor ignores it.
+    pub(super) fn step(&self, actor: &A, action: &Action<A>, is_ordered: bool) -> Option<Handled<A>> {
         let (mut state, mut out) = (Cow::Borrowed(&*self.state), Out::new());
         let mut next;
         match action {
@@ -113,12 +119,16 @@ impl<A: CheckableActor> Local<A> {
         if let Cow::Owned(state) = state {
             next.state = Arc::new(state);
         }
+        let is_set_again =
+            |timer: &&A::Timer| out.iter().any(|command| matches!(command, Command::SetTimer(set, _) if set == *timer));
+        let postponed = next.timers.iter().filter(is_set_again);
+        let postponed = postponed.map(|timer| ActorModelAction::Timeout(self.id, timer.clone())).collect();
         let sent = next.obey(out);
-        Some((next, sent))
+        Some(Handled { next, sent, postponed })
     }
 
     /// Carries out the commands of a handler, and returns the messages among them.
-    fn obey(&mut self, commands: Out<A>) -> Sent<A> {
+    fn obey(&mut self, commands: Out<A>) -> Vec<(Id, A::Msg)> {
         let mut sent = Vec::new();
         for command in commands {
             match command {

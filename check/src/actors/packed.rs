@@ -259,6 +259,33 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Describe 
         *event.fairness.get_or_init(|| self.actors.fairness(&event.action))
     }
 
+    fn excuses(
+        &self,
+        before: &PackedState,
+        action: &PackedAction,
+        after: Option<&PackedState>,
+        excused: &mut Vec<PackedAction>,
+    ) {
+        let PackedAction::Event(event) = *action else { return };
+        if self.actors.fairness.is_empty() {
+            return;
+        }
+        if after.is_none_or(|after| after == before) {
+            excused.push(*action);
+        }
+        let events = match self.parts.events.get(event).action {
+            ActorModelAction::Crash(actor) => {
+                &self.parts.own_events(self.parts.locals.get(before.locals()[usize::from(actor)]))[1][..]
+            }
+            _ => self.parts.step(&self.actors.model, before.locals(), event).map_or(&[][..], |step| &step.postponed),
+        };
+        excused.extend(events.iter().copied().map(PackedAction::Event));
+    }
+
+    fn trusts_boundary(&self, property: &str) -> bool {
+        self.actors.trusts_boundary(property)
+    }
+
     fn canonical(&self, state: &PackedState) -> Option<PackedState> {
         let representative = self.actors.representative?;
         Some(PackedState::of(&self.parts, &self.read(state, representative)))

@@ -1,7 +1,7 @@
 //! The parts of an actor model's states by number, and the results of its handlers.
 
 use super::digest::{Digest, Digested, Scope};
-use super::local::Local;
+use super::local::{Handled, Local};
 use super::{Action, CheckableActor, CheckableHistory, order};
 use crate::intern::Memo;
 use proofmark_vocabulary::ActionFairness;
@@ -51,6 +51,8 @@ pub(super) struct Step {
     pub(super) change: Digest,
     /// The messages, in the order in which they were sent.
     pub(super) sent: Box<[u32]>,
+    /// The timeouts that it postpones.
+    pub(super) postponed: Box<[u32]>,
 }
 
 /// The direction of a message that a history may record.
@@ -189,10 +191,12 @@ impl<A: CheckableActor, H: CheckableHistory> Parts<A, H> {
     fn compute<C>(&self, model: &ActorModel<A, C, H>, before: u32, event: u32) -> Option<Step> {
         let Event { action, channel: (_, id), .. } = self.events.get(event);
         let is_ordered = matches!(model.init_network, Network::Ordered(_));
-        let (after, sent) = self.locals.get(before).step(&model.actors[usize::from(*id)], action, is_ordered)?;
-        let local = self.local(after);
+        let Handled { next, sent, postponed } =
+            self.locals.get(before).step(&model.actors[usize::from(*id)], action, is_ordered)?;
+        let local = self.local(next);
         let sent = sent.into_iter().map(|(dst, msg)| self.message(Envelope { src: *id, dst, msg })).collect();
-        Some(Step { local, change: self.locals.digest(local) - self.locals.digest(before), sent })
+        let postponed = postponed.into_iter().map(|timeout| self.event(timeout)).collect();
+        Some(Step { local, change: self.locals.digest(local) - self.locals.digest(before), sent, postponed })
     }
 
     /// Returns a history after the model has shown it a message.

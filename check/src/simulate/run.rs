@@ -300,7 +300,7 @@ impl Simulation<'_> {
         };
         let hash_omits = plan.model.hash_omits();
         let compared = if hash_omits.is_some() { Compared::None } else { Compared::Sample };
-        let comparison = Comparison { compared, hash_omits, collision, unresolved: None };
+        let comparison = Comparison { compared, hash_omits, collision, ..Comparison::default() };
         Simulated { outcome, reason, comparison, summary }
     }
 }

@@ -1,11 +1,13 @@
 //! Fairness for Stateright's `eventually`, and symmetry by Stateright's `Representative`.
 
+mod busy;
 mod echo;
 mod lamps;
 mod random;
+mod restarted_timer;
 mod retransmit;
 
-use proofmark_check::actors::Actors;
+use proofmark_check::actors::{self, Actors, CheckableActor};
 use proofmark_check::{Counterexample, Finding, Options, Outcome, check};
 use proofmark_vocabulary::{Adapted, Describe, Plain};
 use stateright::{Model, Property};
@@ -50,6 +52,30 @@ fn retransmission_overcomes_loss_with_fair_delivery() {
     assert!(violation(model(true).fair_delivery().fair_timers()).is_none());
     // No fairness helps a sender that gives up, so none is suggested.
     assert_eq!(violation(model(false).fair_delivery().fair_timers()).unwrap().explanation, None);
+}
+
+/// Returns the explanation of the violation that the searches of packed and of whole states both find.
+fn explanation<A: CheckableActor>(model: impl Fn() -> Actors<A>) -> Option<String> {
+    let (packed, _) = actors::check_with(&Arc::new(model()), &|_| true, &Options::default().into(), &()).unwrap();
+    let found = violation(model());
+    assert_eq!(packed.properties[0].counterexample(), found.as_ref());
+    found.map(|found| found.explanation.unwrap())
+}
+
+#[test]
+fn a_timer_that_is_set_again_and_again_need_never_fire() {
+    let model = || Actors::new(restarted_timer::model()).fair_delivery();
+    for explanation in [explanation(model), explanation(|| model().fair_timers())].map(Option::unwrap) {
+        assert!(explanation.starts_with("no fairness forces") && explanation.contains("come first"), "{explanation}");
+    }
+}
+
+#[test]
+fn a_message_may_always_arrive_while_it_is_ignored() {
+    let model = |ignores| move || Actors::new(busy::model(ignores)).fair_delivery().fair_timers();
+    assert_eq!(explanation(model(false)), None);
+    let explanation = explanation(model(true)).unwrap();
+    assert!(explanation.ends_with("it may always occur while it has no effect"), "{explanation}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Compares the checker with brute force on random graphs with weak and strong classes.
+//! Compares the checker with brute force on random graphs with weak and strong classes, and with excuses.
 
 use super::outcome;
 use proofmark_check::behaviour::{Path, Replay, judge};
@@ -10,6 +10,7 @@ use stateright::{Model, Property};
 const STATES: u8 = 5;
 const GOAL: u8 = STATES;
 const OUTSIDE: u8 = STATES + 1;
+const NOWHERE: u8 = STATES + 2;
 const CLASSES: u32 = 4;
 const STRENGTHS: [Strength; 2] = [Strength::Weak, Strength::Strong];
 
@@ -24,9 +25,12 @@ struct Graph {
 #[derive(Clone, Copy, Debug)]
 struct Edge {
     from: u8,
+    /// [`NOWHERE`] if the action is not enabled.
     to: u8,
     /// The weak and the strong class.
     classes: [Option<u32>; 2],
+    /// The edge that it excuses.
+    excuses: Option<usize>,
 }
 
 impl Graph {
@@ -36,7 +40,15 @@ impl Graph {
         for from in 0..STATES {
             for _ in 0..if rng.u8(..16) == 0 { 0 } else { rng.u8(2..5) } {
                 let classes = [(); 2].map(|()| rng.bool().then(|| rng.u32(..CLASSES)));
-                edges.push(Edge { from, to: rng.u8(..=OUTSIDE), classes });
+                edges.push(Edge { from, to: rng.u8(..=OUTSIDE), classes, excuses: None });
+            }
+        }
+        for _ in 0..if edges.is_empty() { 0 } else { rng.u8(..4) } {
+            let (edge, excuses) = (rng.usize(..edges.len()), Some(rng.usize(..edges.len())));
+            if rng.bool() {
+                edges[edge].excuses = excuses;
+            } else {
+                edges.push(Edge { to: NOWHERE, excuses, ..edges[edge] });
             }
         }
         Self { edges, id_mask: 0 }
@@ -45,10 +57,13 @@ impl Graph {
     /// Returns whether a behaviour is fair that repeats these edges, and no others, for ever.
     fn is_fair(&self, repeated: &[Edge]) -> bool {
         (0..2).flat_map(|strength| (0..CLASSES).map(move |class| (strength, class))).all(|(strength, class)| {
-            let moves = |edge: &Edge| edge.from != edge.to && edge.classes[strength] == Some(class);
+            let moves = |edge: &Edge| ![edge.from, NOWHERE].contains(&edge.to) && edge.classes[strength] == Some(class);
+            let excuses = |edge: &Edge| edge.excuses.is_some_and(|it| self.edges[it].classes[strength] == Some(class));
+            let is_visited = |edge: &&Edge| edge.to == NOWHERE && repeated.iter().any(|visit| visit.from == edge.from);
+            let is_excused = repeated.iter().chain(self.edges.iter().filter(is_visited)).any(excuses);
             let enables = |visit: &Edge| self.edges.iter().any(|edge| edge.from == visit.from && moves(edge));
             let is_owed = if strength == 0 { repeated.iter().all(enables) } else { repeated.iter().any(enables) };
-            !is_owed || repeated.iter().any(moves)
+            !is_owed || is_excused || repeated.iter().any(moves)
         })
     }
 
@@ -71,7 +86,8 @@ impl Graph {
         let all = (1 << STATES) - 1;
         let members = |set: u8| (0..STATES).filter(move |state| set >> state & 1 == 1);
         let is_trap = |&set: &u8| {
-            let leaving: Vec<_> = self.edges.iter().copied().filter(|edge| set >> edge.from & 1 == 1).collect();
+            let leaving: Vec<_> =
+                self.edges.iter().copied().filter(|edge| set >> edge.from & 1 == 1 && edge.to != NOWHERE).collect();
             let inner: Vec<_> = leaving.iter().copied().filter(|edge| set >> edge.to & 1 == 1).collect();
             members(set).all(|from| self.distances(from, set).iter().flatten().count() == members(set).count())
                 && (leaving.is_empty() || !inner.is_empty() && self.is_fair(&inner))
@@ -93,7 +109,7 @@ impl Graph {
         while path.back_to.is_none() {
             let mut actions = Vec::new();
             self.actions(path.states.last()?, &mut actions);
-            let action = rng.choice(actions)?;
+            let action = rng.choice(actions).filter(|&edge| self.edges[edge].to != NOWHERE)?;
             path.back_to = path.states.iter().position(|&state| state == self.edges[action].to);
             path.states.push(self.edges[action].to);
             path.actions.push(action);
@@ -115,7 +131,7 @@ impl Model for Graph {
     }
 
     fn next_state(&self, _: &u8, edge: usize) -> Option<u8> {
-        Some(self.edges[edge].to)
+        Some(self.edges[edge].to).filter(|&to| to != NOWHERE)
     }
 
     fn within_boundary(&self, &state: &u8) -> bool {
@@ -144,6 +160,10 @@ impl Describe for Graph {
         Value::Text(state.to_string())
     }
 
+    fn excuses(&self, _: &u8, &edge: &usize, _: Option<&u8>, excused: &mut Vec<usize>) {
+        excused.extend(self.edges[edge].excuses);
+    }
+
     fn fairness(&self, &edge: &usize) -> ActionFairness {
         let classes = STRENGTHS.into_iter().zip(self.edges[edge].classes);
         classes.fold(ActionFairness::NONE, |fairness, (strength, class)| {
@@ -154,7 +174,7 @@ impl Describe for Graph {
 
 #[test]
 fn verdicts_and_loops_agree_with_brute_force() {
-    let seeds = if proofmark_test_support::is_deep() { 20_000 } else { 400 };
+    let seeds = if proofmark_test_support::is_deep() { 20_000 } else { 2_000 };
     let (mut holding, mut extended) = (0, 0);
     for seed in 0..seeds {
         let graph = Graph::random(seed);

@@ -139,6 +139,9 @@ impl Run {
                 if let Some(error) = self.report.record.errors.get(&index) {
                     event["error"] = error.as_str().into();
                 }
+                if operation.is_final() {
+                    event["final"] = true.into();
+                }
                 events.insert(position, format!("{event}\n"));
             }
         }

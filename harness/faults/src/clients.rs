@@ -3,7 +3,8 @@
 use crate::client::{Answer, Connection, Received, brief};
 use crate::site::Site;
 use crate::{Error, lock};
-use proofmark_history::{HistoryBuilder, Outcome, Place};
+use proofmark_history::{Outcome, Place};
+use proofmark_scenario::run::{Phase, Session};
 use proofmark_scenario::{Fault, Request, Rng, Workload};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
@@ -13,20 +14,12 @@ use std::time::{Duration, Instant};
 /// The state that the clients' threads share with the run. Events enter the history while it is locked, an invocation
 /// before its request is sent and a completion after its answer has arrived. So their order is that of real time.
 pub(crate) struct Clients {
-    pub(crate) phase: Phase,
-    pub(crate) workload: Box<dyn Workload + Send>,
-    pub(crate) history: HistoryBuilder,
+    pub(crate) session: Session<dyn Workload + Send>,
     pub(crate) errors: BTreeMap<usize, String>,
     /// The first reason why the test cannot go on.
     pub(crate) failure: Option<Error>,
-    /// The clients and the functions that have succeeded with an operation that was invoked since `successes_since`.
-    pub(crate) succeeded: (BTreeSet<usize>, BTreeSet<&'static str>),
-    /// The index of an operation.
-    successes_since: usize,
     /// The clients that have completed an operation, whatever its outcome.
     pub(crate) tried: BTreeSet<usize>,
-    /// The clients that have nothing left to do in this phase.
-    pub(crate) idle: BTreeSet<usize>,
     /// Pauses of clients that have not begun.
     pub(crate) waiting_pauses: Vec<Fault>,
     /// Pauses that have begun, with their starts and ends.
@@ -34,22 +27,11 @@ pub(crate) struct Clients {
     answered_bytes: usize,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Phase {
-    Working,
-    Recovery,
-    Quiet,
-    FinalRequests,
-    Over,
-}
-
 /// The thread of one client.
 struct Worker<'a> {
     site: &'a Site<'a>,
     shared: &'a Mutex<Clients>,
     index: usize,
-    /// The process in the history. As in Jepsen, it changes after each operation whose outcome is unknown.
-    process: i64,
     connection: Option<Connection>,
     /// The time from which all operations of the connection have gone wrong.
     failing_since: Option<Instant>,
@@ -58,41 +40,25 @@ struct Worker<'a> {
 }
 
 impl Clients {
-    pub(crate) fn new(workload: Box<dyn Workload + Send>) -> Self {
+    pub(crate) fn new(workload: Box<dyn Workload + Send>, count: usize) -> Self {
         Self {
-            phase: Phase::Working,
-            workload,
-            history: HistoryBuilder::new(),
+            session: Session::new(workload, count),
             errors: BTreeMap::new(),
             failure: None,
-            succeeded: Default::default(),
-            successes_since: 0,
             tried: BTreeSet::new(),
-            idle: BTreeSet::new(),
             waiting_pauses: Vec::new(),
             pauses: Vec::new(),
             answered_bytes: 0,
         }
     }
 
-    pub(crate) fn enter(&mut self, phase: Phase) {
-        self.phase = phase;
-        self.idle.clear();
-    }
-
-    /// Counts only later operations as successes, and returns the functions that have succeeded so far.
-    pub(crate) fn forget_successes(&mut self) -> BTreeSet<&'static str> {
-        self.successes_since = self.history.operations().len();
-        std::mem::take(&mut self.succeeded).1
-    }
-
     pub(crate) fn has_locks(&self) -> bool {
-        self.workload.holds_lock(0).is_some()
+        self.session.workload().holds_lock(0).is_some()
     }
 
     /// Returns a sentence if the history has reached its bound.
     pub(crate) fn overflow(&self) -> Option<String> {
-        (self.history.operations().len() >= MOST_OPERATIONS || self.answered_bytes >= MOST_BYTES).then(|| {
+        (self.session.operations().len() >= MOST_OPERATIONS || self.answered_bytes >= MOST_BYTES).then(|| {
             let bound = format!("{MOST_OPERATIONS} operations or {} MiB of answers", MOST_BYTES >> 20);
             format!("The history reached its bound of {bound}. Shorten the run, or raise the clients' `interval`.")
         })
@@ -106,8 +72,8 @@ impl Clients {
 
 /// Runs a client until the run is over.
 pub(crate) fn work(site: &Site<'_>, shared: &Mutex<Clients>, index: usize, seed: u64) {
-    let (process, timeout) = ((index as u64).cast_signed(), site.test.client.timeout);
-    let mut worker = Worker { site, shared, index, process, connection: None, failing_since: None, timeout };
+    let timeout = site.test.client.timeout;
+    let mut worker = Worker { site, shared, index, connection: None, failing_since: None, timeout };
     if let Err(error) = worker.work(seed) {
         worker.shared().failure.get_or_insert(error);
     }
@@ -116,78 +82,55 @@ pub(crate) fn work(site: &Site<'_>, shared: &Mutex<Clients>, index: usize, seed:
 impl<'a> Worker<'a> {
     fn work(&mut self, seed: u64) -> Result<(), Error> {
         let [mut requests, mut pace] = [0, 1].map(|stream| Rng::of(seed, &[stream, self.index as u64]));
-        let (mut final_requests, mut unknown) = (None, 0);
-        loop {
+        let mut unknown = 0;
+        while !self.is_over() {
+            if self.connection.is_none() {
+                self.connection = Some(Connection::open(&self.site.of_client(self.index))?);
+            }
             let mut shared = self.shared();
-            let request = match shared.phase {
-                Phase::Over => return Ok(()),
-                Phase::Working | Phase::Recovery if shared.overflow().is_none() => {
-                    Some(shared.workload.generate(self.index, &mut requests))
-                }
-                Phase::Working | Phase::Recovery | Phase::Quiet => None,
-                Phase::FinalRequests => {
-                    final_requests.get_or_insert_with(|| shared.workload.final_requests()).first().cloned()
-                }
-            };
-            let Some(request) = request else {
-                shared.idle.insert(self.index);
-                drop(shared);
+            let (is_final, has_room) = (shared.session.phase() == Phase::Final, shared.overflow().is_none());
+            let invoked = has_room.then(|| shared.session.invoke(self.index, &mut requests, self.now())).flatten();
+            drop(shared);
+            let Some((operation, request)) = invoked else {
                 sleep(TICK);
                 continue;
             };
-            drop(shared);
-            let (outcome, has_answered) = self.perform(&request)?;
-            if let (Some(requests), Outcome::Ok) = (&mut final_requests, outcome) {
-                requests.remove(0);
-            } else if final_requests.is_some() && !has_answered {
+            let Some((answer, has_answered)) = self.exchange(&request)? else { break };
+            let outcome = answer.outcome;
+            self.complete(operation, answer, has_answered);
+            if is_final && !has_answered {
                 // To read everything can take much longer than any request before.
                 self.timeout = self.timeout.saturating_mul(2).min(self.site.test.recovery.max(self.timeout));
             }
             // Each unknown outcome makes the check harder, and each new process costs time.
             unknown = if outcome == Outcome::Info || !has_answered { (unknown + 1).min(4) } else { 0 };
             let backoff = if unknown == 0 { Duration::ZERO } else { BACKOFF * (1 << (unknown - 1)) };
-            self.rest(backoff + self.site.test.client.interval * pace.below(2_001) as u32 / 1_000);
+            if !(is_final && outcome == Outcome::Ok) {
+                self.rest(backoff + self.site.test.client.interval * pace.below(2_001) as u32 / 1_000);
+            }
         }
+        Ok(())
     }
 
-    /// Performs and records an operation. Returns its outcome, and whether the client has answered.
-    fn perform(&mut self, request: &Request) -> Result<(Outcome, bool), Error> {
-        if self.connection.is_none() {
-            self.connection = Some(Connection::open(&self.site.of_client(self.index))?);
-        }
-        let operation = {
-            let history = &mut self.shared().history;
-            let operation = history.invoke(self.process, request.function, request.value.clone(), self.now());
-            history.set_key(operation, request.key.clone());
-            operation
-        };
-        let Some((Answer { outcome, value, error }, has_answered)) = self.exchange(request)? else {
-            return Ok((Outcome::Info, false));
-        };
+    /// Records an answer, and replaces the client's process if it cannot be trusted any more.
+    fn complete(&mut self, operation: usize, Answer { outcome, value, error }: Answer, has_answered: bool) {
         let mut shared = self.shared();
-        shared.history.complete(operation, outcome, value.clone(), self.now());
+        shared.session.complete(self.index, (outcome, value), error.as_deref(), self.now());
         shared.errors.extend(error.map(|error| (operation, error)));
         shared.tried.insert(self.index);
-        if outcome == Outcome::Ok && operation >= shared.successes_since {
-            shared.succeeded.0.insert(self.index);
-            shared.succeeded.1.insert(request.function);
-        }
-        // A new process knows nothing of the old one's locks, as after an unknown outcome.
-        let is_unknown = outcome == Outcome::Info || !has_answered;
         // A client may cling to a dead connection. But to be refused a lock is normal, as long as others get it.
-        let is_wrong = outcome != Outcome::Ok && (!shared.has_locks() || shared.phase == Phase::Recovery);
+        let is_wrong = outcome != Outcome::Ok && (!shared.has_locks() || shared.session.phase() == Phase::Recovery);
         self.failing_since = is_wrong.then(|| self.failing_since.unwrap_or_else(Instant::now));
         let is_stuck = self.failing_since.is_some_and(|since| since.elapsed() >= LONGEST_FAILURE);
-        shared.workload.observe(self.index, if is_unknown || is_stuck { Outcome::Info } else { outcome }, &value);
-        let is_replaced = !has_answered || is_stuck || is_unknown && shared.has_locks();
-        drop(shared);
-        if is_unknown {
-            self.process += (self.site.test.nemesis.clients.len() as u64).cast_signed();
+        // A new process knows nothing of the old one's locks, as after an unknown outcome.
+        let is_replaced = !has_answered || is_stuck || outcome == Outcome::Info && shared.has_locks();
+        if is_replaced && outcome != Outcome::Info {
+            shared.session.replace(self.index);
         }
+        drop(shared);
         if is_replaced {
             (self.connection, self.failing_since) = (None, None);
         }
-        Ok((outcome, has_answered))
     }
 
     /// Sends a request. Returns its answer and whether that is the client's own, or `None` if the run ends first.
@@ -204,7 +147,7 @@ impl<'a> Worker<'a> {
         }
         connection.send(request);
         let (mut deadline, mut is_unread) = (Instant::now() + site.test.nodes.startup, true);
-        while self.shared().phase != Phase::Over {
+        while !self.is_over() {
             deadline += self.pause_if_due(false);
             let Some(connection) = &mut self.connection else { break };
             if is_unread && !connection.has_unread() {
@@ -239,7 +182,7 @@ impl<'a> Worker<'a> {
         loop {
             self.pause_if_due(true);
             let left = end.saturating_duration_since(Instant::now());
-            if left.is_zero() || self.shared().phase == Phase::Over {
+            if left.is_zero() || self.is_over() {
                 return;
             }
             sleep(left.min(TICK));
@@ -251,7 +194,7 @@ impl<'a> Worker<'a> {
     /// The holder of a lock is paused between two operations, so that its next one begins after the pause.
     fn pause_if_due(&self, is_resting: bool) -> Duration {
         let (name, mut shared) = (&self.site.test.nemesis.clients[self.index], self.shared());
-        let holds_lock = shared.workload.holds_lock(self.index);
+        let holds_lock = shared.session.workload().holds_lock(self.index);
         let is_due = |fault: &Fault| holds_lock.map_or_else(|| fault.hosts.contains(name), |holds| holds && is_resting);
         let (Some(connection), Some(at)) = (&self.connection, shared.waiting_pauses.iter().position(is_due)) else {
             return Duration::ZERO;
@@ -264,12 +207,16 @@ impl<'a> Worker<'a> {
         let start = Instant::now();
         connection.process.pause();
         let end = Instant::now() + length;
-        while Instant::now() < end && self.shared().phase != Phase::Over {
+        while Instant::now() < end && !self.is_over() {
             sleep(TICK);
         }
         connection.process.resume();
         self.shared().pauses[number].2 = Some(self.site.started.elapsed());
         start.elapsed()
+    }
+
+    fn is_over(&self) -> bool {
+        self.shared().session.phase() == Phase::Over
     }
 
     fn shared(&self) -> MutexGuard<'a, Clients> {

@@ -30,6 +30,7 @@ pub struct Test {
     pub(crate) own_faults: Vec<OwnFault>,
     pub(crate) recovery: Duration,
     pub(crate) quiet: Duration,
+    pub(crate) accepts_left_out: bool,
     /// The model of the nodes' traces, and the file of each node.
     pub(crate) trace: Option<(String, Template)>,
 }
@@ -131,6 +132,15 @@ impl Test {
         Ok(())
     }
 
+    /// Lets a run be *ok* although this machine cannot inject some kinds of fault. By default it is *incomplete*.
+    pub fn allow_missing_faults(&mut self) {
+        self.accepts_left_out = true;
+    }
+
+    pub(crate) fn asks_for_faults(&self) -> bool {
+        self.fixed_plan.as_ref().map_or(!self.nemesis.kinds.is_empty(), |plan| !plan.faults.is_empty())
+    }
+
     /// Returns the plan of a seed. If the file names a plan, the seed decides only the requests.
     pub fn plan(&self, seed: u64) -> Plan {
         match &self.fixed_plan {
@@ -189,6 +199,7 @@ impl Test {
             own_faults: Vec::new(),
             recovery: Duration::from_mins(1),
             quiet: Duration::from_secs(1),
+            accepts_left_out: false,
             trace: root.read("trace", trace)?,
         };
         test.nemesis.kinds = KINDS.map(|(_, kind)| kind).into();

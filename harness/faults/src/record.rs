@@ -2,10 +2,12 @@
 
 use proofmark_history::{CheckResult, HistoryError, RecordedHistory};
 use proofmark_scenario::Fault;
+use proofmark_scenario::run::Failure;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Everything that the verdict, the report and the page need.
+#[expect(clippy::struct_excessive_bools, reason = "these facts of a run are independent")]
 pub(crate) struct Record {
     /// The name of the test, such as the path of its file.
     pub(crate) name: String,
@@ -23,14 +25,16 @@ pub(crate) struct Record {
     pub(crate) faults: Vec<InjectedFault>,
     /// The end of the phase with faults.
     pub(crate) faults_end: Duration,
-    /// The index of the first of the final requests, if the run has come so far.
-    pub(crate) final_requests: Option<usize>,
+    /// Whether the test or the plan asks for any fault.
+    pub(crate) expects_faults: bool,
     /// The kinds of fault that the network could not inject.
     pub(crate) left_out: Vec<String>,
+    /// Whether the user accepts a run without them.
+    pub(crate) accepts_left_out: bool,
     /// Whether the plan separates nodes, but no node ever reached another through the test's links.
     pub(crate) bypasses_links: bool,
-    /// A sentence that says what did not succeed within the time limit after the last fault.
-    pub(crate) unrecovered: Option<String>,
+    /// The client or the function that did not succeed within the time limit after the last fault.
+    pub(crate) unrecovered: Option<Failure>,
     pub(crate) deaths: Vec<Death>,
     pub(crate) logs: Vec<HostLog>,
     pub(crate) is_interrupted: bool,
@@ -41,6 +45,11 @@ pub(crate) struct Record {
 }
 
 impl Record {
+    /// Returns whether the run has ended before the end of its final requests.
+    pub(crate) fn has_ended_early(&self) -> bool {
+        self.is_interrupted || self.truncated.is_some() || self.unrecovered.is_some() || !self.deaths.is_empty()
+    }
+
     /// Returns the client of an operation, and its node if it has one.
     pub(crate) fn client(&self, operation: usize) -> (&str, Option<&str>) {
         let process = &self.history.processes()[self.history.operations()[operation].process()];

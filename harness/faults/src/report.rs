@@ -38,7 +38,7 @@ impl Report {
 
     /// Returns the broken rule: the name of an anomaly, or one of `exit`, `recovery` and `trace`.
     pub fn rule(&self) -> Option<&str> {
-        self.findings.first()?.rule.as_deref()
+        self.findings.first()?.rule()
     }
 
     /// Returns the clients' history.
@@ -67,10 +67,10 @@ impl Report {
     pub fn json(&self) -> serde_json::Value {
         let Self { record, availability, .. } = self;
         let ms = |time: Duration| time.as_millis() as u64;
-        let findings = self.findings.iter().map(|Finding { verdict, rule, sentences, operations, at }| {
+        let findings = self.findings.iter().map(|finding @ Finding { verdict, sentences, operations, at, .. }| {
             let operations: Vec<_> = operations.iter().map(|&index| self.operation(index)).collect();
             json!({
-                "verdict": verdict.name(), "rule": rule, "explanation": sentences, "operations": operations,
+                "verdict": verdict.name(), "rule": finding.rule(), "explanation": sentences, "operations": operations,
                 "at_ms": at.map(ms),
             })
         });
@@ -90,7 +90,7 @@ impl Report {
             "test": record.name, "workload": record.workload, "seed": record.seed,
             "verdict": self.verdict().name(), "rule": self.rule(),
             "findings": findings.collect::<Vec<_>>(),
-            "anomalies": anomalies.map(|it| json!({"name": it.rule})).collect::<Vec<_>>(),
+            "anomalies": anomalies.map(|it| json!({"name": it.rule()})).collect::<Vec<_>>(),
             "operations": record.history.operations().len(),
             "functions": functions.collect::<BTreeMap<_, _>>(),
             "errors": errors.map(|(error, count)| json!({"error": error, "count": count})).collect::<Vec<_>>(),
@@ -127,7 +127,8 @@ impl Report {
         self.availability.outage(Duration::ZERO, Duration::MAX)
     }
 
-    fn notes(&self) -> Vec<String> {
+    /// Returns the sentences that qualify the verdict.
+    pub fn notes(&self) -> Vec<String> {
         let Record { faults, checked, notes, .. } = &self.record;
         let kind = |it: &InjectedFault| verdict::kind(&it.fault);
         let effective: BTreeSet<_> = faults.iter().filter(|it| it.had_effect).map(kind).collect();
@@ -194,7 +195,7 @@ impl fmt::Display for Report {
         }
         for (number, finding) in self.findings.iter().take(SHOWN_FINDINGS).enumerate() {
             if number > 0 {
-                write!(f, "\nAlso {}:", finding.rule.as_deref().unwrap_or(finding.verdict.name()))?;
+                write!(f, "\nAlso {}:", finding.rule().unwrap_or(finding.verdict.name()))?;
             }
             write_lines(f, &finding.sentences)?;
             finding.at.filter(|_| number == 0).map_or(Ok(()), |at| self.write_events(f, finding, at))?;

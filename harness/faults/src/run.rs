@@ -1,6 +1,6 @@
 //! One run of a test: the start, the faults, the recovery and the final requests.
 
-use crate::clients::{self, Clients, Phase, TICK};
+use crate::clients::{self, Clients, TICK};
 use crate::config::{CONTROL, Test};
 use crate::network::LinkFault;
 use crate::process::Launch;
@@ -10,6 +10,7 @@ use crate::site::Site;
 use crate::verdict::{kind, seconds};
 use crate::{ActiveFault, Cluster, Error, Report, Run, Schedule, Step, Watch, lock};
 use proofmark_history::Limits;
+use proofmark_scenario::run::{Failure, Phase, Settings};
 use proofmark_scenario::{Fault, FaultKind, Plan};
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitStatus;
@@ -27,7 +28,6 @@ struct Runner<'a> {
     /// The faults that have not ended, by their indices in the plan, each with its index in `faults`.
     active: BTreeMap<usize, (usize, Option<ActiveFault>)>,
     faults_end: Option<Duration>,
-    final_requests: Option<usize>,
     has_started: bool,
     bypasses_links: bool,
     deaths: Vec<Death>,
@@ -37,8 +37,7 @@ struct Runner<'a> {
 enum Stop {
     Interrupted,
     Death,
-    /// The sentence says what has not succeeded.
-    Unrecovered(String),
+    Unrecovered(Failure),
     /// The sentence says which bound was reached.
     Truncated(String),
     Failed(Error),
@@ -49,7 +48,7 @@ struct Ending<'a>(&'a Mutex<Clients>);
 
 pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
     let site = Site::new(test)?;
-    let clients = Mutex::new(Clients::new(test.workload.build()));
+    let clients = Mutex::new(Clients::new(test.workload.build(), test.nemesis.clients.len()));
     let mut runner = Runner {
         site: &site,
         test,
@@ -59,7 +58,6 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
         faults: Vec::new(),
         active: BTreeMap::new(),
         faults_end: None,
-        final_requests: None,
         has_started: false,
         bypasses_links: false,
         deaths: Vec::new(),
@@ -114,8 +112,7 @@ impl Runner<'_> {
     }
 
     fn exercise(&mut self, plan: &Plan) -> Result<(), Stop> {
-        let Test { nemesis, nodes, recovery, quiet, .. } = self.test;
-        let (count, network) = (nemesis.clients.len(), &self.site.network);
+        let (Test { nemesis, nodes, .. }, network) = (self.test, &self.site.network);
         self.await_first_success()?;
         self.has_started = true;
         // A delay of nothing counts the traffic between nodes. They can bypass proxies, but not namespaces.
@@ -126,26 +123,40 @@ impl Runner<'_> {
         if let Some(counter) = counter {
             self.bypasses_links = counter.and_then(|counter| network.end(counter)).map_err(Error::from)?.is_empty();
         }
-        self.recover()?;
-        lock(self.clients).enter(Phase::Quiet);
-        if lock(self.clients).workload.final_requests().is_empty() {
-            return self.wait(*recovery, |clients| lock(clients).idle.len() == count).map(drop);
+        self.conclude()
+    }
+
+    /// Runs the phases without faults.
+    fn conclude(&mut self) -> Result<(), Stop> {
+        self.watch.progress("waiting for the recovery");
+        let has_final_requests = !lock(self.clients).session.workload().final_requests().is_empty();
+        let (recovery, quiet) = (self.test.recovery, if has_final_requests { self.test.quiet } else { Duration::ZERO });
+        let allows_starvation = lock(self.clients).has_locks();
+        lock(self.clients).session.end_faults(Settings { recovery, quiet, allows_starvation, ..Settings::default() });
+        let (mut has_told, mut last) = (false, Instant::now());
+        loop {
+            self.supervise()?;
+            let mut clients = lock(self.clients);
+            let (begun, is_lagging) = (clients.session.next_phase(), clients.session.is_lagging());
+            drop(clients);
+            match begun.map_err(Stop::Unrecovered)? {
+                Some(Phase::Over) => return Ok(()),
+                Some(_) => {}
+                None => {
+                    let time = tick(&mut last);
+                    lock(self.clients).session.pass(time);
+                }
+            }
+            if is_lagging && !std::mem::replace(&mut has_told, true) {
+                let text = format!("a final read lacks acknowledged updates; repeating it for up to {recovery:?}");
+                self.watch.progress(&text);
+            }
         }
-        self.wait(*recovery, |clients| lock(clients).idle.len() == count)?;
-        self.wait(*quiet, |_| false)?;
-        self.final_requests = Some(lock(self.clients).history.operations().len());
-        lock(self.clients).enter(Phase::FinalRequests);
-        if self.wait(*recovery, |clients| lock(clients).idle.len() == count)? {
-            return Ok(());
-        }
-        let clients = lock(self.clients);
-        let (late, error) = (self.clients_outside(&clients.idle), clients.latest_error());
-        Err(Stop::Unrecovered(format!("The final requests of {late} did not succeed within {recovery:?}{error}.")))
     }
 
     fn await_first_success(&mut self) -> Result<(), Stop> {
         let (limit, names) = (self.test.nodes.startup, &self.test.nemesis.clients);
-        let has_succeeded = |clients: &Mutex<Clients>| !lock(clients).succeeded.0.is_empty();
+        let has_succeeded = |clients: &Mutex<Clients>| lock(clients).session.has_worked();
         let failure = |this: &Self, time: Duration| {
             let clients = lock(this.clients);
             let hint = if clients.errors.values().any(|error| error.contains("in time")) { FLUSH } else { "" };
@@ -267,34 +278,6 @@ impl Runner<'_> {
         failures
     }
 
-    /// Waits until each client has succeeded again, and each function that ever has. A lock need not be fair, so it is
-    /// enough that any client gets it.
-    fn recover(&mut self) -> Result<(), Stop> {
-        self.watch.progress("waiting for the recovery");
-        let (count, limit) = (self.test.nemesis.clients.len(), self.test.recovery);
-        lock(self.clients).enter(Phase::Recovery);
-        let functions = lock(self.clients).forget_successes();
-        let has_each_client = |clients: &Clients| clients.has_locks() || clients.succeeded.0.len() == count;
-        let has_recovered = |clients: &Mutex<Clients>| {
-            let clients = lock(clients);
-            has_each_client(&clients) && clients.succeeded.1.is_superset(&functions)
-        };
-        if self.wait(limit, has_recovered)? {
-            return Ok(());
-        }
-        let clients = lock(self.clients);
-        let what = if has_each_client(&clients) {
-            let missing: Vec<_> = functions.difference(&clients.succeeded.1).map(|name| format!("`{name}`")).collect();
-            missing.join(" or ")
-        } else {
-            format!("operation of {}", self.clients_outside(&clients.succeeded.0))
-        };
-        Err(Stop::Unrecovered(format!(
-            "No {what} succeeded within {limit:?} of the last fault{}.",
-            clients.latest_error()
-        )))
-    }
-
     /// Runs a command until it succeeds, within the time limit of a start.
     fn repeat(&mut self, launch: &Launch, what: &str, host: &str) -> Result<(), Stop> {
         let (start, limit, mut has_told) = (Instant::now(), self.test.nodes.startup, false);
@@ -329,10 +312,7 @@ impl Runner<'_> {
             if waited >= limit {
                 return Ok(false);
             }
-            sleep(TICK);
-            // While this program is suspended, as by Ctrl-Z, the clients stand still, and the system cannot recover.
-            let before = std::mem::replace(&mut last, Instant::now());
-            waited += last.duration_since(before).min(LONGEST_TICK);
+            waited += tick(&mut last);
         }
     }
 
@@ -378,7 +358,7 @@ impl Runner<'_> {
         let (mut unrecovered, mut truncated, mut is_interrupted) = (None, None, false);
         match stop {
             Some(Stop::Failed(error)) => return Err(Error::new([vec![error.to_string()], notes].concat().join("\n"))),
-            Some(Stop::Unrecovered(sentence)) => unrecovered = Some(sentence),
+            Some(Stop::Unrecovered(failure)) => unrecovered = Some(failure),
             Some(Stop::Truncated(sentence)) => truncated = Some(sentence),
             Some(Stop::Interrupted) => is_interrupted = true,
             Some(Stop::Death) | None => {}
@@ -399,10 +379,10 @@ impl Runner<'_> {
         };
         self.faults.extend(clients.pauses.drain(..).map(paused));
         self.faults.sort_by_key(|fault| fault.start);
-        let history = std::mem::take(&mut clients.history).finish();
+        let history = clients.session.take_history();
         self.watch.progress("checking the history");
-        let (workload, operations) = (&mut clients.workload, &history);
-        let checked = self.within_limits(move |limits| workload.check(operations, limits));
+        let (session, operations) = (&mut clients.session, &history);
+        let checked = self.within_limits(move |limits| session.workload().check(operations, limits));
         if let (Err(error), true) = (&checked, self.deaths.is_empty()) {
             return Err(Error::new(format!(
                 "a client has answered with a value that the workload does not allow: {error}"
@@ -424,7 +404,8 @@ impl Runner<'_> {
             errors: std::mem::take(&mut clients.errors),
             notes,
             left_out,
-            final_requests: self.final_requests,
+            accepts_left_out: self.test.accepts_left_out,
+            expects_faults: !plan.faults.is_empty() || self.test.asks_for_faults(),
             faults: self.faults,
             faults_end: self.faults_end.unwrap_or(now),
             bypasses_links: self.bypasses_links,
@@ -466,11 +447,6 @@ impl Runner<'_> {
         let has_node = |hosts: &[String]| hosts.iter().any(|host| self.test.nemesis.servers.contains(host));
         has_node(&fault.hosts) && has_node(&fault.peers)
     }
-
-    fn clients_outside(&self, indices: &BTreeSet<usize>) -> String {
-        let names = self.test.nemesis.clients.iter().enumerate().filter(|(index, _)| !indices.contains(index));
-        names.map(|(_, name)| name.as_str()).collect::<Vec<_>>().join(", ")
-    }
 }
 
 impl From<Error> for Stop {
@@ -481,7 +457,7 @@ impl From<Error> for Stop {
 
 impl Drop for Ending<'_> {
     fn drop(&mut self) {
-        lock(self.0).enter(Phase::Over);
+        lock(self.0).session.stop();
     }
 }
 
@@ -493,6 +469,14 @@ fn is_covered(plan: &Plan, index: usize) -> bool {
         is_as_strong && (other.start_ms, position) < (fault.start_ms, index) && other.end_ms >= fault.end_ms
     });
     fault.hosts.iter().all(|host| covering.clone().any(|(_, other)| other.hosts.contains(host)))
+}
+
+/// Sleeps for a tick, and returns the time since `last` that counts towards a limit.
+fn tick(last: &mut Instant) -> Duration {
+    sleep(TICK);
+    // While this program is suspended, as by Ctrl-Z, the clients stand still, and the system cannot recover.
+    let before = std::mem::replace(last, Instant::now());
+    last.duration_since(before).min(LONGEST_TICK)
 }
 
 /// Returns how a command has failed, if it has.

@@ -1,9 +1,11 @@
 //! Decides the verdict on a run, and measures how long its faults kept the system from working.
 
 use crate::record::Record;
+use proofmark_history::durability::LOST_ELEMENT;
 use proofmark_history::{Anomaly, Operation, Outcome, Place, Validity, Value};
+use proofmark_scenario::run::{Failure, Rule};
 use proofmark_scenario::{Fault, FaultKind};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The verdict on a run. Of several, the first in this order counts.
@@ -18,9 +20,9 @@ pub enum Verdict {
     Diverged,
     /// The run was interrupted, and had broken no rule until then.
     Interrupted,
-    /// The run ended early, or a check is undecided.
+    /// The run ended early or left out a kind of fault, or a check is undecided.
     Incomplete,
-    /// The faults had no effect, or almost nothing succeeded.
+    /// The faults had no effect, or the history could not have shown a violation.
     Vacuous,
     /// The run broke no rule.
     Ok,
@@ -57,7 +59,7 @@ impl Verdict {
 pub(crate) struct Finding {
     pub(crate) verdict: Verdict,
     /// The broken rule, if there is one.
-    pub(crate) rule: Option<String>,
+    rule: Option<Rule>,
     pub(crate) sentences: Vec<String>,
     /// The operations that show it.
     pub(crate) operations: Vec<usize>,
@@ -70,15 +72,18 @@ impl Finding {
         Self { verdict, rule: None, sentences: vec![sentence.into()], operations: Vec::new(), at: None }
     }
 
-    fn broken(verdict: Verdict, rule: &str, sentences: Vec<String>, at: Option<Duration>) -> Self {
-        Self { verdict, rule: Some(rule.to_owned()), sentences, operations: Vec::new(), at }
+    fn broken(verdict: Verdict, Failure { rule, explanation, operations }: Failure, at: Option<Duration>) -> Self {
+        Self { verdict, rule: Some(rule), sentences: explanation, operations, at }
     }
 
     pub(crate) fn of_trace(validity: Validity, explanation: &str) -> Option<Self> {
-        let lines = explanation.lines().map(str::to_owned).collect();
         match validity {
             Validity::Valid => None,
-            Validity::Violated => Some(Self::broken(Verdict::Diverged, "trace", lines, None)),
+            Validity::Violated => {
+                let explanation = explanation.lines().map(str::to_owned).collect();
+                let failure = Failure { rule: Rule::Trace, explanation, operations: Vec::new() };
+                Some(Self::broken(Verdict::Diverged, failure, None))
+            }
             Validity::Undecided => {
                 Some(Self::new(Verdict::Incomplete, format!("The trace is undecided. {explanation}")))
             }
@@ -86,37 +91,34 @@ impl Finding {
     }
 
     fn of_anomaly(record: &Record, anomaly: &Anomaly) -> Self {
-        let sentences = anomaly.sentences.iter().map(|it| &it.text).chain(anomaly.cycle.iter().map(|it| &it.reason));
-        let spans = anomaly.operations.iter().map(|&index| span(&record.history.operations()[index]));
-        let at = spans.map(|(start, end)| end.unwrap_or(start)).max();
-        let finding = Self::broken(Verdict::Violated, &anomaly.name, sentences.cloned().collect(), at);
-        Self { operations: anomaly.operations.clone(), ..finding }
+        let operations = || anomaly.operations.iter().map(|&index| &record.history.operations()[index]);
+        // A set's checker takes the last read for a final one, but that may be stale if the run has ended early.
+        if record.has_ended_early() && anomaly.name == LOST_ELEMENT && !operations().any(Operation::is_final) {
+            return Self::new(Verdict::Incomplete, "The last read lacks elements, but it may only be stale.");
+        }
+        let at = operations().map(span).map(|(start, end)| end.unwrap_or(start)).max();
+        Self::broken(Verdict::Violated, anomaly.into(), at)
+    }
+
+    /// Returns the name of the broken rule.
+    pub(crate) fn rule(&self) -> Option<&str> {
+        self.rule.as_ref().map(Rule::name)
     }
 }
 
 /// Returns all findings, the worst first.
 pub(crate) fn findings(record: &Record) -> Vec<Finding> {
     let mut findings = Vec::new();
-    let has_worked = record.history.operations().iter().any(|it| it.outcome() == Outcome::Ok);
     match &record.checked {
         Ok(checked) => {
-            let has_failed = record.unrecovered.is_some() || !record.deaths.is_empty();
-            let is_cut_off = record.is_interrupted || record.truncated.is_some() || has_failed;
-            for anomaly in &checked.anomalies {
-                // A stale read looks like a loss unless the final reads follow it.
-                findings.push(if is_cut_off && anomaly.name == "lost-element" {
-                    Finding::new(Verdict::Incomplete, "The last read lacks elements, but it may only be stale.")
+            findings.extend(checked.anomalies.iter().map(|anomaly| Finding::of_anomaly(record, anomaly)));
+            findings.extend(checked.undecided.iter().map(|reason| {
+                if checked.is_vacuous() {
+                    Finding::new(Verdict::Vacuous, reason)
                 } else {
-                    Finding::of_anomaly(record, anomaly)
-                });
-            }
-            if checked.anomalies.is_empty() {
-                findings.extend(lagging_replica(record).map(|anomaly| Finding::of_anomaly(record, &anomaly)));
-            }
-            let undecided = checked.undecided.iter().filter(|_| has_worked);
-            findings.extend(
-                undecided.map(|it| Finding::new(Verdict::Incomplete, format!("The history is undecided. {it}"))),
-            );
+                    Finding::new(Verdict::Incomplete, format!("The history is undecided. {reason}"))
+                }
+            }));
         }
         Err(error) => findings.push(Finding::new(Verdict::Incomplete, format!("The history has an error: {error}"))),
     }
@@ -126,15 +128,17 @@ pub(crate) fn findings(record: &Record) -> Vec<Finding> {
         let lines = record.logs.iter().filter(|log| log.host == death.node).flat_map(|log| &log.lines);
         let last: Vec<_> = lines.filter(|(at, _)| *at <= death.at).rev().take(LAST_LINES).collect();
         sentences.extend(last.iter().rev().map(|(_, text)| format!("{}: {text}", death.node)));
-        findings.push(Finding::broken(Verdict::Violated, "exit", sentences, Some(death.at)));
+        let failure = Failure { rule: Rule::Exit, explanation: sentences, operations: Vec::new() };
+        findings.push(Finding::broken(Verdict::Violated, failure, Some(death.at)));
     }
-    if let Some(sentence) = record.unrecovered.as_ref().filter(|_| has_worked && !record.is_interrupted) {
-        findings.push(Finding::broken(
-            Verdict::NotRecovered,
-            "recovery",
-            vec![sentence.clone()],
-            Some(record.faults_end),
-        ));
+    findings.extend(record.unrecovered.clone().filter(|_| !record.is_interrupted).map(|failure| match failure.rule {
+        Rule::Recovery { has_worked: false } => {
+            Finding::new(Verdict::Vacuous, format!("A function never succeeded. {}", failure.explanation[0]))
+        }
+        _ => Finding::broken(Verdict::NotRecovered, failure, Some(record.faults_end)),
+    }));
+    if !record.left_out.is_empty() && !record.accepts_left_out {
+        findings.push(Finding::new(Verdict::Incomplete, MISSING_FAULTS));
     }
     findings.extend(record.is_interrupted.then(|| Finding::new(Verdict::Interrupted, "The run was interrupted.")));
     findings.extend(record.truncated.iter().map(|sentence| Finding::new(Verdict::Incomplete, sentence)));
@@ -146,25 +150,6 @@ pub(crate) fn findings(record: &Record) -> Vec<Finding> {
     findings
 }
 
-/// Returns an element of a set that a final read lacks. The checker trusts only the last read, so without this the
-/// verdict on replicas that differ for good would depend on which of them was read last.
-fn lagging_replica(record: &Record) -> Option<Anomaly> {
-    let (history, first) = (&record.history, record.final_requests.filter(|_| record.workload == "set")?);
-    let succeeded = |name: &'static str| {
-        let operations = history.operations().iter().enumerate();
-        operations.filter(move |(_, it)| it.outcome() == Outcome::Ok && it.function() == name)
-    };
-    succeeded("read").filter(|&(index, _)| index >= first).find_map(|(index, read)| {
-        let elements: BTreeSet<_> = read.output().items()?.collect();
-        let is_missing = |add: &Operation| add.completed() < Some(read.invoked()) && !elements.contains(add.input());
-        let (added, add) = succeeded("add").find(|(_, add)| is_missing(add))?;
-        let (element, from, to) = (add.input(), history.label(added), history.label(index));
-        let text = format!("The element {element} was added at {from}, but the final read at {to} lacks it.");
-        let cause = "Another read has it, so the replicas did not converge within the time `quiet`.";
-        Some(Anomaly::new("lost-element").sentence(text, &[added, index]).sentence(cause, &[]))
-    })
-}
-
 /// Returns the reason why the history shows too little. A low share of successes is none: most `acquire` are refused.
 fn too_few_successes(record: &Record) -> Option<String> {
     let operations = record.history.operations();
@@ -174,7 +159,8 @@ fn too_few_successes(record: &Record) -> Option<String> {
     };
     let (succeeded, during_faults) = (successes_until(Duration::MAX), successes_until(record.faults_end));
     if succeeded < FEWEST_SUCCESSES {
-        return Some(format!("Too few operations succeeded from the first fault on: {succeeded}."));
+        let since = if record.faults.is_empty() { "" } else { " from the first fault on" };
+        return Some(format!("Too few operations succeeded{since}: {succeeded}."));
     }
     // The recovery and the final requests always add successes, even if the later faults met a system that was down.
     if during_faults < FEWEST_SUCCESSES && record.faults.last().is_some_and(|it| it.start >= first_fault + LONG_OUTAGE)
@@ -190,7 +176,9 @@ fn too_few_successes(record: &Record) -> Option<String> {
 fn idle_faults(record: &Record) -> Option<String> {
     let of_links: Vec<_> = record.faults.iter().filter(|it| it.fault.kind.is_of_network()).collect();
     let lasting: Duration = of_links.iter().map(|it| it.end.saturating_sub(it.start)).sum();
-    let reason = if record.faults.is_empty() {
+    let reason = if !record.expects_faults {
+        return None;
+    } else if record.faults.is_empty() {
         "No fault was injected."
     } else if record.bypasses_links {
         "No node reached another through the test's links, so no fault separated them. If the nodes tell each other \
@@ -276,6 +264,9 @@ pub(crate) fn seconds(time: Duration) -> String {
 }
 
 pub(crate) const OUTCOMES: [Outcome; 3] = [Outcome::Ok, Outcome::Fail, Outcome::Info];
+const MISSING_FAULTS: &str = "The run lacks faults that the test asks for. Allow unprivileged user namespaces, on \
+    Ubuntu with `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`, or set `network = \"proxies\"`. To \
+    accept the run as it is, use --allow-missing-faults.";
 const FEWEST_SUCCESSES: usize = 5;
 /// Number of attempts after which a function without any success cannot be bad luck.
 const FAIR_TRIES: usize = 30;

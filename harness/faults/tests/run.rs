@@ -81,12 +81,23 @@ fn a_correct_server_passes_and_its_saved_files_can_be_read() {
     let (history, _) = RecordedHistory::read(text.as_bytes(), &Limits::default()).unwrap();
     let printed = |history: &RecordedHistory| history.operations().iter().map(ToString::to_string).collect::<Vec<_>>();
     assert_eq!(printed(&history), printed(run.report.history()));
+    assert_eq!(history.operations().iter().filter(|operation| operation.is_final()).count(), 2);
+}
+
+#[test]
+fn a_lagging_replica_may_catch_up_in_a_test_without_faults() {
+    needs_python!();
+    let file = fs::read_to_string(FILE).unwrap().replace("[faults]", "[faults]\nkinds = []");
+    let (without_poison, _) = file.split_once("[fault.poison]").unwrap();
+    let test = Test::parse(without_poison, Path::new(FILE), &[("flaw".into(), "lags".into())]).unwrap();
+    let report = test.run(&test.plan(SEED), &()).unwrap().report;
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }
 
 #[test]
 fn a_lost_write_is_a_violation_whose_plan_shrinks_to_the_kill() {
     needs_python!();
-    let test = test(&[("flaw", "forgets")]);
+    let test = test(&[("flaw", "forgets"), ("linearizable", "true")]);
     let run = test.run(&plan(&[FaultKind::Pause, FaultKind::Kill]), &()).unwrap();
     assert_eq!(run.report.verdict(), Verdict::Violated, "{}", run.report);
     let shown = run.report.to_string();
@@ -134,7 +145,7 @@ fn a_function_that_never_succeeds_again_is_a_violation() {
     needs_python!();
     let report = run(&[("flaw", "read-only"), ("recovery", "1s")], &[FaultKind::Kill]).unwrap().report;
     assert_eq!(report.verdict(), Verdict::NotRecovered, "{report}");
-    assert!(report.to_string().contains("succeeded within 1s of the last fault"), "{report}");
+    assert!(report.to_string().contains("failed for 1 s without faults"), "{report}");
 }
 
 #[test]
@@ -202,10 +213,12 @@ fn a_final_read_may_be_long_and_slower_than_the_timeout() {
 #[test]
 fn traces_have_the_order_of_their_nodes() {
     needs_python!();
-    let text = fs::read_to_string(FILE).unwrap().replace("count = 1", "names = ['z', 'a']");
+    let nodes = fs::read_to_string(FILE).unwrap().replace("count = 1", "names = ['z', 'a']");
     for (file, directories) in [("{dir}/trace", &["z", "a"][..]), ("{shared}/trace", &["shared.d"])] {
-        let text = format!("{text}[trace]\nmodel = 'raft'\nfile = '{file}'\n");
-        let run = Test::parse(&text, Path::new(FILE), &[]).unwrap().run(&plan(&[]), &()).unwrap();
+        let source = format!("{nodes}[trace]\nmodel = 'raft'\nfile = '{file}'\n");
+        // The nodes have different sets, and only a linearizable test does not wait for them to converge.
+        let test = Test::parse(&source, Path::new(FILE), &[("linearizable".into(), "true".into())]).unwrap();
+        let run = test.run(&plan(&[]), &()).unwrap();
         let names: Vec<_> = run.traces.iter().map(|path| path.parent().unwrap().file_name().unwrap()).collect();
         assert_eq!(names, directories);
     }
@@ -216,15 +229,17 @@ fn traces_have_the_order_of_their_nodes() {
 fn without_namespaces_the_other_faults_are_used_and_the_first_line_names_the_rest() {
     needs_python!();
     if crate::surroundings::lacks_namespaces() {
-        let (test, observer) = (test(&[("network", "namespaces")]), Observer::default());
+        let (mut test, observer) = (test(&[("network", "namespaces")]), Observer::default());
         let report = test.run(&plan(&[FaultKind::Partition, FaultKind::Pause, FaultKind::Reset]), &observer);
         let shown = report.unwrap().report.to_string();
+        assert!(shown.starts_with("incomplete: ") && shown.contains("--allow-missing-faults"), "{shown}");
         assert!(shown.lines().next().unwrap().ends_with(", but without partition, reset"), "{shown}");
         assert!(
             shown.contains("faults: 1, of which 1 had an effect") && shown.contains("(cannot create a "),
             "{shown}"
         );
         assert!(observer.text.borrow().starts_with("These faults are left out"));
+        test.allow_missing_faults();
         assert_eq!(test.run(&plan(&[FaultKind::Partition]), &()).unwrap().report.verdict(), Verdict::Vacuous);
     }
 }

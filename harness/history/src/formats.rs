@@ -4,6 +4,7 @@ mod csv;
 mod edn;
 mod json;
 mod log;
+mod order;
 mod scratch;
 mod source;
 #[cfg(test)]
@@ -11,9 +12,12 @@ mod tests;
 mod time;
 mod timed;
 
+pub use order::Order;
+
 use crate::{HistoryBuilder, HistoryError, Limits, Outcome, Place, RecordedHistory, Value};
 use edn::Cursor;
 use foldhash::fast::FixedState;
+use order::{Inversions, Stamp};
 use scratch::Scratch;
 use source::Source;
 use std::collections::HashMap;
@@ -25,10 +29,11 @@ impl RecordedHistory {
     /// times of their calls and returns in CSV, JSON or EDN.
     ///
     /// # Errors
-    /// If the text is malformed or cut off, or a completion has no invocation.
+    /// If the text is malformed or cut off, a completion has no invocation, or the events' times contradict their
+    /// order.
     pub fn parse(text: &str) -> Result<Self, HistoryError> {
-        match Events::read(&mut text.as_bytes(), &Limits::default()) {
-            (events, Ok(()) | Err(End::Empty(_))) => Ok(events.finish()),
+        match Events::read(&mut text.as_bytes(), &Limits::default(), None) {
+            (events, Ok(()) | Err(End::Empty(_))) => events.finish(),
             (events, Err(end)) => Err(events.error(end)),
         }
     }
@@ -42,10 +47,23 @@ impl RecordedHistory {
     /// # Errors
     /// As `parse`, or if the reader fails. A cut-off list of operations with times is still refused: it may lack a
     /// write that was read.
-    pub fn read(mut reader: impl Read, limits: &Limits) -> Result<(Self, Option<String>), HistoryError> {
-        let (events, end) = Events::read(&mut reader, limits);
+    pub fn read(reader: impl Read, limits: &Limits) -> Result<(Self, Option<String>), HistoryError> {
+        Self::read_in_order(reader, limits, None)
+    }
+
+    /// Reads a history like [`read`](Self::read), and orders its events by their lines or by their times. Without an
+    /// order, the two must agree.
+    ///
+    /// # Errors
+    /// As `read`, or if the file lacks what the order needs.
+    pub fn read_in_order(
+        mut reader: impl Read,
+        limits: &Limits,
+        order: Option<Order>,
+    ) -> Result<(Self, Option<String>), HistoryError> {
+        let (events, end) = Events::read(&mut reader, limits, order);
         let reason = match end {
-            Ok(()) => return Ok((events.finish(), None)),
+            Ok(()) => return Ok((events.finish()?, None)),
             Err(End::Stopped(reason)) if events.timed.is_some() => return Ok((Self::default(), Some(reason))),
             Err(End::Stopped(reason) | End::Empty(reason)) => reason,
             Err(End::CutOff) if events.timed.is_none() => {
@@ -53,7 +71,7 @@ impl RecordedHistory {
             }
             Err(end) => return Err(events.error(end)),
         };
-        Ok((events.finish(), Some(reason)))
+        Ok((events.finish()?, Some(reason)))
     }
 }
 
@@ -78,6 +96,7 @@ struct Record {
     time: Value,
     call: Value,
     returned: Value,
+    is_final: Value,
     /// `input` or `output`, which other tools record instead of `value`.
     misplaced_value: Value,
 }
@@ -94,6 +113,7 @@ impl Record {
             "time" => &mut self.time,
             "call" => &mut self.call,
             "return" => &mut self.returned,
+            "final" => &mut self.is_final,
             "input" | "output" => &mut self.misplaced_value,
             _ if name.bytes().any(|byte| byte.is_ascii_uppercase()) => return self.field(&name.to_ascii_lowercase()),
             _ => return None,
@@ -106,6 +126,10 @@ impl Record {
             return Err("`input` and `output` are not read; put the argument or the result into `value`".to_owned());
         }
         Ok(())
+    }
+
+    fn is_final(&self) -> bool {
+        self.is_final.as_bool().unwrap_or_else(|| name(&self.is_final).eq_ignore_ascii_case("true"))
     }
 
     fn is(&self, kind: &str) -> bool {
@@ -170,22 +194,32 @@ impl Format {
 /// Pairs invocations with completions.
 struct Events<'a> {
     builder: HistoryBuilder,
-    /// The operation of each process that awaits its completion.
-    open: HashMap<Value, usize, FixedState>,
-    /// The times of calls and returns, if the history has operations with them instead of events.
+    /// The operation of each process that awaits its completion, with the latest event up to its invocation.
+    open: HashMap<Value, (usize, Option<Stamp>), FixedState>,
+    /// The times by which the history is ordered, unless it has the order of its lines.
     timed: Option<Timed>,
+    order: Option<Order>,
+    inversions: Inversions,
     /// The line on which the current event starts.
     line: usize,
     limits: &'a Limits,
 }
 
 impl<'a> Events<'a> {
-    fn new(limits: &'a Limits) -> Self {
-        Self { builder: HistoryBuilder::new(), open: HashMap::default(), timed: None, line: 1, limits }
+    fn new(limits: &'a Limits, order: Option<Order>) -> Self {
+        Self {
+            builder: HistoryBuilder::new(),
+            open: HashMap::default(),
+            timed: (order == Some(Order::Times)).then(Timed::default),
+            order,
+            inversions: Inversions::default(),
+            line: 1,
+            limits,
+        }
     }
 
-    fn read(reader: &mut dyn Read, limits: &'a Limits) -> (Self, Result<(), End>) {
-        let (mut events, mut source) = (Self::new(limits), Source::new(reader, limits));
+    fn read(reader: &mut dyn Read, limits: &'a Limits, order: Option<Order>) -> (Self, Result<(), End>) {
+        let (mut events, mut source) = (Self::new(limits, order), Source::new(reader, limits));
         let format = source.beginning(BEGINNING).and_then(|text| {
             let is_empty = text.len() < BEGINNING && text.trim().is_empty();
             if is_empty { Err(End::Empty("The file is empty.".to_owned())) } else { Ok(Format::of(text)) }
@@ -202,10 +236,16 @@ impl<'a> Events<'a> {
         }
     }
 
-    fn finish(self) -> RecordedHistory {
-        match self.timed {
-            Some(timed) => timed.finish(self.builder),
-            None => self.builder.finish(),
+    fn finish(mut self) -> Result<RecordedHistory, HistoryError> {
+        match (self.timed, self.order) {
+            (Some(_), Some(Order::Lines)) => Err(HistoryError::new(ONLY_TIMES)),
+            (Some(timed), _) => Ok(timed.finish(self.builder)),
+            (None, _) => {
+                if let Some(note) = self.inversions.note() {
+                    self.builder.note(note);
+                }
+                self.inversions.contradiction().map_or(Ok(self.builder.finish()), |it| Err(HistoryError::new(it)))
+            }
         }
     }
 
@@ -247,17 +287,15 @@ impl<'a> Events<'a> {
             }
             _ => None,
         };
-        let mut is_first = true;
+        let mut has_rows = None;
         while self.next(source)? != close {
             self.limits.advance(1).map_err(End::Stopped)?;
             #[expect(clippy::redundant_closure_for_method_calls, reason = "the method fits only one lifetime")]
             let record = source.parse(|cursor| cursor.record())?;
-            if std::mem::take(&mut is_first) && !record.call.is_nil() && !record.is("invoke") {
-                self.timed = Some(Timed::default());
-            }
-            match &mut self.timed {
-                Some(timed) => timed.push(record, self.line, &mut self.builder)?,
-                None => self.push(record)?,
+            if *has_rows.get_or_insert(!record.call.is_nil() && !record.is("invoke")) {
+                self.timed.get_or_insert_default().push(record, self.line, &mut self.builder)?;
+            } else {
+                self.push(record)?;
             }
         }
         if let Some(close) = close {
@@ -283,10 +321,15 @@ impl<'a> Events<'a> {
 
     fn push(&mut self, record: Record) -> Result<(), String> {
         record.refuse_misplaced_value()?;
-        let (is_invocation, outcome) = (record.is("invoke"), record.outcome());
+        let (is_invocation, outcome, is_final) = (record.is("invoke"), record.outcome(), record.is_final());
         let Record { process, kind, function, value, key, time, .. } = record;
         let (function, at) = (name(&function), Place::new(Some(self.line), time.as_int()));
         if is_nemesis(&process) {
+            // A fault is only shown, and without a time it has no place.
+            if self.timed.is_some() && time.is_nil() {
+                return Ok(());
+            }
+            self.timed.as_mut().map(|timed| timed.push_event(&time, None)).transpose()?;
             self.builder.fault(function, value, at);
             return Ok(());
         }
@@ -297,9 +340,13 @@ impl<'a> Events<'a> {
                 }
                 return Err(format!("process {process} invokes an operation before its previous one has completed"));
             }
+            self.push_time(&time, None)?;
             let operation = self.builder.invoke(process.clone(), function, value, at);
             self.builder.set_key(operation, key);
-            self.open.insert(process, operation);
+            if is_final {
+                self.builder.mark_final(operation);
+            }
+            self.open.insert(process, (operation, self.inversions.latest()));
             return Ok(());
         }
         if kind.is_nil() {
@@ -308,7 +355,7 @@ impl<'a> Events<'a> {
         let outcome =
             outcome.ok_or_else(|| format!("`type` must be invoke, ok, fail or info, not {}", kind.brief()))?;
         let operation = self.open.remove(&process);
-        let operation =
+        let (operation, earlier) =
             operation.ok_or_else(|| format!("process {process} completes an operation without invoking it"))?;
         let invoked = &self.builder.operations()[operation];
         if !(function.is_empty() || function.eq_ignore_ascii_case(invoked.function())) {
@@ -317,7 +364,22 @@ impl<'a> Events<'a> {
         if !key.is_nil() && key != *invoked.key() {
             return Err(format!("process {process} completes the key {}, but has invoked `{invoked}`", key.brief()));
         }
+        self.push_time(&time, Some((invoked.invoked(), earlier)))?;
         self.builder.complete(operation, outcome, value, at);
+        if is_final {
+            self.builder.mark_final(operation);
+        }
+        Ok(())
+    }
+
+    /// Takes the time of a client's event. A completion comes with the position of its invocation, and with the latest
+    /// event up to there.
+    fn push_time(&mut self, time: &Value, invocation: Option<(usize, Option<Stamp>)>) -> Result<(), String> {
+        match &mut self.timed {
+            Some(timed) => return timed.push_event(time, invocation.map(|(position, _)| position)),
+            None if self.order.is_some() => {}
+            None => self.inversions.push(time, self.line, invocation.and_then(|(_, earlier)| earlier)),
+        }
         Ok(())
     }
 }
@@ -333,4 +395,5 @@ fn name(value: &Value) -> &str {
 
 /// Number of bytes that show the format. They suffice for the longest title and header of CSV.
 const BEGINNING: usize = 128 << 10;
+const ONLY_TIMES: &str = "operations with `call` and `return` have no order of lines; leave out `--order-by line`";
 const CUT_OFF: &str = "the history is cut off";

@@ -1,9 +1,11 @@
 //! Checks invariants of Jepsen's workloads, which need no search.
 
 mod long_fork;
+mod observed;
 #[cfg(test)]
 mod tests;
 
+use crate::durability::{self, Objects};
 use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
 use foldhash::fast::FixedState;
 use std::collections::{BTreeSet, HashMap};
@@ -69,6 +71,9 @@ impl Invariant {
 /// Checks each key of a history, and reports the first anomaly of each kind and counts the others. Limits apply
 /// between keys.
 ///
+/// A [final read](crate::HistoryBuilder::mark_final) must have all acknowledged updates. The result is
+/// [vacuous](CheckResult::is_vacuous) unless a read and an update succeeded, or two `generate`.
+///
 /// # Errors
 /// If an operation does not belong to the workload.
 pub fn check(
@@ -79,9 +84,7 @@ pub fn check(
 ) -> Result<CheckResult, HistoryError> {
     let [read, update] = invariant.functions();
     let mut checker = Checker { history, options, result: CheckResult::valid(), extents: Vec::new() };
-    if history.operations().is_empty() {
-        return Ok(CheckResult::undecided("The history has no operations."));
-    }
+    let mut unread = None;
     for (key, indices) in history.by_key() {
         if let Err(reason) = limits.advance(indices.len() as u64) {
             checker.result.undecided = Some(reason);
@@ -103,13 +106,7 @@ pub fn check(
         match invariant {
             _ if reads.is_empty() => {
                 let of_key = if key.is_nil() { String::new() } else { format!(" of the key {}", key.brief()) };
-                let unread = format!("No `{read}`{of_key} succeeded, so nothing was checked.");
-                // The invariant of a counter constrains only its reads, so it holds without any.
-                if invariant == Invariant::Counter && updates.iter().any(|(_, add)| end(add).is_some()) {
-                    checker.result.notes.push(unread);
-                } else {
-                    checker.result.undecided.get_or_insert(unread);
-                }
+                unread.get_or_insert_with(|| format!("No `{read}`{of_key} succeeded"));
             }
             Invariant::Set => checker.set(&reads[reads.len() - 1..], &updates)?,
             Invariant::SetFull => checker.set(&reads, &updates)?,
@@ -119,7 +116,15 @@ pub fn check(
             Invariant::LongFork => checker.long_fork(&reads, &updates)?,
         }
     }
-    Ok(checker.finish())
+    let result = observed::qualify(checker.finish(), history, (invariant, options), unread);
+    Ok(match invariant {
+        Invariant::Set | Invariant::SetFull => durability::add_losses(result, history, Objects::Sets),
+        // If no read has ever seen an update, the client is more likely at fault than the system.
+        _ if result.is_vacuous() => result,
+        Invariant::Bank if result.anomalies.is_empty() => durability::add_losses(result, history, Objects::Accounts),
+        Invariant::LongFork => durability::add_losses(result, history, Objects::Registers),
+        Invariant::Bank | Invariant::Counter | Invariant::UniqueIds => result,
+    })
 }
 
 /// Operations with their indices, in the order of their invocations.
@@ -199,7 +204,7 @@ impl Checker<'_> {
             if read.invoked() < known {
                 unread += usize::from(is_absent);
             } else if is_absent || self.options.linearizable {
-                let name = if is_absent { "lost-element" } else { "stale-read" };
+                let name = if is_absent { durability::LOST_ELEMENT } else { "stale-read" };
                 let is_add = self.history.operations()[witness].function() == "add";
                 self.report_on(affected(&element.value), name, [witness, index], |[at, read]| {
                     let (value, verb) = (element.value.brief(), if is_add { "added" } else { "read" });
@@ -352,7 +357,7 @@ impl Checker<'_> {
 }
 
 /// Returns an integer, which may be written as text or as a decimal, such as `5.00` or EDN's `5M`.
-fn whole_number(value: &Value) -> Option<i64> {
+pub(crate) fn whole_number(value: &Value) -> Option<i64> {
     value.as_int().or_else(|| {
         let written = value.as_text().map_or_else(|| value.to_string(), str::to_owned);
         let number = written.trim_end_matches('M');

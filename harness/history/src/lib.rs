@@ -4,6 +4,10 @@
 
 #![forbid(unsafe_code)]
 
+// Shared with `proofmark-scenario`, and no part of the public API.
+#[doc(hidden)]
+pub mod durability;
+mod evidence;
 mod formats;
 pub mod invariants;
 mod limits;
@@ -15,6 +19,7 @@ mod result;
 pub mod transactions;
 mod value;
 
+pub use formats::Order;
 pub use limits::Limits;
 pub use linearizability::{
     Client, Drawing, Event, History, Linearizability, Obstacle, OperationId, Part, Recording, Sequential, Stuck,

@@ -17,7 +17,8 @@ mod usage;
 
 pub use custom::{Specification, check_with};
 
-use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Validity, Value};
+use crate::evidence::{self, Observations};
+use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
 use decide::Key;
 use hints::Hints;
 use spec::{Rules, Spec};
@@ -70,7 +71,7 @@ pub struct Options {
     /// The value of a register before its first write. The default is `nil`.
     pub initial: Value,
     /// Whether a read of `nil` may have seen any value, as in Knossos. As there, a history in which every operation
-    /// failed is then valid, and not undecided.
+    /// failed is then valid, and not vacuous.
     pub nil_reads_anything: bool,
     /// Whether a failed `cas` shows that the value differed, as in Porcupine's tests. Otherwise it did not happen.
     pub failed_cas_compares: bool,
@@ -78,7 +79,8 @@ pub struct Options {
 
 /// Checks each key, in parallel, and reports an anomaly for each that is not linearizable.
 ///
-/// The result is undecided if there are operations but none succeeded, or if all values of a register are `nil`.
+/// The result is [vacuous](CheckResult::is_vacuous) unless a read and a write succeeded, a `dequeue` returned a value,
+/// or a lock was acquired twice.
 ///
 /// # Errors
 /// If the model does not understand an operation.
@@ -113,25 +115,36 @@ pub fn check(
     if !result.anomalies.is_empty() {
         result.notes.extend(hints::keys_in_values(history, model));
     }
-    Ok(requiring_evidence(result, history, model, options))
+    Ok(requiring_evidence(result, history, model, &rules))
 }
 
-/// Makes a valid result undecided if the history could not have shown a violation.
-fn requiring_evidence(result: CheckResult, history: &RecordedHistory, model: Model, options: &Options) -> CheckResult {
-    let operations = history.operations();
-    if operations.is_empty() || result.validity() != Validity::Valid {
-        return result;
-    }
+/// Makes a valid result vacuous if the history could not have shown a violation.
+fn requiring_evidence(result: CheckResult, history: &RecordedHistory, model: Model, rules: &Rules<'_>) -> CheckResult {
+    let (operations, options) = (history.operations(), rules.options);
     if options.nil_reads_anything && operations.iter().all(|it| it.outcome() == Outcome::Fail) {
-        let note = "Every operation failed, so nothing was checked. By Knossos's rules, that is valid.";
+        let note = "No operation succeeded, so nothing was checked. Knossos does not count that as an error.";
         return CheckResult { notes: vec![note.to_owned()], ..result };
     }
-    let mut result = result.requiring_success(history);
-    let is_register = matches!(model, Model::Register | Model::CasRegister);
-    if is_register && operations.iter().all(|it| it.input().is_nil() && it.output().is_nil()) {
-        result.undecided.get_or_insert_with(|| "Every `value` is nil or missing, so nothing was checked.".to_owned());
-    }
-    result
+    let mut answered = operations.iter().filter(|it| it.outcome() != Outcome::Info);
+    let succeeded =
+        |function| operations.iter().filter(move |it| it.outcome() == Outcome::Ok && it.function() == function);
+    let missing = match model {
+        Model::Mutex | Model::FencedLock => {
+            succeeded("acquire").nth(1).is_none().then_some("Fewer than two `acquire` succeeded")
+        }
+        Model::Queue => succeeded("dequeue").all(|it| it.output().is_nil()).then_some("No `dequeue` returned a value"),
+        Model::Register | Model::CasRegister | Model::MultiRegister | Model::Kv => {
+            let initial = if model == Model::Kv { "".into() } else { options.initial.clone() };
+            let mut observations = Observations::default();
+            while let Some(operation) = answered.next().filter(|_| !observations.are_complete()) {
+                if let Ok(Some(action)) = rules.action(operation) {
+                    action.observe(&initial, &mut observations);
+                }
+            }
+            return observations.qualify(result, history, "write");
+        }
+    };
+    evidence::qualify(result, history, missing.map(str::to_owned))
 }
 
 /// Returns the error for the first operation that the model does not understand.

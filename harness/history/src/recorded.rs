@@ -41,6 +41,7 @@ pub struct Operation {
     output: Value,
     process: u32,
     outcome: Outcome,
+    is_final: bool,
     invoked: u32,
     /// [`NEVER`] if there is no completion.
     completed: u32,
@@ -58,7 +59,7 @@ pub enum Outcome {
     Info,
 }
 
-/// The line and the time of an event, as far as they are known. They are only shown, and never decide a verdict.
+/// The line and the time of an event, as far as they are known. No checker reads them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(C, packed(4))]
 pub struct Place {
@@ -250,6 +251,11 @@ impl Operation {
         self.outcome
     }
 
+    /// Returns whether it is [marked](HistoryBuilder::mark_final) as a final read.
+    pub fn is_final(&self) -> bool {
+        self.is_final
+    }
+
     /// Returns the position of the invocation.
     pub fn invoked(&self) -> usize {
         self.invoked as usize
@@ -342,6 +348,7 @@ impl HistoryBuilder {
             output: Value::NIL,
             process,
             outcome: Outcome::Info,
+            is_final: false,
             invoked: self.next_position(),
             completed: NEVER,
             places: [at, Place::UNKNOWN],
@@ -356,6 +363,15 @@ impl HistoryBuilder {
     /// If there is no such operation.
     pub fn set_key(&mut self, operation: usize, key: impl Into<Value>) {
         self.history.operations[operation].key = key.into();
+    }
+
+    /// Marks a read as final: the system has had time to converge, so the read may not be stale at any level. An
+    /// acknowledged update that it lacks is lost.
+    ///
+    /// # Panics
+    /// If there is no such operation.
+    pub fn mark_final(&mut self, operation: usize) {
+        self.history.operations[operation].is_final = true;
     }
 
     /// Appends the completion of an operation.

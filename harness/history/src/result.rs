@@ -1,7 +1,7 @@
 //! The result of a checker: a verdict with its explanation, or an error in the input.
 
+use crate::RecordedHistory;
 use crate::transactions::Numbering;
-use crate::{Outcome, RecordedHistory};
 use std::fmt;
 
 /// The result of checking a history. The terminal, JSON and the page all show this.
@@ -16,16 +16,17 @@ pub struct CheckResult {
     pub notes: Vec<String>,
     /// The numbers by which the sentences name transactions, if they do not use [`RecordedHistory::label`].
     pub(crate) numbering: Option<Numbering>,
+    pub(crate) is_vacuous: bool,
 }
 
 /// The verdict on a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Validity {
-    /// The check is complete and found no anomaly.
+    /// The check is complete, the history has the observations that its model needs, and it has no anomaly.
     Valid,
     /// The check found an anomaly.
     Violated,
-    /// The check found no anomaly, but is incomplete.
+    /// The check found no anomaly, but is incomplete or [vacuous](CheckResult::is_vacuous).
     Undecided,
 }
 
@@ -87,14 +88,14 @@ impl CheckResult {
         Self { undecided: Some(reason.into()), ..Self::default() }
     }
 
-    /// Makes a valid result undecided if the history has operations, but none that succeeded.
-    pub(crate) fn requiring_success(mut self, history: &RecordedHistory) -> Self {
-        let operations = history.operations();
-        let is_vacuous = !operations.is_empty() && operations.iter().all(|it| it.outcome() != Outcome::Ok);
-        if is_vacuous && self.validity() == Validity::Valid {
-            self.undecided = Some("No operation succeeded, so nothing was checked.".to_owned());
-        }
-        self
+    /// Returns the undecided result for a history that could not have shown an anomaly, such as one without reads.
+    pub fn vacuous(reason: impl Into<String>) -> Self {
+        Self { is_vacuous: true, ..Self::undecided(reason) }
+    }
+
+    /// Returns whether the result is undecided only because the history could not have shown an anomaly.
+    pub fn is_vacuous(&self) -> bool {
+        self.is_vacuous && self.validity() == Validity::Undecided
     }
 
     /// Returns the verdict.

@@ -38,6 +38,7 @@ mod versions;
 
 pub(crate) use input::Numbering;
 
+use crate::durability::{self, Objects};
 use crate::{CheckResult, HistoryError, Limits, RecordedHistory};
 use anomaly::{Anomaly, Cycle};
 use dependencies::Dependencies;
@@ -74,6 +75,9 @@ pub enum Consistency {
 
 /// Checks a history in which the value of each operation is a list of steps, such as `[[:r 1 [7]] [:append 1 8]]`.
 ///
+/// At every level, a [final read](crate::HistoryBuilder::mark_final) must have all acknowledged writes. The result is
+/// [vacuous](CheckResult::is_vacuous) unless a read and a write have committed.
+///
 /// # Errors
 /// If an operation is no transaction of the workload or commits other writes than it invoked, or two writes that did
 /// not fail have the same key and value.
@@ -85,17 +89,19 @@ pub fn check(
 ) -> Result<CheckResult, HistoryError> {
     let numbering = Numbering::of(history);
     let verdict = input::transactions(history, workload, numbering)?.check(level, &|| limits.advance(1).is_err());
-    match verdict.map_err(|error| HistoryError::operation(history, error.transaction, error.message))? {
-        Verdict::Valid => Ok(CheckResult::valid().requiring_success(history)),
+    let result = match verdict.map_err(|error| HistoryError::operation(history, error.transaction, error.message))? {
+        Verdict::Valid => CheckResult::valid(),
         Verdict::Violated(anomalies) => {
             let notes = vec![numbering.explain(history, anomalies[0].operations[0])];
-            Ok(CheckResult { notes, numbering: Some(numbering), ..CheckResult::of(anomalies) })
+            CheckResult { notes, numbering: Some(numbering), ..CheckResult::of(anomalies) }
         }
         Verdict::Undecided => {
             let reason = limits.advance(0).err().unwrap_or_else(|| "The history has too many steps.".to_owned());
-            Ok(CheckResult::undecided(reason))
+            CheckResult::undecided(reason)
         }
-    }
+    };
+    let objects = if workload == Workload::ListAppend { Objects::Lists } else { Objects::Registers };
+    Ok(input::observations(history).qualify(durability::add_losses(result, history, objects), history, "write"))
 }
 
 impl Workload {

@@ -4,10 +4,12 @@ pub use proofmark_check::text::{
     all_of, bytes, capitalised, changes, count, duration, median, plural, probability, prose, rate,
 };
 
-use proofmark_check::judgement::{PropertyVerdict, Verdict};
+use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
+use proofmark_check::{LEFT, PENDING};
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::links::Link;
-use proofmark_conform::outcome::ConformVerdict;
+use proofmark_conform::outcome::{ConformVerdict, Conformance};
+use proofmark_registry::labels::label;
 use proofmark_registry::mutants::MutantVerdict;
 
 /// Returns the verdict on a model at a bound.
@@ -18,6 +20,41 @@ pub const fn verdict(verdict: Verdict) -> &'static str {
         Verdict::Incomplete => "incomplete",
         Verdict::Violated => "violated",
     }
+}
+
+/// Returns the reservations about the properties that hold in a check, each as a clause.
+pub fn reservations(judgement: &Judgement) -> Vec<String> {
+    let mut reservations = Vec::new();
+    if judgement.left_boundary > 0 {
+        let steps = plural(judgement.left_boundary as usize, "step leaves", "steps leave");
+        reservations.push(format!("{steps} the model's boundary; nothing beyond it was checked"));
+    }
+    for property in judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Holds) {
+        if let Some((pending, left)) = property.witnessed.get(PENDING).zip(property.witnessed.get(LEFT)) {
+            reservations.push(format!(
+                "{}: partly tested; {} of the {} in which it is pending lead out of the boundary",
+                label(&property.name),
+                count(*left),
+                plural(*pending as usize, "state", "states")
+            ));
+        }
+    }
+    reservations
+}
+
+/// Returns the reservations about a link that conforms, each as a clause. A single run or a short profile need not show
+/// every action and fault.
+pub fn link_reservations(found: &Conformance) -> Vec<String> {
+    let actions = found.witnessed.iter().filter(|(_, times)| **times == 0).map(|(kind, _)| (*kind).to_owned());
+    let faults = found.fired.iter().filter(|(_, times)| **times == 0).map(|(fault, _)| fault.to_string());
+    let left_out = found.left_out.iter().map(|(why, times)| format!("{why} {}", count(*times)));
+    let lists: [(_, Vec<_>); 3] = [
+        ("never witnessed", actions.collect()),
+        ("fault never injected", faults.collect()),
+        ("left out", left_out.collect()),
+    ];
+    let lists = lists.into_iter().filter(|(_, names)| found.verdict == ConformVerdict::Ok && !names.is_empty());
+    lists.map(|(what, names)| format!("{what}: {}", names.join(", "))).collect()
 }
 
 /// Returns the verdict on a property.

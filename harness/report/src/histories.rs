@@ -114,13 +114,17 @@ impl HistoryReport {
         self.to_string()
     }
 
-    /// Returns `JUnit` XML with a case for each history. One that is undecided or was refused fails.
+    /// Returns `JUnit` XML with a case for each history. One that is undecided or was refused fails, and a valid
+    /// one has its notes as its output.
     pub fn junit(&self) -> String {
         let mut suite = TestSuite::new("histories");
         for history in &self.histories {
             let (kind, description) = (history.verdict(), history.explanation.join("\n"));
             let failure = Failure { kind, message: format!("{kind}: {}", history.title()), description };
             let mut case = junit::case(&history.model, &history.file, history.has_failed().then_some(failure));
+            if !history.has_failed() && !history.explanation.is_empty() {
+                case.set_system_out(junit::printable(&history.explanation.join("\n")));
+            }
             case.set_time(junit::seconds(history.seconds));
             suite.add_test_case(case);
         }

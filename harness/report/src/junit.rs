@@ -2,7 +2,7 @@
 //!
 //! | Suite | Cases |
 //! | --- | --- |
-//! | a model at a bound | each property, and a skipped case for those not selected; whether the search was exhaustive; whether it was not vacuous |
+//! | a model at a bound | each property, and a skipped case for those not selected; whether the search was exhaustive; whether it was not vacuous, with the reservations as its output |
 //! | a system | each link |
 //! | mutants | each mutant and link |
 //! | run | only if the run was not completed: a failure that says so |
@@ -61,6 +61,9 @@ fn suite(report: &Report, check: &Checked) -> TestSuite {
     let mut suite = TestSuite::new(printable(&check.title()));
     suite.set_time(seconds(judgement.seconds));
     suite.add_property(Property::new("command", printable(&report.command(check))));
+    if !check.purpose.is_empty() {
+        suite.add_property(Property::new("purpose", printable(&check.purpose)));
+    }
     for (name, value) in &judgement.constants {
         suite.add_property(Property::new(format!("constant.{name}"), printable(&value.to_string())));
     }
@@ -79,11 +82,20 @@ fn suite(report: &Report, check: &Checked) -> TestSuite {
     suite.add_test_case(case(
         &check.title(),
         "explored exhaustively",
-        judgement.cut.as_ref().map(|cut| Failure::new("incomplete", format!("incomplete: {cut}"))),
+        judgement
+            .cut
+            .as_ref()
+            .filter(|_| !judgement.complete)
+            .map(|cut| Failure::new("incomplete", format!("incomplete: {cut}"))),
     ));
     let vacuities = judgement.vacuities.join("; ");
     let vacuous = (!vacuities.is_empty()).then(|| Failure::new("vacuous", format!("vacuous: {vacuities}")));
-    suite.add_test_case(case(&check.title(), "not vacuous", vacuous));
+    let mut not_vacuous = case(&check.title(), "not vacuous", vacuous);
+    let reservations = format::reservations(judgement);
+    if !reservations.is_empty() {
+        not_vacuous.set_system_out(printable(&reservations.join("\n")));
+    }
+    suite.add_test_case(not_vacuous);
     suite
 }
 
@@ -101,6 +113,9 @@ fn link_case(system: &SystemView, link: &LinkView) -> TestCase {
     });
     let mut case = case(&format!("links of {}", system.title), &link.id, failure);
     case.set_time(seconds(link.took));
+    if !link.reservations.is_empty() {
+        case.set_system_out(printable(&link.reservations.join("\n")));
+    }
     case
 }
 
@@ -131,7 +146,7 @@ pub(crate) fn case(class: &str, name: &str, failure: Option<Failure>) -> TestCas
 
 /// Escapes characters that XML 1.0 forbids as in Rust, such as `\u{0}`, and other control characters: `quick_junit`
 /// takes these for terminal escapes and removes them, some with the text that follows.
-fn printable(text: &str) -> String {
+pub(crate) fn printable(text: &str) -> String {
     let mut printable = String::with_capacity(text.len());
     for c in text.chars() {
         match c {
@@ -157,7 +172,9 @@ fn property_case(report: &Report, check: &Checked, property: &JudgedProperty) ->
         PropertyVerdict::Holds | PropertyVerdict::Expected => None,
         PropertyVerdict::Violated => failed("violated"),
         PropertyVerdict::Unmet => failed("vacuous"),
-        PropertyVerdict::Unknown => failed("incomplete"),
+        PropertyVerdict::Unknown => {
+            failed("incomplete").map(|failure| Failure { description: check.doubt().unwrap_or_default(), ..failure })
+        }
     };
     let mut case = case(&check.title(), &property.name, failure);
     if property.verdict == PropertyVerdict::Expected {

@@ -401,19 +401,7 @@ fn notes(check: &Checked) -> Vec<Mark> {
             notes.push(Mark::new("expected", sentence));
         }
     }
-    if judgement.left_boundary > 0 {
-        notes.push(Mark::new(
-            "plain",
-            format!(
-                "{} the model's boundary; nothing beyond it was checked.",
-                format::plural(
-                    usize::try_from(judgement.left_boundary).unwrap_or(usize::MAX),
-                    "step leaves",
-                    "steps leave"
-                )
-            ),
-        ));
-    }
+    notes.extend(format::reservations(judgement).into_iter().map(|clause| Mark::new("plain", clause + ".")));
     if judgement.symmetry {
         notes.push(Mark::new(
             "plain",

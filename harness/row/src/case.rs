@@ -97,8 +97,10 @@ impl Case {
         let mut at_bound = settings.clone();
         at_bound.options = self.options(&settings.options);
         let (outcome, comparison) = self.subject.check_with(&selected, &at_bound, watch)?;
-        let mut judgement = self.judge(&settings.options, outcome);
-        judgement.cut = comparison.unresolved.clone().or(judgement.cut);
+        at_bound.options.symmetry &= comparison.asymmetry.is_none();
+        let mut judgement = self.judge(&at_bound.options, outcome);
+        let undecided = comparison.undecided.first().map(ToString::to_string);
+        judgement.cut = comparison.unresolved.clone().or(judgement.cut).or(undecided);
         Ok((judgement, comparison))
     }
 

@@ -19,6 +19,9 @@ mod nemesis;
 mod plan;
 mod rng;
 mod rounds;
+// Shared by the simulator and the fault tests of processes, and no part of the public API.
+#[doc(hidden)]
+pub mod run;
 mod shrink;
 pub mod workload;
 

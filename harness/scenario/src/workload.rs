@@ -13,6 +13,8 @@ pub use selection::Selection;
 pub use simple::{bank, kv, long_fork, queue, unique_ids};
 
 use crate::Rng;
+use crate::run::FinalReads;
+use proofmark_history::durability;
 use proofmark_history::invariants::{self, Invariant};
 use proofmark_history::objects::{self, Model};
 use proofmark_history::transactions::{self, Consistency};
@@ -37,6 +39,12 @@ pub trait Workload {
     /// have completed. They should read everything, so that a lost write is noticed.
     fn final_requests(&self) -> Vec<Request> {
         Vec::new()
+    }
+
+    /// Returns how a run treats the final requests. Only the workloads of this module choose that.
+    #[doc(hidden)]
+    fn final_reads(&self) -> FinalReads {
+        FinalReads::Unmarked
     }
 
     /// Checks the history of the run.
@@ -165,6 +173,14 @@ impl Workload for Accumulator {
         vec![Request::new("read", Value::NIL, Value::NIL)]
     }
 
+    fn final_reads(&self) -> FinalReads {
+        match self.invariant {
+            Invariant::SetFull if self.options.linearizable => FinalReads::Fresh,
+            Invariant::SetFull => FinalReads::Lagging(durability::Objects::Sets),
+            _ => FinalReads::Unmarked,
+        }
+    }
+
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
         invariants::check(history, self.invariant, &self.options, limits)
     }
@@ -205,6 +221,17 @@ impl Workload for Transactions {
     fn final_requests(&self) -> Vec<Request> {
         let reads = (0..self.first_key() + integer(KEYS as u64)).map(|key| step("r", key, Value::NIL));
         vec![Request::new("txn", Value::NIL, Value::list(reads))]
+    }
+
+    fn final_reads(&self) -> FinalReads {
+        match self.objects {
+            Objects::MultiRegister => FinalReads::Unmarked,
+            Objects::Lists(Consistency::StrictSerializable) | Objects::Registers(Consistency::StrictSerializable) => {
+                FinalReads::Fresh
+            }
+            Objects::Lists(_) => FinalReads::Lagging(durability::Objects::Lists),
+            Objects::Registers(_) => FinalReads::Lagging(durability::Objects::Registers),
+        }
     }
 
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {

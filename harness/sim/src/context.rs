@@ -4,6 +4,7 @@ use crate::event::EventKind;
 use crate::run::Failure;
 use crate::world::{current_host, with, with_host};
 use crate::{Fault, FaultKind, Plan};
+use proofmark_scenario::run::Rule;
 use std::fmt::Display;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -66,7 +67,7 @@ pub fn disk_fault(kind: FaultKind) -> Option<Fault> {
 /// # Panics
 /// Outside of the hosts and checks of a run.
 pub fn violation(rule: &str, explanation: impl Display) {
-    let failure = Failure::new(rule, explanation.to_string());
+    let failure = Failure::new(Rule::Check(rule.to_owned()), explanation.to_string());
     with(|world| _ = world.violation.get_or_insert(failure));
 }
 

@@ -2,6 +2,7 @@
 
 use crate::run::Failure;
 use crate::world;
+use proofmark_scenario::run::Rule;
 use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe};
@@ -72,7 +73,9 @@ pub(crate) fn catch(hosts: &[String], function: impl FnOnce() -> Result<(), Fail
         }
         return Err(failure);
     }
-    result.unwrap_or_else(|_| Err(Failure::new("panic", "The run panicked, and another hook took the message.".into())))
+    result.unwrap_or_else(|_| {
+        Err(Failure::new(Rule::Panic, "The run panicked, and another hook took the message.".into()))
+    })
 }
 
 /// Runs a function, and neither prints nor reports its panics.
@@ -97,9 +100,9 @@ fn install_hook() {
             let location = panic.location().map(ToString::to_string).unwrap_or_default();
             let text = format!(" panicked at {location}: {}", panic.payload_as_str().unwrap_or("no message"));
             let failure = Failure {
-                origin: location,
+                origin: location.into(),
                 backtrace: Some(Backtrace::capture().into()),
-                ..Failure::new("panic", text)
+                ..Failure::new(Rule::Panic, text)
             };
             FIRST_PANIC.set(Some((world::current_host(), failure)));
         }

@@ -3,6 +3,7 @@
 use crate::run::{Failure, Run};
 use crate::{FaultKind, Plan, page};
 use proofmark_history::Outcome;
+use proofmark_scenario::run::Rule;
 use std::backtrace::BacktraceStatus;
 use std::collections::BTreeMap;
 use std::fmt::{self, Formatter};
@@ -28,7 +29,7 @@ pub enum Verdict {
     Nondeterministic,
     /// The checker could not decide a history or a trace, and found no violation.
     Incomplete,
-    /// In each run, no fault changed anything or no operation succeeded.
+    /// In each run, no fault changed anything, or the history could not have shown a violation.
     Vacuous,
 }
 
@@ -56,6 +57,8 @@ pub(crate) struct Tally {
     aimed: BTreeMap<&'static str, u64>,
     /// The lowest seed whose history or trace is undecided, which of them it is, and the reason.
     undecided: Option<(u64, &'static str, String)>,
+    /// The lowest seed whose history could not have shown a violation, and the reason.
+    unobserved: Option<(u64, String)>,
 }
 
 impl Report {
@@ -78,7 +81,11 @@ impl Report {
     /// Returns the broken rule: the name of an anomaly, an invariant or a final check, or one of `trace`, `recovery`,
     /// `panic`, `exit`, `hang` and `workload`.
     pub fn rule(&self) -> Option<&str> {
-        self.finding.as_ref()?.run.failure.as_ref().map(|failure| failure.rule.as_str())
+        self.broken_rule().map(Rule::name)
+    }
+
+    pub(crate) fn broken_rule(&self) -> Option<&Rule> {
+        self.finding.as_ref()?.run.failure.as_ref().map(|failure| &failure.rule)
     }
 
     /// Returns the plan that failed or was replayed.
@@ -115,7 +122,11 @@ impl fmt::Display for Report {
             Some(Finding { run, other, shrunk_from }) if run.failure.is_some() || other.is_some() => {
                 match &run.failure {
                     Some(failure) if self.verdict() == Verdict::Vacuous => {
-                        write!(f, "vacuous: no operation succeeds, even without faults\n  {}", failure.explanation[0])?;
+                        write!(
+                            f,
+                            "vacuous: these operations never succeed, even without faults\n  {}",
+                            failure.explanation[0]
+                        )?;
                     }
                     Some(failure) => write_failure(f, run, failure, *shrunk_from)?,
                     None => write!(f, "nondeterministic: two runs of seed {} differ", run.plan.seed)?,
@@ -134,12 +145,11 @@ impl fmt::Debug for Report {
 }
 
 impl Finding {
-    /// Returns whether the clients cannot use the servers at all, which is more likely a mistake in the test than a
-    /// bug.
+    /// Returns whether the clients or a function never succeed, even without faults. That is more likely a mistake in
+    /// the test than a bug.
     fn never_works(&self) -> bool {
-        let Run { plan, history, failure, .. } = &self.run;
-        let has_succeeded = history.operations().iter().any(|operation| operation.outcome() == Outcome::Ok);
-        plan.faults.is_empty() && !has_succeeded && failure.as_ref().is_some_and(|failure| failure.rule == "recovery")
+        let Run { plan, failure, .. } = &self.run;
+        plan.faults.is_empty() && failure.as_ref().is_some_and(|it| it.rule == Rule::Recovery { has_worked: false })
     }
 }
 
@@ -159,8 +169,11 @@ impl Tally {
         for step in &run.aimed {
             *self.aimed.entry(step).or_default() += 1;
         }
-        let undecided = [("history", &run.checked.undecided), ("trace", &run.trace.undecided)].into_iter();
-        let undecided = undecided.filter_map(|(what, reason)| Some((run.plan.seed, what, reason.clone()?)));
+        let mut of_history = run.checked.undecided.clone();
+        let unobserved = of_history.take_if(|_| run.checked.is_vacuous()).map(|reason| (run.plan.seed, reason));
+        self.unobserved = self.unobserved.take().into_iter().chain(unobserved).min();
+        let undecided = [("history", of_history), ("trace", run.trace.undecided.clone())].into_iter();
+        let undecided = undecided.filter_map(|(what, reason)| Some((run.plan.seed, what, reason?)));
         self.undecided = self.undecided.take().into_iter().chain(undecided).min();
     }
 
@@ -171,11 +184,14 @@ impl Tally {
                 write!(f, "incomplete: the {what} of seed {seed} is undecided. {reason}")?;
             }
             (Verdict::Vacuous, _) => {
-                f.write_str("vacuous: no run had both a fault that fired and a successful operation")?;
+                f.write_str("vacuous: no run had both a fault that fired and operations that could show a violation")?;
             }
             _ => f.write_str("ok: no run broke a rule")?,
         }
         write!(f, "\n  runs: {runs}, of which {vacuous} vacuous")?;
+        if let Some((seed, reason)) = &self.unobserved {
+            write!(f, "\n  the history of seed {seed}: {reason}")?;
+        }
         write!(f, "\n  operations: {operations}, of which {succeeded} succeeded")?;
         let (fired, idle): (Vec<_>, Vec<_>) = self.fired.iter().partition(|(_, count)| **count > 0);
         let fired: Vec<_> = fired.iter().map(|(kind, count)| format!("{kind} {count}")).collect();
@@ -194,7 +210,7 @@ impl Tally {
 }
 
 fn write_failure(f: &mut Formatter<'_>, run: &Run, failure: &Failure, shrunk_from: Option<usize>) -> fmt::Result {
-    write!(f, "violated: {}, in the run of seed {}", failure.rule, run.plan.seed)?;
+    write!(f, "violated: {}, in the run of seed {}", failure.rule.name(), run.plan.seed)?;
     write_lines(f, &failure.explanation)?;
     match shrunk_from {
         Some(count) => write!(f, "\nThe faults, shrunk from {count} to {}:", run.plan.faults.len())?,

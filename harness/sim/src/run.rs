@@ -1,7 +1,7 @@
 //! Runs one plan, and checks the result.
 
 use crate::aim::Aiming;
-use crate::clients::{Clients, Phase};
+use crate::clients::Clients;
 use crate::cluster::{Check, Client, Cluster};
 use crate::event::{Event, EventKind};
 use crate::guard::{self, Heartbeat};
@@ -10,6 +10,7 @@ use crate::servers::Process;
 use crate::world::{self, World};
 use crate::{FaultKind, Plan, Simulation, net};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory};
+use proofmark_scenario::run::{self, Phase, Rule, Settings};
 use proofmark_scenario::{Aim, Nemesis};
 use std::backtrace::Backtrace;
 use std::mem::take;
@@ -44,16 +45,16 @@ pub(crate) struct CheckedTrace {
     pub(crate) files: Vec<(&'static str, String)>,
 }
 
-/// A broken rule.
+/// A [`run::Failure`] with its place in the simulation.
 pub(crate) struct Failure {
-    pub(crate) rule: String,
+    pub(crate) rule: Rule,
     pub(crate) explanation: Vec<String>,
     /// The operations that show it.
     pub(crate) operations: Vec<usize>,
     /// The event that shows it.
     pub(crate) event: Option<usize>,
     /// The source line of a panic, or the reason of an exit. Shrinking keeps it.
-    pub(crate) origin: String,
+    pub(crate) origin: Box<str>,
     pub(crate) backtrace: Option<Box<Backtrace>>,
 }
 
@@ -88,7 +89,7 @@ impl Run {
                 "Simulated time stands still at {now_ms} ms. A task or a check blocks its thread, or loops without \
                  waiting for a timer or a message. If it only computes for long, raise `Simulation::watchdog`."
             );
-            Self { failure: Some(Failure::new("hang", text)), ..Self::empty(plan, Vec::new()) }
+            Self { failure: Some(Failure::new(Rule::Hang, text)), ..Self::empty(plan, Vec::new()) }
         })
     }
 
@@ -126,7 +127,7 @@ impl Run {
             run.fired = world.faults.iter().map(|fault| fault.has_fired).collect();
         });
         heartbeat.start_checks();
-        run.history = take(&mut clients.state.borrow_mut().history).finish();
+        run.history = clients.session.borrow_mut().take_history();
         run.failure = run.check(ended, &mut cluster, &clients);
         heartbeat.beat(world::with(|world| world.now_ms));
         world::drop_tasks(|| drop((driver, client, cluster)));
@@ -142,11 +143,13 @@ impl Run {
         let anomaly = self.check_history(clients, &cluster.client_names);
         let failures = match ended {
             Err(failure) if failure.is_out_of_ports() => {
-                self.checked.undecided = Some(OUT_OF_PORTS.to_owned());
+                let anomalies = take(&mut self.checked.anomalies);
+                self.checked = CheckResult::undecided(OUT_OF_PORTS);
+                self.checked.anomalies = anomalies;
                 [trace, anomaly, None, None]
             }
             // Final checks may assume that the faults have ended, so they do not run here.
-            Err(failure) if failure.rule != "recovery" => [trace, Some(failure), anomaly, None],
+            Err(failure) if !matches!(failure.rule, Rule::Recovery { .. }) => [trace, Some(failure), anomaly, None],
             recovery => [trace, self.check_finally(&mut cluster.final_checks), anomaly, recovery.err()],
         };
         failures.into_iter().flatten().reduce(Failure::followed_by)
@@ -156,33 +159,30 @@ impl Run {
         checks.chunks_mut(1).find_map(|check| {
             let name = check[0].name.clone();
             let failure = guard::catch(&self.hosts, || check_all(check)).err()?;
-            Some(if failure.rule == "panic" { Failure { rule: name, ..failure } } else { failure })
+            Some(if failure.rule == Rule::Panic { Failure { rule: Rule::Check(name), ..failure } } else { failure })
         })
     }
 
     fn check_history(&mut self, clients: &Clients, names: &[String]) -> Option<Failure> {
         let limits = Limits::default().with_threads(NonZero::<usize>::MIN).with_timeout(LONGEST_CHECK);
-        match clients.state.borrow().workload.check(&self.history, &limits) {
+        match clients.session.borrow().workload().check(&self.history, &limits) {
             Ok(checked) => self.checked = checked,
-            Err(error) => return Some(Failure::new("workload", error.to_string())),
+            Err(error) => return Some(Failure::new(Rule::Workload, error.to_string())),
         }
-        let anomaly = self.checked.anomalies.first()?;
-        let reasons = anomaly.cycle.iter().map(|edge| &edge.reason);
-        let explanation = anomaly.sentences.iter().map(|it| &it.text).chain(reasons).chain(&self.checked.notes);
-        Some(Failure {
-            explanation: explanation.map(|text| with_clients(text, names)).collect(),
-            operations: anomaly.operations.clone(),
-            ..Failure::new(&anomaly.name, String::new())
-        })
+        let mut failure = Failure::from(run::Failure::from(self.checked.anomalies.first()?));
+        let explanation = failure.explanation.iter().chain(&self.checked.notes);
+        failure.explanation = explanation.map(|text| with_clients(text, names)).collect();
+        Some(failure)
     }
 
-    /// Returns whether no fault changed the run, or no operation succeeded before the faults ended. A saved plan may
-    /// have been shrunk to less than one operation, so its operations count until the end of the run.
+    /// Returns whether the history could not have shown a violation, no fault changed the run, or no operation
+    /// succeeded before the faults ended. A saved plan may have been shrunk to less than one operation, so its
+    /// operations count until the end of the run.
     pub(crate) fn is_vacuous(&self, is_saved: bool) -> bool {
         let end = if is_saved { i64::MAX } else { (self.plan.duration_ms * 1_000_000).cast_signed() };
         let mut operations = self.history.operations().iter();
         let is_tested = operations.any(|it| it.outcome() == Outcome::Ok && it.completion().time() < Some(end));
-        !(self.plan.faults.is_empty() || is_tested && self.fired.contains(&true))
+        self.checked.is_vacuous() || !(self.plan.faults.is_empty() || is_tested && self.fired.contains(&true))
     }
 
     /// Returns whether its thread was abandoned, so that only its plan is known.
@@ -192,7 +192,7 @@ impl Run {
 
     pub(crate) fn fails_like(&self, other: &Self) -> bool {
         let both = self.failure.as_ref().zip(other.failure.as_ref());
-        both.is_some_and(|(one, other)| one.rule == other.rule && one.origin == other.origin)
+        both.is_some_and(|(one, other)| one.rule.name() == other.rule.name() && one.origin == other.origin)
     }
 
     /// Returns the index of the event that shows the failure: a record of the trace, the end of its last operation, or
@@ -215,9 +215,8 @@ impl Run {
 }
 
 impl Failure {
-    pub(crate) fn new(rule: &str, explanation: String) -> Self {
-        let (explanation, operations) = (vec![explanation], Vec::new());
-        Self { rule: rule.to_owned(), explanation, operations, event: None, origin: String::new(), backtrace: None }
+    pub(crate) fn new(rule: Rule, explanation: String) -> Self {
+        run::Failure::new(rule, explanation).into()
     }
 
     /// Returns whether it is a panic of turmoil, which never frees the port of a connection that was not established.
@@ -228,8 +227,14 @@ impl Failure {
     }
 
     fn followed_by(mut self, Self { rule, explanation, .. }: Self) -> Self {
-        self.explanation.push(format!("The run also violates {rule}: {}", explanation.join(" ")));
+        self.explanation.push(format!("The run also violates {}: {}", rule.name(), explanation.join(" ")));
         self
+    }
+}
+
+impl From<run::Failure> for Failure {
+    fn from(run::Failure { rule, explanation, operations }: run::Failure) -> Self {
+        Self { rule, explanation, operations, event: None, origin: Box::default(), backtrace: None }
     }
 }
 
@@ -262,32 +267,32 @@ impl<'a> Driver<'a> {
     }
 
     fn drive(&mut self, duration_ms: u64, simulation: &Simulation) -> Result<(), Failure> {
-        self.run_phase(Phase::Faults, duration_ms)?;
-        let recovery_ms = simulation.recovery_ms();
-        let delayed_ms = world::with(|world| world.delayed_until_ms.saturating_sub(world.now_ms));
-        for (phase, limit_ms, text) in [
-            (Phase::Recovery, delayed_ms + recovery_ms, "the phase without faults begins"),
-            // Each open operation times out, so draining ends by itself.
-            (Phase::Draining, u64::MAX, "the workload ends"),
-            (Phase::Quiet, simulation.quiet_ms(), "the clients are idle"),
-            (Phase::Final, recovery_ms, "the final requests begin"),
-        ] {
-            world::with(|world| world.record(None, EventKind::Status(text)));
-            self.run_phase(phase, limit_ms)?;
-            self.clients.state.borrow().overdue(recovery_ms)?;
-        }
-        Ok(())
-    }
-
-    fn run_phase(&mut self, phase: Phase, limit_ms: u64) -> Result<(), Failure> {
-        self.clients.state.borrow_mut().enter(phase);
-        for _ in 0..limit_ms {
-            if self.clients.state.borrow().is_done() {
-                break;
+        (0..duration_ms).try_for_each(|_| self.step())?;
+        let session = &self.clients.session;
+        session.borrow_mut().end_faults(Settings {
+            aftermath: Duration::from_millis(world::with(|world| world.delayed_until_ms.saturating_sub(world.now_ms))),
+            recovery: Duration::from_millis(simulation.recovery_ms()),
+            quiet: Duration::from_millis(simulation.quiet_ms()),
+            allows_starvation: false,
+        });
+        let mut begun = Some(Phase::Recovery);
+        loop {
+            let status = match begun {
+                Some(Phase::Recovery) => Some("the phase without faults begins"),
+                Some(Phase::Draining) => Some("the workload ends"),
+                Some(Phase::Quiet) => Some("the clients are idle"),
+                Some(Phase::Final) => Some("the final requests begin"),
+                Some(Phase::Over) => return Ok(()),
+                Some(Phase::Faults) | None => None,
+            };
+            if let Some(text) = status {
+                world::with(|world| world.record(None, EventKind::Status(text)));
+            } else {
+                self.step()?;
+                session.borrow_mut().pass(Duration::from_millis(1));
             }
-            self.step()?;
+            begun = session.borrow_mut().next_phase()?;
         }
-        Ok(())
     }
 
     /// Simulates one millisecond.
@@ -304,7 +309,7 @@ impl<'a> Driver<'a> {
         let stepped = sim.step();
         world::with(|world| network.collect(sim, world, Cause::Step));
         if stepped.is_err() || guard::has_panicked() {
-            return Err(Failure::new("panic", stepped.err().map(|error| error.to_string()).unwrap_or_default()));
+            return Err(Failure::new(Rule::Panic, stepped.err().map(|error| error.to_string()).unwrap_or_default()));
         }
         processes.iter().try_for_each(|process| process.reap(sim, network))?;
         check_all(&mut self.invariants)?;
@@ -318,7 +323,9 @@ impl<'a> Driver<'a> {
 
 /// Returns the first of the checks that fails, or else a violation that was reported.
 fn check_all(checks: &mut [Check]) -> Result<(), Failure> {
-    checks.iter_mut().try_for_each(|Check { name, holds }| holds().map_err(|text| Failure::new(name, text)))?;
+    for Check { name, holds } in checks {
+        holds().map_err(|text| Failure::new(Rule::Check(name.clone()), text))?;
+    }
     world::with(|world| world.violation.take()).map_or(Ok(()), Err)
 }
 

@@ -6,6 +6,7 @@ use crate::event::EventKind;
 use crate::network::{Cause, Network};
 use crate::run::Failure;
 use crate::world::{self, World};
+use proofmark_scenario::run::Rule;
 use std::cell::Cell;
 use std::future::{pending, poll_fn};
 use std::mem::take;
@@ -70,8 +71,8 @@ impl Process {
         let Some(reason) = world::with(|world| world.hosts[self.host].exit.take()) else { return Ok(()) };
         world::with(|world| world.record(self.host, EventKind::Exit(reason.clone())));
         if !world::with(|world| world.hosts[self.host].has_disk_error) {
-            let failure = Failure::new("exit", format!("{} exited although its disk works: {reason}", self.name));
-            return Err(Failure { origin: reason.replace(char::is_numeric, ""), ..failure });
+            let failure = Failure::new(Rule::Exit, format!("{} exited although its disk works: {reason}", self.name));
+            return Err(Failure { origin: reason.replace(char::is_numeric, "").into(), ..failure });
         }
         self.change(Status::Exited, sim, network);
         Ok(())

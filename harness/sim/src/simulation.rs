@@ -4,6 +4,7 @@ use crate::report::{Finding, Report, Tally};
 use crate::run::Run;
 use crate::{Cluster, FaultKind, Plan, PlanError, Verdict};
 use proofmark_scenario::Nemesis;
+use proofmark_scenario::run::Rule;
 use std::io::{self, Write};
 use std::num::NonZero;
 use std::path::{Path, PathBuf};
@@ -170,7 +171,7 @@ impl Simulation {
             let file = free_file(&directory, &name, plan);
             _ = fs::create_dir_all(&directory).and_then(|()| fs::write(directory.join(".gitignore"), "*\n"));
             let steps = match report.save(&file) {
-                Ok(()) => next_steps(&file, test, report.rule() == Some("trace")),
+                Ok(()) => next_steps(&file, test, report.broken_rule() == Some(&Rule::Trace)),
                 Err(error) => format!("\ncannot save {}: {error}\nThe plan:\n{}", file.display(), plan.to_json()),
             };
             message += &steps;

@@ -6,6 +6,7 @@ use crate::{Cluster, Recorder, world};
 use proofmark_check::AnyModel;
 use proofmark_conform::external_trace::{Source, follow};
 use proofmark_conform::outcome::ConformVerdict;
+use proofmark_scenario::run::Rule;
 use proofmark_vocabulary::Describe;
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -62,12 +63,16 @@ fn check(name: &str, model: &AnyModel, events: &[Event], checked: &mut CheckedTr
     match followed.found.verdict {
         ConformVerdict::Ok => return Ok(()),
         ConformVerdict::Diverged | ConformVerdict::Violated => {}
-        ConformVerdict::Incomplete | ConformVerdict::Vacuous => {
+        ConformVerdict::Vacuous => {
+            checked.undecided = Some("No event is a step of the model.".to_owned());
+            return Ok(());
+        }
+        ConformVerdict::Incomplete => {
             checked.undecided = Some(format!("At `{event}`: {reason}"));
             return Ok(());
         }
     }
-    let mut failure = Failure::new("trace", format!("The model {name} does not allow `{event}`: {reason}"));
+    let mut failure = Failure::new(Rule::Trace, format!("The model {name} does not allow `{event}`: {reason}"));
     let line = divergence.at.rsplit(':').next().and_then(|line| line.parse::<usize>().ok());
     failure.event = line.and_then(|line| indices.get(line.checked_sub(1)?).copied());
     let page = followed.beside.and_then(|beside| proofmark_export::trace_page(&followed.found, FILE, beside).ok());

@@ -2,9 +2,11 @@
 
 use crate::{Reads, TIMEOUT, add_idle_client, forever, plan, sleep};
 use proofmark_sim::history::CheckResult;
+use proofmark_sim::history::transactions::Consistency;
 use proofmark_sim::net::TcpStream;
 use proofmark_sim::{Cluster, FaultKind, Reply, Report, Simulation, Value, Verdict, workload};
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::io;
 use std::rc::Rc;
 use std::time::Duration;
@@ -65,7 +67,33 @@ fn replicas_have_time_to_converge_before_the_final_reads() {
         });
     });
     assert_starts(&simulation.run(), Verdict::Ok, "ok: ");
-    assert_eq!(simulation.quiet_time(Duration::ZERO).shrinking(false).run().verdict(), Verdict::Violated);
+    let hasty = simulation.quiet_time(Duration::ZERO).shrinking(false);
+    assert_starts(&hasty.run(), Verdict::Ok, "ok: ");
+}
+
+#[test]
+fn a_restart_may_not_lose_writes_at_any_level() {
+    let report = simulation(|cluster| {
+        let (starts, values) = (count_starts(cluster), RefCell::new(BTreeMap::new()));
+        let workload = workload::rw_register(Consistency::ReadCommitted);
+        cluster.clients(
+            1,
+            workload,
+            async |_| Ok(()),
+            async move |(), request| {
+                let steps = request.value.items().unwrap().map(|step| {
+                    let ([function, key, value], mut values) = (step.as_tuple().unwrap(), values.borrow_mut());
+                    let register: &mut Value = values.entry((starts.get(), key.clone())).or_default();
+                    if !value.is_nil() {
+                        *register = value;
+                    }
+                    Value::list([function, key, register.clone()])
+                });
+                Ok(Reply::ok(Value::list(steps)))
+            },
+        );
+    });
+    assert_eq!(report.shrinking(false).run().rule(), Some("lost-write"));
 }
 
 #[test]
@@ -210,14 +238,22 @@ fn a_test_that_checks_nothing_is_not_ok() {
         let connect = async |_| Ok(TcpStream::connect("a:1").await?);
         cluster.clients(1, workload::register(), connect, async |_, _| Ok(Reply::ok(0)));
     });
-    assert_starts(&unreachable.run(), Verdict::Vacuous, "vacuous: no operation succeeds, even without faults");
+    assert_starts(&unreachable.run(), Verdict::Vacuous, "vacuous: these operations never succeed, even without faults");
 
     let idle = simulation(|cluster| {
         cluster.server("a", forever);
         add_idle_client(cluster);
     });
     assert_starts(&idle.clone().faults([FaultKind::Partition]).run(), Verdict::Vacuous, "vacuous: no run had");
-    assert_starts(&idle.faults([]).run(), Verdict::Ok, "ok: ");
+    assert_starts(&idle.clone().faults([]).run(), Verdict::Ok, "ok: ");
+    assert_eq!(idle.seeds(0).run().verdict(), Verdict::Vacuous);
+
+    let echoing = simulation(|cluster| {
+        cluster.server("a", forever);
+        cluster.clients(1, workload::long_fork(), async |_| Ok(()), async |(), it| Ok(Reply::ok(it.value.clone())));
+    });
+    let report = echoing.seeds(1).recovery(TIMEOUT).run();
+    assert!(report.verdict() == Verdict::Vacuous && report.to_string().contains("No `read` saw any"), "{report}");
 }
 
 #[test]

@@ -19,6 +19,9 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
         return Err(Failure::Usage(format!("name a model, or use --all\n  available: {}", names.join(", "))));
     }
     let rows = rows(registry, &args.models)?;
+    if rows.is_empty() {
+        return Err(Failure::Usage("--all: this program has no model; add one to its `Registry`".to_owned()));
+    }
     let Variant { bound, set, mutant } = &args.variant;
     let mut cases = Vec::new();
     for row in rows {

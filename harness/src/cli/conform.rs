@@ -47,6 +47,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
     if links.contains(&Link::L6) {
         refuse_without_cases(&systems, args.all)?;
     }
+    refuse_without_links(&systems, &links, args.all)?;
     if links.is_empty() {
         links = if args.seed.is_some() { vec![Link::L2, Link::L5] } else { Link::OF_CODE.to_vec() };
     }
@@ -95,6 +96,19 @@ fn refuse_without_cases(systems: &[&SystemEntry], all: bool) -> Result<(), Input
         Some(system) if !all => Err(cases::none(system)),
         Some(_) if systems.iter().all(|system| system.interleavings.is_none()) => {
             Err(InputError::new("no system has concurrent code, which interleavings (L6) need"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// A system that is named must have one of the links that are asked for. Of all systems, one must.
+fn refuse_without_links(systems: &[&SystemEntry], links: &[Link], all: bool) -> Result<(), InputError> {
+    let lacks = |system: &&&SystemEntry| !links.is_empty() && !system.own_links().iter().any(|own| links.contains(own));
+    let names = || links.iter().copied().map(format::link).collect::<Vec<_>>().join(" or ");
+    match systems.iter().find(lacks) {
+        Some(system) if !all => Err(InputError::new(format!("{} has no {}", system.name, names()))),
+        Some(_) if systems.iter().all(|system| lacks(&system)) => {
+            Err(InputError::new(format!("no system has {}", names())))
         }
         _ => Ok(()),
     }
@@ -280,11 +294,21 @@ pub(super) fn record_link(session: &mut Session<'_>, found: Conformance, shown: 
     if session.json() {
         session.json_line(&found)?;
     } else {
-        let shown = if session.global.quiet { Shown::Brief } else { shown };
-        show(&mut session.out, &session.program, &found, shown);
+        print_link(session, &found, shown);
     }
     session.remember_conformance(found);
     Ok(())
+}
+
+pub(super) fn print_link(session: &mut Session<'_>, found: &Conformance, shown: Shown) {
+    let has_details = shown == Shown::Each && !session.global.quiet;
+    show(&mut session.out, &session.program, found, has_details);
+    // The details show these as zeros, and the summary of `verify` has its own remark.
+    if shown == Shown::Each && !has_details {
+        for clause in format::link_reservations(found) {
+            session.out.line(format_args!("{:12}{clause}", ""));
+        }
+    }
 }
 
 /// Judges recorded traces.
@@ -370,7 +394,7 @@ fn refuse_to_replace(file: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-fn show(out: &mut Output, program: &str, found: &Conformance, shown: Shown) {
+fn show(out: &mut Output, program: &str, found: &Conformance, has_details: bool) {
     let style = style_of(found.verdict);
     let Conformance { system, link, runs, steps, seconds, .. } = found;
     let (word, runs) = (format::conformance(found.verdict), format::runs(*link, *runs));
@@ -381,13 +405,13 @@ fn show(out: &mut Output, program: &str, found: &Conformance, shown: Shown) {
         duration(*seconds)
     ));
     if *link == Link::L6 {
-        return cases::show(out, found, shown == Shown::Each);
+        return cases::show(out, found, has_details);
     }
     // The coverage of a run that ended early says little. JSON and the report have it.
     if let Some(divergence) = &found.divergence {
         return show_divergence(out, program, found, divergence);
     }
-    if shown == Shown::Each {
+    if has_details {
         details(out, found);
     }
     if !found.unwitnessed.is_empty() && found.verdict != ConformVerdict::Ok {
@@ -397,6 +421,9 @@ fn show(out: &mut Output, program: &str, found: &Conformance, shown: Shown) {
     let silent: Vec<_> = found.fired.iter().filter(|(_, times)| **times == 0).map(|(f, _)| f.to_string()).collect();
     if !silent.is_empty() && found.verdict == ConformVerdict::Vacuous {
         out.line(format_args!("{:12}fault never injected: {}", "", silent.join(", ")));
+    }
+    if found.verdict == ConformVerdict::Vacuous && found.witnessed.is_empty() && silent.is_empty() {
+        out.line(format_args!("{:12}no step of the model was witnessed, so nothing was checked", ""));
     }
 }
 

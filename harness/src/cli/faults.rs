@@ -41,6 +41,9 @@ pub(super) struct Faults {
     /// After a violation, look for a smaller plan that shows it; each candidate gets as many runs as --runs
     #[arg(long)]
     shrink: bool,
+    /// Accept a run without the kinds of fault that this machine cannot inject, instead of calling it incomplete
+    #[arg(long = "allow-missing-faults")]
+    allows_missing: bool,
 }
 
 /// Shows the progress of a run, and ends it at Ctrl-C.
@@ -58,6 +61,9 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
     session.refuse_overwriting(&[], &inputs, "an input")?;
     let mut test = Test::read(&args.file, &args.set)?;
     args.duration.map(|duration| test.set_duration(duration)).transpose()?;
+    if args.allows_missing {
+        test.allow_missing_faults();
+    }
     let saved = args.plan.as_deref().map(|path| test.read_plan(path)).transpose()?;
     let registry: &Registry = session.registry;
     test.trace_model().map(|model| registry.find(model)).transpose()?;
@@ -137,6 +143,8 @@ fn conclude(
         let page = page.iter().map(|page| format!("  page: {}", plain(&page.display().to_string())));
         if !session.global.quiet {
             lines.chain(page).for_each(|line| session.out.line(line));
+        } else if verdict == Verdict::Ok {
+            run.report.notes().iter().for_each(|note| session.out.line(format_args!("  note: {}", plain(note))));
         }
     }
     let (file, seed) = (args.file.display().to_string(), format!("seed {}", run.plan.seed));
@@ -151,6 +159,7 @@ fn conclude(
 fn repeat_command(program: &str, args: &Faults, seed: u64, directory: Option<&Path>) -> String {
     let mut words = vec![program.to_owned(), "faults".to_owned(), args.file.display().to_string()];
     words.extend(args.set.iter().flat_map(|(name, value)| ["--set".to_owned(), format!("{name}={value}")]));
+    words.extend(args.allows_missing.then(|| "--allow-missing-faults".to_owned()));
     if let Some(plan) = directory.map(|directory| directory.join("plan.json")).or_else(|| args.plan.clone()) {
         words.extend(["--plan".to_owned(), plan.display().to_string()]);
         words.extend(["--runs".to_owned(), args.runs.max(REPEATS).to_string()]);
@@ -176,7 +185,10 @@ fn check_traces(registry: &Registry, model: &str, files: &[PathBuf]) -> (Validit
         Ok(ConformVerdict::Diverged | ConformVerdict::Violated) => {
             (Validity::Violated, format!("The nodes' traces are no behaviour of {model}. {more}"))
         }
-        Ok(_) => (Validity::Undecided, format!("The nodes' traces could not be decided. {more}")),
+        Ok(ConformVerdict::Vacuous) => (Validity::Undecided, format!("The nodes' traces have no step of {model}.")),
+        Ok(ConformVerdict::Incomplete) => {
+            (Validity::Undecided, format!("The nodes' traces could not be decided. {more}"))
+        }
         Err(Failure::Usage(error) | Failure::Internal(error) | Failure::Lost(error)) => {
             (Validity::Undecided, format!("The nodes' traces could not be checked: {error}"))
         }

@@ -12,7 +12,7 @@ use super::{CommandResult, Failure, args, exit, interrupt};
 use checker::{Checker, Rules};
 use proofmark_check::{Progress, Watch, memory};
 use proofmark_conform::history::{
-    Anomaly, CheckResult, HistoryError, Limits, Operation, RecordedHistory, Validity, page,
+    Anomaly, CheckResult, HistoryError, Limits, Operation, Order, RecordedHistory, Validity, page,
 };
 use proofmark_input::Chunks;
 use proofmark_input::units::parse_positive_duration;
@@ -39,6 +39,9 @@ pub(super) struct History {
     /// Read each value as [key value], and check each key separately
     #[arg(long)]
     independent: bool,
+    /// Take the order of real time from the events' field `time`, or from their lines (default: both must agree)
+    #[arg(long, value_enum, ignore_case = true, value_name = "SOURCE")]
+    order_by: Option<OrderBy>,
     /// Write the page with the timeline to this file, whatever the verdict (default: for a violation, into
     /// .proofmark/histories)
     #[arg(long, value_name = "FILE")]
@@ -56,10 +59,22 @@ pub(super) struct History {
     rules: Rules,
 }
 
+/// The source of the order of real time.
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+enum OrderBy {
+    Time,
+    Line,
+}
+
 impl History {
     /// Returns the options that can change a verdict, except the consistency level.
     fn options(&self) -> Vec<String> {
-        self.independent.then(|| "--independent".to_owned()).into_iter().chain(self.rules.options()).collect()
+        let order = self.order_by.map(|order| match order {
+            OrderBy::Time => "--order-by time",
+            OrderBy::Line => "--order-by line",
+        });
+        let own = self.independent.then_some("--independent").into_iter().chain(order);
+        own.map(str::to_owned).chain(self.rules.options()).collect()
     }
 }
 
@@ -202,7 +217,11 @@ fn check(
         return Err(refuse(HistoryError::new("Jepsen's binary files are not read; name history.edn beside it")));
     }
     let mut reader = Reader::start(file, name);
-    let read = RecordedHistory::read(&mut reader, limits);
+    let order = args.order_by.map(|order| match order {
+        OrderBy::Time => Order::Times,
+        OrderBy::Line => Order::Lines,
+    });
+    let read = RecordedHistory::read_in_order(&mut reader, limits, order);
     let (history, incomplete) =
         read.map_err(|error| reader.error.map_or_else(|| refuse(error), |error| error.to_string()))?;
     has_read.store(true, Ordering::Relaxed);
@@ -219,9 +238,6 @@ fn check(
     }
     let mut result = args.model.check(&history, &args.rules, limits).map_err(refuse)?;
     result.undecided = incomplete.or(result.undecided);
-    if history.operations().is_empty() && result.validity() == Validity::Valid {
-        result.notes.push("The history has no operations, so nothing was checked.".to_owned());
-    }
     Ok((history, result))
 }
 
@@ -284,13 +300,14 @@ fn show(session: &mut Session<'_>, summary: &CheckedHistory, page: Option<&Path>
         format::plural(summary.operations, "operation", "operations"),
         format::duration(summary.seconds)
     ));
-    if !session.global.quiet {
+    // The explanation of a valid history has only reservations.
+    if !session.global.quiet || summary.validity == Validity::Valid {
         for line in &summary.explanation {
             session.out.line(format_args!("  {}", plain(line)));
         }
-        if let Some(page) = page {
-            session.out.line(format_args!("  page: {}", plain(&page.display().to_string())));
-        }
+    }
+    if let Some(page) = page.filter(|_| !session.global.quiet) {
+        session.out.line(format_args!("  page: {}", plain(&page.display().to_string())));
     }
 }
 

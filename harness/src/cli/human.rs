@@ -4,10 +4,12 @@ use super::behaviour;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain, plain_lines};
 use anstyle::Style;
 use proofmark_check::judgement::{JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
-use proofmark_check::{Comparison, LEFT, PENDING};
+use proofmark_check::{Comparison, Undecided};
 use proofmark_registry::Case;
 use proofmark_registry::labels::{self, label};
-use proofmark_report::format::{bytes, changes, count, duration, plural, probability, rate, reason_and_state};
+use proofmark_report::format::{
+    bytes, changes, count, duration, plural, probability, rate, reason_and_state, reservations,
+};
 use proofmark_vocabulary::Value;
 use std::fmt::Write as _;
 
@@ -32,6 +34,13 @@ impl Extra {
     pub(super) fn with_json(name: &str, value: &impl serde::Serialize) -> Self {
         let field = serde_json::to_value(value).ok().map(|value| (name.to_owned(), value));
         Self { json: field.into_iter().collect(), ..Self::default() }
+    }
+
+    /// Returns everything that qualifies an *ok*, each as a clause.
+    pub(super) fn reservations(&self, judgement: &Judgement) -> Vec<String> {
+        let mut all = reservations(judgement);
+        all.extend(self.comparison.has_warning().then(|| self.comparison.to_string()));
+        all
     }
 
     /// Returns the clause that follows the verdict if properties were skipped.
@@ -71,6 +80,9 @@ pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement, extr
         coverage(out, judgement);
     }
     failures(out, program, &judgement.properties.iter().collect::<Vec<_>>());
+    for property in &extra.comparison.undecided {
+        undecided(out, property);
+    }
     out.line("");
     out.line(format_args!("  {}{}", verdict(judgement), extra.skipped_clause()));
 }
@@ -93,6 +105,9 @@ pub(super) fn brief(out: &mut Output, program: &str, judgement: &Judgement, widt
         out.line(format_args!("{:12}{DOUBT}fails, as expected{DOUBT:#}: {}{shown}", "", plain(label(&property.name))));
     }
     if judgement.verdict == Verdict::Ok {
+        for clause in partly_tested(judgement) {
+            out.line(format_args!("{:12}{}", "", plain(&clause)));
+        }
         return;
     }
     let violated = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
@@ -113,9 +128,17 @@ pub(super) fn again(case: &Case) -> String {
     check.into_iter().chain(changes).collect::<Vec<_>>().join(" ")
 }
 
-/// The verdict alone, in one line.
+/// Prints the verdict in one line, and the reservations about an *ok*.
 pub(super) fn quiet(out: &mut Output, judgement: &Judgement, extra: &Extra) {
     out.line(format_args!("{}: {}{}", title(judgement), verdict(judgement), extra.skipped_clause()));
+    if judgement.verdict == Verdict::Ok {
+        extra.reservations(judgement).iter().for_each(|clause| out.line(format_args!("  {}", plain(clause))));
+    }
+}
+
+/// Returns the reservations about single properties. They follow the one about the boundary, which a bound implies.
+pub(crate) fn partly_tested(judgement: &Judgement) -> Vec<String> {
+    reservations(judgement).into_iter().skip(1).collect()
 }
 
 /// Returns the model, its bound and its planted bug.
@@ -160,20 +183,7 @@ fn remarks(judgement: &Judgement) -> Vec<String> {
     if judgement.engine != "native" {
         remarks.push(format!("engine: {}", judgement.engine));
     }
-    if judgement.left_boundary > 0 {
-        let steps = plural(judgement.left_boundary as usize, "step leaves", "steps leave");
-        remarks.push(format!("{steps} the model's boundary; nothing beyond it was checked"));
-    }
-    for property in judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Holds) {
-        if let Some((pending, left)) = property.witnessed.get(PENDING).zip(property.witnessed.get(LEFT)) {
-            remarks.push(format!(
-                "{}: partly tested; {} of the {} in which it is pending lead out of the boundary",
-                plain(label(&property.name)),
-                count(*left),
-                plural(*pending as usize, "state", "states")
-            ));
-        }
-    }
+    remarks.extend(reservations(judgement).iter().map(|clause| plain(clause)));
     if judgement.collision_probability >= REPORTING_THRESHOLD {
         let p = probability(judgement.collision_probability);
         remarks.push(format!("probability of a missed state: {p}"));
@@ -244,6 +254,15 @@ fn failure(
     out.line(format_args!("  {FAINT}explore:{FAINT:#}   {program} explore --at {} --open", kept.id));
 }
 
+fn undecided(out: &mut Output, Undecided { property, steps, .. }: &Undecided) {
+    out.line("");
+    out.line(format_args!("  {DOUBT}{}{DOUBT:#} is out of reach after these steps:", plain(label(property))));
+    for line in behaviour::lines(steps, None) {
+        out.line(format_args!("    {line}"));
+    }
+    out.line(format_args!("  {BOUNDARY_ADVICE}"));
+}
+
 /// Returns the verdict in a sentence; an unknown result is never *ok*.
 pub(crate) fn verdict(judgement: &Judgement) -> String {
     let (style, word) = style_of(judgement.verdict);
@@ -309,6 +328,11 @@ fn style_of(verdict: Verdict) -> (Style, &'static str) {
         Verdict::Violated => (BAD, "violated"),
     }
 }
+
+/// The remedies for a property that the boundary leaves undecided.
+pub(crate) const BOUNDARY_ADVICE: &str = "This is likely a bug that the boundary hides. If the property only needs \
+    more steps, widen the boundary, or accept the doubt with `trust_boundary` of `Adapted`, `Actors` or \
+    `PlainModel`, or with `Describe::trusts_boundary`.";
 
 /// The least probability of a collision that a reader hears of.
 const REPORTING_THRESHOLD: f64 = 1e-9;

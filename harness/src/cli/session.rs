@@ -7,7 +7,7 @@ use super::watch::Watcher;
 use super::{Failure, exit, human, interrupt, panics, report_failure};
 use proofmark_check::judgement::Judgement;
 use proofmark_check::state_text::is_of_actors;
-use proofmark_check::{Compared, Comparison, Options, Settings};
+use proofmark_check::{Compared, Comparison, Options, Settings, Undecided};
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::outcome::Conformance;
 use proofmark_explore::ExplorerState;
@@ -123,7 +123,7 @@ impl<'a> Session<'a> {
     }
 
     /// Checks a case, keeps its counterexamples and remembers it for the report. The caller prints the verdict, and this
-    /// warns if the model's `Hash` omits anything.
+    /// warns if the model's `Hash` omits anything, or its symmetry is wrong.
     pub(super) fn check(
         &mut self,
         row: &ModelEntry,
@@ -135,7 +135,7 @@ impl<'a> Session<'a> {
             let (judgement, comparison) = case.check_with(&settings, watcher)?;
             Ok((judgement, Extra { comparison, ..Extra::default() }))
         })?;
-        if extra.comparison.is_hash_partial() {
+        if extra.comparison.has_warning() {
             let lines: Vec<_> = extra.comparison.lines().iter().map(|line| plain(line)).collect();
             note(format_args!("warning: {}: {}", human::title(&judgement), lines.join("\n  ")));
         }
@@ -161,7 +161,7 @@ impl<'a> Session<'a> {
         self.keep(&judgement);
         self.compared.push(extra.comparison.compared);
         let mut purpose = case.bound.about.to_owned();
-        if extra.comparison.is_hash_partial() {
+        if extra.comparison.has_warning() {
             purpose = format!("{}. Note: {}.", purpose.trim_end_matches('.'), extra.comparison);
         }
         extra.skipped = case.skipped().to_vec();
@@ -289,12 +289,19 @@ impl<'a> Session<'a> {
             comparison: &'a Comparison,
             #[serde(skip_serializing_if = "<[_]>::is_empty")]
             skipped_properties: &'a [&'a str],
+            #[serde(skip_serializing_if = "Vec::is_empty")]
+            reservations: Vec<String>,
+            #[serde(skip_serializing_if = "<[_]>::is_empty")]
+            undecided: &'a [Undecided],
             #[serde(flatten)]
             extra: &'a serde_json::Map<String, serde_json::Value>,
         }
         if self.json() {
             let Extra { comparison, skipped, json, .. } = extra;
-            return self.json_line(&Line { judgement, comparison, skipped_properties: skipped, extra: json });
+            let (reservations, undecided) = (extra.reservations(judgement), &comparison.undecided[..]);
+            let line =
+                Line { judgement, comparison, skipped_properties: skipped, reservations, undecided, extra: json };
+            return self.json_line(&line);
         }
         if self.global.quiet {
             human::quiet(&mut self.out, judgement, extra);

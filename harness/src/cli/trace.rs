@@ -1,7 +1,7 @@
 //! `trace`: whether what a program has recorded of itself is a behaviour of a model.
 
 use super::args::Trace;
-use super::conform::{Shown, code_of, record_link};
+use super::conform::{Shown, code_of, print_link, record_link};
 use super::interrupt::ending_at_once;
 use super::output::{FAINT, note, plain_lines};
 use super::session::Session;
@@ -37,15 +37,15 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
         Some(file) => Some((file, page_of(&found, &inputs, beside)?)),
         None => None,
     };
-    record_link(session, found, Shown::Each)?;
+    record(session, found, &missing)?;
     if !session.json() && !session.global.quiet {
         for (at, event) in before.iter().enumerate() {
             let label = if at == 0 { "before it:" } else { "" };
             session.out.line(format_args!("{:12}{FAINT}{label:10} {}{FAINT:#}", "", plain_lines(event)));
         }
-        if !missing.is_empty() {
-            session.out.line(format_args!("{:12}{FAINT}not recorded: {}{FAINT:#}", "", missing.join(", ")));
-        }
+    }
+    if !missing.is_empty() && !session.json() && (!session.global.quiet || verdict == ConformVerdict::Ok) {
+        session.out.line(format_args!("{:12}{FAINT}not recorded: {}{FAINT:#}", "", missing.join(", ")));
     }
     report_skipped(session, skipped);
     if let Some(file) = &asked.shrink {
@@ -65,6 +65,27 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
     }
     session.write_reports(None);
     Ok(code_of(verdict))
+}
+
+/// Prints the result, and keeps it for the reports. JSON names the variables that the trace lacks, and the reports
+/// count them.
+fn record(session: &mut Session<'_>, mut found: Conformance, missing: &[String]) -> Result<(), Failure> {
+    #[derive(serde::Serialize)]
+    struct Line<'a> {
+        #[serde(flatten)]
+        found: &'a Conformance,
+        not_recorded: &'a [String],
+    }
+    if session.json() {
+        session.json_line(&Line { found: &found, not_recorded: missing })?;
+    } else {
+        print_link(session, &found, Shown::Each);
+    }
+    if !missing.is_empty() {
+        found.left_out.insert("variables without a record", missing.len() as u64);
+    }
+    session.remember_conformance(found);
+    Ok(())
 }
 
 /// Says how many lines were skipped. Output for programs has no place for it, so it then goes to standard error.

@@ -82,6 +82,7 @@ impl<'a> Work<'a> {
     /// Selects the work, and refuses wrong names before anything runs.
     fn plan(session: &mut Session<'_>, registry: &'a Registry, args: &Verify) -> Result<Self, InputError> {
         refuse_unknown(registry, &args.names)?;
+        refuse_nothing(registry, args)?;
         let mut cases = Vec::new();
         for row in registry.models().iter().filter(|row| args.includes(row.name)) {
             for bound in args.profile.bounds(row) {
@@ -134,6 +135,23 @@ fn refuse_unknown(registry: &Registry, names: &[String]) -> Result<(), InputErro
     }
 }
 
+/// Refuses a selection in which a name, or the whole run, has nothing to check.
+fn refuse_nothing(registry: &Registry, args: &Verify) -> Result<(), InputError> {
+    let has_work = |name: &str| {
+        let mut models = registry.models().iter().filter(|row| row.name == name);
+        models.any(|row| args.profile.bounds(row).next().is_some()) || registry.find_system(name).is_ok()
+    };
+    if let Some(name) = args.names.iter().find(|name| !has_work(name)) {
+        return Err(InputError::new(format!("{name} has no bound in this profile; use --profile deep")));
+    }
+    if registry.systems().is_empty() && !registry.models().iter().any(|row| has_work(row.name)) {
+        return Err(InputError::new(
+            "there is nothing to verify: this program has no system, and no bound in this profile",
+        ));
+    }
+    Ok(())
+}
+
 /// Returns the pinned counterexamples of the models and systems that are checked, with those that cannot be read, and
 /// then the others.
 fn pinned(registry: &Registry, args: &Verify) -> Result<(Vec<PathBuf>, Vec<PathBuf>), InputError> {
@@ -167,7 +185,7 @@ fn check(session: &mut Session<'_>, cases: &[(&ModelEntry, Case)], depth: Depth)
                 session.show(&judgement, &extra, None)?;
             } else if is_listed && !(is_ok && depth == Depth::Quick) {
                 session.show_briefly(&judgement, width, case);
-            } else if !is_ok {
+            } else if !is_ok || !human::partly_tested(&judgement).is_empty() {
                 human::quiet(&mut session.out, &judgement, &human::Extra::default());
             }
         }

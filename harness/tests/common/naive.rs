@@ -158,6 +158,35 @@ pub(crate) fn is_tested(graph: &Graph, explored: &Explored, claim: &Claim) -> bo
     }
 }
 
+/// Whether a claim of behaviours is pending in a state at the boundary from which no path leads to its goal.
+pub(crate) fn is_out_of_reach(graph: &Graph, explored: &Explored, claim: &Claim) -> bool {
+    let states = || explored.order.iter().copied();
+    let until = |mut pending: BTreeSet<u32>, goal: u8| {
+        for _ in 0..=explored.order.len() {
+            pending.retain(|&state| !graph.is_marked(state, goal));
+            pending.extend(pending.clone().into_iter().flat_map(|state| graph.inner_steps(state)).map(|(_, to)| to));
+        }
+        pending
+    };
+    let (pending, goal, excluded) = match *claim {
+        Claim::Inevitable(goal) | Claim::Eventually(goal, _) => {
+            (until(states().filter(|state| explored.level[state] == 0).collect(), goal), goal, None)
+        }
+        Claim::LeadsTo(from, to, _) => {
+            (until(states().filter(|&state| graph.is_marked(state, from)).collect(), to), to, None)
+        }
+        Claim::EventuallyAlways(goal, _) => (states().collect(), goal, None),
+        Claim::AlwaysCan(goal, excluded) => (states().collect(), goal, excluded),
+        _ => panic!("{claim:?} is no claim of behaviours"),
+    };
+    let unbounded = Graph { inside: vec![true; graph.inside.len()], ..graph.clone() };
+    let leaves = |&state: &u32| {
+        let mut allowed = graph.steps(state).filter(|(action, _)| excluded.unwrap_or(0) >> action.label & 1 == 0);
+        allowed.any(|(_, to)| !graph.inside[to as usize])
+    };
+    pending.into_iter().filter(leaves).any(|state| !can_reach(&unbounded, state, goal, excluded))
+}
+
 /// Whether `state` reaches a state marked so, or leaves the boundary, without the excluded labels.
 pub(crate) fn can_reach(graph: &Graph, state: u32, goal: u8, excluded: Option<u8>) -> bool {
     let (mut seen, mut stack) = (BTreeSet::from([state]), vec![state]);

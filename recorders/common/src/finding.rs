@@ -6,7 +6,7 @@ use proofmark_conform::outcome::ConformVerdict;
 /// A defect that a run shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// The broken rule, the variable that differs, `panic`, `liveness` or `linearizability`.
+    /// The broken rule, the variable that differs, `panic`, `liveness`, `linearizability` or `vacuous`.
     pub evidence: String,
     /// The reason in full, with the line of the trace.
     pub explanation: String,
@@ -19,15 +19,22 @@ impl Finding {
         let named = |evidence: &str, explanation: String| Self { evidence: evidence.to_owned(), explanation };
         let hangs = || named("liveness", format!("no command is answered within {time} after the last fault"));
         let panicked = || panic.map(|panic| named("panic", panic.to_owned()));
-        Self::of_trace(trace).or_else(panicked).or_else(|| (!has_settled).then(hangs))
+        let mut of_trace = Self::of_trace(trace);
+        // A panic or a hang is the likely reason why nothing has happened.
+        let vacuous = of_trace.take_if(|finding| finding.evidence == VACUOUS);
+        of_trace.or_else(panicked).or_else(|| (!has_settled).then(hangs)).or(vacuous)
     }
 
-    /// Returns the rule of Raft that a trace breaks, if it breaks one. An incomplete check gives `undecided`.
+    /// Returns the rule of Raft that a trace breaks, if it breaks one. An incomplete check gives `undecided`, and a
+    /// trace in which no node does anything `vacuous`.
     pub fn of_trace(trace: &str) -> Option<Self> {
         let incomplete =
             || Self { evidence: "undecided".to_owned(), explanation: "the check is incomplete".to_owned() };
         match check(trace) {
             Ok(found) if found.verdict == ConformVerdict::Ok => None,
+            Ok(found) if found.verdict == ConformVerdict::Vacuous => {
+                Some(Self { evidence: VACUOUS.to_owned(), explanation: NO_STEP.to_owned() })
+            }
             Ok(found) => Some(found.divergence.map_or_else(incomplete, |divergence| Self {
                 explanation: format!(
                     "{}: {}: {}",
@@ -41,3 +48,6 @@ impl Finding {
         }
     }
 }
+
+const VACUOUS: &str = "vacuous";
+pub(crate) const NO_STEP: &str = "no node took a step of Raft, so nothing was checked";

@@ -1,6 +1,7 @@
 //! The message of a failed test, and the files that it refers to.
 
 use crate::Finding;
+use crate::finding::NO_STEP;
 use proofmark_conform::alignment::{AlignedEvent, AlignmentVerdict};
 use proofmark_conform::external_trace::{Source, TraceResult, Traces, VERSION};
 use proofmark_conform::outcome::{ConformVerdict, FoundDivergence};
@@ -22,8 +23,11 @@ pub(crate) fn report(trace: &str, finding: Option<&Finding>, file: &Path) -> Opt
         }
         (Err(error), _) => return Some(format!("the trace cannot be checked: {error}")),
     };
-    if followed.found.verdict == ConformVerdict::Ok {
-        end_with(&mut followed, finding?);
+    match (followed.found.verdict, finding) {
+        (ConformVerdict::Ok | ConformVerdict::Vacuous, Some(finding)) => end_with(&mut followed, finding),
+        (ConformVerdict::Ok, None) => return None,
+        (ConformVerdict::Vacuous, None) => return Some(format!("vacuous: {NO_STEP}")),
+        _ => {}
     }
     let before = followed.before().join("\n  ");
     let write = || {

@@ -76,7 +76,10 @@ mod tests {
     fn the_lowest_failing_seed_is_reported_with_its_page_and_command() {
         let directory = env::temp_dir().join(format!("proofmark-seeds-{}", std::process::id()));
         fs::create_dir_all(&directory).unwrap();
-        let trace = "{\"node\":\"a\",\"action\":\"Start\",\"state\":{\"voters\":[\"a\"]}}\n";
+        let start = "{\"node\":\"a\",\"action\":\"Start\",\"state\":{\"voters\":[\"a\"]}}\n";
+        assert_eq!(Finding::of_run(start, None, true, "1 s").unwrap().evidence, "vacuous");
+        assert_eq!(Finding::of_run(start, Some("it ends"), true, "1 s").unwrap().evidence, "panic");
+        let trace = &format!("{start}{}\n", r#"{"node":"a","state":{"role":"candidate","current_term":1}}"#);
         let run = |seed| (trace.to_owned(), Finding::of_run(trace, None, seed < 7, "1 s"));
         let file = directory.join("raft.jsonl");
         assert_seeds(7, &file, run);

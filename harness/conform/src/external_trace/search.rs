@@ -145,6 +145,9 @@ impl<'a> Attempt<'a> {
             });
         }
         found.witnessed = search.witnessed();
+        if found.verdict == ConformVerdict::Ok && search.has_only_stuttered() {
+            found.verdict = ConformVerdict::Vacuous;
+        }
         let missing = variables(search.model()).into_iter().filter(|variable| !recorded.contains(variable));
         let mut followed = TraceResult::new(found, missing.collect());
         followed.beside = Some(beside(&search, nodes, failure.as_ref()));

@@ -396,6 +396,7 @@ impl<S: Linked> Links for LinksOf<S> {
         let steps = trace.lines.len() as u64;
         let mut found = Conformance::new(S::NAME, Link::L2, 1, steps);
         match trace::validate(&mapping, &trace.lines, &trace.nodes) {
+            Ok(_) if steps == 0 => found.verdict = ConformVerdict::Vacuous,
             Ok(validated) => {
                 found.witnessed = validated.witnessed;
                 found.compared = validated.compared;

@@ -28,6 +28,13 @@ pub trait PlainModel: Checkable + Default {
 
     /// Returns the node that takes an action, or `None` for an action of the environment, such as a lost message.
     fn node(&self, action: &Self::Action) -> Option<NodeId>;
+
+    /// Returns whether the `eventually` of this name may be out of reach from a state at the boundary. See
+    /// [`Describe::trusts_boundary`].
+    fn trust_boundary(&self, property: &str) -> bool {
+        let _ = property;
+        false
+    }
 }
 
 /// A [`PlainModel`] as a [`Catalogued`] model with one bound. States are shown by their `Debug` text, and actions by
@@ -87,6 +94,10 @@ impl<M: PlainModel> Describe for Described<M> {
 
     fn claims(&self) -> Vec<Temporal<Self>> {
         self.0.properties().iter().map(|p| Temporal::from_property(p, |model: &Self| &model.0)).collect()
+    }
+
+    fn trusts_boundary(&self, property: &str) -> bool {
+        self.0.trust_boundary(property)
     }
 
     /// A [`PlainModel`] has no option for fairness that a counterexample could suggest.

@@ -185,7 +185,11 @@ fn conclude(
     let mut found = Conformance::new(system, Link::L2, 1, judged.steps);
     let divergence = judged.divergences.remove(&Link::L2).or(unrepeated);
     found.divergence = divergence.map(|found| FoundDivergence { at: format!("event {seq} of node {node}"), ..found });
-    found.verdict = if found.divergence.is_some() { ConformVerdict::Diverged } else { ConformVerdict::Ok };
+    found.verdict = match (&found.divergence, found.steps) {
+        (Some(_), _) => ConformVerdict::Diverged,
+        (None, 0) => ConformVerdict::Vacuous,
+        (None, _) => ConformVerdict::Ok,
+    };
     found.left_out = judged.left_out();
     found.witnessed = judged.validated.witnessed;
     found.seconds = started.elapsed().as_secs_f64();

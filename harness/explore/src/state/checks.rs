@@ -21,7 +21,7 @@ impl ExplorerState {
         let judged = judged
             .as_ref()
             .map_err(Clone::clone)
-            .map(|(judgement, comparison)| (judgement, comparison.is_hash_partial().then(|| comparison.to_string())));
+            .map(|(judgement, comparison)| (judgement, comparison.has_warning().then(|| comparison.to_string())));
         open.live.end_with(&open.case, judged);
     }
 

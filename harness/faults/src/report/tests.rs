@@ -4,6 +4,7 @@ use super::Report;
 use crate::Verdict;
 use crate::record::{Death, HostLog, InjectedFault, Record};
 use proofmark_history::{Anomaly, CheckResult, HistoryBuilder, Limits, Outcome, Place, Validity, Value};
+use proofmark_scenario::run::{Failure, Rule};
 use proofmark_scenario::{Fault, FaultKind, Workload, workload};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -32,7 +33,8 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         errors: BTreeMap::new(),
         faults: vec![fault(FaultKind::Kill, 100, 200, true)],
         faults_end: Duration::from_millis(200),
-        final_requests: None,
+        expects_faults: true,
+        accepts_left_out: false,
         left_out: Vec::new(),
         bypasses_links: false,
         unrecovered: None,
@@ -50,6 +52,10 @@ fn healthy() -> Record {
     record((0..40).flat_map(|turn| [write(77 * turn), (1, "read", 77 * turn, Outcome::Ok)]))
 }
 
+fn stall(has_worked: bool) -> Failure {
+    Failure::new(Rule::Recovery { has_worked }, String::new())
+}
+
 fn exit_code(change: impl FnOnce(&mut Record)) -> u8 {
     let mut record = healthy();
     change(&mut record);
@@ -62,10 +68,12 @@ fn the_worst_finding_is_the_verdict() {
     let death = || vec![Death { node: "n1".to_owned(), at: Duration::ZERO, status: "exit status: 1".to_owned() }];
     assert_eq!(exit_code(|_| ()), 0);
     assert_eq!(exit_code(|it| it.deaths = death()), 12);
-    assert_eq!(exit_code(|it| it.unrecovered = Some(String::new())), 13);
+    assert_eq!(exit_code(|it| it.unrecovered = Some(stall(true))), 13);
+    assert_eq!(exit_code(|it| it.left_out = vec!["reset".to_owned()]), 20);
+    assert_eq!(exit_code(|it| (it.left_out, it.accepts_left_out) = (vec!["reset".to_owned()], true)), 0);
     assert_eq!(exit_code(|it| it.truncated = Some(String::new())), 20);
     assert_eq!(exit_code(|it| it.checked = Ok(CheckResult::undecided(""))), 20);
-    assert_eq!(exit_code(|it| (it.is_interrupted, it.unrecovered) = (true, Some(String::new()))), 130);
+    assert_eq!(exit_code(|it| (it.is_interrupted, it.unrecovered) = (true, Some(stall(true)))), 130);
     assert_eq!(exit_code(|it| (it.is_interrupted, it.checked) = (true, anomaly("not-linearizable"))), 12);
     assert_eq!(exit_code(|it| (it.is_interrupted, it.checked) = (true, anomaly("lost-element"))), 130);
     assert_eq!(exit_code(|it| it.checked = anomaly("lost-element")), 12);
@@ -84,6 +92,8 @@ fn a_run_is_vacuous_only_if_it_tested_nothing() {
     assert_eq!(exit_code(|it| it.faults.extend([idle(2_000), idle(2_000)])), 21);
     assert_eq!(exit_code(|it| it.faults = vec![idle(300)]), 21);
     assert_eq!(exit_code(|it| it.faults.clear()), 21);
+    assert_eq!(exit_code(|it| (it.faults, it.expects_faults) = (Vec::new(), false)), 0);
+    assert_eq!(exit_code(|it| it.checked = Ok(CheckResult::vacuous(""))), 21);
     assert_eq!(exit_code(|it| it.bypasses_links = true), 21);
     let down_until = |end_ms: u64| {
         let outcome = |ms| if (100..end_ms.cast_signed()).contains(&ms) { Outcome::Info } else { Outcome::Ok };
@@ -99,28 +109,9 @@ fn a_run_is_vacuous_only_if_it_tested_nothing() {
     };
     assert_eq!(Report::new(with_acquires(101)).verdict(), Verdict::Ok);
     assert!(Report::new(with_acquires(0)).to_string().contains("\n  None of 800 `acquire` succeeded."));
-    let never_worked = Record { unrecovered: Some(String::new()), ..record([(0, "read", 0, Outcome::Info)]) };
+    let never_worked = Record { unrecovered: Some(stall(false)), ..record([(0, "read", 0, Outcome::Info)]) };
     assert_eq!(Report::new(never_worked).verdict(), Verdict::Vacuous);
     assert!(Report::new(record([])).page().contains("vacuous"));
-}
-
-#[test]
-fn each_final_read_of_a_set_must_be_complete_whatever_their_order() {
-    let rule = |reads: [&[i64]; 2], final_requests| {
-        let (mut history, at) = (HistoryBuilder::new(), Place::new(None, None));
-        let reads = reads.map(|read| ("read", Value::NIL, Value::list(read.iter().copied())));
-        for (function, input, output) in [("add", 1.into(), 1.into())].into_iter().chain(reads) {
-            let operation = history.invoke(0, function, input, at);
-            history.complete(operation, Outcome::Ok, output, at);
-        }
-        let history = history.finish();
-        let checked = workload::set().check(&history, &Limits::default());
-        let (workload, final_requests) = ("set".to_owned(), Some(final_requests));
-        Report::new(Record { workload, history, checked, final_requests, ..healthy() }).rule().map(str::to_owned)
-    };
-    assert_eq!(rule([&[1], &[]], 1).as_deref(), Some("lost-element"));
-    assert_eq!(rule([&[], &[1]], 1).as_deref(), Some("lost-element"));
-    assert_eq!([rule([&[], &[1]], 2), rule([&[1], &[1]], 1)], [None, None]);
 }
 
 #[test]

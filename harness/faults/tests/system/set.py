@@ -33,6 +33,7 @@ if role == "server":
     socketserver.ThreadingTCPServer((host, int(port)), Handler).serve_forever()
 
 server = socket.create_connection((host, int(port))).makefile("rw")
+seen = None
 for line in sys.stdin:
     try:
         server.write(line)
@@ -48,6 +49,11 @@ for line in sys.stdin:
         open(path, "w").close()
         time.sleep(600 if flaw == "hangs" else 0)
         sys.exit(1)
+    if flaw == "lags" and "value" in json.loads(answer):
+        # A read lacks the latest element, unless the set is as it was at this client's previous read.
+        elements, previous = json.loads(answer)["value"], seen
+        seen = elements
+        answer = json.dumps({"type": "ok", "value": elements if elements == previous else elements[:-1]}) + "\n"
     if flaw == "dawdles" and "value" in json.loads(answer):
         time.sleep(1.2)
         answer = " " * 2_000_000 + answer

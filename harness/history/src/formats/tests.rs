@@ -203,9 +203,9 @@ impl Read for Pieces<'_> {
 /// Returns all that is known of a history, or the error. Nothing is read ahead to recognise the format.
 fn read_in_pieces(text: &str, size: usize) -> Result<String, String> {
     let (limits, mut reader) = (Limits::default(), Pieces(text.as_bytes(), size));
-    let mut events = Events::new(&limits);
+    let mut events = Events::new(&limits, None);
     match events.read_as(Format::of(text), &mut Source::new(&mut reader, &limits)) {
-        Ok(()) => Ok(format!("{:?}", events.finish())),
+        Ok(()) => Ok(format!("{:?}", events.finish().unwrap())),
         Err(end) => Err(events.error(end).to_string()),
     }
 }

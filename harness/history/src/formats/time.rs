@@ -106,6 +106,12 @@ impl Times {
 }
 
 impl Time {
+    /// Returns the difference from another time, in its smallest unit.
+    pub(super) fn since(self, other: Self) -> i128 {
+        let floors = i128::from(self.floor) - i128::from(other.floor);
+        floors * 10_i128.pow(PLACES) + i128::from(self.fraction) - i128::from(other.fraction)
+    }
+
     /// Returns the number of the clock's ticks, if it fits.
     pub(super) fn ticks(self, clock: Clock) -> Option<i64> {
         let places = if let Clock::Number { places } = clock { places } else { 9 };
@@ -116,6 +122,8 @@ impl Time {
 
 /// Reads a decimal number exactly. As an `f64`, seconds since 1970 would lose their nanoseconds.
 fn number(text: &str) -> Result<Time, &'static str> {
+    // In EDN, `M` marks an exact decimal.
+    let text = text.strip_suffix('M').unwrap_or(text);
     let float = text.parse::<f64>().ok().filter(|float| float.is_finite()).ok_or(UNKNOWN_TIME)?;
     let decimal = if text.contains(['e', 'E']) { &float.to_string() } else { text };
     let (whole, fraction) = decimal.split_once('.').unwrap_or((decimal, ""));

@@ -2,7 +2,7 @@
 
 use super::time::{Time, Times};
 use super::{Record, is_nemesis, name};
-use crate::{HistoryBuilder, Outcome, Place, RecordedHistory};
+use crate::{HistoryBuilder, Outcome, Place, RecordedHistory, Value};
 
 /// The times of the events that a builder has received in the order of the rows.
 #[derive(Default)]
@@ -36,6 +36,7 @@ impl Timed {
             return Err(format!("an operation with `{}` needs `return`", outcome.name()));
         }
 
+        let is_final = record.is_final();
         let Record { process, function, value, key, .. } = record;
         let (function, at) = (name(&function), Place::new(Some(line), None));
         self.events.push((call, false, self.events.len() as u32));
@@ -45,10 +46,27 @@ impl Timed {
         }
         let operation = builder.invoke(process, function, value.clone(), at);
         builder.set_key(operation, key);
+        if is_final {
+            builder.mark_final(operation);
+        }
         if let Some(returned) = returned {
             self.events.push((returned, true, self.events.len() as u32));
             builder.complete(operation, outcome, value, at);
         }
+        Ok(())
+    }
+
+    /// Takes the time of an event that the builder receives next. A completion comes with the position of its
+    /// invocation.
+    pub(super) fn push_event(&mut self, time: &Value, invoked: Option<usize>) -> Result<(), String> {
+        if time.is_nil() {
+            return Err("the event has no `time` by which it could be ordered".to_owned());
+        }
+        let time = self.times.read(time, "time")?;
+        if invoked.is_some_and(|position| time < self.events[position].0) {
+            return Err("the operation completes before the `time` of its invocation".to_owned());
+        }
+        self.events.push((time, invoked.is_some(), self.events.len() as u32));
         Ok(())
     }
 

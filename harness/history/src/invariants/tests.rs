@@ -49,7 +49,7 @@ fn further_anomalies_of_a_kind_are_counted() {
 #[test]
 fn balances_may_be_whole_decimals_and_other_accounts_get_a_note() {
     let reads = |second: &str| ["{0 5M, 1 5.00}", second].map(|it| format!("0 :invoke :read nil\n0 :ok :read {it}\n"));
-    assert_eq!(run(Invariant::Bank, &reads("{0 \"4.00\", 1 6}").concat()), CheckResult::valid());
+    assert_eq!(run(Invariant::Bank, &reads("{0 \"4.00\", 1 6}").concat()).validity(), Validity::Valid);
     assert!(run(Invariant::Bank, &reads("{0 4, 7 6}").concat()).notes[0].contains("different accounts"));
     let history = RecordedHistory::parse(&reads("{0 4.5, 1 5.5}").concat()).unwrap();
     assert!(check(&history, Invariant::Bank, &Options::default(), &Limits::default()).is_err());
@@ -65,7 +65,8 @@ fn a_history_without_reads_is_undecided() {
 #[test]
 fn a_single_read_of_a_bank_gets_a_note() {
     let read = "0 :invoke :read nil\n0 :ok :read {0 5}\n";
-    assert_eq!([1, 2].map(|count| run(Invariant::Bank, &read.repeat(count)).notes.len()), [1, 0]);
+    let has_note = |count| run(Invariant::Bank, &read.repeat(count)).notes[0].starts_with("A single read");
+    assert_eq!([1, 2].map(has_note), [true, false]);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::decide::Key;
 use super::{Step, each_key, validate, with_steps};
-use crate::{CheckResult, HistoryError, Limits, Operation, RecordedHistory, Sequential};
+use crate::{CheckResult, HistoryError, Limits, Operation, RecordedHistory, Sequential, evidence};
 use std::hash::Hash;
 
 /// The sequential specification of each key, for [`check_with`].
@@ -92,7 +92,8 @@ pub fn check_with<S: Specification>(
     validate(history, &|operation| specification.action(operation).map(drop))?;
     let action = |index: usize| specification.action(&history.operations()[index]).ok().flatten();
     let decide = |steps: &[Step<S::Action>]| Key::new(history, steps, limits).check(&Subsets(specification));
-    Ok(each_key(history, limits, &|indices| with_steps(indices, action, decide)).requiring_success(history))
+    let result = each_key(history, limits, &|indices| with_steps(indices, action, decide));
+    Ok(evidence::qualify(result, history, None))
 }
 
 /// The subset construction: a deterministic model whose state is the sorted set of the possible states.

@@ -2,6 +2,7 @@
 
 use super::decide::Finite;
 use super::{Model, Options};
+use crate::evidence::Observations;
 use crate::{Operation, Outcome, RecordedHistory, Sequential, Value};
 use std::borrow::Cow;
 
@@ -37,6 +38,19 @@ impl Action {
         self.cells(Spec::written)
     }
 
+    /// Adds what it shows of a register or a string, given that it has taken effect.
+    pub(super) fn observe(&self, initial: &Value, observations: &mut Observations) {
+        if let Self::Read(seen) | Self::Cas(seen, _) = self {
+            observations.read(seen == initial);
+        }
+        match self {
+            Self::Differs(expected) => observations.read(expected != initial),
+            Self::Write(value) | Self::Cas(_, value) | Self::Append(value) if value != initial => observations.update(),
+            Self::Transaction(parts) => parts.iter().for_each(|(_, part)| part.observe(initial, observations)),
+            _ => {}
+        }
+    }
+
     fn cells(&self, value: fn(&Self) -> Option<&Value>) -> Vec<Cell<'_>> {
         match self {
             Self::Transaction(parts) => parts.iter().filter_map(|(key, it)| Some((Some(key), value(it)?))).collect(),
@@ -48,7 +62,7 @@ impl Action {
 /// Gives the operations of a history their meaning.
 pub(super) struct Rules<'a> {
     model: Model,
-    options: &'a Options,
+    pub(super) options: &'a Options,
     /// For a fenced lock, the client of each process, or `nil` if it is unknown.
     clients: Vec<Value>,
 }

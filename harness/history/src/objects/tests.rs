@@ -34,7 +34,7 @@ fn each_model_refuses_the_last_operation() {
     ];
     for (model, calls) in cases {
         let (last, limits) = (calls.len() - 1, Limits::default());
-        assert_eq!(run(model, &calls[..last], &limits), Ok(CheckResult::valid()), "{model:?}");
+        assert_eq!(run(model, &calls[..last], &limits).unwrap().anomalies, [], "{model:?}");
         assert!(run(model, &calls, &limits).unwrap().anomalies[0].operations.contains(&last), "{model:?}");
         assert!(run(model, &[("frob", nil())], &limits).unwrap_err().to_string().starts_with("line 1: "));
         limits.stop("Stopped.");
@@ -78,7 +78,7 @@ fn integers_are_strings_in_a_key_value_store() {
 #[test]
 fn the_search_of_a_short_queue_polls_the_limits() {
     let (calls, limits) = (vec![("enqueue", Value::from(1)); 200], Limits::default());
-    assert_eq!(run(Model::Queue, &calls, &limits), Ok(CheckResult::valid()));
+    assert!(run(Model::Queue, &calls, &limits).unwrap().is_vacuous());
     assert!(limits.steps() > 300, "{}", limits.steps());
 }
 
@@ -86,7 +86,9 @@ fn the_search_of_a_short_queue_polls_the_limits() {
 fn conclusion(model: Model, events: &str, sentences: usize) -> String {
     let history = RecordedHistory::parse(&events.replace("; ", "\n")).unwrap();
     let result = check(&history, model, &Options::default(), &Limits::default()).unwrap();
-    let Some(anomaly) = result.anomalies.first() else { return result.validity().name().to_owned() };
+    let Some(anomaly) = result.anomalies.first() else {
+        return if result.is_vacuous() { "valid" } else { result.validity().name() }.to_owned();
+    };
     let texts: Vec<_> = anomaly.sentences.iter().map(|sentence| sentence.text.as_str()).collect();
     texts[texts.len() - sentences..].join(" ")
 }

@@ -2,6 +2,7 @@
 
 use super::Workload;
 use super::table::{Status, Steps, Transactions};
+use crate::evidence::Observations;
 use crate::{HistoryError, Operation, Outcome, RecordedHistory, Value};
 use std::collections::BTreeSet;
 
@@ -71,6 +72,23 @@ pub(super) fn transactions(
         }
     }
     Ok(transactions)
+}
+
+/// Returns what the committed transactions have read and written.
+pub(super) fn observations(history: &RecordedHistory) -> Observations {
+    let mut observations = Observations::default();
+    let committed = history.operations().iter().filter(|operation| operation.outcome() == Outcome::Ok);
+    for (function, _, value) in committed.flat_map(|it| steps_of(it.output()).unwrap_or_default()).filter_map(parts) {
+        if is_read(function) {
+            observations.read(value.is_nil() || value.as_ints().is_some_and(<[_]>::is_empty));
+        } else {
+            observations.update();
+        }
+        if observations.are_complete() {
+            break;
+        }
+    }
+    observations
 }
 
 fn add_steps(operation: &Operation, workload: Workload, steps: &mut Steps) -> Option<()> {

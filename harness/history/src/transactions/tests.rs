@@ -309,5 +309,5 @@ fn each_planted_bug_causes_its_anomaly() {
 fn a_history_without_a_commit_is_undecided() {
     let history = RecordedHistory::parse("0 :invoke :txn [[:append 1 2]]\n0 :fail :txn [[:append 1 2]]").unwrap();
     let result = check(&history, ListAppend, Serializable, &Limits::default()).unwrap();
-    assert_eq!(result, CheckResult::undecided("No operation succeeded, so nothing was checked."));
+    assert_eq!(result, CheckResult::vacuous("No operation succeeded, so nothing was checked."));
 }

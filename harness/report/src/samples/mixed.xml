@@ -3,6 +3,7 @@
     <testsuite name="transaction-commit at ci" tests="4" skipped="0" errors="0" failures="0" time="0.000">
         <properties>
             <property name="command" value="proofmark check transaction-commit --bound ci --threads 2 --timeout 60s"/>
+            <property name="purpose" value="The size that the paper&apos;s authors check."/>
             <property name="constant.participants" value="3"/>
             <property name="distinct" value="33"/>
             <property name="generated" value="94"/>
@@ -16,6 +17,7 @@
     <testsuite name="two-phase-commit at textbook" tests="6" skipped="0" errors="0" failures="0" time="3.100">
         <properties>
             <property name="command" value="proofmark check two-phase-commit --bound textbook --set participants=9 --threads 2 --timeout 60s"/>
+            <property name="purpose" value="The count that TLC publishes for this specification."/>
             <property name="constant.participants" value="9"/>
             <property name="distinct" value="10340352"/>
             <property name="generated" value="123558402"/>
@@ -31,6 +33,7 @@
     <testsuite name="two-phase-commit at textbook, with the bug commit-on-majority planted" tests="4" skipped="0" errors="0" failures="2" time="0.001">
         <properties>
             <property name="command" value="proofmark check two-phase-commit --bound textbook --mutant commit-on-majority --engine stateright --threads 2 --timeout 60s"/>
+            <property name="purpose" value="The count that TLC publishes for this specification."/>
             <property name="constant.participants" value="3"/>
             <property name="distinct" value="288"/>
             <property name="generated" value="1146"/>
@@ -59,7 +62,8 @@ Replay: proofmark replay two-phase-commit-0f3a
 </failure>
         </testcase>
         <testcase name="AC2 stability" classname="two-phase-commit at textbook, with the bug commit-on-majority planted">
-            <failure message="AC2 stability (step): unknown" type="incomplete">AC2 stability (step): unknown</failure>
+            <failure message="AC2 stability (step): unknown" type="incomplete">AC2 stability (step): unknown
+the stateright engine does not check “AC2 stability”</failure>
         </testcase>
         <testcase name="explored exhaustively" classname="two-phase-commit at textbook, with the bug commit-on-majority planted"/>
         <testcase name="not vacuous" classname="two-phase-commit at textbook, with the bug commit-on-majority planted"/>
@@ -67,6 +71,7 @@ Replay: proofmark replay two-phase-commit-0f3a
     <testsuite name="naive-lock at ci" tests="4" skipped="0" errors="0" failures="0" time="0.000">
         <properties>
             <property name="command" value="proofmark check naive-lock --bound ci --threads 2 --timeout 60s"/>
+            <property name="purpose" value="Two sessions are enough to starve one."/>
             <property name="distinct" value="8"/>
             <property name="generated" value="22"/>
             <property name="depth" value="4"/>
@@ -90,17 +95,21 @@ Replay: proofmark replay naive-lock-77b1
 </system-out>
         </testcase>
         <testcase name="explored exhaustively" classname="naive-lock at ci"/>
-        <testcase name="not vacuous" classname="naive-lock at ci"/>
+        <testcase name="not vacuous" classname="naive-lock at ci">
+            <system-out>6 steps leave the model&apos;s boundary; nothing beyond it was checked</system-out>
+        </testcase>
     </testsuite>
     <testsuite name="paxos at deep" tests="4" skipped="0" errors="0" failures="2" time="60.000">
         <properties>
             <property name="command" value="proofmark check paxos --bound deep --symmetry --threads 2 --timeout 60s"/>
+            <property name="purpose" value="Five acceptors, three ballots."/>
             <property name="distinct" value="211000000"/>
             <property name="generated" value="1800000000"/>
             <property name="depth" value="23"/>
         </properties>
         <testcase name="only one value is chosen" classname="paxos at deep">
-            <failure message="only one value is chosen (always): unknown" type="incomplete">only one value is chosen (always): unknown</failure>
+            <failure message="only one value is chosen (always): unknown" type="incomplete">only one value is chosen (always): unknown
+the time limit of 60s was reached</failure>
         </testcase>
         <testcase name="can choose" classname="paxos at deep"/>
         <testcase name="explored exhaustively" classname="paxos at deep">
@@ -126,6 +135,7 @@ Replay: proofmark replay naive-lock-77b1
     <testsuite name="mine at ci" tests="3" skipped="0" errors="0" failures="1" time="0.000">
         <properties>
             <property name="command" value="proofmark check mine --bound ci --threads 2 --timeout 60s"/>
+            <property name="purpose" value="The model as it is."/>
             <property name="distinct" value="34"/>
             <property name="generated" value="94"/>
             <property name="depth" value="7"/>

@@ -39,6 +39,8 @@ pub(crate) struct LinkView {
     pub(crate) seconds: String,
     /// Reasons for the verdict, each as a clause.
     pub(crate) findings: Vec<String>,
+    /// Reservations about a link that conforms, each as a clause.
+    pub(crate) reservations: Vec<String>,
     pub(crate) divergence: Option<DivergenceView>,
     /// Anchor of the divergence; empty if there is none.
     pub(crate) anchor: String,
@@ -145,6 +147,7 @@ impl LinkView {
             },
             seconds: format::duration(found.seconds),
             findings: findings(found),
+            reservations: format::link_reservations(found),
             anchor: if divergence.is_some() { anchor } else { String::new() },
             divergence,
             command: report.link_command(found).unwrap_or_default(),

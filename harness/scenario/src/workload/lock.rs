@@ -73,16 +73,20 @@ impl Workload for Lock {
 
     fn check(&self, history: &RecordedHistory, _: &Limits) -> Result<CheckResult, HistoryError> {
         let tenures = tenures(history)?;
-        if tenures.is_empty() {
-            return Ok(CheckResult::undecided("No `acquire` succeeded, so nothing was checked."));
-        }
         let overlaps = overlaps(&tenures);
-        if !self.is_fenced {
-            let first = overlaps.first().map(|&pair| two_holders(history, pair, overlaps.len()));
-            return Ok(CheckResult::of(first.into_iter().collect()));
+        let anomaly = if self.is_fenced {
+            misordered(history, &tenures)?
+        } else {
+            overlaps.first().map(|&pair| two_holders(history, pair, overlaps.len()))
+        };
+        if let Some(anomaly) = anomaly {
+            return Ok(CheckResult::of(vec![anomaly]));
         }
-        let mut result = CheckResult::of(misordered(history, &tenures)?.into_iter().collect());
-        if result.anomalies.is_empty() && !overlaps.is_empty() {
+        if tenures.iter().all(|tenure| tenure.client == tenures[0].client) {
+            return Ok(CheckResult::vacuous("Fewer than two clients acquired the lock, so nothing was checked."));
+        }
+        let mut result = CheckResult::valid();
+        if !overlaps.is_empty() {
             let count = overlaps.len();
             result.notes.push(format!("Grants that overlap an earlier holder, but are safe with fencing: {count}."));
         }

@@ -2,6 +2,8 @@
 
 use super::{KEYS, Request, Workload, integer, step};
 use crate::Rng;
+use crate::run::FinalReads;
+use proofmark_history::durability::Objects;
 use proofmark_history::invariants::{self, Invariant};
 use proofmark_history::objects::{self, Model};
 use proofmark_history::{CheckResult, HistoryError, Limits, Outcome, RecordedHistory, Value};
@@ -114,6 +116,10 @@ impl Workload for Bank {
         vec![Request::new("read", Value::NIL, Value::NIL)]
     }
 
+    fn final_reads(&self) -> FinalReads {
+        FinalReads::Lagging(Objects::Accounts)
+    }
+
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
         let mut options = invariants::Options::default();
         options.total = Some(integer(ACCOUNTS * OPENING_BALANCE));
@@ -139,6 +145,12 @@ struct LongFork {
     written: i64,
 }
 
+impl LongFork {
+    fn latest_group(&self) -> i64 {
+        (self.written - 1).max(0) / GROUP
+    }
+}
+
 impl Workload for LongFork {
     fn generate(&mut self, _: usize, rng: &mut Rng) -> Request {
         if rng.one_in(3) {
@@ -146,13 +158,25 @@ impl Workload for LongFork {
             return Request::new("write", Value::NIL, Value::list([step("w", self.written - 1, 1.into())]));
         }
         // Only the group of the latest write can still fork.
-        let first = (self.written - 1).max(0) / GROUP * GROUP;
-        Request::new("read", Value::NIL, Value::list((first..first + GROUP).map(|key| step("r", key, Value::NIL))))
+        read_group(self.latest_group())
+    }
+
+    fn final_requests(&self) -> Vec<Request> {
+        (0..=self.latest_group()).map(read_group).collect()
+    }
+
+    fn final_reads(&self) -> FinalReads {
+        FinalReads::Lagging(Objects::Registers)
     }
 
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
         invariants::check(history, Invariant::LongFork, &invariants::Options::default(), limits)
     }
+}
+
+fn read_group(group: i64) -> Request {
+    let keys = group * GROUP..(group + 1) * GROUP;
+    Request::new("read", Value::NIL, Value::list(keys.map(|key| step("r", key, Value::NIL))))
 }
 
 /// The length of a queue at which both functions are about equally likely.

@@ -1,49 +1,12 @@
-//! Runs each workload against a correct and a wrong system in memory.
+//! Runs the workloads against systems in memory.
+
+mod broken;
+mod database;
 
 use super::{Request, Selection, Workload};
 use crate::Rng;
+use database::Database;
 use proofmark_history::{CheckResult, HistoryBuilder, Limits, Outcome, Place, RecordedHistory, Validity, Value};
-use std::collections::BTreeMap;
-
-/// Lists by key, which can serve each workload but the locks.
-#[derive(Default)]
-struct Database(BTreeMap<Value, Vec<Value>>);
-
-impl Database {
-    fn execute(&mut self, name: &str, Request { function, key, value }: &Request) -> Option<Value> {
-        if let Some(steps) = value.as_mixed_list() {
-            let steps = steps.iter().filter_map(Value::as_tuple).map(|[function, key, value]| {
-                let request = Request::new(if value.is_nil() { "read" } else { "write" }, key.clone(), value);
-                Value::list([function, key, self.execute(name, &request).into()])
-            });
-            return Some(Value::list(steps));
-        }
-        let list = self.0.entry(key.clone()).or_default();
-        let field = |transfer: &Value, name| transfer.get(name).and_then(Value::as_int).unwrap();
-        let balance = |list: &[Value], account| {
-            let sum = |side| list.iter().filter(|it| field(it, side) == account).map(|it| field(it, "amount")).sum();
-            let (received, sent): (i64, i64) = (sum("to"), sum("from"));
-            20 + received - sent
-        };
-        match (*function, name) {
-            ("read", "set" | "list-append") => return Some(Value::list(list.clone())),
-            ("read", "counter") => return Some(list.iter().filter_map(Value::as_int).sum::<i64>().into()),
-            ("read", "bank") => return Some(Value::map((0..5).map(|account| (account, balance(list, account))))),
-            ("read", _) => return Some(list.last().cloned().into()),
-            ("get", _) => return Some(list.iter().filter_map(Value::as_text).collect::<String>().as_str().into()),
-            ("dequeue", _) => return Some((!list.is_empty()).then(|| list.remove(0)).into()),
-            ("generate", _) => {
-                list.push(Value::NIL);
-                return Some(super::integer(list.len() as u64).into());
-            }
-            ("put", _) => *list = vec![value.clone()],
-            ("cas", _) => list.push(value.as_tuple().filter(|[old, _]| list.last() == Some(old))?[1].clone()),
-            ("transfer", "bank") if balance(list, field(value, "from")) < field(value, "amount") => return None,
-            _ => list.push(value.clone()),
-        }
-        Some(value.clone())
-    }
-}
 
 /// Returns the verdict on a run in which one answer in ten is lost. `execute` takes the number of a request.
 fn serial_run(
@@ -79,59 +42,33 @@ fn serial_run(
 #[test]
 fn each_workload_accepts_a_serial_database_and_rejects_a_split_one() {
     for &name in Selection::NAMES.iter().filter(|name| !name.ends_with("lock")) {
-        let (selection, mut database) = (Selection::new(name).unwrap(), Database::default());
-        assert_eq!(serial_run(&selection, |_, request| database.execute(name, request)).0, Validity::Valid, "{name}");
+        let (selection, mut database) = (Selection::new(name).unwrap(), Database::new(name));
+        assert_eq!(serial_run(&selection, |_, request| database.execute(request)).0, Validity::Valid, "{name}");
         // Each half of a split bank keeps its total, so that one allows overdrafts instead.
-        let mut halves = [Database::default(), Database::default()];
-        let wrong = |number: usize, request: &Request| match (name, request.function) {
-            ("bank", "transfer") => halves[0].execute("careless", request),
-            ("bank", _) => halves[0].execute(name, request),
-            _ => halves[number % 2].execute(name, request),
-        };
+        let mut halves = [Database::new(name), Database::new(name)];
+        halves[0].allows_overdrafts = true;
+        let wrong =
+            |number: usize, request: &Request| halves[if name == "bank" { 0 } else { number % 2 }].execute(request);
         assert_eq!(serial_run(&selection, wrong).0, Validity::Violated, "{name}");
     }
 }
 
 #[test]
-fn the_final_requests_notice_lost_writes() {
-    for name in ["register", "cas-register", "multi-register", "kv", "queue", "set", "counter", "list-append"] {
-        let (mut selection, mut database) = (Selection::new(name).unwrap(), Database::default());
-        assert_eq!(selection.set("consistency", "strict-serializable").is_ok(), name == "list-append");
-        let lossy = |number, request: &Request| {
-            if number == REQUESTS {
-                database.0.clear();
-            }
-            database.execute(name, request)
-        };
-        assert_eq!(serial_run(&selection, lossy).0, Validity::Violated, "{name}");
-    }
-}
-
-#[test]
-fn options_change_the_verdict() {
-    for (name, option, expected) in [
-        ("bank", "negative_balances", [Validity::Violated, Validity::Valid]),
-        ("set", "linearizable", [Validity::Valid, Validity::Violated]),
-    ] {
-        let verdicts = ["false", "true"].map(|value| {
-            let (mut selection, mut database) = (Selection::new(name).unwrap(), Database::default());
-            selection.set(option, value).unwrap();
-            assert_eq!(selection.set(option, "yes").unwrap_err(), format!("`{option}` is true or false, not `yes`"));
-            let lax = |number, request: &Request| match (name, request.function) {
-                ("set", "read") if number < REQUESTS => Some(Value::list::<Value>([])),
-                (_, "read") => database.execute(name, request),
-                _ => database.execute("careless", request),
-            };
-            serial_run(&selection, lax).0
-        });
-        assert_eq!(verdicts, expected, "{name}");
-    }
+fn an_option_allows_overdrafts() {
+    let (mut selection, mut database) = (Selection::new("bank").unwrap(), Database::new("bank"));
+    assert_eq!(
+        selection.set("negative_balances", "yes").unwrap_err(),
+        "`negative_balances` is true or false, not `yes`"
+    );
+    selection.set("negative_balances", "true").unwrap();
+    database.allows_overdrafts = true;
+    assert_eq!(serial_run(&selection, |_, request| database.execute(request)).0, Validity::Valid);
 }
 
 #[test]
 fn the_reads_of_a_set_grow_linearly() {
-    let mut database = Database::default();
-    let (_, history) = serial_run(&Selection::new("set").unwrap(), |_, request| database.execute("set", request));
+    let mut database = Database::new("set");
+    let (_, history) = serial_run(&Selection::new("set").unwrap(), |_, request| database.execute(request));
     let elements: usize = history.operations().iter().filter_map(|it| Some(it.output().items()?.len())).sum();
     assert!(elements < 40 * REQUESTS, "{elements}");
 }
@@ -271,7 +208,8 @@ fn tokens_must_follow_the_order_of_real_time() {
         ("0 acquire, 0 ok 5, 1 acquire, 1 ok 4", "token-order"),
         ("0 acquire, 1 acquire, 0 ok 5, 1 ok 4", "valid"),
         ("0 acquire, 1 acquire, 0 ok 5, 1 ok 5", "duplicate-token"),
-        ("0 acquire, 0 ok 5, 0 release, 0 info, 0 acquire, 0 ok 5", "valid"),
+        ("0 acquire, 0 ok 5, 0 release, 0 info, 0 acquire, 0 ok 5, 1 acquire, 1 ok 6", "valid"),
+        ("0 acquire, 0 ok 5, 1 acquire, 1 fail", "undecided"),
         ("0 acquire, 0 ok 5, 1 acquire, 1 ok 6, 0 acquire, 0 ok 5", "token-order"),
         ("0 acquire, 0 ok", "operation 1: cannot check `acquire {client 0}`: it must return an integer token"),
     ] {

@@ -7,6 +7,9 @@ use std::fs;
 use tempfile::TempDir;
 
 const WRITE: &str = "0 :invoke :write 1\n0 :ok :write 1\n";
+const READ: &str = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1\n";
+const CONCATENATED: &str = "{:process 0, :type :invoke, :f :read, :time 900} {:process 0, :type :ok, :time 910}
+    {:process 1, :type :invoke, :f :write, :value 1, :time 100} {:process 1, :type :ok, :value 1, :time 110}";
 const STALE: &str = "0 :invoke :write 1\n0 :ok :write 1\n1 :invoke :read nil\n1 :ok :read nil\n";
 const WRITE_SKEW: &str = include_str!("samples/write-skew.edn");
 
@@ -29,14 +32,19 @@ fn verdicts_and_options_decide_the_exit_code() {
     let overdrawn = "0 :invoke :read nil\n0 :ok :read {0 -1, 1 5}";
     let stale_set =
         "0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read []\n0 :invoke :read nil\n0 :ok :read [1]";
-    let failed_cas = format!("{WRITE}0 :invoke :cas [1 2]\n0 :fail :cas [1 2]");
+    let failed_cas = format!("{READ}0 :invoke :cas [1 2]\n0 :fail :cas [1 2]");
     let two_keys = "0 :invoke :write [x 1]\n0 :ok :write [x 1]\n0 :invoke :read [y nil]\n0 :ok :read [y nil]";
     let cut_off_write = "0 :invoke :txn [[:r 1 nil]]\n0 :ok :txn [[:r 1 [2]]]\n1 :invoke :txn [[:append 1";
     for (arguments, text, expected) in [
-        ("Register", WRITE, exit::OK),
+        ("Register", READ, exit::OK),
+        ("register", WRITE, exit::INCOMPLETE),
+        ("register", "[]", exit::INCOMPLETE),
+        ("register", CONCATENATED, exit::USAGE),
+        ("register --order-by time", CONCATENATED, exit::SAFETY),
+        ("register --order-by line", CONCATENATED, exit::OK),
         ("register", STALE, exit::SAFETY),
-        ("register --nil-reads-anything", STALE, exit::OK),
-        ("register --initial -3", "0 :invoke :read nil\n0 :ok :read -3", exit::OK),
+        ("register --nil-reads-anything", &format!("{STALE}{READ}"), exit::OK),
+        ("register --initial -3", &format!("0 :invoke :read nil\n0 :ok :read -3\n{WRITE}"), exit::OK),
         ("register", two_keys, exit::USAGE),
         ("register --independent --threads 2", two_keys, exit::OK),
         ("cas-register", &failed_cas, exit::OK),
@@ -72,7 +80,7 @@ fn verdicts_and_options_decide_the_exit_code() {
 #[test]
 fn reports_have_each_history_and_each_file_that_was_refused() {
     let utf16: Vec<u8> = format!("\u{feff}{STALE}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let (code, directory) = run_on("register --initial 7", &[WRITE.as_bytes(), b"{:type :what}", &utf16]);
+    let (code, directory) = run_on("register --initial 7", &[READ.as_bytes(), b"{:type :what}", &utf16]);
     assert_eq!(code, exit::USAGE);
     let read = |name: &str| fs::read_to_string(directory.path().join(name)).unwrap();
     let (index, junit) = (read("index.html"), read("junit.xml"));
@@ -84,6 +92,13 @@ fn reports_have_each_history_and_each_file_that_was_refused() {
         assert!(index.contains(&format!(r#"href="{page}""#)), "{index}");
         assert!(read(page).contains(&format!(r#""verdict":"{verdict}""#)), "{page}");
     }
+}
+
+#[test]
+fn junit_has_the_reservations_about_a_valid_history() {
+    let (code, directory) = run_on("counter", &[b"0 :invoke :add 1\n0 :ok :add 1\n"]);
+    let junit = fs::read_to_string(directory.path().join("junit.xml")).unwrap();
+    assert!(code == exit::OK && junit.contains("<system-out>The history has no `read`"), "{junit}");
 }
 
 #[test]

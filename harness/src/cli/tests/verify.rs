@@ -32,6 +32,18 @@ fn only_the_named_models_are_checked() {
 }
 
 #[test]
+fn a_selection_with_nothing_to_check_is_refused() {
+    let only_deep = || with_bounds(&[("deep", [4, 4, 4])]);
+    for (registry, options) in [(Registry::new(), &[][..]), (only_deep(), &[]), (only_deep(), &["counts"])] {
+        assert_eq!(verify(registry, options).0, exit::USAGE, "{options:?}");
+    }
+    assert_eq!(verify(only_deep(), &["--profile", "deep"]).0, exit::OK);
+    for command in [&["check", "--all"][..], &["conform", "--all"], &["mutants"]] {
+        assert_eq!(ends(Registry::new(), command), exit::USAGE, "{command:?}");
+    }
+}
+
+#[test]
 fn a_changed_count_fails_only_if_that_is_asked_for() {
     assert_eq!(verify(with_bounds(&[("ci", [4, 4, 4])]), &["--check-counts"]).0, exit::OK);
     for counts in [[5, 4, 4], [4, 5, 4], [4, 4, 5]] {

@@ -94,13 +94,15 @@ impl Tally {
 
     pub(crate) fn add(&mut self, Checked { seed, recording, results }: Checked) {
         for (sum, run) in self.results.iter_mut().zip(results) {
-            (sum.runs, sum.steps) = (sum.runs + 1, sum.steps + run.steps);
+            // Only all runs together must have tested something.
+            let is_vacuous = run.verdict == ConformVerdict::Vacuous;
+            (sum.runs, sum.steps) = (sum.runs + 1, sum.steps + if is_vacuous { 0 } else { run.steps });
             add_counts(&mut sum.witnessed, &run.witnessed);
             add_counts(&mut sum.witnessed, &recording.disruptions);
             add_counts(&mut sum.compared, &run.compared);
             add_counts(&mut sum.left_out, &run.left_out);
             sum.fired.iter_mut().for_each(|(&fault, times)| *times += recording.fired.of(fault));
-            if run.verdict != ConformVerdict::Ok {
+            if run.verdict != ConformVerdict::Ok && !is_vacuous {
                 let kept = self.keeps_recordings.then(|| keep(&recording, &directory(&sum.system, seed)));
                 sum.verdict = run.verdict;
                 sum.divergence = run.divergence.map(|found| located(found, seed, kept));
@@ -128,7 +130,7 @@ impl Tally {
             sum.seconds = seconds;
             if sum.verdict == ConformVerdict::Ok && is_cut_short {
                 sum.verdict = ConformVerdict::Incomplete;
-            } else if sum.verdict == ConformVerdict::Ok && needs_coverage && is_vacuous(sum) {
+            } else if sum.verdict == ConformVerdict::Ok && (needs_coverage || sum.steps == 0) && is_vacuous(sum) {
                 (sum.verdict, sum.unwitnessed) = (ConformVerdict::Vacuous, unwitnessed(sum));
             }
         }
@@ -197,5 +199,18 @@ mod tests {
         assert_eq!(verdict(true, &history::KINDS[1..], 500, false), ConformVerdict::Vacuous);
         assert_eq!(verdict(true, history::KINDS, 499, false), ConformVerdict::Vacuous);
         assert_eq!(verdict(true, history::KINDS, 500, true), ConformVerdict::Incomplete);
+    }
+
+    #[test]
+    fn a_run_without_steps_counts_only_if_no_run_has_any() {
+        for (steps, expected) in [(0, ConformVerdict::Vacuous), (1, ConformVerdict::Ok)] {
+            let parts = Part::all("kv", Load::Store, &Plan::new(vec![Link::L2], 0..2));
+            let mut tally = Tally::new(&parts[0], &[], &[]);
+            let empty = Conformance { verdict: ConformVerdict::Vacuous, ..Conformance::new("kv", Link::L2, 1, 3) };
+            for run in [empty, Conformance::new("kv", Link::L2, 1, steps)] {
+                tally.add(Checked { seed: 0, recording: Recording::default(), results: vec![run] });
+            }
+            assert_eq!(tally.finish(false, false)[0].verdict, expected);
+        }
     }
 }

@@ -357,6 +357,9 @@ impl Follower {
             });
         }
         found.witnessed = self.witnessed.into_iter().filter(|(_, times)| *times > 0).collect();
+        if found.verdict == ConformVerdict::Ok && found.witnessed.is_empty() {
+            found.verdict = ConformVerdict::Vacuous;
+        }
         found.compared = self.compared;
         found.seconds = self.started.elapsed().as_secs_f64();
         let mut followed = TraceResult::new(found, missing);

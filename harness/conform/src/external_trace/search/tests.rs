@@ -179,9 +179,19 @@ struct Ticking {
 #[test]
 fn endless_hidden_steps_do_not_hide_an_old_choice() {
     let text = "{\"node\":0,\"state\":{\"ticks\":0}}\n".repeat(1_100) + "{\"node\":0,\"state\":{\"flag\":true}}";
+    assert_eq!(follow_ticks(&(text + "\n{\"node\":0,\"state\":{\"ticks\":1}}")), ConformVerdict::Ok);
+}
+
+#[test]
+fn a_trace_without_a_step_is_vacuous() {
+    for (ticks, verdict) in [(0, ConformVerdict::Vacuous), (1, ConformVerdict::Ok), (3, ConformVerdict::Ok)] {
+        assert_eq!(follow_ticks(&format!("{{\"node\":0,\"state\":{{\"ticks\":{ticks}}}}}\n").repeat(2)), verdict);
+    }
+}
+
+fn follow_ticks(text: &str) -> ConformVerdict {
     let model = AnyModel::new(Arc::new(Plain(Ticks)));
-    let found = follow("ticks", &model, &[Source { name: "trace", text: &text }], 5_000).unwrap().found;
-    assert_eq!(found.verdict, ConformVerdict::Ok);
+    follow("ticks", &model, &[Source { name: "trace", text }], 5_000).unwrap().found.verdict
 }
 
 #[test]
@@ -200,7 +210,12 @@ proptest! {
     ) {
         let model = Workers { count: 3, is_symmetric: true };
         let expected = explained(&model, &events);
-        let verdict = if expected == events.len() { ConformVerdict::Ok } else { ConformVerdict::Diverged };
+        let stutters = events.iter().all(|&(kind, phase)| kind.is_none() && phase.is_none_or(|(_, phase)| phase == 0));
+        let verdict = match expected == events.len() {
+            true if stutters => ConformVerdict::Vacuous,
+            true => ConformVerdict::Ok,
+            false => ConformVerdict::Diverged,
+        };
         prop_assert_eq!(check(model, &events, 100_000), (verdict, expected));
     }
 }

@@ -40,6 +40,8 @@ pub(in crate::external_trace) struct Search<'a> {
     events: VecDeque<Box<dyn Observation>>,
     nearest: Nearest,
     witnessed: BTreeMap<&'static str, u64>,
+    /// Whether an event has needed a hidden step.
+    has_hidden_step: bool,
 }
 
 /// The open tasks of a layer that are done before it leaves the window. The others are forgotten.
@@ -112,6 +114,7 @@ impl<'a> Search<'a> {
             events: VecDeque::new(),
             nearest: Nearest::default(),
             witnessed: BTreeMap::new(),
+            has_hidden_step: false,
         }
     }
 
@@ -129,7 +132,9 @@ impl<'a> Search<'a> {
             };
             entered = self.do_next_task(at)?.then_some(at + 1);
         }
-        if let Origin::Event(_, Some(action)) = &self.layers[last].origins[0] {
+        let Origin::Event(from, action) = &self.layers[last].origins[0] else { return Ok(()) };
+        self.has_hidden_step |= matches!(self.layers[last - 1].origins[*from], Origin::Hidden(..));
+        if let Some(action) = action {
             let kind = self.model.action_kinds().get(self.model.action_kind(action));
             *self.witnessed.entry(kind.copied().unwrap_or("steps")).or_default() += 1;
         }
@@ -183,6 +188,11 @@ impl<'a> Search<'a> {
     /// Returns the number of events that each kind of action has explained.
     pub(super) fn witnessed(&self) -> BTreeMap<&'static str, u64> {
         self.witnessed.clone()
+    }
+
+    /// Returns whether the events so far were explained without any step of the model.
+    pub(super) fn has_only_stuttered(&self) -> bool {
+        self.witnessed.is_empty() && !self.has_hidden_step
     }
 
     fn add_layer(&mut self, event: Box<dyn Observation>) {

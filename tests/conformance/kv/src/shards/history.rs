@@ -33,7 +33,8 @@ pub(crate) fn check(recording: &Recording, evidence: Option<&str>) -> Result<Con
     let matters = |family: &&Family| evidence.is_none_or(|evidence| [BACKUPS, property(**family)].contains(&evidence));
     for family in families.iter().filter(matters) {
         let result = judge(*family, operations, effects.iter())?;
-        if result.undecided.is_some() {
+        // One run need not exercise each family. The suite requires that of all runs together.
+        if result.undecided.is_some() && !result.is_vacuous() {
             found.verdict = ConformVerdict::Incomplete;
         }
         // The backups are to blame if the history is right without them.

@@ -6,11 +6,13 @@ use proofmark_conform::outcome::ConformVerdict;
 /// Checks each trace as one file, and as one file for each server in both orders.
 fn assert_conform(traces: &[Trace]) {
     for (name, text) in traces {
+        // This trace only sets up its server, so the model takes no step.
+        let verdict = if name == "case-starts-with-log.ndjson" { ConformVerdict::Vacuous } else { ConformVerdict::Ok };
         let files = by_server(text);
         let reversed = files.iter().rev().cloned().collect();
         for files in [vec![text.clone()], files, reversed] {
             let found = judge(&files);
-            assert_eq!(found.verdict, ConformVerdict::Ok, "{name} in {} files: {:?}", files.len(), found.divergence);
+            assert_eq!(found.verdict, verdict, "{name} in {} files: {:?}", files.len(), found.divergence);
             assert_eq!(found.steps, text.lines().count() as u64, "{name}");
         }
     }

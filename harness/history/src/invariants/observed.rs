@@ -1,0 +1,71 @@
+//! The observations without which an invariant holds for lack of cases.
+
+use super::{Invariant, Options};
+use crate::evidence::{self, Observations};
+use crate::{CheckResult, Operation, Outcome, RecordedHistory, Validity, durability};
+
+/// Makes a valid result vacuous if the history lacks an observation. `unread` names a key that no read has seen.
+pub(super) fn qualify(
+    mut result: CheckResult,
+    history: &RecordedHistory,
+    (invariant, options): (Invariant, &Options),
+    unread: Option<String>,
+) -> CheckResult {
+    let [read, update] = invariant.functions();
+    let invoked = |function| history.operations().iter().filter(move |it| it.function() == function);
+    let succeeded = |function| invoked(function).filter(|it| it.outcome() == Outcome::Ok);
+    // Jepsen accepts tests of a counter that never read, and of a bank that never transfer.
+    let omitted = match invariant {
+        Invariant::Counter if succeeded(update).next().is_some() => Some(read),
+        Invariant::Bank if unread.is_none() && succeeded(read).next().is_some() => Some(update),
+        _ => None,
+    };
+    if let Some(function) = omitted.filter(|&function| invoked(function).next().is_none()) {
+        if result.validity() == Validity::Valid {
+            result
+                .notes
+                .push(format!("The history has no `{function}`, so it shows little. As in Jepsen, it is valid."));
+        }
+        return result;
+    }
+    let missing = match invariant {
+        _ if unread.is_some() => unread,
+        Invariant::UniqueIds => succeeded(read).nth(1).is_none().then(|| "Only one `generate` succeeded".to_owned()),
+        Invariant::LongFork => {
+            let mut values = succeeded(read).flat_map(|read| durability::steps(read.output(), true));
+            values.all(|(_, value)| value.is_nil()).then(|| "No `read` saw any write".to_owned())
+        }
+        Invariant::Bank => {
+            let reads: Vec<_> = succeeded(read).collect();
+            unseen_transfers(&reads, succeeded(update), options).map(str::to_owned)
+        }
+        Invariant::Set | Invariant::SetFull | Invariant::Counter => {
+            let mut observations = Observations::default();
+            for seen in succeeded(read).map(Operation::output) {
+                observations.read(seen.items().map_or(seen.as_int() == Some(0), |items| items.len() == 0));
+            }
+            if succeeded(update).next().is_some() {
+                observations.update();
+            }
+            return observations.qualify(result, history, "`add`");
+        }
+    };
+    evidence::qualify(result, history, missing)
+}
+
+/// Returns the reason why the reads of a bank do not show that a transfer keeps the total.
+fn unseen_transfers<'a>(
+    reads: &[&Operation],
+    transfers: impl Iterator<Item = &'a Operation>,
+    options: &Options,
+) -> Option<&'static str> {
+    if reads.iter().any(|read| read.output() != reads[0].output()) {
+        return None;
+    }
+    let last = transfers.filter_map(Operation::completed).max();
+    match last.zip(reads.first()) {
+        None => Some("No `transfer` succeeded"),
+        Some((last, first)) if first.invoked() < last => Some("No `read` saw the acknowledged transfers"),
+        Some(_) => options.total.is_none().then_some("No `read` precedes the transfers, and no total is given"),
+    }
+}

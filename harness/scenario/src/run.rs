@@ -1,0 +1,335 @@
+//! The clients' side of one run: its phases, its requests and its history. It has no I/O and no clock.
+//!
+//! A tool injects the faults and calls [`Session::end_faults`]. It then calls [`Session::next_phase`] and
+//! [`Session::pass`] in turn, until the run is over. All the while, each client calls [`Session::invoke`] and
+//! [`Session::complete`].
+
+mod failure;
+#[cfg(test)]
+mod tests;
+
+pub use failure::{Failure, Rule};
+
+use crate::{Request, Rng, Workload};
+use proofmark_history::durability::{Objects, Updates};
+use proofmark_history::{HistoryBuilder, Operation, Outcome, Place, RecordedHistory, Value};
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+/// The state that the clients of a run share.
+pub struct Session<W: ?Sized> {
+    workload: Box<W>,
+    history: HistoryBuilder,
+    phase: Phase,
+    /// The time since the start of the phase.
+    elapsed: Duration,
+    settings: Settings,
+    clients: Vec<Client>,
+    /// The progress of each function that has been invoked.
+    functions: BTreeMap<Function, Progress>,
+    /// The updates that the final reads must have, if the workload allows stale reads.
+    updates: Option<Updates>,
+}
+
+/// The phases of a run, in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Phase {
+    /// The clients make requests while faults begin and end.
+    Faults,
+    /// The workload continues until each client and each function has succeeded.
+    Recovery,
+    /// The open operations complete. The tool must end each by a timeout.
+    Draining,
+    /// The servers can converge.
+    Quiet,
+    /// Each client repeats each final request until it succeeds, and has all acknowledged updates.
+    Final,
+    /// The history is complete.
+    Over,
+}
+
+/// The treatment of a workload's final reads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FinalReads {
+    /// They are like any other operation.
+    Unmarked,
+    /// They are marked at once, since the checker allows no stale read.
+    Fresh,
+    /// One that lacks an update of these objects is repeated. The last attempt is marked.
+    Lagging(Objects),
+}
+
+/// The settings of the phases without faults.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Settings {
+    /// The time for which the last faults may still have effects. It extends the recovery.
+    pub aftermath: Duration,
+    /// The limit of the recovery and of each final request, and the time for which a final read may lack updates.
+    pub recovery: Duration,
+    /// The length of the quiet phase.
+    pub quiet: Duration,
+    /// Whether some clients may never succeed again, as with a lock that is not fair.
+    pub allows_starvation: bool,
+}
+
+#[derive(Default)]
+struct Client {
+    /// Jepsen's process number, which changes after an unknown outcome.
+    process: usize,
+    open: Option<Open>,
+    progress: Progress,
+    final_requests: VecDeque<Request>,
+    /// The time of its last successful final request.
+    answered_at: Duration,
+    /// The time between the last two attempts of a final read that lacked updates, and the time of the next.
+    backoff: Duration,
+    repeats_at: Duration,
+}
+
+/// The requests that must work again after the faults. A system that only reads has not recovered, so transactions that
+/// write count apart from the others.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Function {
+    name: &'static str,
+    is_writing_transaction: bool,
+}
+
+/// An operation that has been invoked, with its phase and its time in that phase.
+#[derive(Clone, Copy)]
+struct Open {
+    operation: usize,
+    function: Function,
+    phase: Phase,
+    invoked_at: Duration,
+}
+
+#[derive(Default)]
+struct Progress {
+    has_ever_succeeded: bool,
+    /// Whether an operation has succeeded that was invoked after the faults.
+    has_recovered: bool,
+    /// The last error since the faults.
+    last_error: Option<String>,
+}
+
+impl<W: Workload + ?Sized> Session<W> {
+    /// Returns a run in its first phase.
+    pub fn new(workload: Box<W>, clients: usize) -> Self {
+        Self {
+            workload,
+            history: HistoryBuilder::new(),
+            phase: Phase::Faults,
+            elapsed: Duration::ZERO,
+            settings: Settings::default(),
+            clients: (0..clients).map(|process| Client { process, ..Client::default() }).collect(),
+            functions: BTreeMap::new(),
+            updates: None,
+        }
+    }
+
+    /// Returns the current phase.
+    pub fn phase(&self) -> Phase {
+        self.phase
+    }
+
+    /// Returns the workload.
+    pub fn workload(&self) -> &W {
+        &self.workload
+    }
+
+    /// Returns the operations so far.
+    pub fn operations(&self) -> &[Operation] {
+        self.history.operations()
+    }
+
+    /// Returns whether any operation has succeeded.
+    pub fn has_worked(&self) -> bool {
+        self.clients.iter().any(|client| client.progress.has_ever_succeeded)
+    }
+
+    /// Returns whether a client waits for the system to catch up with the acknowledged updates.
+    pub fn is_lagging(&self) -> bool {
+        self.clients.iter().any(|client| !client.backoff.is_zero())
+    }
+
+    /// Records the next operation of an idle client, and returns it with its request. Returns `None` if the client has
+    /// nothing to do now.
+    pub fn invoke(&mut self, index: usize, rng: &mut Rng, at: Place) -> Option<(usize, Request)> {
+        let client = &mut self.clients[index];
+        let request = match self.phase {
+            Phase::Faults | Phase::Recovery => self.workload.generate(index, rng),
+            Phase::Final if client.repeats_at <= self.elapsed => client.final_requests.front()?.clone(),
+            Phase::Draining | Phase::Quiet | Phase::Final | Phase::Over => return None,
+        };
+        let process = (client.process as u64).cast_signed();
+        let operation = self.history.invoke(process, request.function, request.value.clone(), at);
+        self.history.set_key(operation, request.key.clone());
+        let function = Function::of(&request);
+        self.functions.entry(function).or_default();
+        client.open = Some(Open { operation, function, phase: self.phase, invoked_at: self.elapsed });
+        Some((operation, request))
+    }
+
+    /// Records the completion of a client's operation.
+    ///
+    /// # Panics
+    /// If the client has none.
+    pub fn complete(&mut self, index: usize, (outcome, value): (Outcome, Value), error: Option<&str>, at: Place) {
+        let count = self.clients.len();
+        let client = &mut self.clients[index];
+        let open = client.open.take().expect("a client completes the operation that it has invoked");
+        self.workload.observe(index, outcome, &value);
+        self.history.complete(open.operation, outcome, value, at);
+        if outcome == Outcome::Info {
+            client.process += count;
+        }
+        for progress in [&mut client.progress, self.functions.entry(open.function).or_default()] {
+            progress.has_ever_succeeded |= outcome == Outcome::Ok;
+            match (open.phase, outcome) {
+                (Phase::Faults, _) => {}
+                (_, Outcome::Ok) => progress.has_recovered = true,
+                _ => progress.last_error = Some(error.unwrap_or(outcome.name()).to_owned()),
+            }
+        }
+        if open.phase == Phase::Final && outcome == Outcome::Ok {
+            self.accept_or_repeat(index, open);
+        }
+    }
+
+    /// Records that an idle client was replaced after a known outcome. Its successor knows nothing of its locks.
+    pub fn replace(&mut self, index: usize) {
+        self.workload.observe(index, Outcome::Info, &Value::NIL);
+        self.clients[index].process += self.clients.len();
+    }
+
+    /// Records an error of a client outside of any operation, such as a refused connection.
+    pub fn note_error(&mut self, index: usize, error: String) {
+        self.clients[index].progress.last_error = Some(error);
+    }
+
+    /// Begins the recovery.
+    pub fn end_faults(&mut self, settings: Settings) {
+        self.settings = settings;
+        self.enter(Phase::Recovery);
+    }
+
+    /// Lets time pass.
+    pub fn pass(&mut self, time: Duration) {
+        self.elapsed += time;
+    }
+
+    /// Begins and returns the next phase, if the current one has ended.
+    ///
+    /// # Errors
+    /// If a client or a function has not recovered in time.
+    pub fn next_phase(&mut self) -> Result<Option<Phase>, Failure> {
+        let next = match self.phase {
+            Phase::Faults | Phase::Over => None,
+            Phase::Recovery => self.has_recovered()?.then_some(Phase::Draining),
+            Phase::Draining => self.clients.iter().all(|client| client.open.is_none()).then_some(Phase::Quiet),
+            Phase::Quiet => (self.elapsed >= self.settings.quiet).then_some(Phase::Final),
+            Phase::Final => self.has_read_everything()?.then_some(Phase::Over),
+        };
+        Ok(next.inspect(|&phase| self.enter(phase)))
+    }
+
+    /// Ends the run in any phase.
+    pub fn stop(&mut self) {
+        self.enter(Phase::Over);
+    }
+
+    /// Ends the run, and returns its history.
+    pub fn take_history(&mut self) -> RecordedHistory {
+        self.stop();
+        std::mem::take(&mut self.history).finish()
+    }
+
+    fn enter(&mut self, phase: Phase) {
+        (self.phase, self.elapsed) = (phase, Duration::ZERO);
+        if phase == Phase::Final {
+            let requests = VecDeque::from(self.workload.final_requests());
+            self.clients.iter_mut().for_each(|client| client.final_requests.clone_from(&requests));
+            if let FinalReads::Lagging(objects) = self.workload.final_reads() {
+                self.updates = Some(Updates::of(objects, self.operations()));
+            }
+        }
+    }
+
+    /// Marks a successful final request, unless it lacks an update that a lagging replica may still receive.
+    fn accept_or_repeat(&mut self, index: usize, open: Open) {
+        let (limit, read) = (self.settings.recovery, &self.history.operations()[open.operation]);
+        let client = &mut self.clients[index];
+        client.answered_at = self.elapsed;
+        if let Some(updates) = &mut self.updates {
+            updates.observe(read);
+        }
+        if open.invoked_at < limit && self.updates.as_ref().is_some_and(|updates| updates.are_lacking_from(read)) {
+            client.backoff = (2 * client.backoff).clamp(limit / SHORTEST_BACKOFF, limit / LONGEST_BACKOFF);
+            client.repeats_at = limit.min(self.elapsed + client.backoff);
+        } else {
+            client.backoff = Duration::ZERO;
+            client.final_requests.pop_front();
+            if self.workload.final_reads() != FinalReads::Unmarked {
+                self.history.mark_final(open.operation);
+            }
+        }
+    }
+
+    /// At the limit, a function that was not tried is excused. If clients may starve, one that has recovered is enough,
+    /// but the recovery gives a second client time for its first success.
+    fn has_recovered(&self) -> Result<bool, Failure> {
+        let is_late = self.elapsed >= self.settings.aftermath + self.settings.recovery;
+        let clients = || self.clients.iter().map(|client| &client.progress);
+        let is_excused = self.settings.allows_starvation
+            && clients().any(|progress| progress.has_recovered)
+            && (is_late || clients().filter(|progress| progress.has_ever_succeeded).count() > 1);
+        let client = clients().enumerate().find(|(_, progress)| !progress.has_recovered && !is_excused);
+        let mut functions = self.functions.iter().filter(|(_, progress)| !progress.has_recovered);
+        if !is_late {
+            return Ok(client.is_none() && functions.next().is_none());
+        }
+        if let Some((index, progress)) = client {
+            return Err(self.overdue(&format!("Each request of client-{index}"), progress, self.has_worked()));
+        }
+        match functions.find(|(_, progress)| progress.last_error.is_some()) {
+            Some((Function { name, is_writing_transaction }, progress)) => {
+                let which = if *is_writing_transaction { " that writes" } else { "" };
+                Err(self.overdue(&format!("Each `{name}`{which}"), progress, progress.has_ever_succeeded))
+            }
+            None => Ok(true),
+        }
+    }
+
+    fn has_read_everything(&self) -> Result<bool, Failure> {
+        for (index, client) in self.clients.iter().enumerate() {
+            let is_late = self.elapsed >= client.answered_at.max(client.repeats_at) + self.settings.recovery;
+            if let Some(request) = client.final_requests.front().filter(|_| is_late) {
+                let what = format!("The final `{}` of client-{index}", request.function);
+                return Err(self.overdue(&what, &client.progress, true));
+            }
+        }
+        Ok(self.clients.iter().all(|client| client.final_requests.is_empty()))
+    }
+
+    fn overdue(&self, what: &str, progress: &Progress, has_worked: bool) -> Failure {
+        let limit = match self.settings.recovery.as_millis() {
+            ms if ms.is_multiple_of(1_000) => format!("{} s", ms / 1_000),
+            ms => format!("{ms} ms"),
+        };
+        let cause = progress.last_error.as_ref().map_or("No answer came.".into(), |it| format!("The last error: {it}"));
+        let text = format!("{what} failed for {limit} without faults. {cause}");
+        Failure::new(Rule::Recovery { has_worked }, text)
+    }
+}
+
+impl Function {
+    fn of(request: &Request) -> Self {
+        let writes = |step: &Value| step.as_tuple().is_some_and(|[function, _, _]| function.as_text() != Some("r"));
+        let has_write = request.value.as_mixed_list().is_some_and(|steps| steps.iter().any(writes));
+        Self { name: request.function, is_writing_transaction: request.function == "txn" && has_write }
+    }
+}
+
+/// The time between two attempts of a final read lies between the limit of the recovery divided by these numbers.
+const SHORTEST_BACKOFF: u32 = 256;
+const LONGEST_BACKOFF: u32 = 8;

@@ -1,0 +1,158 @@
+//! Runs every workload, at every level, against systems that are broken in simple ways.
+//!
+//! The expected verdicts are the table in the manual, which also explains each pair that passes.
+
+use super::database::{Database, is_update};
+use crate::run::{Phase, Rule, Session, Settings};
+use crate::workload::Selection;
+use crate::{Request, Rng};
+use proofmark_history::transactions::Consistency;
+use proofmark_history::{Limits, Outcome, Place, Validity, Value};
+use std::collections::VecDeque;
+use std::fmt::Write as _;
+use std::time::Duration;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Flaw {
+    None,
+    /// It answers `ok` without a value.
+    DoesNothing,
+    /// It answers `ok` with the value of the request.
+    Echoes,
+    /// It restarts several times, and forgets everything.
+    Forgets,
+    /// It acknowledges one update in five without keeping it.
+    Drops,
+    /// It applies one update in five twice.
+    Repeats,
+    /// It answers reads from a replica that is a little behind.
+    Lags,
+    /// It answers reads from a replica that stops in the middle of the run.
+    Freezes,
+    /// Every update fails.
+    Fails,
+}
+
+struct System {
+    flaw: Flaw,
+    empty: Database,
+    database: Database,
+    replica: Database,
+    /// The updates that the replica lacks, each with its time.
+    backlog: VecDeque<(u64, Request)>,
+    rng: Rng,
+}
+
+impl System {
+    fn execute(&mut self, now: u64, request: &Request) -> Option<Value> {
+        while let Some((_, update)) = self.backlog.pop_front_if(|(time, _)| *time + LAG <= now) {
+            self.replica.execute(&update);
+        }
+        match (self.flaw, is_update(request)) {
+            (Flaw::DoesNothing, _) => return Some(Value::NIL),
+            (Flaw::Echoes, _) => return Some(request.value.clone()),
+            (Flaw::Fails, true) => return None,
+            (Flaw::Lags | Flaw::Freezes, false) => return self.replica.execute(request),
+            (Flaw::Drops, true) if self.rng.one_in(5) => return self.database.clone().execute(request),
+            (Flaw::Repeats, true) if self.rng.one_in(5) => {
+                return self.database.execute(request).inspect(|_| drop(self.database.execute(request)));
+            }
+            (Flaw::Freezes, true) if now >= FAULTS / 2 => {}
+            (_, true) => self.backlog.push_back((now, request.clone())),
+            (_, false) => {}
+        }
+        self.database.execute(request)
+    }
+}
+
+/// Runs a workload with three clients that take turns, and returns the verdict as the manual writes it.
+fn verdict(selection: &Selection, flaw: Flaw, seed: u64) -> &'static str {
+    let (mut session, mut rng) = (Session::new(selection.build(), CLIENTS), Rng::of(seed, &[]));
+    let empty = Database::new(selection.name());
+    let (database, replica) = (empty.clone(), empty.clone());
+    let mut system = System { flaw, empty, database, replica, backlog: VecDeque::new(), rng: Rng::of(seed, &[1]) };
+    let mut stalled = None;
+    for now in 0.. {
+        if flaw == Flaw::Forgets && now <= FAULTS && now % (FAULTS / 6) == 0 {
+            system.database = system.empty.clone();
+        }
+        if now == FAULTS {
+            // The final reads come before the lagging replica has caught up.
+            session.end_faults(Settings { recovery: Duration::from_millis(8 * LAG), ..Settings::default() });
+        }
+        let client = now as usize % CLIENTS;
+        if let Some((_, request)) = session.invoke(client, &mut rng, Place::UNKNOWN) {
+            let answer =
+                system.execute(now, &request).map_or((Outcome::Fail, Value::NIL), |value| (Outcome::Ok, value));
+            session.complete(client, answer, None, Place::UNKNOWN);
+        }
+        session.pass(Duration::from_millis(1));
+        stalled = session.next_phase().err();
+        if stalled.is_some() || session.phase() == Phase::Over {
+            break;
+        }
+    }
+    let history = session.take_history();
+    match (session.workload().check(&history, &Limits::default()), stalled.map(|failure| failure.rule)) {
+        (Err(_), _) => "error",
+        (Ok(result), _) if result.validity() == Validity::Violated => "violated",
+        (_, Some(Rule::Recovery { has_worked: false })) => "vacuous",
+        (_, Some(_)) => "stuck",
+        (Ok(result), None) if result.is_vacuous() => "vacuous",
+        (Ok(result), None) if result.validity() == Validity::Undecided => "incomplete",
+        (Ok(_), None) => "**ok**",
+    }
+}
+
+/// Returns each workload at each of its levels, with its name in the table.
+fn rows() -> Vec<(String, Selection)> {
+    let mut rows = Vec::new();
+    for &name in Selection::NAMES {
+        let selection = Selection::new(name).unwrap();
+        let with = |option, value, label: &str| {
+            let mut selection = selection.clone();
+            selection.set(option, value).unwrap();
+            (format!("`{name}`, {label}"), selection)
+        };
+        if selection.options().contains(&"consistency") {
+            rows.extend(Consistency::ALL.map(|level| with("consistency", level.name(), level.name())));
+        } else {
+            rows.push((format!("`{name}`"), selection.clone()));
+            rows.extend(selection.options().iter().map(|option| with(option, "true", option)));
+        }
+    }
+    rows
+}
+
+#[test]
+fn a_correct_system_passes_every_workload() {
+    for (name, selection) in rows() {
+        assert_eq!([0, 1, 2].map(|seed| verdict(&selection, Flaw::None, seed)), ["**ok**"; 3], "{name}");
+    }
+}
+
+#[test]
+fn broken_systems_get_the_verdicts_that_the_manual_states() {
+    let mut table = format!("| Workload | {} |\n", FLAWS.map(|flaw| format!("{flaw:?}")).join(" | "));
+    table = table.replace("DoesNothing", "Does nothing") + &"| --- ".repeat(1 + FLAWS.len()) + "|\n";
+    for (name, selection) in rows() {
+        writeln!(table, "| {name} | {} |", FLAWS.map(|flaw| verdict(&selection, flaw, 0)).join(" | ")).unwrap();
+    }
+    let manual = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/workloads.md"));
+    assert!(manual.unwrap().contains(&format!("\n{table}\n")), "the manual has another table than this:\n{table}");
+}
+
+const FLAWS: [Flaw; 8] = [
+    Flaw::DoesNothing,
+    Flaw::Echoes,
+    Flaw::Forgets,
+    Flaw::Drops,
+    Flaw::Repeats,
+    Flaw::Lags,
+    Flaw::Freezes,
+    Flaw::Fails,
+];
+const CLIENTS: usize = 3;
+/// The length of the phase with faults, and the delay of the replica. Each millisecond has one request.
+const FAULTS: u64 = 900;
+const LAG: u64 = 40;
