@@ -54,6 +54,21 @@ fn each_workload_accepts_a_serial_database_and_rejects_a_split_one() {
 }
 
 #[test]
+fn the_final_requests_notice_lost_writes() {
+    for name in ["register", "cas-register", "multi-register", "kv", "queue", "set", "counter", "list-append"] {
+        let (mut selection, mut database) = (Selection::new(name).unwrap(), Database::new(name));
+        assert_eq!(selection.set("consistency", "strict-serializable").is_ok(), name == "list-append");
+        let lossy = |number, request: &Request| {
+            if number == REQUESTS {
+                database = Database::new(name);
+            }
+            database.execute(request)
+        };
+        assert_eq!(serial_run(&selection, lossy).0, Validity::Violated, "{name}");
+    }
+}
+
+#[test]
 fn an_option_allows_overdrafts() {
     let (mut selection, mut database) = (Selection::new("bank").unwrap(), Database::new("bank"));
     assert_eq!(
