@@ -1,5 +1,6 @@
 //! The command line of proofmark for its own models, its key-value store and its consistent hashing.
 
+use proofmark_harness::cli::{self, Added};
 use std::process::ExitCode;
 
 // Not in the library: a program can have only one allocator, and those that use the library choose their own.
@@ -11,8 +12,9 @@ fn main() -> ExitCode {
     if let Some(code) = proofmark_mapping_kv::run_if_child() {
         return code;
     }
-    let commands = [proofmark_kv::commands(), proofmark_ring_cli::commands()].concat();
-    proofmark_harness::cli::main_with(proofmark::registry, &commands, run_added_command)
+    let added = Added::new(proofmark_ring_cli::commands());
+    let added = added.group("Commands for running the store", proofmark_kv::commands());
+    cli::main_with_groups(proofmark::registry, &added, run_added_command)
 }
 
 /// Runs the command that the first argument names, which is not one of the harness.

@@ -23,7 +23,11 @@ fn run(directory: &Path, arguments: &str, code: i32) -> String {
 fn added_commands_are_documented_and_have_only_their_own_options() {
     let here = tempdir().unwrap();
     let output = |arguments| run(here.path(), arguments, 0);
-    assert!(output("--help").contains("\n  serve "));
+    let help = output("--help");
+    for group in ["checking:\n  verify ", "running the store:\n  serve ", "Other commands:\n  bench "] {
+        assert!(help.contains(group), "{help}");
+    }
+    assert_eq!(["\n  check ", "\n  kv ", "\n  ring "].map(|command| help.matches(command).count()), [1; 3]);
     assert!(output("completions zsh").contains("--peers"));
     assert!(!output("serve --help").contains("--junit"));
     let page = output("man");

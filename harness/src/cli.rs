@@ -22,7 +22,6 @@ mod list;
 mod mutants;
 mod output;
 mod pages;
-
 mod pin;
 mod replay;
 mod services;
@@ -34,6 +33,10 @@ pub(crate) mod trace;
 mod tuning;
 mod verify;
 mod watch;
+
+// Only our own program has groups of commands.
+#[doc(hidden)]
+pub use added::Added;
 
 use args::{Cli, Command};
 use clap::FromArgMatches;
@@ -62,14 +65,14 @@ type CommandResult = Result<u8, Failure>;
 
 /// Runs the command line of this process for the models of `registry`.
 pub fn main(registry: Registry) -> ExitCode {
-    run_process(registry, &[], &std::env::args_os().collect::<Vec<_>>())
+    run_process(registry, &Added::default(), &std::env::args_os().collect::<Vec<_>>())
 }
 
 /// Runs one command line instead of that of this process. The first argument is the name of the program.
 ///
 /// The checks of concurrent code start this executable again with arguments, which it must pass to [`main`].
 pub fn main_with_arguments(registry: Registry, arguments: &[&str]) -> ExitCode {
-    run_process(registry, &[], &arguments.iter().map(OsString::from).collect::<Vec<_>>())
+    run_process(registry, &Added::default(), &arguments.iter().map(OsString::from).collect::<Vec<_>>())
 }
 
 /// Runs the command line like [`main`], with additional commands in the help, the completions and the man page.
@@ -81,18 +84,28 @@ pub fn main_with(
     commands: &[clap::Command],
     run_command: impl FnOnce() -> ExitCode,
 ) -> ExitCode {
+    main_with_groups(registry, &Added::new(commands.to_vec()), run_command)
+}
+
+/// Runs the command line like [`main_with`], with headings for the added commands in the help.
+#[doc(hidden)]
+pub fn main_with_groups(
+    registry: impl FnOnce() -> Registry,
+    added: &Added,
+    run_command: impl FnOnce() -> ExitCode,
+) -> ExitCode {
     // A helper of `faults` is started for each process of a test, and needs no registry.
     #[cfg(feature = "faults")]
     if let Some(code) = proofmark_faults::run_if_helper() {
         return code;
     }
-    if std::env::args_os().nth(1).is_some_and(|first| added::is_named(commands, first)) {
+    if std::env::args_os().nth(1).is_some_and(|first| added.contains(first)) {
         return run_command();
     }
-    run_process(registry(), commands, &std::env::args_os().collect::<Vec<_>>())
+    run_process(registry(), added, &std::env::args_os().collect::<Vec<_>>())
 }
 
-fn run_process(registry: Registry, added: &[clap::Command], arguments: &[OsString]) -> ExitCode {
+fn run_process(registry: Registry, added: &Added, arguments: &[OsString]) -> ExitCode {
     #[cfg(feature = "faults")]
     if let Some(code) = proofmark_faults::run_if_helper() {
         return code;
@@ -109,16 +122,16 @@ fn run_process(registry: Registry, added: &[clap::Command], arguments: &[OsStrin
     ExitCode::from(code)
 }
 
-fn run(registry: &Arc<Registry>, added: &[clap::Command], arguments: &[OsString]) -> u8 {
+fn run(registry: &Arc<Registry>, added: &Added, arguments: &[OsString]) -> u8 {
     if cases::is_child(arguments) {
         let ended = registry.validate().map_err(Failure::from).and_then(|()| cases::run_here(registry, arguments));
         return ended.unwrap_or_else(|failure| report_failure(&failure));
     }
     let program = arguments.first().and_then(|path| Path::new(path).file_stem());
     let program = program.map_or_else(|| "proofmark".to_owned(), |name| name.to_string_lossy().into_owned());
-    let mut parser = added::command_line(&program, added);
+    let mut parser = added.parser(&program);
     let parsed = parser.try_get_matches_from_mut(arguments).and_then(|matches| match matches.subcommand_name() {
-        Some(name) if added::is_named(added, name) => {
+        Some(name) if added.contains(name) => {
             Err(parser.error(ErrorKind::ArgumentConflict, format!("`{name}` must be the first argument")))
         }
         _ => Cli::from_arg_matches(&matches),
@@ -144,7 +157,7 @@ fn run(registry: &Arc<Registry>, added: &[clap::Command], arguments: &[OsString]
     session.ended(code)
 }
 
-fn execute(session: &mut Session<'_>, command: Option<Command>, added: &[clap::Command]) -> CommandResult {
+fn execute(session: &mut Session<'_>, command: Option<Command>, added: &Added) -> CommandResult {
     // `history` uses nothing from the registry, which may even be empty.
     if !matches!(command, Some(Command::History(_))) {
         session.registry.validate()?;

@@ -23,12 +23,12 @@ impl CommandLine {
             text
         };
         let whole = help(&["--help"]);
-        let codes = section(&whole, "Exit codes:").filter_map(|line| line.split_whitespace().next()?.parse().ok());
+        let codes = sections(&whole, "exit codes").filter_map(|line| line.split_whitespace().next()?.parse().ok());
         let mut commands = BTreeMap::new();
         let mut open = vec![(Vec::new(), whole.clone())];
         while let Some((words, text)) = open.pop() {
             // A longer indent continues the line above.
-            let names = section(&text, "Commands:").filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+            let names = sections(&text, "commands").filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
             for name in names.filter(|name| !["", "help"].contains(name)) {
                 let words = [words.clone(), vec![name.to_owned()]].concat();
                 let text = help(&words.iter().map(String::as_str).chain(["--help"]).collect::<Vec<_>>());
@@ -61,9 +61,11 @@ impl CommandLine {
     }
 }
 
-/// The lines below a heading, up to an empty line that is followed by another heading.
-fn section<'a>(text: &'a str, heading: &str) -> impl Iterator<Item = &'a str> {
-    text.lines().skip_while(move |line| *line != heading).skip(1).take_while(|line| line.starts_with(' '))
+/// The indented lines below each heading that contains these words, in any letter case.
+fn sections<'a>(text: &'a str, words: &str) -> impl Iterator<Item = &'a str> {
+    let is_wanted = move |heading: &str| heading.ends_with(':') && heading.to_lowercase().contains(words);
+    let wanted = text.split("\n\n").filter(move |section| section.lines().next().is_some_and(is_wanted));
+    wanted.flat_map(|section| section.lines().skip(1).take_while(|line| line.starts_with(' ')))
 }
 
 /// The options in a help text, each with its possible values.

@@ -145,7 +145,8 @@ pub(super) struct Conform {
     #[arg(long, value_name = "LINK", value_enum, value_delimiter = ',', ignore_case = true)]
     pub(super) link: Vec<LinkArg>,
     /// Number of simulated runs for L2 and L5
-    #[arg(long, value_name = "N", default_value_t = 200, conflicts_with = "seed", value_parser = clap::value_parser!(u64).range(1..=1_000_000_000))]
+    #[arg(long, visible_aliases = ["runs", "walks"], value_name = "N", default_value_t = 200, conflicts_with = "seed")]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=1_000_000_000))]
     pub(super) seeds: u64,
     /// Choose the simulated runs by coverage; systems that are linked by whole states keep their seeds
     #[arg(long, conflicts_with_all = ["seed", "trace"])]
@@ -489,6 +490,23 @@ Exit codes:
 #[cfg(test)]
 mod tests {
     use super::{Cli, Command, LinkArg, Parser};
+
+    #[test]
+    fn seeds_runs_and_walks_are_one_option() {
+        let mut commands = vec!["conform --all", "check --all --simulate"];
+        if cfg!(all(feature = "faults", unix)) {
+            commands.push("faults test.toml");
+        }
+        for command in commands {
+            let parse = |option: &str| {
+                let line = format!("proofmark {command} {option}");
+                format!("{:?}", Cli::try_parse_from(line.split_whitespace()).unwrap())
+            };
+            assert_ne!(parse("--seeds 7"), parse(""));
+            assert_eq!(parse("--runs 7"), parse("--seeds 7"));
+            assert_eq!(parse("--walks 7"), parse("--seeds 7"));
+        }
+    }
 
     #[test]
     fn links_have_names_and_numbers_in_any_case() {

@@ -27,10 +27,11 @@ pub(super) struct Faults {
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
     set: Vec<(String, String)>,
     /// Seed of the first run's plan and requests (default: a random one)
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "S")]
     seed: Option<u64>,
     /// Number of runs, each with the next seed or the same --plan; they end at the first violation
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, visible_aliases = ["seeds", "walks"], value_name = "N", default_value_t = 1)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..))]
     runs: u64,
     /// Length of the phase with faults, such as 90s or 1h30m
     #[arg(long, value_name = "DUR", value_parser = parse_positive_duration)]

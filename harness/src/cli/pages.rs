@@ -1,22 +1,22 @@
 //! `completions` and `man`: written by the same definition that parses the command line.
 
-use super::added::command_line;
+use super::added::Added;
 use super::session::Session;
 use super::{CommandResult, Failure, exit};
 use clap::Command;
 
-pub(super) fn completions(session: &mut Session<'_>, shell: clap_complete::Shell, added: &[Command]) -> CommandResult {
+pub(super) fn completions(session: &mut Session<'_>, shell: clap_complete::Shell, added: &Added) -> CommandResult {
     session.refuse_outputs("completions")?;
     let mut text = Vec::new();
-    clap_complete::generate(shell, &mut command_line(&session.program, added), session.program.clone(), &mut text);
+    clap_complete::generate(shell, &mut added.command_line(&session.program), session.program.clone(), &mut text);
     session.out.text(String::from_utf8_lossy(&text));
     Ok(exit::OK)
 }
 
 /// One page with every command: `proofmark man | man -l -`.
-pub(super) fn man(session: &mut Session<'_>, added: &[Command]) -> CommandResult {
+pub(super) fn man(session: &mut Session<'_>, added: &Added) -> CommandResult {
     session.refuse_outputs("man")?;
-    let mut command = command_line(&session.program, added);
+    let mut command = added.command_line(&session.program);
     command.build();
     let mut page = Vec::new();
     let written = clap_mangen::Man::new(command.clone()).render(&mut page).and_then(|()| sections(&command, &mut page));

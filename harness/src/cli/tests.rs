@@ -147,7 +147,7 @@ fn no_name_ends_the_search_of_stateright() {
 
 fn ends(registry: impl Into<Arc<Registry>>, arguments: &[&str]) -> u8 {
     let arguments: Vec<_> = std::iter::once("toy").chain(arguments.iter().copied()).map(OsString::from).collect();
-    run(&registry.into(), &[], &arguments)
+    run(&registry.into(), &Added::default(), &arguments)
 }
 
 #[test]
