@@ -13,7 +13,7 @@ use std::process::Command;
 
 const NAME: &str = "own-crate";
 
-/// The user's additions to the example: a property that fails, so that there is a counterexample, and the command line.
+/// The user's additions to the example: a property that fails, a model with a boundary, and the command line.
 const ADDED: &str = r#"
 /// The same model with a claim that fails.
 struct Hopeful(TwoPhaseSys);
@@ -39,9 +39,38 @@ impl Model for Hopeful {
     }
 }
 
+/// Counts for ever, and is checked up to 2.
+struct Bounded;
+
+impl Model for Bounded {
+    type State = u8;
+    type Action = ();
+
+    fn init_states(&self) -> Vec<u8> {
+        vec![0]
+    }
+
+    fn actions(&self, _: &u8, actions: &mut Vec<()>) {
+        actions.push(());
+    }
+
+    fn next_state(&self, count: &u8, _: ()) -> Option<u8> {
+        Some(count + 1)
+    }
+
+    fn within_boundary(&self, count: &u8) -> bool {
+        *count < 3
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::<Self>::always("small", |_, count| *count < 3)]
+    }
+}
+
 fn main() -> std::process::ExitCode {
     let registry = proofmark_harness::registry::Registry::new()
         .plain("2pc", "Stateright's example of two-phase commit", || TwoPhaseSys { rms: 0..3 })
+        .plain("bounded", "A counter with a boundary", || Bounded)
         .plain("hopeful", "The same, with a claim that fails", || Hopeful(TwoPhaseSys { rms: 0..3 }));
     proofmark_harness::cli::main(registry)
 }
@@ -54,6 +83,12 @@ fn a_crate_of_ones_own_gets_the_command_line() {
     let (code, found) = own.json(&["check", "2pc", "--format", "json"]);
     assert_eq!((code, &found["verdict"]), (0, &"ok".into()), "{found}");
     assert_eq!((&found["distinct"], &found["generated"]), (&288.into(), &1146.into()), "{found}");
+
+    let reservation = "1 step leaves the model's boundary; nothing beyond it was checked";
+    let (code, told) = own.run(&["check", "bounded", "--quiet"]);
+    assert!(code == 0 && told.contains(reservation), "{code}: {told}");
+    let (_, found) = own.json(&["check", "bounded", "--format", "json"]);
+    assert_eq!(found["reservations"], Value::from([reservation]), "{found}");
 
     let (code, found) = own.json(&["check", "hopeful", "--format", "json"]);
     assert_eq!((code, &found["verdict"]), (12, &"violated".into()), "{found}");

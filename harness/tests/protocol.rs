@@ -3,6 +3,7 @@
 // The project is a program of its own, and each bug compiles its link again.
 #![allow(unreachable_pub, clippy::duplicate_mod)]
 
+use proofmark_harness::cli::main_with_arguments;
 use proofmark_harness::links::{Link, Plan};
 use proofmark_harness::node::{Never, NodeId};
 use proofmark_harness::registry::Registry;
@@ -11,6 +12,7 @@ use proofmark_harness::testing::{check, conform_protocol};
 use proofmark_harness::vocabulary::{ConstantError, Constants};
 use stateright::{Model, Property};
 use std::panic::catch_unwind;
+use std::process::ExitCode;
 use unchanged::link::PrimaryBackup;
 use unchanged::model::{Action, Design, State};
 use unchanged::replica::{BACKUP, Message, PRIMARY, Replica, Request};
@@ -287,6 +289,14 @@ fn a_reply_to_several_requests_is_refused_with_advice() {
 #[test]
 fn client_histories_are_optional() {
     conform_protocol::<Unnumbered<false>>();
+}
+
+#[test]
+fn a_link_that_the_system_lacks_is_refused() {
+    for systems in ["unnumbered", "--all"] {
+        let registry = Registry::new().protocol::<Unnumbered<false>>();
+        assert_eq!(main_with_arguments(registry, &["toy", "conform", systems, "--link", "L5"]), ExitCode::from(2));
+    }
 }
 
 #[test]
