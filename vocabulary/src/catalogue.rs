@@ -46,6 +46,18 @@ pub struct Bound {
     pub counts: Option<Counts>,
 }
 
+/// A row in a table of bounds, which [`Bound::from_rows`] turns into a [`Bound`].
+#[derive(Clone, Copy, Debug)]
+pub struct BoundRow {
+    name: &'static str,
+    about: &'static str,
+    set: &'static str,
+    properties: PropertySet,
+    expected: &'static [&'static str],
+    is_deep: bool,
+    counts: Option<Counts>,
+}
+
 /// The properties of a model that a bound checks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PropertySet {
@@ -76,6 +88,21 @@ pub struct Counts {
 }
 
 /// A bug, planted on purpose, and the property that must notice it.
+///
+/// ```
+/// use proofmark_vocabulary::Mutant;
+///
+/// #[derive(Clone, Copy)]
+/// enum Bug {
+///     VotesTwice,
+/// }
+///
+/// const MUTANT: Mutant<Bug> = Mutant::new("votes-twice", Bug::VotesTwice)
+///     .killed_by("election safety")
+///     .at("two-terms")
+///     .lesson("two votes of one server elect two leaders");
+/// assert_eq!((MUTANT.property, MUTANT.bound), ("election safety", "two-terms"));
+/// ```
 #[derive(Clone, Copy, Debug)]
 pub struct Mutant<B> {
     /// The name; a real bug bears the slug of its entry in the list of bugs.
@@ -91,6 +118,31 @@ pub struct Mutant<B> {
 }
 
 impl Bound {
+    /// Returns a bound for each row. `defaults` has the constants that a row does not set, in the syntax of
+    /// [`BoundRow::set`]. A bound lists its constants in the order in which they are first named.
+    ///
+    /// ```
+    /// use proofmark_vocabulary::{Bound, BoundRow, Constant, Counts, Domain, Profile};
+    ///
+    /// const BOUNDS: &[BoundRow] = &[
+    ///     BoundRow::new("ci").counts(Counts { generated: 9, distinct: 5, depth: 3 }).about("no crash"),
+    ///     BoundRow::new("deep").set("crashes=2").skip(&["termination"]).about("two crashes"),
+    /// ];
+    ///
+    /// let constant = |name| Constant { name, domain: Domain::Integer(0, 5), about: "" };
+    /// let bounds = Bound::from_rows(&["crashes", "servers"].map(constant), "servers=3 crashes=0", BOUNDS);
+    /// assert_eq!(bounds[0].constants, [("servers", 3_i64.into()), ("crashes", 0_i64.into())]);
+    /// assert_eq!(bounds[1].constants, [("servers", 3_i64.into()), ("crashes", 2_i64.into())]);
+    /// assert_eq!(bounds[1].profile, Profile::Deep);
+    /// assert!(!bounds[1].properties.includes("termination"));
+    /// ```
+    ///
+    /// # Panics
+    /// If a constant is not declared, has no value, or has a value outside its domain.
+    pub fn from_rows(declared: &[Constant], defaults: &str, rows: &[BoundRow]) -> Vec<Self> {
+        rows.iter().map(|row| row.bound(declared, &[], &format!("{defaults} {}", row.set))).collect()
+    }
+
     /// Returns bounds that check all properties. A row has the name, the description, the constants in the syntax of
     /// `--set`, and the [`Counts`]. Constants are those of the first row unless they are named; there, they have the
     /// first value of their domain. A name that begins with `deep` selects that profile.
@@ -115,17 +167,96 @@ impl Bound {
             Domain::Boolean => (constant.name, false.into()),
         };
         let start: Vec<_> = declared.iter().map(first).collect();
-        let bound = |&(name, about, set, [generated, distinct, depth]): &(&'static str, _, &str, [u64; 3])| {
-            let set = rows[0].2.split_whitespace().chain(set.split_whitespace());
-            let chosen = Constants::choose(declared, &start, set.map(|one| one.split_once('=').unwrap_or((one, ""))));
-            let chosen = chosen.unwrap_or_else(|error| panic!("bound `{name}`: {error}"));
-            let mut constants: Vec<_> = chosen.iter().map(|(name, value)| (name, value.clone())).collect();
-            constants.sort_by_key(|(name, _)| declared.iter().position(|constant| constant.name == *name));
-            let profile = if name.starts_with("deep") { Profile::Deep } else { Profile::Ci };
-            let counts = Some(Counts { generated, distinct, depth });
-            Self { name, about, profile, constants, properties: PropertySet::All, expected: &[], counts }
+        let bound = |&(name, about, set, [generated, distinct, depth]): &(_, _, &str, [u64; 3])| {
+            let row = BoundRow::new(name).counts(Counts { generated, distinct, depth }).about(about);
+            row.bound(declared, &start, &format!("{} {set}", rows[0].2))
         };
         rows.iter().map(bound).collect()
+    }
+}
+
+impl BoundRow {
+    /// Returns a row with the default constants, at which all properties must hold. A name that begins with `deep`
+    /// selects that profile.
+    pub const fn new(name: &'static str) -> Self {
+        Self { name, about: "", set: "", properties: PropertySet::All, expected: &[], is_deep: false, counts: None }
+    }
+
+    /// Sets the constants that differ from the defaults, such as `"servers=5 crashes=1"`.
+    #[must_use]
+    pub const fn set(self, set: &'static str) -> Self {
+        Self { set, ..self }
+    }
+
+    /// Names the properties that are not checked.
+    #[must_use]
+    pub const fn skip(self, properties: &'static [&'static str]) -> Self {
+        Self { properties: PropertySet::AllBut(properties), ..self }
+    }
+
+    /// Names the properties that must fail.
+    #[must_use]
+    pub const fn expect_failures(self, expected: &'static [&'static str]) -> Self {
+        Self { expected, ..self }
+    }
+
+    /// Selects the profile `deep`, whatever the name.
+    #[must_use]
+    pub const fn deep(self) -> Self {
+        Self { is_deep: true, ..self }
+    }
+
+    /// Records the result of an exhaustive search.
+    #[must_use]
+    pub const fn counts(self, counts: Counts) -> Self {
+        Self { counts: Some(counts), ..self }
+    }
+
+    /// States the purpose of the bound, in one sentence.
+    #[must_use]
+    pub const fn about(self, about: &'static str) -> Self {
+        Self { about, ..self }
+    }
+
+    /// Returns the bound whose constants are `start` with the assignments of `set`. A later assignment wins.
+    fn bound(&self, declared: &[Constant], start: &[(&'static str, Value)], set: &str) -> Bound {
+        let Self { name, about, properties, expected, counts, .. } = *self;
+        let assignments = set.split_whitespace().map(|text| text.split_once('=').unwrap_or((text, "")));
+        let chosen = Constants::choose(declared, start, assignments.clone());
+        let chosen = chosen.unwrap_or_else(|error| panic!("bound `{name}`: {error}"));
+
+        let order: Vec<&str> = start.iter().map(|(name, _)| *name).chain(assignments.map(|(name, _)| name)).collect();
+        let mut constants: Vec<_> = chosen.iter().map(|(name, value)| (name, value.clone())).collect();
+        constants.sort_by_key(|(name, _)| order.iter().position(|other| other == name));
+
+        let profile = if self.is_deep || name.starts_with("deep") { Profile::Deep } else { Profile::Ci };
+        Bound { name, about, profile, constants, properties, expected, counts }
+    }
+}
+
+impl<B: Copy> Mutant<B> {
+    /// Returns a mutant at the bound `ci`. Complete it with [`killed_by`](Self::killed_by), without which it cannot be
+    /// killed, and with [`lesson`](Self::lesson()).
+    pub const fn new(name: &'static str, bug: B) -> Self {
+        Self { name, bug, bound: "ci", property: "", lesson: "" }
+    }
+
+    /// Names the property that must fail.
+    #[must_use]
+    pub const fn killed_by(self, property: &'static str) -> Self {
+        Self { property, ..self }
+    }
+
+    /// Names the smallest bound that shows the bug, if that is not `ci`.
+    #[must_use]
+    pub const fn at(self, bound: &'static str) -> Self {
+        Self { bound, ..self }
+    }
+
+    /// Describes the bug in one sentence, with the source of a real one.
+    #[must_use]
+    pub const fn lesson(self, lesson: &'static str) -> Self {
+        Self { lesson, ..self }
     }
 }
 

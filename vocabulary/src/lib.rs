@@ -24,7 +24,7 @@ mod value;
 
 pub use adapted::Adapted;
 pub use bits::BitSet;
-pub use catalogue::{Bound, Catalogued, Counts, Mutant, Profile, PropertySet};
+pub use catalogue::{Bound, BoundRow, Catalogued, Counts, Mutant, Profile, PropertySet};
 pub use constants::{Constant, ConstantError, Constants, Domain};
 pub use describe::{Checkable, Describe, Plain};
 pub use fairness::{ActionFairness, ClassIds};

@@ -53,6 +53,32 @@ pub struct CodeMutant<B: 'static> {
     pub lesson: &'static str,
 }
 
+impl<B: Copy> CodeMutant<B> {
+    /// Returns a mutant at the bound `ci`, which every link must miss. Complete it with [`killed_by`](Self::killed_by)
+    /// and [`lesson`](Self::lesson()).
+    pub const fn new(name: &'static str, bug: B) -> Self {
+        Self { name, bug, bound: "ci", expected: &[], lesson: "" }
+    }
+
+    /// Names the links that must report the bug, each with its evidence.
+    #[must_use]
+    pub const fn killed_by(self, expected: &'static [(Link, &'static str)]) -> Self {
+        Self { expected, ..self }
+    }
+
+    /// Names the smallest bound at which L1 shows the bug, if that is not `ci`.
+    #[must_use]
+    pub const fn at(self, bound: &'static str) -> Self {
+        Self { bound, ..self }
+    }
+
+    /// Describes the bug in one sentence, with the source of a real one.
+    #[must_use]
+    pub const fn lesson(self, lesson: &'static str) -> Self {
+        Self { lesson, ..self }
+    }
+}
+
 /// Returns the bug of the mutant of that name.
 ///
 /// # Errors
