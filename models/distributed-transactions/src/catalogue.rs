@@ -30,7 +30,7 @@ impl Catalogued for Transactions {
     }
 
     fn bounds() -> Vec<Bound> {
-        bounds::all()
+        Bound::from_rows(&Self::constants(), bounds::DEFAULTS, bounds::BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {

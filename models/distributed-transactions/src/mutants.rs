@@ -42,177 +42,111 @@ const ABORT_VALIDITY: &str = "AC3 abort validity";
 const LATE: &str = "late messages are harmless";
 const DOWN: &str = "who is down does nothing";
 
-/// A mutant that drops a guard.
-const fn drops(
-    name: &'static str,
-    guard: Guard,
-    bound: &'static str,
-    property: &'static str,
-    lesson: &'static str,
-) -> Mutant<Bug> {
-    Mutant { name, bug: Bug::Drop(guard), bound, property, lesson }
-}
-
 pub(super) const MUTANTS: &[Mutant<Bug>] = &[
-    Mutant {
-        name: "2pc-coordinator-crash-blocks",
-        bug: Bug::LooksAfterItsOwn,
-        bound: "replicated",
-        property: super::properties::NON_BLOCKING,
-        lesson: "who takes over looks after what the one before has begun (atomix/atomix#360)",
-    },
-    Mutant {
-        name: "2pc-commit-twice-two-ts",
-        bug: Bug::ForgottenCommit,
-        bound: "shared-locks",
-        property: "a commit is carried out once",
-        lesson: "a request that is sent again meets the record of the commit (tikv/tikv#10600)",
-    },
-    Mutant {
-        name: "2pc-rollback-leaves-locks",
-        bug: Bug::RollbackLeavesLocks,
-        bound: "ci",
-        property: "an ended transaction holds no lock",
-        lesson: "a rollback lets go of every lock, also of what was prepared (tikv/client-rust#547)",
-    },
-    Mutant {
-        name: "2pc-rollback-record-collapsed",
-        bug: Bug::CollapsedRecord,
-        bound: "shared-locks",
-        property: AGREEMENT,
-        lesson: "a key keeps the record of every rollback, not of the last one (tikv/tikv#7364)",
-    },
-    Mutant {
-        name: "takes-over-off-the-log",
-        bug: Bug::TakesOverOffTheLog,
-        bound: "suspicion",
-        property: AGREEMENT,
-        lesson: "who presumes abort has first made sure that nobody else can still commit",
-    },
-    Mutant {
-        name: "untold-is-aborted",
-        bug: Bug::UntoldIsAborted,
-        bound: "ci",
-        property: AGREEMENT,
-        lesson: "a commit is what the log says, whoever was told",
-    },
-    Mutant {
-        name: "recovery-forgets-locks",
-        bug: Bug::RecoveryForgetsLocks,
-        bound: "ci",
-        property: "locks held while in doubt",
-        lesson: "what is prepared is locked again before anybody else is served",
-    },
-    Mutant {
-        name: "outcome-ignored-after-restart",
-        bug: Bug::OutcomeIgnoredAfterRestart,
-        bound: "ci",
-        property: "AC5 termination",
-        lesson: "a participant that restarts in doubt still takes the outcome",
-    },
-    Mutant {
-        name: "lost-connection-reported-as-abort",
-        bug: Bug::LostConnectionIsAbort,
-        bound: "ci",
-        property: NEVER_COMMITS,
-        lesson: "a connection that breaks leaves the outcome unknown (CorfuDB/CorfuDB#974)",
-    },
-    Mutant {
-        name: "timeout-reported-as-abort",
-        bug: Bug::TimeoutIsAbort,
-        bound: "ci",
-        property: NEVER_COMMITS,
-        lesson: "a participant that does not answer may have committed",
-    },
-    Mutant {
-        name: "reported-before-the-log",
-        bug: Bug::ReportsBeforeTheLog,
-        bound: "ci",
-        property: NEVER_ABORTS,
-        lesson: "a commit is durable before the application is told of it",
-    },
-    Mutant {
-        name: "commit-unreported",
-        bug: Bug::CommitUnreported,
-        bound: "ci",
-        property: ANSWERED,
-        lesson: "the application waits for the outcome as the participants do",
-    },
-    drops("drop-not-begun", Guard::NotBegun, "ci", AGREEMENT, "a transaction's votes are not those of its next try"),
-    drops("drop-leads", Guard::Leads, "ci", ABORT_VALIDITY, "who does not lead decides nothing"),
-    drops("drop-open", Guard::Open, "ci", AGREEMENT, "what is decided is not decided again"),
-    drops("drop-every-vote-yes", Guard::EveryVoteYes, "ci", COMMIT_VALIDITY, "a commit needs every vote"),
-    drops(
-        "drop-place-free",
-        Guard::PlaceFree,
-        "suspicion",
-        AGREEMENT,
-        "a leader whose place on the log is taken leads no more, and decides nothing",
-    ),
-    drops("drop-no-sent", Guard::NoSent, "ci", ABORT_VALIDITY, "silence is no refusal, but for a timeout"),
-    drops(
-        "drop-commit-on-record",
-        Guard::CommitOnRecord,
-        "ci",
-        COMMIT_VALIDITY,
-        "a commit is durable before it is told",
-    ),
-    drops(
-        "drop-every-commit-acknowledged",
-        Guard::EveryCommitAcknowledged,
-        "ci",
-        "log forgets safely",
-        "who forgets too early answers that nothing was committed",
-    ),
-    drops(
-        "drop-inquiry-sent",
-        Guard::InquirySent,
-        "ci",
-        ABORT_VALIDITY,
-        "abort is presumed for whoever is in doubt, not announced",
-    ),
-    drops(
-        "drop-nothing-on-record",
-        Guard::NothingOnRecord,
-        "ci",
-        AGREEMENT,
-        "what is committed and not forgotten is not presumed to be aborted",
-    ),
-    drops("drop-not-open", Guard::NotOpen, "ci", AGREEMENT, "what is not decided is not aborted yet"),
-    drops(
-        "drop-of-the-past",
-        Guard::OfThePast,
-        "suspicion",
-        AGREEMENT,
-        "who was deposed presumes nothing of what began after it",
-    ),
-    drops(
-        "drop-prepare-sent",
-        Guard::PrepareSent,
-        "ci",
-        ABORT_VALIDITY,
-        "who prepares without being asked is in doubt about what nobody decides",
-    ),
-    drops("drop-one-phase-sent", Guard::OnePhaseSent, "ci", COMMIT_VALIDITY, "who is not alone does not decide alone"),
-    drops("drop-working", Guard::Working, "ci", STABILITY, "who has finished has no vote"),
-    drops(
-        "drop-key-free",
-        Guard::KeyFree,
-        "contention",
-        "locks held while in doubt",
-        "a key is one transaction's until its outcome is known",
-    ),
-    drops("drop-in-doubt", Guard::InDoubt, "ci", ABORT_VALIDITY, "who has not voted has nothing to ask about"),
-    drops("drop-commit-sent", Guard::CommitSent, "ci", COMMIT_VALIDITY, "to be prepared is not to be told"),
-    drops("drop-abort-sent", Guard::AbortSent, "ci", ABORT_VALIDITY, "who is in doubt waits, and blocks"),
-    drops("drop-not-read-only", Guard::NotReadOnly, "ci", LATE, "who has only read is through"),
-    drops(
-        "drop-not-committed",
-        Guard::NotCommitted,
-        "ci",
-        STABILITY,
-        "what the coordinator says once it has forgotten is for those that were never told to commit",
-    ),
-    drops("drop-up", Guard::Up, "ci", DOWN, "a crash stops everything"),
-    drops("drop-down", Guard::Down, "ci", DOWN, "who is up has nothing to recover from"),
+    Mutant::new("2pc-coordinator-crash-blocks", Bug::LooksAfterItsOwn)
+        .killed_by(super::properties::NON_BLOCKING)
+        .at("replicated")
+        .lesson("who takes over looks after what the one before has begun (atomix/atomix#360)"),
+    Mutant::new("2pc-commit-twice-two-ts", Bug::ForgottenCommit)
+        .killed_by("a commit is carried out once")
+        .at("shared-locks")
+        .lesson("a request that is sent again meets the record of the commit (tikv/tikv#10600)"),
+    Mutant::new("2pc-rollback-leaves-locks", Bug::RollbackLeavesLocks)
+        .killed_by("an ended transaction holds no lock")
+        .lesson("a rollback lets go of every lock, also of what was prepared (tikv/client-rust#547)"),
+    Mutant::new("2pc-rollback-record-collapsed", Bug::CollapsedRecord)
+        .killed_by(AGREEMENT)
+        .at("shared-locks")
+        .lesson("a key keeps the record of every rollback, not of the last one (tikv/tikv#7364)"),
+    Mutant::new("takes-over-off-the-log", Bug::TakesOverOffTheLog)
+        .killed_by(AGREEMENT)
+        .at("suspicion")
+        .lesson("who presumes abort has first made sure that nobody else can still commit"),
+    Mutant::new("untold-is-aborted", Bug::UntoldIsAborted)
+        .killed_by(AGREEMENT)
+        .lesson("a commit is what the log says, whoever was told"),
+    Mutant::new("recovery-forgets-locks", Bug::RecoveryForgetsLocks)
+        .killed_by("locks held while in doubt")
+        .lesson("what is prepared is locked again before anybody else is served"),
+    Mutant::new("outcome-ignored-after-restart", Bug::OutcomeIgnoredAfterRestart)
+        .killed_by("AC5 termination")
+        .lesson("a participant that restarts in doubt still takes the outcome"),
+    Mutant::new("lost-connection-reported-as-abort", Bug::LostConnectionIsAbort)
+        .killed_by(NEVER_COMMITS)
+        .lesson("a connection that breaks leaves the outcome unknown (CorfuDB/CorfuDB#974)"),
+    Mutant::new("timeout-reported-as-abort", Bug::TimeoutIsAbort)
+        .killed_by(NEVER_COMMITS)
+        .lesson("a participant that does not answer may have committed"),
+    Mutant::new("reported-before-the-log", Bug::ReportsBeforeTheLog)
+        .killed_by(NEVER_ABORTS)
+        .lesson("a commit is durable before the application is told of it"),
+    Mutant::new("commit-unreported", Bug::CommitUnreported)
+        .killed_by(ANSWERED)
+        .lesson("the application waits for the outcome as the participants do"),
+    Mutant::new("drop-not-begun", Bug::Drop(Guard::NotBegun))
+        .killed_by(AGREEMENT)
+        .lesson("a transaction's votes are not those of its next try"),
+    Mutant::new("drop-leads", Bug::Drop(Guard::Leads))
+        .killed_by(ABORT_VALIDITY)
+        .lesson("who does not lead decides nothing"),
+    Mutant::new("drop-open", Bug::Drop(Guard::Open))
+        .killed_by(AGREEMENT)
+        .lesson("what is decided is not decided again"),
+    Mutant::new("drop-every-vote-yes", Bug::Drop(Guard::EveryVoteYes))
+        .killed_by(COMMIT_VALIDITY)
+        .lesson("a commit needs every vote"),
+    Mutant::new("drop-place-free", Bug::Drop(Guard::PlaceFree))
+        .killed_by(AGREEMENT)
+        .at("suspicion")
+        .lesson("a leader whose place on the log is taken leads no more, and decides nothing"),
+    Mutant::new("drop-no-sent", Bug::Drop(Guard::NoSent))
+        .killed_by(ABORT_VALIDITY)
+        .lesson("silence is no refusal, but for a timeout"),
+    Mutant::new("drop-commit-on-record", Bug::Drop(Guard::CommitOnRecord))
+        .killed_by(COMMIT_VALIDITY)
+        .lesson("a commit is durable before it is told"),
+    Mutant::new("drop-every-commit-acknowledged", Bug::Drop(Guard::EveryCommitAcknowledged))
+        .killed_by("log forgets safely")
+        .lesson("who forgets too early answers that nothing was committed"),
+    Mutant::new("drop-inquiry-sent", Bug::Drop(Guard::InquirySent))
+        .killed_by(ABORT_VALIDITY)
+        .lesson("abort is presumed for whoever is in doubt, not announced"),
+    Mutant::new("drop-nothing-on-record", Bug::Drop(Guard::NothingOnRecord))
+        .killed_by(AGREEMENT)
+        .lesson("what is committed and not forgotten is not presumed to be aborted"),
+    Mutant::new("drop-not-open", Bug::Drop(Guard::NotOpen))
+        .killed_by(AGREEMENT)
+        .lesson("what is not decided is not aborted yet"),
+    Mutant::new("drop-of-the-past", Bug::Drop(Guard::OfThePast))
+        .killed_by(AGREEMENT)
+        .at("suspicion")
+        .lesson("who was deposed presumes nothing of what began after it"),
+    Mutant::new("drop-prepare-sent", Bug::Drop(Guard::PrepareSent))
+        .killed_by(ABORT_VALIDITY)
+        .lesson("who prepares without being asked is in doubt about what nobody decides"),
+    Mutant::new("drop-one-phase-sent", Bug::Drop(Guard::OnePhaseSent))
+        .killed_by(COMMIT_VALIDITY)
+        .lesson("who is not alone does not decide alone"),
+    Mutant::new("drop-working", Bug::Drop(Guard::Working)).killed_by(STABILITY).lesson("who has finished has no vote"),
+    Mutant::new("drop-key-free", Bug::Drop(Guard::KeyFree))
+        .killed_by("locks held while in doubt")
+        .at("contention")
+        .lesson("a key is one transaction's until its outcome is known"),
+    Mutant::new("drop-in-doubt", Bug::Drop(Guard::InDoubt))
+        .killed_by(ABORT_VALIDITY)
+        .lesson("who has not voted has nothing to ask about"),
+    Mutant::new("drop-commit-sent", Bug::Drop(Guard::CommitSent))
+        .killed_by(COMMIT_VALIDITY)
+        .lesson("to be prepared is not to be told"),
+    Mutant::new("drop-abort-sent", Bug::Drop(Guard::AbortSent))
+        .killed_by(ABORT_VALIDITY)
+        .lesson("who is in doubt waits, and blocks"),
+    Mutant::new("drop-not-read-only", Bug::Drop(Guard::NotReadOnly))
+        .killed_by(LATE)
+        .lesson("who has only read is through"),
+    Mutant::new("drop-not-committed", Bug::Drop(Guard::NotCommitted))
+        .killed_by(STABILITY)
+        .lesson("what the coordinator says once it has forgotten is for those that were never told to commit"),
+    Mutant::new("drop-up", Bug::Drop(Guard::Up)).killed_by(DOWN).lesson("a crash stops everything"),
+    Mutant::new("drop-down", Bug::Drop(Guard::Down)).killed_by(DOWN).lesson("who is up has nothing to recover from"),
 ];

@@ -4,9 +4,7 @@ use super::properties::{
     AT_RESOURCE, AT_SERVER, GRANT_TRUE, HARMLESS, HEARD, LIVENESS, NON_BLOCKING, SEQUENCERS_KEPT, STEPS_DOWN,
 };
 use super::{Failover, Guard};
-use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant, Profile, PropertySet,
-};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
 
 /// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,211 +37,146 @@ pub enum Bug {
     ResourceForgets,
 }
 
-const fn mutant(
-    (name, bug): (&'static str, Bug),
-    bound: &'static str,
-    property: &'static str,
-    lesson: &'static str,
-) -> Mutant<Bug> {
-    Mutant { name, bug, bound, property, lesson }
-}
-
 impl Catalogued for Failover {
     type Bug = Bug;
 
     const NAME: &'static str = "failover";
-    const ABOUT: &'static str = "Failover of a lock's master and of a transaction's coordinator on suspicion, right or \
-                                 wrong, over a replicated log (Burrows, Chubby, sections 2.4 and 2.9; Gray and Lamport, \
-                                 section 4): no wrong suspicion breaks either.";
+    const ABOUT: &'static str = "Failover of a lock's master and of a transaction's coordinator on suspicion, right \
+                                 or wrong, over a replicated log (Burrows, Chubby, sections 2.4 and 2.9; Gray and \
+                                 Lamport, section 4): no wrong suspicion breaks either.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        mutant(
-            ("lock-async-failover-loses-lock", Bug::AsyncFailover),
-            "lock",
-            AT_RESOURCE,
-            "a grant that the next master does not find is given twice (mike-marcacci/node-redlock#16)",
-        ),
-        mutant(
-            ("ignores-the-refusal", Bug::IgnoresTheRefusal),
-            "lock",
-            AT_RESOURCE,
-            "a deposed master that grants from memory grants what another has granted",
-        ),
-        mutant(
-            ("resumes-its-term", Bug::ResumesItsTerm),
-            "lock",
-            AT_SERVER,
-            "a master that restarts knows nothing, so it begins a term and reads the log",
-        ),
-        mutant(
-            ("release-names-no-holding", Bug::ReleaseNamesNoHolding),
-            "lock",
-            "only the owner releases",
-            "a late release must not end a later holding, though it is the same client's",
-        ),
-        mutant(
-            ("sequencer-from-memory", Bug::SequencerFromMemory),
-            "lock",
-            "sequencers grow between conflicting holdings",
-            "a new master that counts from nothing gives out a sequencer again",
-        ),
-        mutant(
-            ("tells-before-the-log", Bug::TellsBeforeTheLog),
-            "transaction",
-            "AC1 agreement",
-            "a decision that the next coordinator does not find it may decide otherwise",
-        ),
-        mutant(
-            ("presumes-abort", Bug::PresumesAbort),
-            "transaction",
-            "AC1 agreement",
-            "to know of no decision is not to know that there is none: read the log",
-        ),
-        mutant(
-            ("2pc-coordinator-crash-blocks", Bug::CoordinatorCrashBlocks),
-            "transaction",
-            NON_BLOCKING,
-            "whoever takes over also finishes what it did not begin (atomix/atomix#360)",
-        ),
-        mutant(
-            ("old-grant-repeated", Bug::OldGrantRepeated),
-            "lock",
-            GRANT_TRUE,
-            "a grant is told while it lasts, though the client would notice an old one",
-        ),
-        mutant(
-            ("refusal-ignored", Bug::RefusalIgnored),
-            "lock",
-            STEPS_DOWN,
-            "a master that is refused is none any more, and stops writing",
-        ),
-        mutant(
-            ("resource-forgets-sequencer", Bug::ResourceForgets),
-            "wrong",
-            SEQUENCERS_KEPT,
-            "a resource that forgets the last sequencer accepts a deposed holder again",
-        ),
-        mutant(
-            ("later-grant-ignored", Bug::LaterMasterIgnored),
-            "lock",
-            HEARD,
-            "a client takes its grant from whichever node is the master by then",
-        ),
-        mutant(
-            ("later-outcome-ignored", Bug::LaterMasterIgnored),
-            "transaction",
-            NON_BLOCKING,
-            "a participant takes the outcome from whichever node coordinates by then",
-        ),
-        mutant(
-            ("drop-master-suspected", Bug::Drop(Guard::MasterSuspected)),
-            "lock",
-            "only a suspected master is replaced",
-            "who takes over at will deposes for nothing",
-        ),
-        mutant(
-            ("drop-log-read", Bug::Drop(Guard::LogRead)),
-            "lock",
-            AT_SERVER,
-            "a new master that has not read the log grants what is held",
-        ),
-        mutant(("drop-lock-free", Bug::Drop(Guard::LockFree)), "lock", AT_SERVER, "this is what a lock is for"),
-        mutant(
-            ("drop-asked", Bug::Drop(Guard::Asked)),
-            "lock",
-            "only who waits is granted the lock",
-            "who does not wait does not know that it should give the lock back",
-        ),
-        mutant(
-            ("drop-given-back", Bug::Drop(Guard::GivenBack)),
-            "lock",
-            "only the owner releases",
-            "a holding ends when its client says so",
-        ),
-        mutant(
-            ("drop-holder-suspected", Bug::Drop(Guard::HolderSuspected)),
-            "lock",
-            "only a suspected holder loses the lock",
-            "nobody is robbed of the lock without a suspicion",
-        ),
-        mutant(
-            ("drop-every-vote-yes", Bug::Drop(Guard::EveryVoteYes)),
-            "transaction",
-            "AC3 commit validity",
-            "a commit needs every vote, whoever coordinates",
-        ),
-        mutant(
-            ("drop-refused-or-suspected", Bug::Drop(Guard::RefusedOrSuspected)),
-            "transaction",
-            "AC3 abort validity",
-            "an abort needs a reason",
-        ),
-        mutant(
-            ("drop-term-current", Bug::Drop(Guard::TermCurrent)),
-            "wrong",
-            HARMLESS,
-            "the log fences off a deposed master, which does not know that it is one",
-        ),
-        mutant(
-            ("drop-term-past", Bug::Drop(Guard::TermPast)),
-            "lock",
-            "only a deposed master is refused",
-            "a master that is refused steps down",
-        ),
-        mutant(
-            ("drop-grant-on-record", Bug::Drop(Guard::GrantOnRecord)),
-            "lock",
-            AT_SERVER,
-            "a master tells a grant when the log has it",
-        ),
-        mutant(
-            ("drop-decision-on-record", Bug::Drop(Guard::DecisionOnRecord)),
-            "transaction",
-            "AC3 commit validity",
-            "a coordinator tells a decision when the log has it",
-        ),
-        mutant(
-            ("drop-grant-told", Bug::Drop(Guard::GrantTold)),
-            "lock",
-            AT_SERVER,
-            "a client holds the lock when it was told so",
-        ),
-        mutant(
-            ("drop-new-to-client", Bug::Drop(Guard::NewToClient)),
-            "lock",
-            AT_SERVER,
-            "a late grant is of a holding that is over",
-        ),
-        mutant(
-            ("drop-sequencer-not-past", Bug::Drop(Guard::SequencerNotPast)),
-            "lock",
-            AT_RESOURCE,
-            "a client that was suspected wrongly does not know: the resource looks at the sequencer",
-        ),
-        mutant(
-            ("drop-working-to-prepare", Bug::Drop(Guard::WorkingToPrepare)),
-            "transaction",
-            "AC2 stability",
-            "who has finished has no vote",
-        ),
-        mutant(
-            ("drop-working-to-abort", Bug::Drop(Guard::WorkingToAbort)),
-            "transaction",
-            "AC2 stability",
-            "who has committed cannot refuse any more",
-        ),
-        mutant(
-            ("drop-outcome-told", Bug::Drop(Guard::OutcomeTold)),
-            "transaction",
-            "AC3 commit validity",
-            "who is in doubt waits for a coordinator",
-        ),
-        mutant(("drop-up", Bug::Drop(Guard::Up)), "lock", "who is down does nothing", "a crash stops everything"),
-        mutant(
-            ("drop-down", Bug::Drop(Guard::Down)),
-            "lock",
-            "who is down does nothing",
-            "who is up has nothing to recover from",
-        ),
+        Mutant::new("lock-async-failover-loses-lock", Bug::AsyncFailover)
+            .killed_by(AT_RESOURCE)
+            .at("lock")
+            .lesson("a grant that the next master does not find is given twice (mike-marcacci/node-redlock#16)"),
+        Mutant::new("ignores-the-refusal", Bug::IgnoresTheRefusal)
+            .killed_by(AT_RESOURCE)
+            .at("lock")
+            .lesson("a deposed master that grants from memory grants what another has granted"),
+        Mutant::new("resumes-its-term", Bug::ResumesItsTerm)
+            .killed_by(AT_SERVER)
+            .at("lock")
+            .lesson("a master that restarts knows nothing, so it begins a term and reads the log"),
+        Mutant::new("release-names-no-holding", Bug::ReleaseNamesNoHolding)
+            .killed_by("only the owner releases")
+            .at("lock")
+            .lesson("a late release must not end a later holding, though it is the same client's"),
+        Mutant::new("sequencer-from-memory", Bug::SequencerFromMemory)
+            .killed_by("sequencers grow between conflicting holdings")
+            .at("lock")
+            .lesson("a new master that counts from nothing gives out a sequencer again"),
+        Mutant::new("tells-before-the-log", Bug::TellsBeforeTheLog)
+            .killed_by("AC1 agreement")
+            .at("transaction")
+            .lesson("a decision that the next coordinator does not find it may decide otherwise"),
+        Mutant::new("presumes-abort", Bug::PresumesAbort)
+            .killed_by("AC1 agreement")
+            .at("transaction")
+            .lesson("to know of no decision is not to know that there is none: read the log"),
+        Mutant::new("2pc-coordinator-crash-blocks", Bug::CoordinatorCrashBlocks)
+            .killed_by(NON_BLOCKING)
+            .at("transaction")
+            .lesson("whoever takes over also finishes what it did not begin (atomix/atomix#360)"),
+        Mutant::new("old-grant-repeated", Bug::OldGrantRepeated)
+            .killed_by(GRANT_TRUE)
+            .at("lock")
+            .lesson("a grant is told while it lasts, though the client would notice an old one"),
+        Mutant::new("refusal-ignored", Bug::RefusalIgnored)
+            .killed_by(STEPS_DOWN)
+            .at("lock")
+            .lesson("a master that is refused is none any more, and stops writing"),
+        Mutant::new("resource-forgets-sequencer", Bug::ResourceForgets)
+            .killed_by(SEQUENCERS_KEPT)
+            .at("wrong")
+            .lesson("a resource that forgets the last sequencer accepts a deposed holder again"),
+        Mutant::new("later-grant-ignored", Bug::LaterMasterIgnored)
+            .killed_by(HEARD)
+            .at("lock")
+            .lesson("a client takes its grant from whichever node is the master by then"),
+        Mutant::new("later-outcome-ignored", Bug::LaterMasterIgnored)
+            .killed_by(NON_BLOCKING)
+            .at("transaction")
+            .lesson("a participant takes the outcome from whichever node coordinates by then"),
+        Mutant::new("drop-master-suspected", Bug::Drop(Guard::MasterSuspected))
+            .killed_by("only a suspected master is replaced")
+            .at("lock")
+            .lesson("who takes over at will deposes for nothing"),
+        Mutant::new("drop-log-read", Bug::Drop(Guard::LogRead))
+            .killed_by(AT_SERVER)
+            .at("lock")
+            .lesson("a new master that has not read the log grants what is held"),
+        Mutant::new("drop-lock-free", Bug::Drop(Guard::LockFree))
+            .killed_by(AT_SERVER)
+            .at("lock")
+            .lesson("this is what a lock is for"),
+        Mutant::new("drop-asked", Bug::Drop(Guard::Asked))
+            .killed_by("only who waits is granted the lock")
+            .at("lock")
+            .lesson("who does not wait does not know that it should give the lock back"),
+        Mutant::new("drop-given-back", Bug::Drop(Guard::GivenBack))
+            .killed_by("only the owner releases")
+            .at("lock")
+            .lesson("a holding ends when its client says so"),
+        Mutant::new("drop-holder-suspected", Bug::Drop(Guard::HolderSuspected))
+            .killed_by("only a suspected holder loses the lock")
+            .at("lock")
+            .lesson("nobody is robbed of the lock without a suspicion"),
+        Mutant::new("drop-every-vote-yes", Bug::Drop(Guard::EveryVoteYes))
+            .killed_by("AC3 commit validity")
+            .at("transaction")
+            .lesson("a commit needs every vote, whoever coordinates"),
+        Mutant::new("drop-refused-or-suspected", Bug::Drop(Guard::RefusedOrSuspected))
+            .killed_by("AC3 abort validity")
+            .at("transaction")
+            .lesson("an abort needs a reason"),
+        Mutant::new("drop-term-current", Bug::Drop(Guard::TermCurrent))
+            .killed_by(HARMLESS)
+            .at("wrong")
+            .lesson("the log fences off a deposed master, which does not know that it is one"),
+        Mutant::new("drop-term-past", Bug::Drop(Guard::TermPast))
+            .killed_by("only a deposed master is refused")
+            .at("lock")
+            .lesson("a master that is refused steps down"),
+        Mutant::new("drop-grant-on-record", Bug::Drop(Guard::GrantOnRecord))
+            .killed_by(AT_SERVER)
+            .at("lock")
+            .lesson("a master tells a grant when the log has it"),
+        Mutant::new("drop-decision-on-record", Bug::Drop(Guard::DecisionOnRecord))
+            .killed_by("AC3 commit validity")
+            .at("transaction")
+            .lesson("a coordinator tells a decision when the log has it"),
+        Mutant::new("drop-grant-told", Bug::Drop(Guard::GrantTold))
+            .killed_by(AT_SERVER)
+            .at("lock")
+            .lesson("a client holds the lock when it was told so"),
+        Mutant::new("drop-new-to-client", Bug::Drop(Guard::NewToClient))
+            .killed_by(AT_SERVER)
+            .at("lock")
+            .lesson("a late grant is of a holding that is over"),
+        Mutant::new("drop-sequencer-not-past", Bug::Drop(Guard::SequencerNotPast))
+            .killed_by(AT_RESOURCE)
+            .at("lock")
+            .lesson("a client that was suspected wrongly does not know: the resource looks at the sequencer"),
+        Mutant::new("drop-working-to-prepare", Bug::Drop(Guard::WorkingToPrepare))
+            .killed_by("AC2 stability")
+            .at("transaction")
+            .lesson("who has finished has no vote"),
+        Mutant::new("drop-working-to-abort", Bug::Drop(Guard::WorkingToAbort))
+            .killed_by("AC2 stability")
+            .at("transaction")
+            .lesson("who has committed cannot refuse any more"),
+        Mutant::new("drop-outcome-told", Bug::Drop(Guard::OutcomeTold))
+            .killed_by("AC3 commit validity")
+            .at("transaction")
+            .lesson("who is in doubt waits for a coordinator"),
+        Mutant::new("drop-up", Bug::Drop(Guard::Up))
+            .killed_by("who is down does nothing")
+            .at("lock")
+            .lesson("a crash stops everything"),
+        Mutant::new("drop-down", Bug::Drop(Guard::Down))
+            .killed_by("who is down does nothing")
+            .at("lock")
+            .lesson("who is up has nothing to recover from"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -259,45 +192,7 @@ impl Catalogued for Failover {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, budget: [i64; 6], properties, found: [u64; 3]| Bound {
-            name,
-            about,
-            profile: if name.starts_with("deep") { Profile::Deep } else { Profile::Ci },
-            constants: ["nodes", "clients", "participants", "requests", "wrong", "crashes"]
-                .into_iter()
-                .zip(budget)
-                .map(|(name, value)| (name, value.into()))
-                .collect(),
-            properties,
-            expected: if ["single", "restart"].contains(&name) { &[NON_BLOCKING] } else { &[] },
-            counts: Some(Counts { generated: found[0], distinct: found[1], depth: found[2] }),
-        };
-        let (all, safety) = (PropertySet::All, PropertySet::AllBut(LIVENESS));
-        vec![
-            bound(
-                "ci",
-                "a lock and a transaction, and a wrong suspicion",
-                [2, 1, 1, 1, 1, 0],
-                all,
-                [15_380, 3_607, 23],
-            ),
-            bound("crash", "the same, and any may crash", [2, 1, 1, 1, 1, 1], all, [483_401, 104_725, 31]),
-            bound("lock", "the lock of two clients", [2, 2, 0, 2, 1, 1], all, [355_833, 114_267, 33]),
-            bound("transaction", "a transaction of two", [2, 0, 2, 0, 2, 1], all, [146_852, 32_887, 21]),
-            bound("wrong", "every suspicion is wrong", [2, 2, 0, 2, 2, 0], all, [180_040, 58_056, 34]),
-            bound("three-nodes", "who takes over is not given", [3, 2, 0, 2, 1, 1], all, [1_126_449, 323_023, 33]),
-            bound("single", "nobody is there to take over", [1, 0, 2, 0, 0, 1], all, [1_366, 456, 12]),
-            bound("restart", "both nodes may crash", [2, 0, 2, 0, 1, 2], all, [260_359, 57_072, 23]),
-            bound("both", "lock and transaction side by side", [2, 2, 2, 1, 1, 1], safety, [5_328_148, 912_927, 33]),
-            bound(
-                "deep",
-                "three requests, two wrong suspicions",
-                [2, 2, 0, 3, 2, 1],
-                safety,
-                [50_463_927, 14_470_594, 49],
-            ),
-            bound("deep-both", "both, and two requests", [2, 2, 2, 2, 1, 1], safety, [60_445_110, 9_903_628, 41]),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -317,3 +212,57 @@ impl Catalogued for Failover {
         Ok(Self { nodes, clients, participants, requests, wrong, crashes, bug })
     }
 }
+
+const DEFAULTS: &str = "nodes=2 clients=0 participants=0 requests=0 wrong=0 crashes=0";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("clients=1 participants=1 requests=1 wrong=1")
+        .counts(Counts { generated: 15_380, distinct: 3_607, depth: 23 })
+        .about("a lock and a transaction, and a wrong suspicion"),
+    BoundRow::new("crash")
+        .set("clients=1 participants=1 requests=1 wrong=1 crashes=1")
+        .counts(Counts { generated: 483_401, distinct: 104_725, depth: 31 })
+        .about("the same, and any may crash"),
+    BoundRow::new("lock")
+        .set("clients=2 requests=2 wrong=1 crashes=1")
+        .counts(Counts { generated: 355_833, distinct: 114_267, depth: 33 })
+        .about("the lock of two clients"),
+    BoundRow::new("transaction")
+        .set("participants=2 wrong=2 crashes=1")
+        .counts(Counts { generated: 146_852, distinct: 32_887, depth: 21 })
+        .about("a transaction of two"),
+    BoundRow::new("wrong")
+        .set("clients=2 requests=2 wrong=2")
+        .counts(Counts { generated: 180_040, distinct: 58_056, depth: 34 })
+        .about("every suspicion is wrong"),
+    BoundRow::new("three-nodes")
+        .set("nodes=3 clients=2 requests=2 wrong=1 crashes=1")
+        .counts(Counts { generated: 1_126_449, distinct: 323_023, depth: 33 })
+        .about("who takes over is not given"),
+    BoundRow::new("single")
+        .set("nodes=1 participants=2 crashes=1")
+        .expect_failures(&[NON_BLOCKING])
+        .counts(Counts { generated: 1_366, distinct: 456, depth: 12 })
+        .about("nobody is there to take over"),
+    BoundRow::new("restart")
+        .set("participants=2 wrong=1 crashes=2")
+        .expect_failures(&[NON_BLOCKING])
+        .counts(Counts { generated: 260_359, distinct: 57_072, depth: 23 })
+        .about("both nodes may crash"),
+    BoundRow::new("both")
+        .set("clients=2 participants=2 requests=1 wrong=1 crashes=1")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 5_328_148, distinct: 912_927, depth: 33 })
+        .about("lock and transaction side by side"),
+    BoundRow::new("deep")
+        .set("clients=2 requests=3 wrong=2 crashes=1")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 50_463_927, distinct: 14_470_594, depth: 49 })
+        .about("three requests, two wrong suspicions"),
+    BoundRow::new("deep-both")
+        .set("clients=2 participants=2 requests=2 wrong=1 crashes=1")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 60_445_110, distinct: 9_903_628, depth: 41 })
+        .about("both, and two requests"),
+];

@@ -37,7 +37,7 @@ impl Catalogued for FailureDetector {
     }
 
     fn bounds() -> Vec<Bound> {
-        bounds::all()
+        Bound::from_rows(&Self::constants(), bounds::DEFAULTS, bounds::BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -74,7 +74,8 @@ impl Catalogued for FailureDetector {
             (m.reconnects && !m.removal, "`reconnects` is to whom one has removed, and needs `removal`"),
             (
                 !m.resurrection && m.restarts > 0 && !m.durable,
-                "without `resurrection` who has forgotten its incarnation can never come back: `restarts` needs `durable`",
+                "without `resurrection` who has forgotten its incarnation can never come back: `restarts` needs \
+                 `durable`",
             ),
         ];
         match needs.into_iter().find(|(wrong, _)| *wrong) {

@@ -41,132 +41,90 @@ pub enum Bug {
 }
 
 pub(super) const MUTANTS: &[Mutant<Bug>] = &[
-    mutant(
-        "swim-mass-restart-false-dead",
-        Bug::DeadNotTold,
-        "restart",
-        ACCURACY,
-        "who is held dead is told so when it says that it is alive, or it cannot refute (hashicorp/memberlist#311, fix proposed in #345)",
+    Mutant::new("swim-mass-restart-false-dead", Bug::DeadNotTold).killed_by(ACCURACY).at("restart").lesson(
+        "who is held dead is told so when it says that it is alive, or it cannot refute \
+             (hashicorp/memberlist#311, fix proposed in #345)",
     ),
-    mutant(
-        "swim-suspect-before-indirect",
-        Bug::SuspectsBeforeIndirect,
-        "ci",
-        AFTER_INDIRECT,
-        "one ping in vain says little: suspicion waits for the helpers (daos-stack/daos#10378)",
-    ),
-    mutant(
-        "asks-nobody",
-        Bug::AsksNobody,
-        "ci",
-        AFTER_INDIRECT,
-        "that no helper has answered says nothing if none was asked",
-    ),
-    mutant(
-        "swim-suspect-readds-removed",
-        Bug::SuspectAdds,
-        "rejoin",
-        LEAVES,
-        "a suspicion of somebody who has left is no news (atomix/atomix#962)",
-    ),
-    mutant(
-        "swim-suspicion-not-per-incarnation",
-        Bug::TimerOfMember,
-        "final",
-        ACCURACY,
-        "a suspicion is of an incarnation, and so is its timer (daos-stack/daos#18547)",
-    ),
-    mutant(
-        "refutes-in-place",
-        Bug::RefutesInPlace,
-        "ci",
-        ACCURACY,
-        "a refutation is of a later incarnation, or it is none",
-    ),
-    mutant(
-        "equal-alive-refutes",
-        Bug::EqualAlive,
-        "ci",
-        COMPLETENESS,
-        "only the node itself can refute: an old alive is no news",
-    ),
-    mutant(
-        "earlier-life-ignored",
-        Bug::EarlierLifeIgnored,
-        "two-restarts",
-        ALIVE_AGAIN,
-        "a node answers for incarnations that it has forgotten",
-    ),
-    mutant(
-        "death-of-any-incarnation",
-        Bug::DeathOfAny,
-        "restart-durable",
-        NEVER_LATER,
-        "a late death is of an earlier life",
-    ),
-    mutant("restarts-in-place", Bug::RestartsInPlace, "restart-durable", GROW, "a life is an incarnation of its own"),
-    mutant("accuser-raises", Bug::AccuserRaises, "ci", NOT_AHEAD, "only the node itself raises its incarnation"),
-    mutant(
-        "later-alive-ignored",
-        Bug::LaterAliveIgnored,
-        "ci",
-        AGREE,
-        "a later incarnation is news, also of a member that is held alive",
-    ),
-    mutant(
-        "death-ignored",
-        Bug::DeathIgnored,
-        "ci",
-        SPREADS,
-        "a node need not find out itself what another one has found out",
-    ),
-    mutant("drop-up", Bug::Drop(Guard::Up), "ci", DOWN, "a crash stops everything"),
-    mutant("drop-receiver-up", Bug::Drop(Guard::ReceiverUp), "ci", DOWN, "who is down hears nothing"),
-    mutant("drop-down", Bug::Drop(Guard::Down), "restart", LIFE_AFTER_CRASH, "who is up has nothing to begin again"),
-    mutant("drop-idle", Bug::Drop(Guard::Idle), "ci", ONE_PROBE, "a probe that is given up for the next finds nobody"),
-    mutant("drop-held-alive", Bug::Drop(Guard::HeldAlive), "ci", PROBES_ALIVE, "the dead are not probed"),
-    mutant(
-        "drop-target-up",
-        Bug::Drop(Guard::TargetUp),
-        "ci",
-        COMPLETENESS,
-        "who is down answers nobody, nor through helpers",
-    ),
-    mutant(
-        "drop-helpers-failed",
-        Bug::Drop(Guard::HelpersFailed),
-        "ci",
-        AFTER_INDIRECT,
-        "helpers that are not waited for help nobody",
-    ),
-    mutant(
-        "drop-suspected",
-        Bug::Drop(Guard::Suspected),
-        "ci",
-        CONFIRMED,
-        "nobody dies without a suspicion that it could have refuted",
-    ),
-    mutant("drop-dead", Bug::Drop(Guard::Dead), "rejoin", REMOVED, "only the dead leave"),
-    mutant("drop-told", Bug::Drop(Guard::Told), "rejoin", MEMBERS_TOLD, "who has left is told nothing"),
-    mutant("drop-later", Bug::Drop(Guard::Later), "ci", FINAL, "an alive that is old raises the dead"),
-    mutant("drop-member", Bug::Drop(Guard::Member), "reconnects", NEVER_LATER, "an accusation adds nobody"),
-    mutant(
-        "drop-not-older",
-        Bug::Drop(Guard::NotOlder),
-        "restart-durable",
-        NEVER_LATER,
-        "an accusation of an earlier incarnation has been refuted",
-    ),
-    mutant("drop-worse", Bug::Drop(Guard::Worse), "ci", FINAL, "a suspicion comes before a death, never after"),
-    mutant("drop-accused", Bug::Drop(Guard::Accused), "ci", EARNED, "who is not accused has nothing to refute"),
+    Mutant::new("swim-suspect-before-indirect", Bug::SuspectsBeforeIndirect)
+        .killed_by(AFTER_INDIRECT)
+        .lesson("one ping in vain says little: suspicion waits for the helpers (daos-stack/daos#10378)"),
+    Mutant::new("asks-nobody", Bug::AsksNobody)
+        .killed_by(AFTER_INDIRECT)
+        .lesson("that no helper has answered says nothing if none was asked"),
+    Mutant::new("swim-suspect-readds-removed", Bug::SuspectAdds)
+        .killed_by(LEAVES)
+        .at("rejoin")
+        .lesson("a suspicion of somebody who has left is no news (atomix/atomix#962)"),
+    Mutant::new("swim-suspicion-not-per-incarnation", Bug::TimerOfMember)
+        .killed_by(ACCURACY)
+        .at("final")
+        .lesson("a suspicion is of an incarnation, and so is its timer (daos-stack/daos#18547)"),
+    Mutant::new("refutes-in-place", Bug::RefutesInPlace)
+        .killed_by(ACCURACY)
+        .lesson("a refutation is of a later incarnation, or it is none"),
+    Mutant::new("equal-alive-refutes", Bug::EqualAlive)
+        .killed_by(COMPLETENESS)
+        .lesson("only the node itself can refute: an old alive is no news"),
+    Mutant::new("earlier-life-ignored", Bug::EarlierLifeIgnored)
+        .killed_by(ALIVE_AGAIN)
+        .at("two-restarts")
+        .lesson("a node answers for incarnations that it has forgotten"),
+    Mutant::new("death-of-any-incarnation", Bug::DeathOfAny)
+        .killed_by(NEVER_LATER)
+        .at("restart-durable")
+        .lesson("a late death is of an earlier life"),
+    Mutant::new("restarts-in-place", Bug::RestartsInPlace)
+        .killed_by(GROW)
+        .at("restart-durable")
+        .lesson("a life is an incarnation of its own"),
+    Mutant::new("accuser-raises", Bug::AccuserRaises)
+        .killed_by(NOT_AHEAD)
+        .lesson("only the node itself raises its incarnation"),
+    Mutant::new("later-alive-ignored", Bug::LaterAliveIgnored)
+        .killed_by(AGREE)
+        .lesson("a later incarnation is news, also of a member that is held alive"),
+    Mutant::new("death-ignored", Bug::DeathIgnored)
+        .killed_by(SPREADS)
+        .lesson("a node need not find out itself what another one has found out"),
+    Mutant::new("drop-up", Bug::Drop(Guard::Up)).killed_by(DOWN).lesson("a crash stops everything"),
+    Mutant::new("drop-receiver-up", Bug::Drop(Guard::ReceiverUp)).killed_by(DOWN).lesson("who is down hears nothing"),
+    Mutant::new("drop-down", Bug::Drop(Guard::Down))
+        .killed_by(LIFE_AFTER_CRASH)
+        .at("restart")
+        .lesson("who is up has nothing to begin again"),
+    Mutant::new("drop-idle", Bug::Drop(Guard::Idle))
+        .killed_by(ONE_PROBE)
+        .lesson("a probe that is given up for the next finds nobody"),
+    Mutant::new("drop-held-alive", Bug::Drop(Guard::HeldAlive))
+        .killed_by(PROBES_ALIVE)
+        .lesson("the dead are not probed"),
+    Mutant::new("drop-target-up", Bug::Drop(Guard::TargetUp))
+        .killed_by(COMPLETENESS)
+        .lesson("who is down answers nobody, nor through helpers"),
+    Mutant::new("drop-helpers-failed", Bug::Drop(Guard::HelpersFailed))
+        .killed_by(AFTER_INDIRECT)
+        .lesson("helpers that are not waited for help nobody"),
+    Mutant::new("drop-suspected", Bug::Drop(Guard::Suspected))
+        .killed_by(CONFIRMED)
+        .lesson("nobody dies without a suspicion that it could have refuted"),
+    Mutant::new("drop-dead", Bug::Drop(Guard::Dead)).killed_by(REMOVED).at("rejoin").lesson("only the dead leave"),
+    Mutant::new("drop-told", Bug::Drop(Guard::Told))
+        .killed_by(MEMBERS_TOLD)
+        .at("rejoin")
+        .lesson("who has left is told nothing"),
+    Mutant::new("drop-later", Bug::Drop(Guard::Later)).killed_by(FINAL).lesson("an alive that is old raises the dead"),
+    Mutant::new("drop-member", Bug::Drop(Guard::Member))
+        .killed_by(NEVER_LATER)
+        .at("reconnects")
+        .lesson("an accusation adds nobody"),
+    Mutant::new("drop-not-older", Bug::Drop(Guard::NotOlder))
+        .killed_by(NEVER_LATER)
+        .at("restart-durable")
+        .lesson("an accusation of an earlier incarnation has been refuted"),
+    Mutant::new("drop-worse", Bug::Drop(Guard::Worse))
+        .killed_by(FINAL)
+        .lesson("a suspicion comes before a death, never after"),
+    Mutant::new("drop-accused", Bug::Drop(Guard::Accused))
+        .killed_by(EARNED)
+        .lesson("who is not accused has nothing to refute"),
 ];
-
-const fn mutant(
-    name: &'static str,
-    bug: Bug,
-    bound: &'static str,
-    property: &'static str,
-    lesson: &'static str,
-) -> Mutant<Bug> {
-    Mutant { name, bug, bound, property, lesson }
-}

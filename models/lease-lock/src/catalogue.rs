@@ -51,7 +51,7 @@ impl Catalogued for LeaseLock {
     }
 
     fn bounds() -> Vec<Bound> {
-        bounds::all()
+        Bound::from_rows(&Self::constants(), bounds::DEFAULTS, bounds::BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {

@@ -118,7 +118,7 @@ impl Catalogued for LockService {
     }
 
     fn bounds() -> Vec<Bound> {
-        bounds::all()
+        Bound::from_rows(&Self::constants(), bounds::DEFAULTS, bounds::BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -164,7 +164,8 @@ impl LockService {
         let refusals = [
             (
                 self.lease == 0 && timed,
-                "`lease` 0 has no time: `lock-delay`, `opening` and `stalled` are false, `drift` is 0, `requests` unbounded",
+                "`lease` 0 has no time: `lock-delay`, `opening` and `stalled` are false, `drift` is 0, `requests` \
+                 unbounded",
             ),
             (
                 self.attempts == 0 && self.resource != Resource::None,
@@ -183,11 +184,13 @@ impl LockService {
             (self.endless_failovers && self.failovers > 0, "`endless-failovers` has no budget: `failovers` is 0"),
             (
                 self.commands > 0 && (self.endless_failovers || self.checkpoints),
-                "what happens without end fills any log: with `commands`, `endless-failovers` and `checkpoints` are false",
+                "what happens without end fills any log: with `commands`, `endless-failovers` and `checkpoints` are \
+                 false",
             ),
             (
                 self.checkpoints && self.duration() == 1,
-                "a lease of one tick is over before its first checkpoint: `checkpoints` takes a `lease` of 2 or a `drift`",
+                "a lease of one tick is over before its first checkpoint: `checkpoints` takes a `lease` of 2 or a \
+                 `drift`",
             ),
             (self.stalled && !self.fails_over(), "nobody is stalled before a failover: `failovers` is 1 or more"),
             (self.bounded && self.resource == Resource::None, "`requests` bounded is of a resource, and there is none"),

@@ -9,285 +9,197 @@ use super::{Bug, Guard};
 use proofmark_vocabulary::Mutant;
 
 pub(super) const MUTANTS: &[Mutant<Bug>] = &[
-    mutant(
-        "chubby-lock-delay",
-        Bug::FreesAtOnce,
-        "lock-delay",
-        AT_RESOURCE,
+    Mutant::new("chubby-lock-delay", Bug::FreesAtOnce).killed_by(AT_RESOURCE).at("lock-delay").lesson(
         "a request of a dead holder may be late, so the lock is not free at once (Burrows, OSDI 2006, section 2.4)",
     ),
-    mutant(
-        "consul-lock-partitioned-holder",
-        Bug::WaitsToBeTold,
-        "lock-delay",
-        AT_RESOURCE,
-        "who is cut off is told nothing, and stops by its own clock (hashicorp/consul#1843)",
+    Mutant::new("consul-lock-partitioned-holder", Bug::WaitsToBeTold)
+        .killed_by(AT_RESOURCE)
+        .at("lock-delay")
+        .lesson("who is cut off is told nothing, and stops by its own clock (hashicorp/consul#1843)"),
+    Mutant::new("etcd-old-leader-revokes-leases", Bug::ForwardsRevokes)
+        .killed_by(NO_EARLY_EXPIRY)
+        .at("failover")
+        .lesson(
+            "who was superseded knows nothing of renewals since, and its revokes are not the new one's \
+             (etcd-io/etcd#15247)",
+        ),
+    Mutant::new("zk-lock-missed-watch", Bug::MissesWatch)
+        .killed_by(WAITER_ENDS)
+        .at("watch")
+        .lesson("who is told before it sleeps must not sleep (apache/curator#1046)"),
+    Mutant::new("zk-lock-release-connloss", Bug::ForgetsOnLoss)
+        .killed_by(RELEASED_FREED)
+        .at("watch-faults")
+        .lesson("a release that may be lost is asked for until it is confirmed (apache/curator#1193)"),
+    Mutant::new("failover-forgets-sessions", Bug::FailoverForgetsSessions)
+        .killed_by(CRASHED_FREED)
+        .at("faults")
+        .lesson("a new master reads the sessions from the log, or nobody ends them"),
+    Mutant::new("failover-gives-no-lease", Bug::FailoverGivesNoLease)
+        .killed_by(NO_EARLY_EXPIRY)
+        .at("failover")
+        .lesson("the last master may have given a full lease in its last moment"),
+    Mutant::new("failover-forgets-lock-delay", Bug::FailoverForgetsDelay)
+        .killed_by(DELAY_KEPT)
+        .at("lock-delay")
+        .lesson("a new master does not know how long the lock-delay has lasted"),
+    Mutant::new("failover-loses-a-command", Bug::FailoverLosesCommand)
+        .killed_by(COMMITTED)
+        .at("log")
+        .lesson("who is elected knows all that was committed"),
+    Mutant::new("grants-what-is-held", Bug::GrantsWhatIsHeld)
+        .killed_by(COMPATIBLE)
+        .lesson("this is what a lock is for"),
+    Mutant::new("generations-in-memory", Bug::GenerationsInMemory)
+        .killed_by(GROW)
+        .lesson("the number of generations is in the log, with the lock"),
+    Mutant::new("lease-from-the-answer", Bug::CountsFromAnswer)
+        .killed_by(NO_EARLY_EXPIRY)
+        .at("lease")
+        .lesson("a lease is counted from when it was asked for: the answer may be late"),
+    Mutant::new("no-drift-margin", Bug::NoMargin)
+        .killed_by(NO_EARLY_EXPIRY)
+        .at("sessions")
+        .lesson("clocks that drift apart need a margin"),
+    Mutant::new("grants-in-lock-delay", Bug::GrantsInLockDelay)
+        .killed_by(DELAY_KEPT)
+        .at("lock-delay")
+        .lesson("a lock that nobody holds may still not be free"),
+    Mutant::new("readers-barge", Bug::ReadersBarge)
+        .killed_by(WAITER_ENDS)
+        .at("group")
+        .lesson("readers that join past a writer starve it"),
+    Mutant::new("serves-one", Bug::ServesOne)
+        .killed_by(HEAD)
+        .at("group")
+        .lesson("who is served lets the compatible ones behind it in"),
+    Mutant::new("release-serves-nobody", Bug::ReleaseServesNobody)
+        .killed_by(HEAD)
+        .lesson("who gives back lets the next one in"),
+    Mutant::new("release-frees-anyone", Bug::ReleaseFreesAnyone)
+        .killed_by(OWNER)
+        .at("duplicates")
+        .lesson("a release that comes again finds another holder"),
+    Mutant::new("expiry-keeps-lock", Bug::ExpiryKeepsLock)
+        .killed_by(GRANT_KEPT)
+        .lesson("what a session has ends with it"),
+    Mutant::new("expiry-keeps-waiter", Bug::ExpiryKeepsWaiter)
+        .killed_by(GRANT_KEPT)
+        .lesson("who waits, waits no longer than it lives"),
+    Mutant::new("joiner-counts", Bug::JoinerCounts)
+        .killed_by(GENERATION)
+        .at("shared")
+        .lesson("a generation is the lock's, not a holder's"),
+    Mutant::new("reads-unnoted", Bug::ReadsUnnoted)
+        .killed_by(AT_RESOURCE)
+        .at("shared")
+        .lesson("a writer that is late must not write behind a reader either"),
+    Mutant::new("etcd-lock-granted-after-expiry", Bug::GrantsToEnded)
+        .killed_by(TRUE_ANSWERS)
+        .lesson("a session that has ended is told so, and not that it holds the lock (etcd-io/etcd#9921)"),
+    Mutant::new("etcd-no-lease-checkpoint", Bug::NoCheckpoints)
+        .killed_by(CRASHED_FREED)
+        .at("checkpoints")
+        .lesson("leases that start anew with every master may never end (etcd-io/etcd#9888)"),
+    Mutant::new("failover-forgets-checkpoints", Bug::FailoverForgetsCheckpoints)
+        .killed_by(CRASHED_FREED)
+        .at("checkpoints")
+        .lesson("a checkpoint is of use to the next master alone"),
+    Mutant::new("renewal-keeps-checkpoint", Bug::RenewalKeepsCheckpoint)
+        .killed_by(NO_EARLY_EXPIRY)
+        .at("checkpoints")
+        .lesson("a renewed lease is longer than its checkpoint, so the checkpoint goes first"),
+    Mutant::new("grants-to-waiter", Bug::GrantsToWaiter)
+        .killed_by(TRUE_ANSWERS)
+        .at("duplicates")
+        .lesson("a repeated request gets the answer of the present state: its client may still wait"),
+    Mutant::new("answers-without-renewing", Bug::AnswersWithoutRenewing)
+        .killed_by(TRUE_ANSWERS)
+        .lesson("a master extends the lease before it says so"),
+    Mutant::new("release-answered-before-commit", Bug::AnswersBeforeCommit)
+        .killed_by(TRUE_ANSWERS)
+        .at("duplicates")
+        .lesson("a release that is not committed has freed nothing"),
+    Mutant::new("watch-fires-for-any", Bug::FiresForAny)
+        .killed_by(TRUE_ANSWERS)
+        .at("watch")
+        .lesson("a watch is for one node: its client may rely on that node being gone"),
+    Mutant::new("release-starts-lock-delay", Bug::ReleaseStartsDelay)
+        .killed_by(DELAY_DUE)
+        .at("lock-delay")
+        .lesson("a holder that releases has no late requests, so the next one need not wait (Burrows, section 2.4)"),
+    Mutant::new("waiter-starts-lock-delay", Bug::WaiterStartsDelay)
+        .killed_by(DELAY_DUE)
+        .at("lock-delay")
+        .lesson("a waiter that is lost has sent nothing to the resource"),
+    Mutant::new("all-watch-holder", Bug::AllWatchHolder)
+        .killed_by(NO_HERD)
+        .at("watch")
+        .lesson("a release that wakes all waiters lets all but one look in vain (Hunt et al., section 2.4)"),
+    Mutant::new("drop-alive", Bug::Drop(Guard::Alive))
+        .killed_by(CRASHED_FREED)
+        .at("faults")
+        .lesson("a session lives as long as its client"),
+    Mutant::new("drop-session-new", Bug::Drop(Guard::SessionNew))
+        .killed_by(NO_RETURN)
+        .at("sessions")
+        .lesson("a request for a session may come twice"),
+    Mutant::new("drop-session-live", Bug::Drop(Guard::SessionLive))
+        .killed_by(LEASES)
+        .lesson("what has ended cannot be renewed"),
+    Mutant::new("drop-master-lease", Bug::Drop(Guard::MasterLease))
+        .killed_by(NO_EARLY_EXPIRY)
+        .at("failover")
+        .lesson("who may have been superseded gives no leases, for the new master would not know of them"),
+    Mutant::new("drop-session-ended", Bug::Drop(Guard::SessionEnded))
+        .killed_by(TRUE_ANSWERS)
+        .lesson("a client gives up what it has when it is told that its session has ended"),
+    Mutant::new("drop-operations-answered", Bug::Drop(Guard::OperationsAnswered))
+        .killed_by(AT_RESOURCE)
+        .at("lock-delay")
+        .lesson("who gives the lock back has nothing on its way, or it is late for the next holder"),
+    Mutant::new("drop-session-live-to-acquire", Bug::Drop(Guard::SessionLiveToAcquire))
+        .killed_by(GRANT_KEPT)
+        .lesson("the dead are granted nothing: nobody would free it"),
+    Mutant::new("drop-new-attempt", Bug::Drop(Guard::NewAttempt))
+        .killed_by(GRANT_KEPT)
+        .at("duplicates")
+        .lesson("a request that comes again is no new one"),
+    Mutant::new("drop-not-older", Bug::Drop(Guard::NotOlder))
+        .killed_by(IDEMPOTENT)
+        .at("duplicates")
+        .lesson("a release of before does not end what has begun since"),
+    Mutant::new("drop-grant-on-its-way", Bug::Drop(Guard::GrantOnItsWay))
+        .killed_by(AT_SERVER)
+        .lesson("who was not told that it holds the lock does not"),
+    Mutant::new("drop-own-node", Bug::Drop(Guard::OwnNode)).killed_by(TRUE_ANSWERS).at("watch-faults").lesson(
+        "a client whose node went with its session is not first in the queue (etcd's Mutex.Lock reads its key \
+             last)",
     ),
-    mutant(
-        "etcd-old-leader-revokes-leases",
-        Bug::ForwardsRevokes,
-        "failover",
-        NO_EARLY_EXPIRY,
-        "who was superseded knows nothing of renewals since, and its revokes are not the new one's (etcd-io/etcd#15247)",
-    ),
-    mutant(
-        "zk-lock-missed-watch",
-        Bug::MissesWatch,
-        "watch",
-        WAITER_ENDS,
-        "who is told before it sleeps must not sleep (apache/curator#1046)",
-    ),
-    mutant(
-        "zk-lock-release-connloss",
-        Bug::ForgetsOnLoss,
-        "watch-faults",
-        RELEASED_FREED,
-        "a release that may be lost is asked for until it is confirmed (apache/curator#1193)",
-    ),
-    mutant(
-        "failover-forgets-sessions",
-        Bug::FailoverForgetsSessions,
-        "faults",
-        CRASHED_FREED,
-        "a new master reads the sessions from the log, or nobody ends them",
-    ),
-    mutant(
-        "failover-gives-no-lease",
-        Bug::FailoverGivesNoLease,
-        "failover",
-        NO_EARLY_EXPIRY,
-        "the last master may have given a full lease in its last moment",
-    ),
-    mutant(
-        "failover-forgets-lock-delay",
-        Bug::FailoverForgetsDelay,
-        "lock-delay",
-        DELAY_KEPT,
-        "a new master does not know how long the lock-delay has lasted",
-    ),
-    mutant(
-        "failover-loses-a-command",
-        Bug::FailoverLosesCommand,
-        "log",
-        COMMITTED,
-        "who is elected knows all that was committed",
-    ),
-    mutant("grants-what-is-held", Bug::GrantsWhatIsHeld, "ci", COMPATIBLE, "this is what a lock is for"),
-    mutant(
-        "generations-in-memory",
-        Bug::GenerationsInMemory,
-        "ci",
-        GROW,
-        "the number of generations is in the log, with the lock",
-    ),
-    mutant(
-        "lease-from-the-answer",
-        Bug::CountsFromAnswer,
-        "lease",
-        NO_EARLY_EXPIRY,
-        "a lease is counted from when it was asked for: the answer may be late",
-    ),
-    mutant("no-drift-margin", Bug::NoMargin, "sessions", NO_EARLY_EXPIRY, "clocks that drift apart need a margin"),
-    mutant(
-        "grants-in-lock-delay",
-        Bug::GrantsInLockDelay,
-        "lock-delay",
-        DELAY_KEPT,
-        "a lock that nobody holds may still not be free",
-    ),
-    mutant("readers-barge", Bug::ReadersBarge, "group", WAITER_ENDS, "readers that join past a writer starve it"),
-    mutant("serves-one", Bug::ServesOne, "group", HEAD, "who is served lets the compatible ones behind it in"),
-    mutant("release-serves-nobody", Bug::ReleaseServesNobody, "ci", HEAD, "who gives back lets the next one in"),
-    mutant(
-        "release-frees-anyone",
-        Bug::ReleaseFreesAnyone,
-        "duplicates",
-        OWNER,
-        "a release that comes again finds another holder",
-    ),
-    mutant("expiry-keeps-lock", Bug::ExpiryKeepsLock, "ci", GRANT_KEPT, "what a session has ends with it"),
-    mutant("expiry-keeps-waiter", Bug::ExpiryKeepsWaiter, "ci", GRANT_KEPT, "who waits, waits no longer than it lives"),
-    mutant("joiner-counts", Bug::JoinerCounts, "shared", GENERATION, "a generation is the lock's, not a holder's"),
-    mutant(
-        "reads-unnoted",
-        Bug::ReadsUnnoted,
-        "shared",
-        AT_RESOURCE,
-        "a writer that is late must not write behind a reader either",
-    ),
-    mutant(
-        "etcd-lock-granted-after-expiry",
-        Bug::GrantsToEnded,
-        "ci",
-        TRUE_ANSWERS,
-        "a session that has ended is told so, and not that it holds the lock (etcd-io/etcd#9921)",
-    ),
-    mutant(
-        "etcd-no-lease-checkpoint",
-        Bug::NoCheckpoints,
-        "checkpoints",
-        CRASHED_FREED,
-        "leases that start anew with every master may never end (etcd-io/etcd#9888)",
-    ),
-    mutant(
-        "failover-forgets-checkpoints",
-        Bug::FailoverForgetsCheckpoints,
-        "checkpoints",
-        CRASHED_FREED,
-        "a checkpoint is of use to the next master alone",
-    ),
-    mutant(
-        "renewal-keeps-checkpoint",
-        Bug::RenewalKeepsCheckpoint,
-        "checkpoints",
-        NO_EARLY_EXPIRY,
-        "a renewed lease is longer than its checkpoint, so the checkpoint goes first",
-    ),
-    mutant(
-        "grants-to-waiter",
-        Bug::GrantsToWaiter,
-        "duplicates",
-        TRUE_ANSWERS,
-        "a repeated request gets the answer of the present state: its client may still wait",
-    ),
-    mutant(
-        "answers-without-renewing",
-        Bug::AnswersWithoutRenewing,
-        "ci",
-        TRUE_ANSWERS,
-        "a master extends the lease before it says so",
-    ),
-    mutant(
-        "release-answered-before-commit",
-        Bug::AnswersBeforeCommit,
-        "duplicates",
-        TRUE_ANSWERS,
-        "a release that is not committed has freed nothing",
-    ),
-    mutant(
-        "watch-fires-for-any",
-        Bug::FiresForAny,
-        "watch",
-        TRUE_ANSWERS,
-        "a watch is for one node: its client may rely on that node being gone",
-    ),
-    mutant(
-        "release-starts-lock-delay",
-        Bug::ReleaseStartsDelay,
-        "lock-delay",
-        DELAY_DUE,
-        "a holder that releases has no late requests, so the next one need not wait (Burrows, section 2.4)",
-    ),
-    mutant(
-        "waiter-starts-lock-delay",
-        Bug::WaiterStartsDelay,
-        "lock-delay",
-        DELAY_DUE,
-        "a waiter that is lost has sent nothing to the resource",
-    ),
-    mutant(
-        "all-watch-holder",
-        Bug::AllWatchHolder,
-        "watch",
-        NO_HERD,
-        "a release that wakes all waiters lets all but one look in vain (Hunt et al., section 2.4)",
-    ),
-    drop(Guard::Alive, "drop-alive", "faults", CRASHED_FREED, "a session lives as long as its client"),
-    drop(Guard::SessionNew, "drop-session-new", "sessions", NO_RETURN, "a request for a session may come twice"),
-    drop(Guard::SessionLive, "drop-session-live", "ci", LEASES, "what has ended cannot be renewed"),
-    drop(
-        Guard::MasterLease,
-        "drop-master-lease",
-        "failover",
-        NO_EARLY_EXPIRY,
-        "who may have been superseded gives no leases, for the new master would not know of them",
-    ),
-    drop(
-        Guard::SessionEnded,
-        "drop-session-ended",
-        "ci",
-        TRUE_ANSWERS,
-        "a client gives up what it has when it is told that its session has ended",
-    ),
-    drop(
-        Guard::OperationsAnswered,
-        "drop-operations-answered",
-        "lock-delay",
-        AT_RESOURCE,
-        "who gives the lock back has nothing on its way, or it is late for the next holder",
-    ),
-    drop(
-        Guard::SessionLiveToAcquire,
-        "drop-session-live-to-acquire",
-        "ci",
-        GRANT_KEPT,
-        "the dead are granted nothing: nobody would free it",
-    ),
-    drop(Guard::NewAttempt, "drop-new-attempt", "duplicates", GRANT_KEPT, "a request that comes again is no new one"),
-    drop(
-        Guard::NotOlder,
-        "drop-not-older",
-        "duplicates",
-        IDEMPOTENT,
-        "a release of before does not end what has begun since",
-    ),
-    drop(
-        Guard::GrantOnItsWay,
-        "drop-grant-on-its-way",
-        "ci",
-        AT_SERVER,
-        "who was not told that it holds the lock does not",
-    ),
-    drop(
-        Guard::OwnNode,
-        "drop-own-node",
-        "watch-faults",
-        TRUE_ANSWERS,
-        "a client whose node went with its session is not first in the queue (etcd's Mutex.Lock reads its key last)",
-    ),
-    drop(Guard::Released, "drop-released", "faults", RELEASED_FREED, "who has sent a release has not given back yet"),
-    drop(Guard::LeaseOver, "drop-lease-over", "ci", NO_EARLY_EXPIRY, "a session that is not over does not end"),
-    drop(
-        Guard::NewestTerm,
-        "drop-newest-term",
-        "failover",
-        NO_EARLY_EXPIRY,
-        "what was superseded commits nothing: its entry is of an older term",
-    ),
-    drop(Guard::DelayOver, "drop-delay-over", "lock-delay", DELAY_KEPT, "a lock-delay lasts as long as requests may"),
-    drop(
-        Guard::OldMasterLeaseOver,
-        "drop-old-master-lease-over",
-        "failover",
-        NO_EARLY_EXPIRY,
-        "two masters answer, and what one promises the other does not keep",
-    ),
-    drop(Guard::LeaseValid, "drop-lease-valid", "lock-delay", AT_RESOURCE, "who is in jeopardy does not use the lock"),
-    drop(
-        Guard::SequencerCurrent,
-        "drop-sequencer-current",
-        "ci",
-        AT_RESOURCE,
-        "a sequencer that is not checked fences nobody off",
-    ),
+    Mutant::new("drop-released", Bug::Drop(Guard::Released))
+        .killed_by(RELEASED_FREED)
+        .at("faults")
+        .lesson("who has sent a release has not given back yet"),
+    Mutant::new("drop-lease-over", Bug::Drop(Guard::LeaseOver))
+        .killed_by(NO_EARLY_EXPIRY)
+        .lesson("a session that is not over does not end"),
+    Mutant::new("drop-newest-term", Bug::Drop(Guard::NewestTerm))
+        .killed_by(NO_EARLY_EXPIRY)
+        .at("failover")
+        .lesson("what was superseded commits nothing: its entry is of an older term"),
+    Mutant::new("drop-delay-over", Bug::Drop(Guard::DelayOver))
+        .killed_by(DELAY_KEPT)
+        .at("lock-delay")
+        .lesson("a lock-delay lasts as long as requests may"),
+    Mutant::new("drop-old-master-lease-over", Bug::Drop(Guard::OldMasterLeaseOver))
+        .killed_by(NO_EARLY_EXPIRY)
+        .at("failover")
+        .lesson("two masters answer, and what one promises the other does not keep"),
+    Mutant::new("drop-lease-valid", Bug::Drop(Guard::LeaseValid))
+        .killed_by(AT_RESOURCE)
+        .at("lock-delay")
+        .lesson("who is in jeopardy does not use the lock"),
+    Mutant::new("drop-sequencer-current", Bug::Drop(Guard::SequencerCurrent))
+        .killed_by(AT_RESOURCE)
+        .lesson("a sequencer that is not checked fences nobody off"),
 ];
-
-const fn mutant(
-    name: &'static str,
-    bug: Bug,
-    bound: &'static str,
-    property: &'static str,
-    lesson: &'static str,
-) -> Mutant<Bug> {
-    Mutant { name, bug, bound, property, lesson }
-}
-
-const fn drop(
-    guard: Guard,
-    name: &'static str,
-    bound: &'static str,
-    property: &'static str,
-    lesson: &'static str,
-) -> Mutant<Bug> {
-    mutant(name, Bug::Drop(guard), bound, property, lesson)
-}

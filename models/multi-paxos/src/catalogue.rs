@@ -1,7 +1,7 @@
 //! Constants and bounds.
 
 use super::{Budget, Bug, Guard, MultiPaxos, mutants};
-use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Mutant};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
 
 impl Catalogued for MultiPaxos {
     type Bug = Bug;
@@ -31,7 +31,7 @@ impl Catalogued for MultiPaxos {
     }
 
     fn bounds() -> Vec<Bound> {
-        Bound::table(&Self::constants(), BOUNDS)
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -58,64 +58,83 @@ impl Catalogued for MultiPaxos {
     }
 }
 
-const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
-    ("ci", "two rivals for one slot", "servers=3 proposers=2 ballots=2 commands=2", [17_938, 2_358, 17]),
-    ("log", "two slots, with gaps", "slots=2 commands=3", [243_439, 28_505, 24]),
-    ("three-ballots", "a choice passes through another ballot", "proposers=3 ballots=3", [785_621, 94_411, 22]),
-    ("write-one", "one voter chooses, and all promise", "accept-quorum=1 slots=2", [125_641, 14_678, 23]),
-    ("quorums", "two of four voters choose, and three promise", "servers=4 accept-quorum=2", [133_816, 13_104, 21]),
-    ("crash", "a crash", "crashes=1", [247_607, 33_052, 22]),
-    ("disk", "a crash that loses what is not synced", "crashes=1 async-disk=true", [1_287_865, 155_861, 31]),
-    (
-        "disk-pair",
-        "the same, where one promise makes a leader",
-        "servers=2 accept-quorum=2 crashes=1 async-disk=true",
-        [37_804, 6_827, 23],
-    ),
-    ("trim", "snapshots", "trimming=true", [61_837, 7_539, 19]),
-    ("trim-log", "votes after a snapshot", "trimming=true slots=2 commands=3", [1_800_395, 191_796, 28]),
-    (
-        "trim-spare",
-        "a leader that no quorum needs",
-        "spare=2 trimming=true slots=2 commands=3",
-        [1_892_409, 197_429, 28],
-    ),
-    ("reads", "reads", "reads=2 commands=1", [185_709, 19_518, 22]),
-    ("stop", "three voters change", "changes=1 commands=1 slots=2", [1_672_237, 189_128, 28]),
-    (
-        "stop-pair",
-        "a ballot of the old voters follows one of the new",
-        "servers=2 spare=1 changes=1 ballots=3 slots=2 commands=1",
-        [269_844, 48_848, 28],
-    ),
-    (
-        "stop-log",
-        "votes after a stop sign",
-        "servers=2 accept-quorum=2 changes=1 ballots=4 slots=2",
-        [3_113_245, 538_559, 33],
-    ),
-    (
-        "stop-twice",
-        "two stop signs",
-        "servers=2 accept-quorum=2 changes=2 ballots=3 slots=2 commands=1",
-        [368_539, 65_300, 28],
-    ),
-    (
-        "stop-trim",
-        "a stop sign with snapshots, a read and a crash",
-        "servers=2 spare=1 changes=1 commands=0 trimming=true reads=1 crashes=1",
-        [558_535, 82_938, 24],
-    ),
-    (
-        "deep-stop",
-        "three voters change in three ballots",
-        "changes=1 commands=1 slots=2 ballots=3",
-        [46_315_805, 5_019_957, 39],
-    ),
-    (
-        "deep-stop-disk",
-        "a stop sign with snapshots, a read and a lost write",
-        "servers=2 spare=1 changes=1 commands=0 trimming=true reads=1 crashes=1 async-disk=true",
-        [5_587_826, 709_433, 35],
-    ),
+const DEFAULTS: &str = "servers=3 spare=0 proposers=2 accept-quorum=0 ballots=2 slots=1 commands=2 changes=0 reads=0 \
+                        crashes=0 async-disk=false trimming=false";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .counts(Counts { generated: 17_938, distinct: 2_358, depth: 17 })
+        .about("two rivals for one slot"),
+    BoundRow::new("log")
+        .set("slots=2 commands=3")
+        .counts(Counts { generated: 243_439, distinct: 28_505, depth: 24 })
+        .about("two slots, with gaps"),
+    BoundRow::new("three-ballots")
+        .set("proposers=3 ballots=3")
+        .counts(Counts { generated: 785_621, distinct: 94_411, depth: 22 })
+        .about("a choice passes through another ballot"),
+    BoundRow::new("write-one")
+        .set("accept-quorum=1 slots=2")
+        .counts(Counts { generated: 125_641, distinct: 14_678, depth: 23 })
+        .about("one voter chooses, and all promise"),
+    BoundRow::new("quorums")
+        .set("servers=4 accept-quorum=2")
+        .counts(Counts { generated: 133_816, distinct: 13_104, depth: 21 })
+        .about("two of four voters choose, and three promise"),
+    BoundRow::new("crash")
+        .set("crashes=1")
+        .counts(Counts { generated: 247_607, distinct: 33_052, depth: 22 })
+        .about("a crash"),
+    BoundRow::new("disk")
+        .set("crashes=1 async-disk=true")
+        .counts(Counts { generated: 1_287_865, distinct: 155_861, depth: 31 })
+        .about("a crash that loses what is not synced"),
+    BoundRow::new("disk-pair")
+        .set("servers=2 accept-quorum=2 crashes=1 async-disk=true")
+        .counts(Counts { generated: 37_804, distinct: 6_827, depth: 23 })
+        .about("the same, where one promise makes a leader"),
+    BoundRow::new("trim")
+        .set("trimming=true")
+        .counts(Counts { generated: 61_837, distinct: 7_539, depth: 19 })
+        .about("snapshots"),
+    BoundRow::new("trim-log")
+        .set("slots=2 commands=3 trimming=true")
+        .counts(Counts { generated: 1_800_395, distinct: 191_796, depth: 28 })
+        .about("votes after a snapshot"),
+    BoundRow::new("trim-spare")
+        .set("spare=2 slots=2 commands=3 trimming=true")
+        .counts(Counts { generated: 1_892_409, distinct: 197_429, depth: 28 })
+        .about("a leader that no quorum needs"),
+    BoundRow::new("reads")
+        .set("commands=1 reads=2")
+        .counts(Counts { generated: 185_709, distinct: 19_518, depth: 22 })
+        .about("reads"),
+    BoundRow::new("stop")
+        .set("slots=2 commands=1 changes=1")
+        .counts(Counts { generated: 1_672_237, distinct: 189_128, depth: 28 })
+        .about("three voters change"),
+    BoundRow::new("stop-pair")
+        .set("servers=2 spare=1 ballots=3 slots=2 commands=1 changes=1")
+        .counts(Counts { generated: 269_844, distinct: 48_848, depth: 28 })
+        .about("a ballot of the old voters follows one of the new"),
+    BoundRow::new("stop-log")
+        .set("servers=2 accept-quorum=2 ballots=4 slots=2 changes=1")
+        .counts(Counts { generated: 3_113_245, distinct: 538_559, depth: 33 })
+        .about("votes after a stop sign"),
+    BoundRow::new("stop-twice")
+        .set("servers=2 accept-quorum=2 ballots=3 slots=2 commands=1 changes=2")
+        .counts(Counts { generated: 368_539, distinct: 65_300, depth: 28 })
+        .about("two stop signs"),
+    BoundRow::new("stop-trim")
+        .set("servers=2 spare=1 commands=0 changes=1 reads=1 crashes=1 trimming=true")
+        .counts(Counts { generated: 558_535, distinct: 82_938, depth: 24 })
+        .about("a stop sign with snapshots, a read and a crash"),
+    BoundRow::new("deep-stop")
+        .set("ballots=3 slots=2 commands=1 changes=1")
+        .counts(Counts { generated: 46_315_805, distinct: 5_019_957, depth: 39 })
+        .about("three voters change in three ballots"),
+    BoundRow::new("deep-stop-disk")
+        .set("servers=2 spare=1 commands=0 changes=1 reads=1 crashes=1 async-disk=true trimming=true")
+        .counts(Counts { generated: 5_587_826, distinct: 709_433, depth: 35 })
+        .about("a stop sign with snapshots, a read and a lost write"),
 ];

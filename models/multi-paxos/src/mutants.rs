@@ -31,137 +31,73 @@ pub enum Bug {
 }
 
 pub(super) const MUTANTS: &[Mutant<Bug>] = &[
-    Mutant {
-        name: "drop-not-below-promise",
-        bug: Bug::Drop(Guard::NotBelowPromise),
-        bound: "ci",
-        property: AGREEMENT,
-        lesson: "an acceptor that breaks its promise helps two ballots to choose",
-    },
-    Mutant {
-        name: "drop-ballot-durable",
-        bug: Bug::Drop(Guard::BallotDurable),
-        bound: "disk-pair",
-        property: ONE_VALUE,
-        lesson: "a proposer that forgets its ballot uses it again",
-    },
-    Mutant {
-        name: "drop-quorum-promised",
-        bug: Bug::Drop(Guard::QuorumPromised),
-        bound: "ci",
-        property: AGREEMENT,
-        lesson: "a leader without promises misses the chosen value",
-    },
-    Mutant {
-        name: "drop-all-reported",
-        bug: Bug::Drop(Guard::AllReported),
-        bound: "trim",
-        property: AGREEMENT,
-        lesson: "a trimmed slot looks like a gap",
-    },
-    Mutant {
-        name: "drop-not-stopping",
-        bug: Bug::Drop(Guard::NotStopping),
-        bound: "stop-pair",
-        property: SAFE,
-        lesson: "the slots after a stop sign belong to the new voters",
-    },
-    Mutant {
-        name: "drop-quorum-accepted",
-        bug: Bug::Drop(Guard::QuorumAccepted),
-        bound: "ci",
-        property: AGREEMENT,
-        lesson: "the next leader can miss the votes of a minority",
-    },
-    Mutant {
-        name: "drop-announced",
-        bug: Bug::Drop(Guard::Announced),
-        bound: "ci",
-        property: AGREEMENT,
-        lesson: "a vote is not a choice",
-    },
-    Mutant {
-        name: "drop-voted-in-ballot",
-        bug: Bug::Drop(Guard::VotedInBallot),
-        bound: "ci",
-        property: AGREEMENT,
-        lesson: "the leader announces its own value, not that of an earlier ballot",
-    },
-    Mutant {
-        name: "drop-known-chosen",
-        bug: Bug::Drop(Guard::KnownChosen),
-        bound: "trim",
-        property: AGREEMENT,
-        lesson: "a snapshot makes its values final",
-    },
-    Mutant {
-        name: "drop-quorum-confirmed",
-        bug: Bug::Drop(Guard::QuorumConfirmed),
-        bound: "reads",
-        property: READS,
-        lesson: "a leader may have been replaced",
-    },
-    Mutant {
-        name: "drop-recovered-chosen",
-        bug: Bug::Drop(Guard::RecoveredChosen),
-        bound: "reads",
-        property: READS,
-        lesson: "an earlier leader may have reported these slots",
-    },
-    Mutant {
-        name: "dpaxos-quorum-safety",
-        bug: Bug::SmallPrepareQuorum,
-        bound: "write-one",
-        property: AGREEMENT,
-        lesson: "every prepare quorum meets every accept quorum",
-    },
-    Mutant {
-        name: "answers-before-sync",
-        bug: Bug::AnswersBeforeSync,
-        bound: "disk-pair",
-        property: AGREEMENT,
-        lesson: "promises and votes are durable before they are sent",
-    },
-    Mutant {
-        name: "learns-without-promise",
-        bug: Bug::LearnsWithoutPromise,
-        bound: "trim-spare",
-        property: AGREEMENT,
-        lesson: "an old leader would announce its own value as chosen",
-    },
-    Mutant {
-        name: "snapshot-drops-votes",
-        bug: Bug::SnapshotDropsVotes,
-        bound: "trim-log",
-        property: AGREEMENT,
-        lesson: "votes after a snapshot may be part of a choice",
-    },
-    Mutant {
-        name: "snapshot-without-voters",
-        bug: Bug::SnapshotWithoutVoters,
-        bound: "stop-trim",
-        property: CONFIGURATIONS,
-        lesson: "a snapshot replaces stop signs too",
-    },
-    Mutant {
-        name: "keeps-ballot-after-stop",
-        bug: Bug::KeepsBallotAfterStop,
-        bound: "stop-pair",
-        property: AGREEMENT,
-        lesson: "the promises of old voters say nothing about the votes of new ones",
-    },
-    Mutant {
-        name: "recovers-past-stop",
-        bug: Bug::RecoversPastStop,
-        bound: "stop-log",
-        property: SAFE,
-        lesson: "old voters do not know what new ones have chosen",
-    },
-    Mutant {
-        name: "stale-stop-adopted",
-        bug: Bug::StaleStopAdopted,
-        bound: "stop-twice",
-        property: CONFIGURATIONS,
-        lesson: "an abandoned stop sign would undo a later change",
-    },
+    Mutant::new("drop-not-below-promise", Bug::Drop(Guard::NotBelowPromise))
+        .killed_by(AGREEMENT)
+        .lesson("an acceptor that breaks its promise helps two ballots to choose"),
+    Mutant::new("drop-ballot-durable", Bug::Drop(Guard::BallotDurable))
+        .killed_by(ONE_VALUE)
+        .at("disk-pair")
+        .lesson("a proposer that forgets its ballot uses it again"),
+    Mutant::new("drop-quorum-promised", Bug::Drop(Guard::QuorumPromised))
+        .killed_by(AGREEMENT)
+        .lesson("a leader without promises misses the chosen value"),
+    Mutant::new("drop-all-reported", Bug::Drop(Guard::AllReported))
+        .killed_by(AGREEMENT)
+        .at("trim")
+        .lesson("a trimmed slot looks like a gap"),
+    Mutant::new("drop-not-stopping", Bug::Drop(Guard::NotStopping))
+        .killed_by(SAFE)
+        .at("stop-pair")
+        .lesson("the slots after a stop sign belong to the new voters"),
+    Mutant::new("drop-quorum-accepted", Bug::Drop(Guard::QuorumAccepted))
+        .killed_by(AGREEMENT)
+        .lesson("the next leader can miss the votes of a minority"),
+    Mutant::new("drop-announced", Bug::Drop(Guard::Announced)).killed_by(AGREEMENT).lesson("a vote is not a choice"),
+    Mutant::new("drop-voted-in-ballot", Bug::Drop(Guard::VotedInBallot))
+        .killed_by(AGREEMENT)
+        .lesson("the leader announces its own value, not that of an earlier ballot"),
+    Mutant::new("drop-known-chosen", Bug::Drop(Guard::KnownChosen))
+        .killed_by(AGREEMENT)
+        .at("trim")
+        .lesson("a snapshot makes its values final"),
+    Mutant::new("drop-quorum-confirmed", Bug::Drop(Guard::QuorumConfirmed))
+        .killed_by(READS)
+        .at("reads")
+        .lesson("a leader may have been replaced"),
+    Mutant::new("drop-recovered-chosen", Bug::Drop(Guard::RecoveredChosen))
+        .killed_by(READS)
+        .at("reads")
+        .lesson("an earlier leader may have reported these slots"),
+    Mutant::new("dpaxos-quorum-safety", Bug::SmallPrepareQuorum)
+        .killed_by(AGREEMENT)
+        .at("write-one")
+        .lesson("every prepare quorum meets every accept quorum"),
+    Mutant::new("answers-before-sync", Bug::AnswersBeforeSync)
+        .killed_by(AGREEMENT)
+        .at("disk-pair")
+        .lesson("promises and votes are durable before they are sent"),
+    Mutant::new("learns-without-promise", Bug::LearnsWithoutPromise)
+        .killed_by(AGREEMENT)
+        .at("trim-spare")
+        .lesson("an old leader would announce its own value as chosen"),
+    Mutant::new("snapshot-drops-votes", Bug::SnapshotDropsVotes)
+        .killed_by(AGREEMENT)
+        .at("trim-log")
+        .lesson("votes after a snapshot may be part of a choice"),
+    Mutant::new("snapshot-without-voters", Bug::SnapshotWithoutVoters)
+        .killed_by(CONFIGURATIONS)
+        .at("stop-trim")
+        .lesson("a snapshot replaces stop signs too"),
+    Mutant::new("keeps-ballot-after-stop", Bug::KeepsBallotAfterStop)
+        .killed_by(AGREEMENT)
+        .at("stop-pair")
+        .lesson("the promises of old voters say nothing about the votes of new ones"),
+    Mutant::new("recovers-past-stop", Bug::RecoversPastStop)
+        .killed_by(SAFE)
+        .at("stop-log")
+        .lesson("old voters do not know what new ones have chosen"),
+    Mutant::new("stale-stop-adopted", Bug::StaleStopAdopted)
+        .killed_by(CONFIGURATIONS)
+        .at("stop-twice")
+        .lesson("an abandoned stop sign would undo a later change"),
 ];

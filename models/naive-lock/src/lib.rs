@@ -20,8 +20,8 @@ use self::refinement::ExcludesMutually;
 use proofmark_model_parts::{Map, each, each_two, guarded, guards, small};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Fairness, Fault, Model,
-    Mutant, Profile, Property, PropertySet, Scene, Temporal, Value,
+    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Fairness, Fault,
+    Model, Mutant, Property, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -407,69 +407,42 @@ impl Catalogued for NaiveLock {
     const ABOUT: &'static str = "The two locks that articles teach, set-if-absent with no owner and no expiry and a \
                                  holder table on the client's side: both fail, and the bounds say how.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        Mutant {
-            name: "lock-release-not-owner",
-            bug: Bug::ReleaseUnchecked,
-            bound: "calm",
-            property: OWNER_RELEASES,
-            lesson: "who gives up has nothing to delete (lukas-krecan/ShedLock#2583)",
-        },
-        Mutant {
-            name: "lock-async-failover-loses-lock",
-            bug: Bug::AnswersBeforeReplication,
-            bound: "synchronous",
-            property: EXCLUSION,
-            lesson: "a grant that the replica does not know is given twice (mike-marcacci/node-redlock#16)",
-        },
-        Mutant {
-            name: "grants-without-key",
-            bug: Bug::GrantsWithoutKey,
-            bound: "calm",
-            property: TRUE_ANSWERS,
-            lesson: "a lock that only its holder knows of is no lock",
-        },
-        Mutant {
-            name: "answers-without-deleting",
-            bug: Bug::AnswersWithoutDeleting,
-            bound: "calm",
-            property: TRUE_ANSWERS,
-            lesson: "a client that is told that it has released never asks again",
-        },
-        Mutant {
-            name: "drop-idle",
-            bug: Bug::Drop(Guard::Idle),
-            bound: "calm",
-            property: GRANT_KEPT,
-            lesson: "a holder that asks again waits for itself",
-        },
-        Mutant {
-            name: "drop-waiting",
-            bug: Bug::Drop(Guard::Waiting),
-            bound: "crash",
-            property: "a crashed client never comes back",
-            lesson: "the dead are granted nothing",
-        },
-        Mutant {
-            name: "drop-key-absent",
-            bug: Bug::Drop(Guard::KeyAbsent),
-            bound: "calm",
-            property: EXCLUSION,
-            lesson: "the key is the lock",
-        },
-        Mutant {
-            name: "drop-holding",
-            bug: Bug::Drop(Guard::Holding),
-            bound: "calm",
-            property: OWNER_RELEASES,
-            lesson: "who does not hold the lock has nothing to release",
-        },
-        Mutant {
-            name: "drop-still-waiting",
-            bug: Bug::Drop(Guard::StillWaiting),
-            bound: "calm",
-            property: GRANT_KEPT,
-            lesson: "a holder that gives up leaves its key behind",
-        },
+        Mutant::new("lock-release-not-owner", Bug::ReleaseUnchecked)
+            .killed_by(OWNER_RELEASES)
+            .at("calm")
+            .lesson("who gives up has nothing to delete (lukas-krecan/ShedLock#2583)"),
+        Mutant::new("lock-async-failover-loses-lock", Bug::AnswersBeforeReplication)
+            .killed_by(EXCLUSION)
+            .at("synchronous")
+            .lesson("a grant that the replica does not know is given twice (mike-marcacci/node-redlock#16)"),
+        Mutant::new("grants-without-key", Bug::GrantsWithoutKey)
+            .killed_by(TRUE_ANSWERS)
+            .at("calm")
+            .lesson("a lock that only its holder knows of is no lock"),
+        Mutant::new("answers-without-deleting", Bug::AnswersWithoutDeleting)
+            .killed_by(TRUE_ANSWERS)
+            .at("calm")
+            .lesson("a client that is told that it has released never asks again"),
+        Mutant::new("drop-idle", Bug::Drop(Guard::Idle))
+            .killed_by(GRANT_KEPT)
+            .at("calm")
+            .lesson("a holder that asks again waits for itself"),
+        Mutant::new("drop-waiting", Bug::Drop(Guard::Waiting))
+            .killed_by("a crashed client never comes back")
+            .at("crash")
+            .lesson("the dead are granted nothing"),
+        Mutant::new("drop-key-absent", Bug::Drop(Guard::KeyAbsent))
+            .killed_by(EXCLUSION)
+            .at("calm")
+            .lesson("the key is the lock"),
+        Mutant::new("drop-holding", Bug::Drop(Guard::Holding))
+            .killed_by(OWNER_RELEASES)
+            .at("calm")
+            .lesson("who does not hold the lock has nothing to release"),
+        Mutant::new("drop-still-waiting", Bug::Drop(Guard::StillWaiting))
+            .killed_by(GRANT_KEPT)
+            .at("calm")
+            .lesson("a holder that gives up leaves its key behind"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -491,38 +464,7 @@ impl Catalogued for NaiveLock {
     }
 
     fn bounds() -> Vec<Bound> {
-        let all: &[&str] = &[EXCLUSION, GRANT_KEPT, OWNER_RELEASES, REFINES, CRASHED_FREED, WAITER_ENDS];
-        let bound = |name, about, lock: &str, replication: &str, budget: [i64; 3], expected, found: [u64; 3]| Bound {
-            name,
-            about,
-            profile: if name == "deep" { Profile::Deep } else { Profile::Ci },
-            constants: vec![
-                ("lock", lock.into()),
-                ("replication", replication.into()),
-                ("clients", budget[0].into()),
-                ("crashes", budget[1].into()),
-                ("failovers", budget[2].into()),
-            ],
-            // Where nobody crashes, nothing would test what becomes of a crashed holder's lock.
-            properties: if budget[1] == 0 { PropertySet::AllBut(&[CRASHED_FREED]) } else { PropertySet::All },
-            expected,
-            counts: Some(Counts { generated: found[0], distinct: found[1], depth: found[2] }),
-        };
-        let (absent, table) = ("set-if-absent", "holder-table");
-        let (early, late) = ("asynchronous", "synchronous");
-        let crash: &[&str] = &[GRANT_KEPT, CRASHED_FREED, WAITER_ENDS];
-        let stranger: &[&str] = &[EXCLUSION, OWNER_RELEASES, REFINES];
-        let failover: &[&str] = &[EXCLUSION, GRANT_KEPT, OWNER_RELEASES, REFINES, WAITER_ENDS];
-        vec![
-            bound("ci", "set-if-absent and what breaks it", absent, early, [2, 1, 1], all, [794, 185, 10]),
-            bound("holder-table", "the other lock and what breaks it", table, early, [2, 1, 1], all, [639, 154, 11]),
-            bound("stranger", "who gives up frees another's lock", absent, late, [2, 0, 0], stranger, [35, 14, 7]),
-            bound("crash", "a crashed holder blocks for ever", table, late, [2, 1, 0], crash, [49, 18, 5]),
-            bound("failover", "the replica lags behind", table, early, [2, 0, 1], failover, [289, 78, 10]),
-            bound("synchronous", "the server waits for its replica", table, late, [2, 0, 1], &[], [49, 16, 5]),
-            bound("calm", "no crash, no failover: it holds", table, late, [3, 0, 0], &[], [73, 20, 5]),
-            bound("deep", "more of everything", table, early, [5, 2, 3], all, [532_825, 59_028, 18]),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -541,3 +483,51 @@ impl Catalogued for NaiveLock {
 pub fn row() -> ModelEntry {
     ModelEntry::of::<NaiveLock>()
 }
+
+const DEFAULTS: &str = "lock=holder-table replication=asynchronous clients=2 crashes=0 failovers=0";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("lock=set-if-absent crashes=1 failovers=1")
+        .expect_failures(&[EXCLUSION, GRANT_KEPT, OWNER_RELEASES, REFINES, CRASHED_FREED, WAITER_ENDS])
+        .counts(Counts { generated: 794, distinct: 185, depth: 10 })
+        .about("set-if-absent and what breaks it"),
+    BoundRow::new("holder-table")
+        .set("crashes=1 failovers=1")
+        .expect_failures(&[EXCLUSION, GRANT_KEPT, OWNER_RELEASES, REFINES, CRASHED_FREED, WAITER_ENDS])
+        .counts(Counts { generated: 639, distinct: 154, depth: 11 })
+        .about("the other lock and what breaks it"),
+    // Where nobody crashes, nothing would test what becomes of a crashed holder's lock.
+    BoundRow::new("stranger")
+        .set("lock=set-if-absent replication=synchronous")
+        .skip(&[CRASHED_FREED])
+        .expect_failures(&[EXCLUSION, OWNER_RELEASES, REFINES])
+        .counts(Counts { generated: 35, distinct: 14, depth: 7 })
+        .about("who gives up frees another's lock"),
+    BoundRow::new("crash")
+        .set("replication=synchronous crashes=1")
+        .expect_failures(&[GRANT_KEPT, CRASHED_FREED, WAITER_ENDS])
+        .counts(Counts { generated: 49, distinct: 18, depth: 5 })
+        .about("a crashed holder blocks for ever"),
+    BoundRow::new("failover")
+        .set("failovers=1")
+        .skip(&[CRASHED_FREED])
+        .expect_failures(&[EXCLUSION, GRANT_KEPT, OWNER_RELEASES, REFINES, WAITER_ENDS])
+        .counts(Counts { generated: 289, distinct: 78, depth: 10 })
+        .about("the replica lags behind"),
+    BoundRow::new("synchronous")
+        .set("replication=synchronous failovers=1")
+        .skip(&[CRASHED_FREED])
+        .counts(Counts { generated: 49, distinct: 16, depth: 5 })
+        .about("the server waits for its replica"),
+    BoundRow::new("calm")
+        .set("replication=synchronous clients=3")
+        .skip(&[CRASHED_FREED])
+        .counts(Counts { generated: 73, distinct: 20, depth: 5 })
+        .about("no crash, no failover: it holds"),
+    BoundRow::new("deep")
+        .set("clients=5 crashes=2 failovers=3")
+        .expect_failures(&[EXCLUSION, GRANT_KEPT, OWNER_RELEASES, REFINES, CRASHED_FREED, WAITER_ENDS])
+        .counts(Counts { generated: 532_825, distinct: 59_028, depth: 18 })
+        .about("more of everything"),
+];

@@ -2,9 +2,7 @@
 
 use super::properties::{LIVENESS, NON_BLOCKING};
 use super::{Guard, Messages, PaxosCommit};
-use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant, Profile, PropertySet,
-};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
 
 /// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,181 +41,86 @@ impl Catalogued for PaxosCommit {
                                  resource manager's vote is the value of a Paxos instance, so no crash of a leader \
                                  blocks.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        Mutant {
-            name: "presumes-abort",
-            bug: Bug::PresumesAbort,
-            bound: "ci",
-            property: "agreement",
-            lesson: "a leader may propose Aborted only where no promise reports a vote",
-        },
-        Mutant {
-            name: "adopts-lowest-report",
-            bug: Bug::AdoptsLowestReport,
-            bound: "three-ballots",
-            property: "agreement",
-            lesson: "of the votes reported only that of the greatest ballot may have been chosen",
-        },
-        Mutant {
-            name: "reports-nothing",
-            bug: Bug::ReportsNothing,
-            bound: "ci",
-            property: "agreement",
-            lesson: "a promise that hides what was accepted lets a leader abort what has committed",
-        },
-        Mutant {
-            name: "waits-for-the-manager",
-            bug: Bug::WaitsForTheManager,
-            bound: "ci",
-            property: "AC5 termination",
-            lesson: "an instance of which nothing is known is finished with Aborted, or its manager blocks all",
-        },
-        Mutant {
-            name: "minority-decides",
-            bug: Bug::MinorityDecides,
-            bound: "bundled",
-            property: "AC1 agreement",
-            lesson: "what a minority has accepted the next leader need not hear of",
-        },
-        Mutant {
-            name: "aborts-on-silence",
-            bug: Bug::AbortsOnSilence,
-            bound: "bundled",
-            property: "AC1 agreement",
-            lesson: "a leader that times out begins a ballot; a coordinator of two-phase commit may just abort",
-        },
-        Mutant {
-            name: "2pc-heuristic-decision",
-            bug: Bug::HeuristicDecision,
-            bound: "bundled",
-            property: "AC1 agreement",
-            lesson: "who is in doubt may not decide alone (scalar-labs/btm#59)",
-        },
-        Mutant {
-            name: "paxos-acceptor-log-loss",
-            bug: Bug::AcceptorForgets,
-            bound: "ci",
-            property: "agreement",
-            lesson: "an acceptor that has lost its log is another acceptor (palantir/atlasdb#1504)",
-        },
-        Mutant {
-            name: "promise-in-memory",
-            bug: Bug::PromiseInMemory,
-            bound: "ci",
-            property: "agreement",
-            lesson: "a promise is written down before it is given",
-        },
-        Mutant {
-            name: "2pc-prepared-state-in-memory",
-            bug: Bug::VoteInMemory,
-            bound: "ci",
-            property: "agreement",
-            lesson: "a vote is durable before it is told (MartinKalema/horizontal-scaling-convex#101)",
-        },
-        Mutant {
-            name: "later-leader-ignored",
-            bug: Bug::LaterLeaderIgnored,
-            bound: "ci",
-            property: NON_BLOCKING,
-            lesson: "an acceptor that has accepted still answers whoever takes over",
-        },
-        Mutant {
-            name: "drop-working-to-prepare",
-            bug: Bug::Drop(Guard::WorkingToPrepare),
-            bound: "ci",
-            property: "AC2 stability",
-            lesson: "who has finished has no vote",
-        },
-        Mutant {
-            name: "drop-working-to-abort",
-            bug: Bug::Drop(Guard::WorkingToAbort),
-            bound: "ci",
-            property: "a vote is stable",
-            lesson: "in ballot 0 a resource manager proposes once",
-        },
-        Mutant {
-            name: "drop-commit-sent",
-            bug: Bug::Drop(Guard::CommitSent),
-            bound: "ci",
-            property: "AC3 commit validity",
-            lesson: "to be prepared is not to be told",
-        },
-        Mutant {
-            name: "drop-abort-sent",
-            bug: Bug::Drop(Guard::AbortSent),
-            bound: "ci",
-            property: "AC3 abort validity",
-            lesson: "who is in doubt waits for a leader",
-        },
-        Mutant {
-            name: "drop-prepare-sent",
-            bug: Bug::Drop(Guard::PrepareSent),
-            bound: "ci",
-            property: "a ballot begins before it is promised",
-            lesson: "an acceptor answers; it does not begin",
-        },
-        Mutant {
-            name: "drop-above-promise",
-            bug: Bug::Drop(Guard::AbovePromise),
-            bound: "three-ballots",
-            property: "agreement",
-            lesson: "a late prepare takes no promise back",
-        },
-        Mutant {
-            name: "drop-nothing-proposed",
-            bug: Bug::Drop(Guard::NothingProposed),
-            bound: "ci",
-            property: "agreement",
-            lesson: "a ballot proposes one value in an instance",
-        },
-        Mutant {
-            name: "drop-majority-promised",
-            bug: Bug::Drop(Guard::MajorityPromised),
-            bound: "ci",
-            property: "agreement",
-            lesson: "who has not asked a majority does not know what may be chosen",
-        },
-        Mutant {
-            name: "drop-accept-sent",
-            bug: Bug::Drop(Guard::AcceptSent),
-            bound: "ci",
-            property: "validity",
-            lesson: "an acceptor makes up no vote",
-        },
-        Mutant {
-            name: "drop-not-below-promise",
-            bug: Bug::Drop(Guard::NotBelowPromise),
-            bound: "ci",
-            property: "agreement",
-            lesson: "a vote that comes after the promise comes too late",
-        },
-        Mutant {
-            name: "drop-every-instance-prepared",
-            bug: Bug::Drop(Guard::EveryInstancePrepared),
-            bound: "ci",
-            property: "AC3 commit validity",
-            lesson: "a commit needs every vote",
-        },
-        Mutant {
-            name: "drop-some-instance-aborted",
-            bug: Bug::Drop(Guard::SomeInstanceAborted),
-            bound: "ci",
-            property: "AC3 abort validity",
-            lesson: "an abort needs a reason that a majority has accepted",
-        },
-        Mutant {
-            name: "drop-up",
-            bug: Bug::Drop(Guard::Up),
-            bound: "ci",
-            property: "who is down does nothing",
-            lesson: "a crash stops everything",
-        },
-        Mutant {
-            name: "drop-down",
-            bug: Bug::Drop(Guard::Down),
-            bound: "ci",
-            property: "who is down does nothing",
-            lesson: "who is up has nothing to recover from",
-        },
+        Mutant::new("presumes-abort", Bug::PresumesAbort)
+            .killed_by("agreement")
+            .lesson("a leader may propose Aborted only where no promise reports a vote"),
+        Mutant::new("adopts-lowest-report", Bug::AdoptsLowestReport)
+            .killed_by("agreement")
+            .at("three-ballots")
+            .lesson("of the votes reported only that of the greatest ballot may have been chosen"),
+        Mutant::new("reports-nothing", Bug::ReportsNothing)
+            .killed_by("agreement")
+            .lesson("a promise that hides what was accepted lets a leader abort what has committed"),
+        Mutant::new("waits-for-the-manager", Bug::WaitsForTheManager)
+            .killed_by("AC5 termination")
+            .lesson("an instance of which nothing is known is finished with Aborted, or its manager blocks all"),
+        Mutant::new("minority-decides", Bug::MinorityDecides)
+            .killed_by("AC1 agreement")
+            .at("bundled")
+            .lesson("what a minority has accepted the next leader need not hear of"),
+        Mutant::new("aborts-on-silence", Bug::AbortsOnSilence)
+            .killed_by("AC1 agreement")
+            .at("bundled")
+            .lesson("a leader that times out begins a ballot; a coordinator of two-phase commit may just abort"),
+        Mutant::new("2pc-heuristic-decision", Bug::HeuristicDecision)
+            .killed_by("AC1 agreement")
+            .at("bundled")
+            .lesson("who is in doubt may not decide alone (scalar-labs/btm#59)"),
+        Mutant::new("paxos-acceptor-log-loss", Bug::AcceptorForgets)
+            .killed_by("agreement")
+            .lesson("an acceptor that has lost its log is another acceptor (palantir/atlasdb#1504)"),
+        Mutant::new("promise-in-memory", Bug::PromiseInMemory)
+            .killed_by("agreement")
+            .lesson("a promise is written down before it is given"),
+        Mutant::new("2pc-prepared-state-in-memory", Bug::VoteInMemory)
+            .killed_by("agreement")
+            .lesson("a vote is durable before it is told (MartinKalema/horizontal-scaling-convex#101)"),
+        Mutant::new("later-leader-ignored", Bug::LaterLeaderIgnored)
+            .killed_by(NON_BLOCKING)
+            .lesson("an acceptor that has accepted still answers whoever takes over"),
+        Mutant::new("drop-working-to-prepare", Bug::Drop(Guard::WorkingToPrepare))
+            .killed_by("AC2 stability")
+            .lesson("who has finished has no vote"),
+        Mutant::new("drop-working-to-abort", Bug::Drop(Guard::WorkingToAbort))
+            .killed_by("a vote is stable")
+            .lesson("in ballot 0 a resource manager proposes once"),
+        Mutant::new("drop-commit-sent", Bug::Drop(Guard::CommitSent))
+            .killed_by("AC3 commit validity")
+            .lesson("to be prepared is not to be told"),
+        Mutant::new("drop-abort-sent", Bug::Drop(Guard::AbortSent))
+            .killed_by("AC3 abort validity")
+            .lesson("who is in doubt waits for a leader"),
+        Mutant::new("drop-prepare-sent", Bug::Drop(Guard::PrepareSent))
+            .killed_by("a ballot begins before it is promised")
+            .lesson("an acceptor answers; it does not begin"),
+        Mutant::new("drop-above-promise", Bug::Drop(Guard::AbovePromise))
+            .killed_by("agreement")
+            .at("three-ballots")
+            .lesson("a late prepare takes no promise back"),
+        Mutant::new("drop-nothing-proposed", Bug::Drop(Guard::NothingProposed))
+            .killed_by("agreement")
+            .lesson("a ballot proposes one value in an instance"),
+        Mutant::new("drop-majority-promised", Bug::Drop(Guard::MajorityPromised))
+            .killed_by("agreement")
+            .lesson("who has not asked a majority does not know what may be chosen"),
+        Mutant::new("drop-accept-sent", Bug::Drop(Guard::AcceptSent))
+            .killed_by("validity")
+            .lesson("an acceptor makes up no vote"),
+        Mutant::new("drop-not-below-promise", Bug::Drop(Guard::NotBelowPromise))
+            .killed_by("agreement")
+            .lesson("a vote that comes after the promise comes too late"),
+        Mutant::new("drop-every-instance-prepared", Bug::Drop(Guard::EveryInstancePrepared))
+            .killed_by("AC3 commit validity")
+            .lesson("a commit needs every vote"),
+        Mutant::new("drop-some-instance-aborted", Bug::Drop(Guard::SomeInstanceAborted))
+            .killed_by("AC3 abort validity")
+            .lesson("an abort needs a reason that a majority has accepted"),
+        Mutant::new("drop-up", Bug::Drop(Guard::Up))
+            .killed_by("who is down does nothing")
+            .lesson("a crash stops everything"),
+        Mutant::new("drop-down", Bug::Drop(Guard::Down))
+            .killed_by("who is down does nothing")
+            .lesson("who is up has nothing to recover from"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -233,42 +136,7 @@ impl Catalogued for PaxosCommit {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, budget: [i64; 4], bundled: bool, properties, found: [u64; 3]| Bound {
-            name,
-            about,
-            profile: if ["deep", "crash", "three-managers", "five-acceptors"].contains(&name) {
-                Profile::Deep
-            } else {
-                Profile::Ci
-            },
-            constants: vec![
-                ("managers", budget[0].into()),
-                ("acceptors", budget[1].into()),
-                ("ballots", budget[2].into()),
-                ("bundled", bundled.into()),
-                ("crashes", budget[3].into()),
-            ],
-            properties,
-            expected: if ["majority-down", "pair"].contains(&name) { &[NON_BLOCKING] } else { &[] },
-            counts: Some(Counts { generated: found[0], distinct: found[1], depth: found[2] }),
-        };
-        let (all, safety) = (PropertySet::All, PropertySet::AllBut(LIVENESS));
-        let [ci, textbook, bundled] = [[1, 3, 2, 1], [2, 3, 2, 0], [2, 3, 2, 0]];
-        let [ballots, crash, down] = [[1, 3, 3, 0], [2, 3, 2, 1], [1, 3, 2, 2]];
-        let pair = [2, 2, 2, 1];
-        let [five, managers, deep] = [[1, 5, 2, 2], [3, 3, 2, 0], [2, 3, 2, 2]];
-        vec![
-            bound("ci", "one instance, and any node may crash", ci, true, all, [76_411, 10_227, 17]),
-            bound("textbook", "the published bound", textbook, false, safety, [15_242_979, 1_321_761, 28]),
-            bound("bundled", "a promise is for both instances", bundled, true, all, [2_158_572, 221_865, 23]),
-            bound("three-ballots", "a ballot comes in between", ballots, true, safety, [499_251, 66_893, 23]),
-            bound("pair", "two instances, two acceptors: both are a majority", pair, true, all, [172_796, 21_777, 20]),
-            bound("crash", "two instances, and any node may crash", crash, true, all, [19_389_408, 1_774_920, 25]),
-            bound("majority-down", "two of three acceptors may crash", down, true, all, [267_188, 33_603, 19]),
-            bound("five-acceptors", "two of five may crash", five, true, safety, [31_906_215, 2_960_390, 25]),
-            bound("three-managers", "three instances", managers, true, safety, [597_106_342, 43_610_697, 31]),
-            bound("deep", "two instances and two crashes", deep, true, safety, [74_358_284, 6_655_950, 27]),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -281,9 +149,63 @@ impl Catalogued for PaxosCommit {
             return Ok(model);
         }
         Err(ConstantError::new(format!(
-            "{managers} resource managers, {acceptors} acceptors and {ballots} ballots make {messages} messages, and the \
-             model has room for {}: take fewer of one of them",
+            "{managers} resource managers, {acceptors} acceptors and {ballots} ballots make {messages} messages, and \
+             the model has room for {}: take fewer of one of them",
             Messages::CAPACITY
         )))
     }
 }
+
+const DEFAULTS: &str = "managers=2 acceptors=3 ballots=2 bundled=false crashes=0";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("managers=1 bundled=true crashes=1")
+        .counts(Counts { generated: 76_411, distinct: 10_227, depth: 17 })
+        .about("one instance, and any node may crash"),
+    BoundRow::new("textbook")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 15_242_979, distinct: 1_321_761, depth: 28 })
+        .about("the published bound"),
+    BoundRow::new("bundled")
+        .set("bundled=true")
+        .counts(Counts { generated: 2_158_572, distinct: 221_865, depth: 23 })
+        .about("a promise is for both instances"),
+    BoundRow::new("three-ballots")
+        .set("managers=1 ballots=3 bundled=true")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 499_251, distinct: 66_893, depth: 23 })
+        .about("a ballot comes in between"),
+    BoundRow::new("pair")
+        .set("acceptors=2 bundled=true crashes=1")
+        .expect_failures(&[NON_BLOCKING])
+        .counts(Counts { generated: 172_796, distinct: 21_777, depth: 20 })
+        .about("two instances, two acceptors: both are a majority"),
+    BoundRow::new("crash")
+        .set("bundled=true crashes=1")
+        .deep()
+        .counts(Counts { generated: 19_389_408, distinct: 1_774_920, depth: 25 })
+        .about("two instances, and any node may crash"),
+    BoundRow::new("majority-down")
+        .set("managers=1 bundled=true crashes=2")
+        .expect_failures(&[NON_BLOCKING])
+        .counts(Counts { generated: 267_188, distinct: 33_603, depth: 19 })
+        .about("two of three acceptors may crash"),
+    BoundRow::new("five-acceptors")
+        .set("managers=1 acceptors=5 bundled=true crashes=2")
+        .skip(LIVENESS)
+        .deep()
+        .counts(Counts { generated: 31_906_215, distinct: 2_960_390, depth: 25 })
+        .about("two of five may crash"),
+    BoundRow::new("three-managers")
+        .set("managers=3 bundled=true")
+        .skip(LIVENESS)
+        .deep()
+        .counts(Counts { generated: 597_106_342, distinct: 43_610_697, depth: 31 })
+        .about("three instances"),
+    BoundRow::new("deep")
+        .set("bundled=true crashes=2")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 74_358_284, distinct: 6_655_950, depth: 27 })
+        .about("two instances and two crashes"),
+];

@@ -41,7 +41,7 @@ impl Catalogued for Paxos {
     }
 
     fn bounds() -> Vec<Bound> {
-        bounds::all()
+        Bound::from_rows(&Self::constants(), bounds::DEFAULTS, bounds::BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {

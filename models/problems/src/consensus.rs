@@ -6,8 +6,8 @@
 use proofmark_model_parts::{each_two, guarded, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    BitSet, Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Fairness, Model,
-    Mutant, Profile, Property, PropertySet, Temporal, Value,
+    BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain,
+    Fairness, Model, Mutant, Property, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -143,33 +143,16 @@ impl Catalogued for Consensus {
     const NAME: &'static str = "consensus";
     const ABOUT: &'static str =
         "Consensus (Lamport, Consensus.tla): at most one value is ever chosen, and it was proposed.";
-    const MUTANTS: &'static [Mutant<Bug>] = &[Mutant {
-        name: "drop-nothing-chosen",
-        bug: Bug::Drop(Guard::NothingChosen),
-        bound: "ci",
-        property: "agreement",
-        lesson: "a value is chosen only where none is",
-    }];
+    const MUTANTS: &'static [Mutant<Bug>] = &[Mutant::new("drop-nothing-chosen", Bug::Drop(Guard::NothingChosen))
+        .killed_by("agreement")
+        .lesson("a value is chosen only where none is")];
 
     fn constants() -> Vec<Constant> {
         vec![Constant { name: "values", domain: Domain::Integer(1, 9), about: "how many values were proposed" }]
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, values: i64, counts| Bound {
-            name,
-            about,
-            profile: Profile::Ci,
-            constants: vec![("values", values.into())],
-            properties: PropertySet::All,
-            expected: &[],
-            counts,
-        };
-        let textbook = Counts { generated: 4, distinct: 4, depth: 2 };
-        vec![
-            bound("ci", "the least choice there is", 2, Some(Counts { generated: 3, distinct: 3, depth: 2 })),
-            bound("textbook", "the published bound", 3, Some(textbook)),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -181,3 +164,13 @@ impl Catalogued for Consensus {
 pub fn row() -> ModelEntry {
     ModelEntry::of::<Consensus>()
 }
+
+const DEFAULTS: &str = "values=2";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci").counts(Counts { generated: 3, distinct: 3, depth: 2 }).about("the least choice there is"),
+    BoundRow::new("textbook")
+        .set("values=3")
+        .counts(Counts { generated: 4, distinct: 4, depth: 2 })
+        .about("the published bound"),
+];

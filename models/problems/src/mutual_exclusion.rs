@@ -9,8 +9,8 @@
 use proofmark_model_parts::{Map, each_two, guarded, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    BitSet, Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
-    Profile, Property, PropertySet, Scene, Temporal, Value,
+    BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model,
+    Mutant, Property, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -307,41 +307,21 @@ impl Catalogued for MutualExclusion {
     const ABOUT: &'static str = "Mutual exclusion (Burrows, Chubby, section 2.4): one exclusive holder or only shared \
                                  ones, and sequencers that grow between conflicting holdings.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        Mutant {
-            name: "joiner-counts",
-            bug: Bug::JoinerCounts,
-            bound: "ci",
-            property: "shared holders share a generation",
-            lesson: "a generation is the lock's, not a holder's",
-        },
-        Mutant {
-            name: "exclusive-forgets-shared",
-            bug: Bug::ExclusiveForgets,
-            bound: "ci",
-            property: "sequencers grow between conflicting holdings",
-            lesson: "a reader that was late must be told from the writer after it",
-        },
-        Mutant {
-            name: "stranger-releases",
-            bug: Bug::StrangerReleases,
-            bound: "ci",
-            property: "only the owner releases",
-            lesson: "a release names its holding",
-        },
-        Mutant {
-            name: "drop-not-holding",
-            bug: Bug::Drop(Guard::NotHolding),
-            bound: "ci",
-            property: "a holding keeps its mode and its sequencer",
-            lesson: "to change the mode is not to acquire",
-        },
-        Mutant {
-            name: "drop-compatible",
-            bug: Bug::Drop(Guard::Compatible),
-            bound: "ci",
-            property: "compatible modes only",
-            lesson: "this is what a lock is for",
-        },
+        Mutant::new("joiner-counts", Bug::JoinerCounts)
+            .killed_by("shared holders share a generation")
+            .lesson("a generation is the lock's, not a holder's"),
+        Mutant::new("exclusive-forgets-shared", Bug::ExclusiveForgets)
+            .killed_by("sequencers grow between conflicting holdings")
+            .lesson("a reader that was late must be told from the writer after it"),
+        Mutant::new("stranger-releases", Bug::StrangerReleases)
+            .killed_by("only the owner releases")
+            .lesson("a release names its holding"),
+        Mutant::new("drop-not-holding", Bug::Drop(Guard::NotHolding))
+            .killed_by("a holding keeps its mode and its sequencer")
+            .lesson("to change the mode is not to acquire"),
+        Mutant::new("drop-compatible", Bug::Drop(Guard::Compatible))
+            .killed_by("compatible modes only")
+            .lesson("this is what a lock is for"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -353,38 +333,7 @@ impl Catalogued for MutualExclusion {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, clients: i64, generations: i64, counts| Bound {
-            name,
-            about,
-            profile: Profile::Ci,
-            constants: vec![("clients", clients.into()), ("generations", generations.into())],
-            properties: PropertySet::All,
-            expected: &[],
-            counts: Some(counts),
-        };
-        vec![
-            bound(
-                "ci",
-                "two clients that share, then one after the other",
-                2,
-                3,
-                Counts { generated: 115, distinct: 40, depth: 7 },
-            ),
-            bound(
-                "three",
-                "a shared group of which one leaves before another joins",
-                3,
-                4,
-                Counts { generated: 448, distinct: 105, depth: 9 },
-            ),
-            bound(
-                "endless",
-                "without sequencers, for locks that are taken without end",
-                3,
-                0,
-                Counts { generated: 49, distinct: 11, depth: 4 },
-            ),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -397,3 +346,19 @@ impl Catalogued for MutualExclusion {
 pub fn row() -> ModelEntry {
     ModelEntry::of::<MutualExclusion>()
 }
+
+const DEFAULTS: &str = "clients=3 generations=0";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("clients=2 generations=3")
+        .counts(Counts { generated: 115, distinct: 40, depth: 7 })
+        .about("two clients that share, then one after the other"),
+    BoundRow::new("three")
+        .set("generations=4")
+        .counts(Counts { generated: 448, distinct: 105, depth: 9 })
+        .about("a shared group of which one leaves before another joins"),
+    BoundRow::new("endless")
+        .counts(Counts { generated: 49, distinct: 11, depth: 4 })
+        .about("without sequencers, for locks that are taken without end"),
+];

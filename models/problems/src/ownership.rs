@@ -9,8 +9,8 @@
 use proofmark_model_parts::{Few, each, guarded, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    BitSet, Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
-    Profile, Property, PropertySet, Scene, Temporal, Value,
+    BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model,
+    Mutant, Property, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -262,41 +262,21 @@ impl Catalogued for Ownership {
                                  at most one node serves a key, and an acknowledged write survives every \
                                  handoff.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        Mutant {
-            name: "begins-empty",
-            bug: Bug::BeginsEmpty,
-            bound: "ci",
-            property: NEVER_LOST,
-            lesson: "a key is its data: to take over the name alone is to lose them",
-        },
-        Mutant {
-            name: "drop-nobody-serves",
-            bug: Bug::Drop(Guard::NobodyServes),
-            bound: "ci",
-            property: ONE_SERVES,
-            lesson: "who takes over waits until the other has stopped",
-        },
-        Mutant {
-            name: "drop-serves",
-            bug: Bug::Drop(Guard::Serves),
-            bound: "ci",
-            property: "only the server of a key writes it",
-            lesson: "a write that reaches another node is refused",
-        },
-        Mutant {
-            name: "drop-written",
-            bug: Bug::Drop(Guard::Written),
-            bound: "ci",
-            property: NEVER_LOST,
-            lesson: "what is not taken is not done",
-        },
-        Mutant {
-            name: "drop-not-acknowledged",
-            bug: Bug::Drop(Guard::NotAcknowledged),
-            bound: "ci",
-            property: NEVER_LOST,
-            lesson: "what somebody was told of must be kept",
-        },
+        Mutant::new("begins-empty", Bug::BeginsEmpty)
+            .killed_by(NEVER_LOST)
+            .lesson("a key is its data: to take over the name alone is to lose them"),
+        Mutant::new("drop-nobody-serves", Bug::Drop(Guard::NobodyServes))
+            .killed_by(ONE_SERVES)
+            .lesson("who takes over waits until the other has stopped"),
+        Mutant::new("drop-serves", Bug::Drop(Guard::Serves))
+            .killed_by("only the server of a key writes it")
+            .lesson("a write that reaches another node is refused"),
+        Mutant::new("drop-written", Bug::Drop(Guard::Written))
+            .killed_by(NEVER_LOST)
+            .lesson("what is not taken is not done"),
+        Mutant::new("drop-not-acknowledged", Bug::Drop(Guard::NotAcknowledged))
+            .killed_by(NEVER_LOST)
+            .lesson("what somebody was told of must be kept"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -308,19 +288,7 @@ impl Catalogued for Ownership {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, size: [i64; 3], found: [u64; 3]| Bound {
-            name,
-            about,
-            profile: Profile::Ci,
-            constants: ["nodes", "keys", "writes"].into_iter().zip(size.map(Into::into)).collect(),
-            properties: PropertySet::All,
-            expected: &[],
-            counts: Some(Counts { generated: found[0], distinct: found[1], depth: found[2] }),
-        };
-        vec![
-            bound("ci", "one key that two nodes hand on", [2, 1, 2], [201, 27, 6]),
-            bound("two-keys", "two keys among three nodes", [3, 2, 2], [1_912, 144, 7]),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -333,3 +301,15 @@ impl Catalogued for Ownership {
 pub fn row() -> ModelEntry {
     ModelEntry::of::<Ownership>()
 }
+
+const DEFAULTS: &str = "nodes=2 keys=1 writes=2";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .counts(Counts { generated: 201, distinct: 27, depth: 6 })
+        .about("one key that two nodes hand on"),
+    BoundRow::new("two-keys")
+        .set("nodes=3 keys=2")
+        .counts(Counts { generated: 1_912, distinct: 144, depth: 7 })
+        .about("two keys among three nodes"),
+];

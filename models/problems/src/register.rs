@@ -10,8 +10,8 @@ use super::replicated_log::{MOST_SERVERS as MOST_CLIENTS, MOST_VALUES as MOST_WR
 use proofmark_model_parts::{each, guarded, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant, Profile,
-    Property, PropertySet, Scene, Temporal, Value,
+    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
+    Property, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -272,34 +272,18 @@ impl Catalogued for Register {
     const ABOUT: &'static str = "The register (Herlihy and Wing): put, get and compare-and-set behave as one atomic \
                                  object.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        Mutant {
-            name: "loses-a-write",
-            bug: Bug::LosesAWrite,
-            bound: "ci",
-            property: "what a get began with stays written",
-            lesson: "what was written is not unwritten",
-        },
-        Mutant {
-            name: "drop-expected",
-            bug: Bug::Drop(Guard::Expected),
-            bound: "ci",
-            property: "a compare-and-set finds what it expects",
-            lesson: "to compare and to set is one step",
-        },
-        Mutant {
-            name: "drop-no-older",
-            bug: Bug::Drop(Guard::NoOlder),
-            bound: "ci",
-            property: "gets are linearizable",
-            lesson: "who begins later sees no less",
-        },
-        Mutant {
-            name: "drop-written",
-            bug: Bug::Drop(Guard::Written),
-            bound: "ci",
-            property: "gets are linearizable",
-            lesson: "nothing is shown that nobody wrote",
-        },
+        Mutant::new("loses-a-write", Bug::LosesAWrite)
+            .killed_by("what a get began with stays written")
+            .lesson("what was written is not unwritten"),
+        Mutant::new("drop-expected", Bug::Drop(Guard::Expected))
+            .killed_by("a compare-and-set finds what it expects")
+            .lesson("to compare and to set is one step"),
+        Mutant::new("drop-no-older", Bug::Drop(Guard::NoOlder))
+            .killed_by("gets are linearizable")
+            .lesson("who begins later sees no less"),
+        Mutant::new("drop-written", Bug::Drop(Guard::Written))
+            .killed_by("gets are linearizable")
+            .lesson("nothing is shown that nobody wrote"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -313,24 +297,7 @@ impl Catalogued for Register {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, size: [i64; 4], counts| Bound {
-            name,
-            about,
-            profile: Profile::Ci,
-            constants: ["clients", "values", "writes", "gets"].into_iter().zip(size.map(Value::from)).collect(),
-            properties: PropertySet::All,
-            expected: &[],
-            counts: Some(counts),
-        };
-        vec![
-            bound(
-                "ci",
-                "two clients, two values, two writes",
-                [2, 2, 2, 2],
-                Counts { generated: 787, distinct: 134, depth: 7 },
-            ),
-            bound("three", "three clients", [3, 2, 3, 3], Counts { generated: 22_885, distinct: 2_176, depth: 10 }),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -344,3 +311,15 @@ impl Catalogued for Register {
 pub fn row() -> ModelEntry {
     ModelEntry::of::<Register>()
 }
+
+const DEFAULTS: &str = "clients=2 values=2 writes=2 gets=2";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .counts(Counts { generated: 787, distinct: 134, depth: 7 })
+        .about("two clients, two values, two writes"),
+    BoundRow::new("three")
+        .set("clients=3 writes=3 gets=3")
+        .counts(Counts { generated: 22_885, distinct: 2_176, depth: 10 })
+        .about("three clients"),
+];

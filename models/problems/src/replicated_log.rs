@@ -9,8 +9,8 @@
 use proofmark_model_parts::{each_two, guarded, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant, Profile,
-    Property, PropertySet, Scene, Temporal, Value,
+    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
+    Property, Scene, Temporal, Value,
 };
 use std::fmt;
 
@@ -266,20 +266,12 @@ impl Catalogued for ReplicatedLog {
     const ABOUT: &'static str = "The replicated log (Ongaro, thesis, section 3.2): servers commit the same values in \
                                  the same order, each as far as it has come.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        Mutant {
-            name: "replaces-the-last",
-            bug: Bug::ReplacesTheLast,
-            bound: "ci",
-            property: "what is committed only grows",
-            lesson: "what is committed is final",
-        },
-        Mutant {
-            name: "drop-same-value",
-            bug: Bug::Drop(Guard::SameValue),
-            bound: "ci",
-            property: "any two are prefixes of one another",
-            lesson: "a place has one value, whoever commits it",
-        },
+        Mutant::new("replaces-the-last", Bug::ReplacesTheLast)
+            .killed_by("what is committed only grows")
+            .lesson("what is committed is final"),
+        Mutant::new("drop-same-value", Bug::Drop(Guard::SameValue))
+            .killed_by("any two are prefixes of one another")
+            .lesson("a place has one value, whoever commits it"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -291,24 +283,7 @@ impl Catalogued for ReplicatedLog {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, size: [i64; 3], counts| Bound {
-            name,
-            about,
-            profile: Profile::Ci,
-            constants: vec![("servers", size[0].into()), ("values", size[1].into()), ("length", size[2].into())],
-            properties: PropertySet::All,
-            expected: &[],
-            counts: Some(counts),
-        };
-        vec![
-            bound("ci", "two values at two places", [3, 2, 2], Counts { generated: 193, distinct: 91, depth: 7 }),
-            bound(
-                "five",
-                "five servers, three places",
-                [5, 2, 3],
-                Counts { generated: 27_321, distinct: 7_155, depth: 16 },
-            ),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -321,6 +296,16 @@ impl Catalogued for ReplicatedLog {
 pub fn row() -> ModelEntry {
     ModelEntry::of::<ReplicatedLog>()
 }
+
+const DEFAULTS: &str = "servers=3 values=2 length=2";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci").counts(Counts { generated: 193, distinct: 91, depth: 7 }).about("two values at two places"),
+    BoundRow::new("five")
+        .set("servers=5 length=3")
+        .counts(Counts { generated: 27_321, distinct: 7_155, depth: 16 })
+        .about("five servers, three places"),
+];
 
 #[cfg(test)]
 mod tests {

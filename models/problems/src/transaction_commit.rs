@@ -6,8 +6,8 @@
 use proofmark_model_parts::{Map, each, guarded, guards, small};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant, Profile,
-    Property, PropertySet, Scene, Temporal, Value,
+    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
+    Property, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -262,41 +262,21 @@ impl Catalogued for TransactionCommit {
     const ABOUT: &'static str = "Transaction commit (Gray and Lamport, Consensus on Transaction Commit, section 2): no \
                                  participant commits while another aborts, and decisions are final.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        Mutant {
-            name: "drop-working",
-            bug: Bug::Drop(Guard::Working),
-            bound: "ci",
-            property: "AC2 stability",
-            lesson: "who has aborted cannot vote yes any more",
-        },
-        Mutant {
-            name: "drop-prepared",
-            bug: Bug::Drop(Guard::Prepared),
-            bound: "ci",
-            property: "AC2 stability",
-            lesson: "a commit needs the vote of the participant itself: it may have aborted",
-        },
-        Mutant {
-            name: "drop-can-commit",
-            bug: Bug::Drop(Guard::CanCommit),
-            bound: "ci",
-            property: "AC3 commit validity",
-            lesson: "a commit needs every vote",
-        },
-        Mutant {
-            name: "drop-undecided",
-            bug: Bug::Drop(Guard::Undecided),
-            bound: "ci",
-            property: "AC2 stability",
-            lesson: "a commit is final",
-        },
-        Mutant {
-            name: "drop-not-committed",
-            bug: Bug::Drop(Guard::NotCommitted),
-            bound: "ci",
-            property: "AC1 agreement",
-            lesson: "who is prepared cannot abort on its own",
-        },
+        Mutant::new("drop-working", Bug::Drop(Guard::Working))
+            .killed_by("AC2 stability")
+            .lesson("who has aborted cannot vote yes any more"),
+        Mutant::new("drop-prepared", Bug::Drop(Guard::Prepared))
+            .killed_by("AC2 stability")
+            .lesson("a commit needs the vote of the participant itself: it may have aborted"),
+        Mutant::new("drop-can-commit", Bug::Drop(Guard::CanCommit))
+            .killed_by("AC3 commit validity")
+            .lesson("a commit needs every vote"),
+        Mutant::new("drop-undecided", Bug::Drop(Guard::Undecided))
+            .killed_by("AC2 stability")
+            .lesson("a commit is final"),
+        Mutant::new("drop-not-committed", Bug::Drop(Guard::NotCommitted))
+            .killed_by("AC1 agreement")
+            .lesson("who is prepared cannot abort on its own"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -305,21 +285,7 @@ impl Catalogued for TransactionCommit {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, participants: i64, counts| Bound {
-            name,
-            about,
-            profile: Profile::Ci,
-            constants: vec![("participants", participants.into())],
-            properties: PropertySet::All,
-            expected: &[],
-            counts,
-        };
-        let two = Counts { generated: 23, distinct: 12, depth: 5 };
-        let textbook = Counts { generated: 94, distinct: 34, depth: 7 };
-        vec![
-            bound("ci", "the least number that can disagree", 2, Some(two)),
-            bound("textbook", "the published bound", 3, Some(textbook)),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -331,3 +297,15 @@ impl Catalogued for TransactionCommit {
 pub fn row() -> ModelEntry {
     ModelEntry::of::<TransactionCommit>()
 }
+
+const DEFAULTS: &str = "participants=2";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .counts(Counts { generated: 23, distinct: 12, depth: 5 })
+        .about("the least number that can disagree"),
+    BoundRow::new("textbook")
+        .set("participants=3")
+        .counts(Counts { generated: 94, distinct: 34, depth: 7 })
+        .about("the published bound"),
+];

@@ -8,8 +8,8 @@ use super::consensus::{self, Consensus};
 use proofmark_model_parts::{Map, QUORUM, guarded, guards, quorum_of};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    BitSet, Bound, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
-    Profile, Property, PropertySet, Refinement, Scene, Temporal, Value,
+    BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model,
+    Mutant, Property, Refinement, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -308,41 +308,21 @@ impl Catalogued for Voting {
     const ABOUT: &'static str = "Voting (Lamport, Voting.tla): a value is chosen when a quorum votes for it in one \
                                  ballot, and no vote is cast that could undo an earlier choice.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        Mutant {
-            name: "drop-increases",
-            bug: Bug::Drop(Guard::Increases),
-            bound: "ci",
-            property: "promises never fall",
-            lesson: "a promise holds for ever",
-        },
-        Mutant {
-            name: "drop-not-promised-above",
-            bug: Bug::Drop(Guard::NotPromisedAbove),
-            bound: "ci",
-            property: "votes are safe",
-            lesson: "what was shown safe relied on those who promised to vote below no more",
-        },
-        Mutant {
-            name: "drop-not-yet-voted",
-            bug: Bug::Drop(Guard::NotYetVoted),
-            bound: "ci",
-            property: "one value per ballot",
-            lesson: "an acceptor votes once in a ballot",
-        },
-        Mutant {
-            name: "drop-same-value",
-            bug: Bug::Drop(Guard::SameValue),
-            bound: "ci",
-            property: "one value per ballot",
-            lesson: "in one ballot all vote for the same value",
-        },
-        Mutant {
-            name: "drop-shown-safe",
-            bug: Bug::Drop(Guard::ShownSafe),
-            bound: "ci",
-            property: "agreement",
-            lesson: "a ballot keeps to what an earlier one may have chosen",
-        },
+        Mutant::new("drop-increases", Bug::Drop(Guard::Increases))
+            .killed_by("promises never fall")
+            .lesson("a promise holds for ever"),
+        Mutant::new("drop-not-promised-above", Bug::Drop(Guard::NotPromisedAbove))
+            .killed_by("votes are safe")
+            .lesson("what was shown safe relied on those who promised to vote below no more"),
+        Mutant::new("drop-not-yet-voted", Bug::Drop(Guard::NotYetVoted))
+            .killed_by("one value per ballot")
+            .lesson("an acceptor votes once in a ballot"),
+        Mutant::new("drop-same-value", Bug::Drop(Guard::SameValue))
+            .killed_by("one value per ballot")
+            .lesson("in one ballot all vote for the same value"),
+        Mutant::new("drop-shown-safe", Bug::Drop(Guard::ShownSafe))
+            .killed_by("agreement")
+            .lesson("a ballot keeps to what an earlier one may have chosen"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -355,26 +335,7 @@ impl Catalogued for Voting {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, ballots: i64, counts| Bound {
-            name,
-            about,
-            profile: Profile::Ci,
-            constants: vec![
-                ("acceptors", 3_i64.into()),
-                ("values", 2_i64.into()),
-                ("ballots", ballots.into()),
-                ("quorum", "majority".into()),
-            ],
-            properties: PropertySet::All,
-            expected: &[],
-            counts,
-        };
-        let two = Counts { generated: 2_080, distinct: 599, depth: 11 };
-        let textbook = Counts { generated: 26_905, distinct: 6_752, depth: 16 };
-        vec![
-            bound("ci", "two ballots: the least that can disagree", 2, Some(two)),
-            bound("textbook", "three ballots, so that a choice passes through one in between", 3, Some(textbook)),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -412,3 +373,15 @@ impl Refinement for VotesChoose {
 pub fn row() -> ModelEntry {
     ModelEntry::of::<Voting>()
 }
+
+const DEFAULTS: &str = "acceptors=3 values=2 ballots=2 quorum=majority";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .counts(Counts { generated: 2_080, distinct: 599, depth: 11 })
+        .about("two ballots: the least that can disagree"),
+    BoundRow::new("textbook")
+        .set("ballots=3")
+        .counts(Counts { generated: 26_905, distinct: 6_752, depth: 16 })
+        .about("three ballots, so that a choice passes through one in between"),
+];

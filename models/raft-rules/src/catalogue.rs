@@ -3,7 +3,7 @@
 use super::properties::{CONFIGURATIONS, ELECTION_SAFETY, LOG_MATCHING, OVERLAP, STATE_MACHINE_SAFETY, TERMS};
 use super::{Configuration, Guard, RaftRules};
 use proofmark_vocabulary::{
-    BitSet, Bound, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant, Profile, PropertySet,
+    BitSet, Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant,
 };
 
 /// A bug to plant in the model.
@@ -20,104 +20,52 @@ impl Catalogued for RaftRules {
     const ABOUT: &'static str = "The rules that keep Raft safe (Ongaro and Ousterhout, Figure 2), for any number of \
                                  servers, terms and entries. Traces of Raft implementations are checked against them.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        Mutant {
-            name: "drop-vote-in-current-term",
-            bug: Bug::Drop(Guard::VoteInCurrentTerm),
-            bound: "ci",
-            property: TERMS,
-            lesson: "a vote in an old term takes the voter back",
-        },
-        Mutant {
-            name: "drop-one-vote",
-            bug: Bug::Drop(Guard::OneVote),
-            bound: "ci",
-            property: ELECTION_SAFETY,
-            lesson: "two votes of one server elect two leaders",
-        },
-        Mutant {
-            name: "drop-up-to-date",
-            bug: Bug::Drop(Guard::UpToDate),
-            bound: "ci",
-            property: STATE_MACHINE_SAFETY,
-            lesson: "a leader without the committed entries replaces them",
-        },
-        Mutant {
-            name: "drop-quorum-voted",
-            bug: Bug::Drop(Guard::QuorumVoted),
-            bound: "ci",
-            property: ELECTION_SAFETY,
-            lesson: "minorities elect a leader each",
-        },
-        Mutant {
-            name: "drop-is-leader",
-            bug: Bug::Drop(Guard::IsLeader),
-            bound: "ci",
-            property: LOG_MATCHING,
-            lesson: "two servers append different entries of one term",
-        },
-        Mutant {
-            name: "drop-nothing-pending",
-            bug: Bug::Drop(Guard::NothingPending),
-            bound: "change",
-            property: OVERLAP,
-            lesson: "majorities two changes apart need not overlap",
-        },
-        Mutant {
-            name: "drop-majorities-overlap",
-            bug: Bug::Drop(Guard::MajoritiesOverlap),
-            bound: "change",
-            property: OVERLAP,
-            lesson: "the old and the new majority commit different entries",
-        },
-        Mutant {
-            name: "drop-append-in-current-term",
-            bug: Bug::Drop(Guard::AppendInCurrentTerm),
-            bound: "ci",
-            property: TERMS,
-            lesson: "a deposed leader takes its followers back",
-        },
-        Mutant {
-            name: "drop-previous-matches",
-            bug: Bug::Drop(Guard::PreviousMatches),
-            bound: "ci",
-            property: STATE_MACHINE_SAFETY,
-            lesson: "entries are appended behind others than the leader's",
-        },
-        Mutant {
-            name: "drop-stored-by-quorum",
-            bug: Bug::Drop(Guard::StoredByQuorum),
-            bound: "ci",
-            property: STATE_MACHINE_SAFETY,
-            lesson: "an entry that a minority has is lost with it",
-        },
-        Mutant {
-            name: "drop-of-own-term",
-            bug: Bug::Drop(Guard::OfOwnTerm),
-            bound: "figure-8",
-            property: STATE_MACHINE_SAFETY,
-            lesson: "a majority does not commit an entry of an earlier term (Figure 8)",
-        },
-        Mutant {
-            name: "drop-commit-matches",
-            bug: Bug::Drop(Guard::CommitMatches),
-            bound: "ci",
-            property: STATE_MACHINE_SAFETY,
-            lesson: "the leader has committed its own entries, not the follower's",
-        },
-        Mutant {
-            name: "drop-configuration-committed",
-            bug: Bug::Drop(Guard::ConfigurationCommitted),
-            bound: "change",
-            property: CONFIGURATIONS,
-            lesson: "a configuration that is not committed may disappear",
-        },
-        Mutant {
-            name: "drop-entry-conflicts",
-            bug: Bug::Drop(Guard::EntryConflicts),
-            bound: "ci",
-            property: STATE_MACHINE_SAFETY,
-            lesson: "a follower deletes an entry that it has acknowledged",
-        },
+        Mutant::new("drop-vote-in-current-term", Bug::Drop(Guard::VoteInCurrentTerm))
+            .killed_by(TERMS)
+            .lesson("a vote in an old term takes the voter back"),
+        Mutant::new("drop-one-vote", Bug::Drop(Guard::OneVote))
+            .killed_by(ELECTION_SAFETY)
+            .lesson("two votes of one server elect two leaders"),
+        Mutant::new("drop-up-to-date", Bug::Drop(Guard::UpToDate))
+            .killed_by(STATE_MACHINE_SAFETY)
+            .lesson("a leader without the committed entries replaces them"),
+        Mutant::new("drop-quorum-voted", Bug::Drop(Guard::QuorumVoted))
+            .killed_by(ELECTION_SAFETY)
+            .lesson("minorities elect a leader each"),
+        Mutant::new("drop-is-leader", Bug::Drop(Guard::IsLeader))
+            .killed_by(LOG_MATCHING)
+            .lesson("two servers append different entries of one term"),
+        Mutant::new("drop-nothing-pending", Bug::Drop(Guard::NothingPending))
+            .killed_by(OVERLAP)
+            .at("change")
+            .lesson("majorities two changes apart need not overlap"),
+        Mutant::new("drop-majorities-overlap", Bug::Drop(Guard::MajoritiesOverlap))
+            .killed_by(OVERLAP)
+            .at("change")
+            .lesson("the old and the new majority commit different entries"),
+        Mutant::new("drop-append-in-current-term", Bug::Drop(Guard::AppendInCurrentTerm))
+            .killed_by(TERMS)
+            .lesson("a deposed leader takes its followers back"),
+        Mutant::new("drop-previous-matches", Bug::Drop(Guard::PreviousMatches))
+            .killed_by(STATE_MACHINE_SAFETY)
+            .lesson("entries are appended behind others than the leader's"),
+        Mutant::new("drop-stored-by-quorum", Bug::Drop(Guard::StoredByQuorum))
+            .killed_by(STATE_MACHINE_SAFETY)
+            .lesson("an entry that a minority has is lost with it"),
+        Mutant::new("drop-of-own-term", Bug::Drop(Guard::OfOwnTerm))
+            .killed_by(STATE_MACHINE_SAFETY)
+            .at("figure-8")
+            .lesson("a majority does not commit an entry of an earlier term (Figure 8)"),
+        Mutant::new("drop-commit-matches", Bug::Drop(Guard::CommitMatches))
+            .killed_by(STATE_MACHINE_SAFETY)
+            .lesson("the leader has committed its own entries, not the follower's"),
+        Mutant::new("drop-configuration-committed", Bug::Drop(Guard::ConfigurationCommitted))
+            .killed_by(CONFIGURATIONS)
+            .at("change")
+            .lesson("a configuration that is not committed may disappear"),
+        Mutant::new("drop-entry-conflicts", Bug::Drop(Guard::EntryConflicts))
+            .killed_by(STATE_MACHINE_SAFETY)
+            .lesson("a follower deletes an entry that it has acknowledged"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -144,40 +92,7 @@ impl Catalogued for RaftRules {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, numbers: [i64; 4], [changes, at_once]: [bool; 2], counts: [u64; 3]| Bound {
-            name,
-            about,
-            profile: Profile::Ci,
-            constants: vec![
-                ("servers", numbers[0].into()),
-                ("terms", numbers[1].into()),
-                ("entries", numbers[2].into()),
-                ("changes", changes.into()),
-                ("at-once", at_once.into()),
-                ("candidates", numbers[3].into()),
-            ],
-            properties: PropertySet::All,
-            expected: &[],
-            counts: Some(Counts { generated: counts[0], distinct: counts[1], depth: counts[2] }),
-        };
-        vec![
-            bound("ci", "three servers in two terms", [3, 2, 1, 3], [false; 2], [585_748, 62_325, 24]),
-            bound("change", "the voters change", [3, 1, 2, 1], [true, false], [1_780_812, 110_585, 28]),
-            bound(
-                "change-at-once",
-                "the voters change as soon as a configuration is appended",
-                [3, 2, 2, 1],
-                [true, true],
-                [2_262_158, 146_005, 30],
-            ),
-            bound(
-                "figure-8",
-                "a majority has an entry of an earlier term, and it is not committed",
-                [3, 4, 1, 2],
-                [false; 2],
-                [17_265_807, 1_509_497, 38],
-            ),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -197,3 +112,24 @@ impl Catalogued for RaftRules {
         })
     }
 }
+
+const DEFAULTS: &str = "servers=3 terms=2 entries=1 changes=false at-once=false candidates=1";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("candidates=3")
+        .counts(Counts { generated: 585_748, distinct: 62_325, depth: 24 })
+        .about("three servers in two terms"),
+    BoundRow::new("change")
+        .set("terms=1 entries=2 changes=true")
+        .counts(Counts { generated: 1_780_812, distinct: 110_585, depth: 28 })
+        .about("the voters change"),
+    BoundRow::new("change-at-once")
+        .set("entries=2 changes=true at-once=true")
+        .counts(Counts { generated: 2_262_158, distinct: 146_005, depth: 30 })
+        .about("the voters change as soon as a configuration is appended"),
+    BoundRow::new("figure-8")
+        .set("terms=4 candidates=2")
+        .counts(Counts { generated: 17_265_807, distinct: 1_509_497, depth: 38 })
+        .about("a majority has an entry of an earlier term, and it is not committed"),
+];

@@ -49,9 +49,9 @@ impl Catalogued for Raft {
             Constant {
                 name: "members",
                 domain: Domain::Choice(&["all", "replace", "grow", "shrink", "promote", "swap", "replace-two"]),
-                about: "who votes at first and later: all; the last for the first; the last two come, one at a time; all \
-                        but one of two; the last learns first; the last for the first, and who does not vote learns; \
-                        the last two for all but the first",
+                about: "who votes at first and later: all; the last for the first; the last two come, one at a time; \
+                        all but one of two; the last learns first; the last for the first, and who does not vote \
+                        learns; the last two for all but the first",
             },
             number("changes", 0, 3, "how often a change of members is begun"),
             is("at-apply", "whether a configuration is in force when it is applied, and not when it is appended"),
@@ -70,7 +70,8 @@ impl Catalogued for Raft {
             Constant {
                 name: "start",
                 domain: Domain::Choice(&["empty", "led"]),
-                about: "how the search begins: with empty logs; or led by the first server, whose first entry all voters have",
+                about: "how the search begins: with empty logs; or led by the first server, whose first entry all \
+                        voters have",
             },
             Constant {
                 name: "candidates",
@@ -81,7 +82,7 @@ impl Catalogued for Raft {
     }
 
     fn bounds() -> Vec<Bound> {
-        bounds::all()
+        Bound::from_rows(&Self::constants(), bounds::DEFAULTS, bounds::BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {

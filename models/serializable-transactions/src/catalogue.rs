@@ -2,7 +2,7 @@
 
 use super::{Budget, Bug, Request, SerializableTransactions, mutants};
 use proofmark_model_parts::Few;
-use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Mutant};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
 
 impl Catalogued for SerializableTransactions {
     type Bug = Bug;
@@ -30,7 +30,7 @@ impl Catalogued for SerializableTransactions {
     }
 
     fn bounds() -> Vec<Bound> {
-        Bound::table(&Self::constants(), BOUNDS)
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -80,30 +80,66 @@ fn requests(workload: &str) -> Vec<Request> {
 const WORKLOADS: &[&str] =
     &["transfer", "rivals", "one-coordinator", "skew", "audit", "reader", "local", "branches", "wide"];
 
-const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
-    ("ci", "two transactions write the same two keys", "workload=rivals", [78_189, 6_700, 29]),
-    ("skew", "each of two transactions reads the key that the other writes", "workload=skew", [57_191, 5_136, 27]),
-    ("audit", "a transaction reads the two keys that another writes", "workload=audit", [103_780, 8_802, 29]),
-    ("local", "a read and a write within one shard meet a transaction", "workload=local", [8_983, 1_116, 17]),
-    ("branches", "a comparison chooses the shard that writes", "workload=branches", [14_998, 1_648, 18]),
-    ("wide", "three participants, of which one only reads", "workload=wide", [24_242, 2_010, 20]),
-    ("timeout", "a request is repeated after a timeout", "workload=transfer retries=1 timeouts=1", [92_514, 8_165, 28]),
-    ("crash", "a request is repeated after a crash", "workload=transfer retries=1 crashes=1", [118_227, 10_782, 30]),
-    (
-        "horizons",
-        "participants forget attempts",
-        "workload=transfer crashes=1 timeouts=1 horizons=true",
-        [112_817, 11_252, 20],
-    ),
-    ("deposed", "two leaders take the same request", "workload=transfer retries=1 deposals=1", [439_429, 34_362, 30]),
-    ("deposed-reader", "a deposed leader collects reads", "workload=reader deposals=1", [121_212, 11_217, 18]),
-    ("skew-crash", "two transactions, and a crash of either leader", "workload=skew crashes=1", [438_529, 38_992, 29]),
-    ("deep-skew-timeout", "two transactions, and a timeout", "workload=skew timeouts=1", [404_462, 34_532, 28]),
-    ("deep-skew-deposed", "two transactions, and a deposed leader", "workload=skew deposals=1", [735_868, 59_435, 29]),
-    (
-        "deep-one-coordinator",
-        "a horizon moves while two attempts of one coordinator run",
-        "workload=one-coordinator horizons=true",
-        [3_236_064, 204_546, 30],
-    ),
+const DEFAULTS: &str = "workload=skew retries=0 timeouts=0 crashes=0 deposals=0 horizons=false";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("workload=rivals")
+        .counts(Counts { generated: 78_189, distinct: 6_700, depth: 29 })
+        .about("two transactions write the same two keys"),
+    BoundRow::new("skew")
+        .counts(Counts { generated: 57_191, distinct: 5_136, depth: 27 })
+        .about("each of two transactions reads the key that the other writes"),
+    BoundRow::new("audit")
+        .set("workload=audit")
+        .counts(Counts { generated: 103_780, distinct: 8_802, depth: 29 })
+        .about("a transaction reads the two keys that another writes"),
+    BoundRow::new("local")
+        .set("workload=local")
+        .counts(Counts { generated: 8_983, distinct: 1_116, depth: 17 })
+        .about("a read and a write within one shard meet a transaction"),
+    BoundRow::new("branches")
+        .set("workload=branches")
+        .counts(Counts { generated: 14_998, distinct: 1_648, depth: 18 })
+        .about("a comparison chooses the shard that writes"),
+    BoundRow::new("wide")
+        .set("workload=wide")
+        .counts(Counts { generated: 24_242, distinct: 2_010, depth: 20 })
+        .about("three participants, of which one only reads"),
+    BoundRow::new("timeout")
+        .set("workload=transfer retries=1 timeouts=1")
+        .counts(Counts { generated: 92_514, distinct: 8_165, depth: 28 })
+        .about("a request is repeated after a timeout"),
+    BoundRow::new("crash")
+        .set("workload=transfer retries=1 crashes=1")
+        .counts(Counts { generated: 118_227, distinct: 10_782, depth: 30 })
+        .about("a request is repeated after a crash"),
+    BoundRow::new("horizons")
+        .set("workload=transfer timeouts=1 crashes=1 horizons=true")
+        .counts(Counts { generated: 112_817, distinct: 11_252, depth: 20 })
+        .about("participants forget attempts"),
+    BoundRow::new("deposed")
+        .set("workload=transfer retries=1 deposals=1")
+        .counts(Counts { generated: 439_429, distinct: 34_362, depth: 30 })
+        .about("two leaders take the same request"),
+    BoundRow::new("deposed-reader")
+        .set("workload=reader deposals=1")
+        .counts(Counts { generated: 121_212, distinct: 11_217, depth: 18 })
+        .about("a deposed leader collects reads"),
+    BoundRow::new("skew-crash")
+        .set("crashes=1")
+        .counts(Counts { generated: 438_529, distinct: 38_992, depth: 29 })
+        .about("two transactions, and a crash of either leader"),
+    BoundRow::new("deep-skew-timeout")
+        .set("timeouts=1")
+        .counts(Counts { generated: 404_462, distinct: 34_532, depth: 28 })
+        .about("two transactions, and a timeout"),
+    BoundRow::new("deep-skew-deposed")
+        .set("deposals=1")
+        .counts(Counts { generated: 735_868, distinct: 59_435, depth: 29 })
+        .about("two transactions, and a deposed leader"),
+    BoundRow::new("deep-one-coordinator")
+        .set("workload=one-coordinator horizons=true")
+        .counts(Counts { generated: 3_236_064, distinct: 204_546, depth: 30 })
+        .about("a horizon moves while two attempts of one coordinator run"),
 ];

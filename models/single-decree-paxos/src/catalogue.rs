@@ -2,9 +2,7 @@
 
 use super::{Guard, Messages, SingleDecreePaxos};
 use proofmark_model_parts::{QUORUM, quorum_of};
-use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant, Profile, PropertySet,
-};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
 
 /// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,111 +35,52 @@ impl Catalogued for SingleDecreePaxos {
     const ABOUT: &'static str = "Paxos (Lamport, Paxos.tla; Paxos Made Simple, section 2.2): one value is chosen by \
                                  acceptors that exchange messages.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        Mutant {
-            name: "paxos-stale-promise-counted",
-            bug: Bug::StalePromiseCounted,
-            bound: "ci",
-            property: "agreement",
-            lesson: "a promise is for one ballot, and says for which (luohaha/MyPaxos#18)",
-        },
-        Mutant {
-            name: "paxos-acceptor-log-loss",
-            bug: Bug::LogLost,
-            bound: "ci",
-            property: "agreement",
-            lesson: "an acceptor that has lost its log is another acceptor (palantir/atlasdb#1504)",
-        },
-        Mutant {
-            name: "paxos-bal-overwritten-by-vbal",
-            bug: Bug::BalOverwritten,
-            bound: "ci",
-            property: "durable promises never fall",
-            lesson: "promised and accepted ballots are two things to write (specula-org, epaxos bug family 5)",
-        },
-        Mutant {
-            name: "paxos-ballot-not-persisted",
-            bug: Bug::Drop(Guard::NothingProposed),
-            bound: "ci",
-            property: "one value per ballot",
-            lesson: "a proposer that comes back takes a ballot that it has not used (haraldng/omnipaxos#117)",
-        },
-        Mutant {
-            name: "dpaxos-quorum-safety",
-            bug: Bug::SmallPrepareQuorum,
-            bound: "ci",
-            property: "agreement",
-            lesson: "every quorum that promises meets every quorum that accepts (Whittaker et al., JSys 2021)",
-        },
-        Mutant {
-            name: "paxos-accept-needs-equal-ballot",
-            bug: Bug::AcceptNeedsEqualBallot,
-            bound: "ci",
-            property: "a lone proposer gets a value chosen",
-            lesson: "to accept in a ballot is to promise it (luohaha/MyPaxos#19)",
-        },
-        Mutant {
-            name: "reports-nothing",
-            bug: Bug::ReportsNothing,
-            bound: "ci",
-            property: "agreement",
-            lesson: "a promise that hides what was accepted lets another value be chosen",
-        },
-        Mutant {
-            name: "adopts-any-report",
-            bug: Bug::AdoptsAnyReport,
-            bound: "three-ballots",
-            property: "agreement",
-            lesson: "of the values reported only the one of the greatest ballot may have been chosen",
-        },
-        Mutant {
-            name: "drop-prepare-sent",
-            bug: Bug::Drop(Guard::PrepareSent),
-            bound: "ci",
-            property: "a ballot begins before it is voted in",
-            lesson: "an acceptor answers; it does not begin",
-        },
-        Mutant {
-            name: "drop-above-promise",
-            bug: Bug::Drop(Guard::AbovePromise),
-            bound: "ci",
-            property: "durable promises never fall",
-            lesson: "a late prepare takes no promise back",
-        },
-        Mutant {
-            name: "drop-nothing-proposed",
-            bug: Bug::Drop(Guard::NothingProposed),
-            bound: "ci",
-            property: "agreement",
-            lesson: "a ballot proposes one value",
-        },
-        Mutant {
-            name: "drop-quorum-promised",
-            bug: Bug::Drop(Guard::QuorumPromised),
-            bound: "ci",
-            property: "agreement",
-            lesson: "who has not asked a quorum does not know what may be chosen",
-        },
-        Mutant {
-            name: "drop-highest-accepted",
-            bug: Bug::Drop(Guard::HighestAccepted),
-            bound: "ci",
-            property: "agreement",
-            lesson: "a proposer is not free to propose its own value",
-        },
-        Mutant {
-            name: "drop-accept-sent",
-            bug: Bug::Drop(Guard::AcceptSent),
-            bound: "ci",
-            property: "validity",
-            lesson: "an acceptor makes up no value",
-        },
-        Mutant {
-            name: "drop-not-below-promise",
-            bug: Bug::Drop(Guard::NotBelowPromise),
-            bound: "ci",
-            property: "agreement",
-            lesson: "what was promised away is not accepted any more",
-        },
+        Mutant::new("paxos-stale-promise-counted", Bug::StalePromiseCounted)
+            .killed_by("agreement")
+            .lesson("a promise is for one ballot, and says for which (luohaha/MyPaxos#18)"),
+        Mutant::new("paxos-acceptor-log-loss", Bug::LogLost)
+            .killed_by("agreement")
+            .lesson("an acceptor that has lost its log is another acceptor (palantir/atlasdb#1504)"),
+        Mutant::new("paxos-bal-overwritten-by-vbal", Bug::BalOverwritten)
+            .killed_by("durable promises never fall")
+            .lesson("promised and accepted ballots are two things to write (specula-org, epaxos bug family 5)"),
+        Mutant::new("paxos-ballot-not-persisted", Bug::Drop(Guard::NothingProposed))
+            .killed_by("one value per ballot")
+            .lesson("a proposer that comes back takes a ballot that it has not used (haraldng/omnipaxos#117)"),
+        Mutant::new("dpaxos-quorum-safety", Bug::SmallPrepareQuorum)
+            .killed_by("agreement")
+            .lesson("every quorum that promises meets every quorum that accepts (Whittaker et al., JSys 2021)"),
+        Mutant::new("paxos-accept-needs-equal-ballot", Bug::AcceptNeedsEqualBallot)
+            .killed_by("a lone proposer gets a value chosen")
+            .lesson("to accept in a ballot is to promise it (luohaha/MyPaxos#19)"),
+        Mutant::new("reports-nothing", Bug::ReportsNothing)
+            .killed_by("agreement")
+            .lesson("a promise that hides what was accepted lets another value be chosen"),
+        Mutant::new("adopts-any-report", Bug::AdoptsAnyReport)
+            .killed_by("agreement")
+            .at("three-ballots")
+            .lesson("of the values reported only the one of the greatest ballot may have been chosen"),
+        Mutant::new("drop-prepare-sent", Bug::Drop(Guard::PrepareSent))
+            .killed_by("a ballot begins before it is voted in")
+            .lesson("an acceptor answers; it does not begin"),
+        Mutant::new("drop-above-promise", Bug::Drop(Guard::AbovePromise))
+            .killed_by("durable promises never fall")
+            .lesson("a late prepare takes no promise back"),
+        Mutant::new("drop-nothing-proposed", Bug::Drop(Guard::NothingProposed))
+            .killed_by("agreement")
+            .lesson("a ballot proposes one value"),
+        Mutant::new("drop-quorum-promised", Bug::Drop(Guard::QuorumPromised))
+            .killed_by("agreement")
+            .lesson("who has not asked a quorum does not know what may be chosen"),
+        Mutant::new("drop-highest-accepted", Bug::Drop(Guard::HighestAccepted))
+            .killed_by("agreement")
+            .lesson("a proposer is not free to propose its own value"),
+        Mutant::new("drop-accept-sent", Bug::Drop(Guard::AcceptSent))
+            .killed_by("validity")
+            .lesson("an acceptor makes up no value"),
+        Mutant::new("drop-not-below-promise", Bug::Drop(Guard::NotBelowPromise))
+            .killed_by("agreement")
+            .lesson("what was promised away is not accepted any more"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -154,30 +93,7 @@ impl Catalogued for SingleDecreePaxos {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, profile, ballots: i64, properties, counts| Bound {
-            name,
-            about,
-            profile,
-            constants: vec![
-                ("acceptors", 3_i64.into()),
-                ("values", 2_i64.into()),
-                ("ballots", ballots.into()),
-                ("quorum", "majority".into()),
-            ],
-            properties,
-            expected: &[],
-            counts: Some(counts),
-        };
-        let safety = PropertySet::AllBut(LIVENESS);
-        let two = Counts { generated: 22_995, distinct: 3_921, depth: 17 };
-        let four = Counts { generated: 67_903_141, distinct: 8_220_065, depth: 33 };
-        let three = Counts { generated: 1_316_584, distinct: 185_369, depth: 25 };
-        vec![
-            bound("ci", "the published bound, liveness included", Profile::Ci, 2, PropertySet::All, two),
-            bound("textbook", "the published bound, safety alone", Profile::Ci, 2, safety, two),
-            bound("three-ballots", "a choice passes through a ballot in between", Profile::Ci, 3, safety, three),
-            bound("deep", "four ballots", Profile::Deep, 4, safety, four),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -194,3 +110,25 @@ impl Catalogued for SingleDecreePaxos {
         )))
     }
 }
+
+const DEFAULTS: &str = "acceptors=3 values=2 ballots=2 quorum=majority";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .counts(Counts { generated: 22_995, distinct: 3_921, depth: 17 })
+        .about("the published bound, liveness included"),
+    BoundRow::new("textbook")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 22_995, distinct: 3_921, depth: 17 })
+        .about("the published bound, safety alone"),
+    BoundRow::new("three-ballots")
+        .set("ballots=3")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 1_316_584, distinct: 185_369, depth: 25 })
+        .about("a choice passes through a ballot in between"),
+    BoundRow::new("deep")
+        .set("ballots=4")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 67_903_141, distinct: 8_220_065, depth: 33 })
+        .about("four ballots"),
+];

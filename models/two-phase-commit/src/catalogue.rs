@@ -1,9 +1,7 @@
 //! Two-phase commit's bugs and mutants, and its bounds.
 
 use super::{Guard, TwoPhase};
-use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant, Profile, PropertySet,
-};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
 
 /// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,181 +43,83 @@ impl Catalogued for TwoPhase {
     const ABOUT: &'static str = "Two-phase commit (Gray and Lamport, Consensus on Transaction Commit, section 3): one \
                                  coordinator commits when every participant has voted yes.";
     const MUTANTS: &'static [Mutant<Bug>] = &[
-        Mutant {
-            name: "2pc-heuristic-decision",
-            bug: Bug::HeuristicDecision,
-            bound: "ci",
-            property: "AC1 agreement",
-            lesson: "who is in doubt may not decide alone (scalar-labs/btm#59)",
-        },
-        Mutant {
-            name: "2pc-late-prepare-after-rollback",
-            bug: Bug::ForgottenRollback,
-            bound: "ci",
-            property: "a vote is stable",
-            lesson: "a rollback leaves a record, or a late prepare undoes it (tikv/tikv#921)",
-        },
-        Mutant {
-            name: "2pc-lazy-recovery-vs-groupcommit",
-            bug: Bug::TwoRecords,
-            bound: "ci",
-            property: "AC1 agreement",
-            lesson: "a decision has one record, whatever wrote it (scalar-labs/scalardb#2135)",
-        },
-        Mutant {
-            name: "2pc-prepared-state-in-memory",
-            bug: Bug::StateInMemory,
-            bound: "ci",
-            property: "AC1 agreement",
-            lesson: "a decision is durable before it is told (MartinKalema/horizontal-scaling-convex#101)",
-        },
-        Mutant {
-            name: "2pc-orphan-prepared-after-checkpoint",
-            bug: Bug::OrphanPrepared,
-            bound: "ci",
-            property: "AC2 stability",
-            lesson: "recovery restores the outcome together with the vote (greenplum-db/gpdb#10987)",
-        },
-        Mutant {
-            name: "2pc-suspended-try",
-            bug: Bug::EmptyCancel,
-            bound: "ci",
-            property: "AC5 termination",
-            lesson: "a cancel that comes first closes the transaction (apache/incubator-seata#2711)",
-        },
-        Mutant {
-            name: "commit-on-majority",
-            bug: Bug::CommitOnMajority,
-            bound: "crash-free",
-            property: "AC3 commit validity",
-            lesson: "atomic commitment is unanimous; consensus is not",
-        },
-        Mutant {
-            name: "vote-before-durable",
-            bug: Bug::VoteBeforeDurable,
-            bound: "ci",
-            property: "AC3 abort validity",
-            lesson: "a vote binds from the moment that it is sent, so it is written down before",
-        },
-        Mutant {
-            name: "answers-before-the-end",
-            bug: Bug::AnswersBeforeTheEnd,
-            bound: "ci",
-            property: "what is told is decided",
-            lesson: "a commit on record is answered with, though no participant is in doubt any more",
-        },
-        Mutant {
-            name: "vote-ignored",
-            bug: Bug::Never(Guard::VoteSent),
-            bound: "ci",
-            property: "AC4",
-            lesson: "a coordinator that ignores the votes can only abort",
-        },
-        Mutant {
-            name: "commit-ignored",
-            bug: Bug::Never(Guard::CommitSent),
-            bound: "ci",
-            property: "AC5 termination",
-            lesson: "a participant that ignores the commit is in doubt for ever",
-        },
-        Mutant {
-            name: "drop-open-to-count",
-            bug: Bug::Drop(Guard::OpenToCount),
-            bound: "ci",
-            property: "late messages are harmless",
-            lesson: "after the decision nothing is counted",
-        },
-        Mutant {
-            name: "drop-vote-sent",
-            bug: Bug::Drop(Guard::VoteSent),
-            bound: "ci",
-            property: "AC3 commit validity",
-            lesson: "silence is no yes",
-        },
-        Mutant {
-            name: "drop-open-to-commit",
-            bug: Bug::Drop(Guard::OpenToCommit),
-            bound: "crash-free",
-            property: "AC1 agreement",
-            lesson: "who has aborted cannot commit, though every vote is yes",
-        },
-        Mutant {
-            name: "drop-every-vote-counted",
-            bug: Bug::Drop(Guard::EveryVoteCounted),
-            bound: "ci",
-            property: "AC3 commit validity",
-            lesson: "a commit needs every vote",
-        },
-        Mutant {
-            name: "drop-open-to-abort",
-            bug: Bug::Drop(Guard::OpenToAbort),
-            bound: "ci",
-            property: "AC2 stability",
-            lesson: "a timeout after the commit comes too late",
-        },
-        Mutant {
-            name: "drop-working-to-prepare",
-            bug: Bug::Drop(Guard::WorkingToPrepare),
-            bound: "ci",
-            property: "AC2 stability",
-            lesson: "who has finished has no vote",
-        },
-        Mutant {
-            name: "drop-working-to-abort",
-            bug: Bug::Drop(Guard::WorkingToAbort),
-            bound: "ci",
-            property: "AC2 stability",
-            lesson: "who has committed cannot refuse any more",
-        },
-        Mutant {
-            name: "drop-commit-sent",
-            bug: Bug::Drop(Guard::CommitSent),
-            bound: "ci",
-            property: "AC3 commit validity",
-            lesson: "to be prepared is not to be told",
-        },
-        Mutant {
-            name: "drop-abort-sent",
-            bug: Bug::Drop(Guard::AbortSent),
-            bound: "ci",
-            property: "AC3 abort validity",
-            lesson: "who is in doubt waits, and blocks",
-        },
-        Mutant {
-            name: "drop-not-committed",
-            bug: Bug::Drop(Guard::NotCommitted),
-            bound: "ci",
-            property: "AC2 stability",
-            lesson: "what the coordinator says once it has forgotten is for those that were never told to commit",
-        },
-        Mutant {
-            name: "drop-every-commit-acknowledged",
-            bug: Bug::Drop(Guard::EveryCommitAcknowledged),
-            bound: "ci",
-            property: "log forgets safely",
-            lesson: "who forgets too early answers that nothing was committed",
-        },
-        Mutant {
-            name: "drop-nothing-on-record",
-            bug: Bug::Drop(Guard::NothingOnRecord),
-            bound: "ci",
-            property: "AC1 agreement",
-            lesson: "what is not decided is not aborted yet",
-        },
-        Mutant {
-            name: "drop-up",
-            bug: Bug::Drop(Guard::Up),
-            bound: "ci",
-            property: "who is down does nothing",
-            lesson: "a crash stops everything",
-        },
-        Mutant {
-            name: "drop-down",
-            bug: Bug::Drop(Guard::Down),
-            bound: "ci",
-            property: "who is down does nothing",
-            lesson: "who is up has nothing to recover from",
-        },
+        Mutant::new("2pc-heuristic-decision", Bug::HeuristicDecision)
+            .killed_by("AC1 agreement")
+            .lesson("who is in doubt may not decide alone (scalar-labs/btm#59)"),
+        Mutant::new("2pc-late-prepare-after-rollback", Bug::ForgottenRollback)
+            .killed_by("a vote is stable")
+            .lesson("a rollback leaves a record, or a late prepare undoes it (tikv/tikv#921)"),
+        Mutant::new("2pc-lazy-recovery-vs-groupcommit", Bug::TwoRecords)
+            .killed_by("AC1 agreement")
+            .lesson("a decision has one record, whatever wrote it (scalar-labs/scalardb#2135)"),
+        Mutant::new("2pc-prepared-state-in-memory", Bug::StateInMemory)
+            .killed_by("AC1 agreement")
+            .lesson("a decision is durable before it is told (MartinKalema/horizontal-scaling-convex#101)"),
+        Mutant::new("2pc-orphan-prepared-after-checkpoint", Bug::OrphanPrepared)
+            .killed_by("AC2 stability")
+            .lesson("recovery restores the outcome together with the vote (greenplum-db/gpdb#10987)"),
+        Mutant::new("2pc-suspended-try", Bug::EmptyCancel)
+            .killed_by("AC5 termination")
+            .lesson("a cancel that comes first closes the transaction (apache/incubator-seata#2711)"),
+        Mutant::new("commit-on-majority", Bug::CommitOnMajority)
+            .killed_by("AC3 commit validity")
+            .at("crash-free")
+            .lesson("atomic commitment is unanimous; consensus is not"),
+        Mutant::new("vote-before-durable", Bug::VoteBeforeDurable)
+            .killed_by("AC3 abort validity")
+            .lesson("a vote binds from the moment that it is sent, so it is written down before"),
+        Mutant::new("answers-before-the-end", Bug::AnswersBeforeTheEnd)
+            .killed_by("what is told is decided")
+            .lesson("a commit on record is answered with, though no participant is in doubt any more"),
+        Mutant::new("vote-ignored", Bug::Never(Guard::VoteSent))
+            .killed_by("AC4")
+            .lesson("a coordinator that ignores the votes can only abort"),
+        Mutant::new("commit-ignored", Bug::Never(Guard::CommitSent))
+            .killed_by("AC5 termination")
+            .lesson("a participant that ignores the commit is in doubt for ever"),
+        Mutant::new("drop-open-to-count", Bug::Drop(Guard::OpenToCount))
+            .killed_by("late messages are harmless")
+            .lesson("after the decision nothing is counted"),
+        Mutant::new("drop-vote-sent", Bug::Drop(Guard::VoteSent))
+            .killed_by("AC3 commit validity")
+            .lesson("silence is no yes"),
+        Mutant::new("drop-open-to-commit", Bug::Drop(Guard::OpenToCommit))
+            .killed_by("AC1 agreement")
+            .at("crash-free")
+            .lesson("who has aborted cannot commit, though every vote is yes"),
+        Mutant::new("drop-every-vote-counted", Bug::Drop(Guard::EveryVoteCounted))
+            .killed_by("AC3 commit validity")
+            .lesson("a commit needs every vote"),
+        Mutant::new("drop-open-to-abort", Bug::Drop(Guard::OpenToAbort))
+            .killed_by("AC2 stability")
+            .lesson("a timeout after the commit comes too late"),
+        Mutant::new("drop-working-to-prepare", Bug::Drop(Guard::WorkingToPrepare))
+            .killed_by("AC2 stability")
+            .lesson("who has finished has no vote"),
+        Mutant::new("drop-working-to-abort", Bug::Drop(Guard::WorkingToAbort))
+            .killed_by("AC2 stability")
+            .lesson("who has committed cannot refuse any more"),
+        Mutant::new("drop-commit-sent", Bug::Drop(Guard::CommitSent))
+            .killed_by("AC3 commit validity")
+            .lesson("to be prepared is not to be told"),
+        Mutant::new("drop-abort-sent", Bug::Drop(Guard::AbortSent))
+            .killed_by("AC3 abort validity")
+            .lesson("who is in doubt waits, and blocks"),
+        Mutant::new("drop-not-committed", Bug::Drop(Guard::NotCommitted))
+            .killed_by("AC2 stability")
+            .lesson("what the coordinator says once it has forgotten is for those that were never told to commit"),
+        Mutant::new("drop-every-commit-acknowledged", Bug::Drop(Guard::EveryCommitAcknowledged))
+            .killed_by("log forgets safely")
+            .lesson("who forgets too early answers that nothing was committed"),
+        Mutant::new("drop-nothing-on-record", Bug::Drop(Guard::NothingOnRecord))
+            .killed_by("AC1 agreement")
+            .lesson("what is not decided is not aborted yet"),
+        Mutant::new("drop-up", Bug::Drop(Guard::Up))
+            .killed_by("who is down does nothing")
+            .lesson("a crash stops everything"),
+        Mutant::new("drop-down", Bug::Drop(Guard::Down))
+            .killed_by("who is down does nothing")
+            .lesson("who is up has nothing to recover from"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -232,30 +132,7 @@ impl Catalogued for TwoPhase {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, (participants, crashes): (i64, bool), properties, found: [u64; 3]| Bound {
-            name,
-            about,
-            profile: if name == "deep" { Profile::Deep } else { Profile::Ci },
-            constants: vec![("participants", participants.into()), ("crashes", crashes.into())],
-            properties,
-            expected: if crashes { &[NON_BLOCKING] } else { &[] },
-            counts: Some(Counts { generated: found[0], distinct: found[1], depth: found[2] }),
-        };
-        let (all, safety) = (PropertySet::All, PropertySet::AllBut(LIVENESS));
-        vec![
-            bound("ci", "crashes, restarts and presumed abort", (2, true), all, [1_641, 348, 13]),
-            bound("textbook", "the published bound, safety alone", (3, false), safety, [1_146, 288, 11]),
-            bound("crash-free", "the published bound, liveness included", (3, false), all, [1_146, 288, 11]),
-            bound("five", "the published bound of five participants", (5, false), safety, [58_146, 8_832, 17]),
-            bound("three", "crashes among three participants", (3, true), all, [15_009, 2_344, 17]),
-            bound(
-                "deep",
-                "as many participants as engines are compared with",
-                (9, false),
-                safety,
-                [123_558_402, 10_340_352, 29],
-            ),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -263,3 +140,35 @@ impl Catalogued for TwoPhase {
         Ok(Self { participants: constants.number("participants"), crashes, bug })
     }
 }
+
+const DEFAULTS: &str = "participants=3 crashes=false";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("participants=2 crashes=true")
+        .expect_failures(&[NON_BLOCKING])
+        .counts(Counts { generated: 1_641, distinct: 348, depth: 13 })
+        .about("crashes, restarts and presumed abort"),
+    BoundRow::new("textbook")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 1_146, distinct: 288, depth: 11 })
+        .about("the published bound, safety alone"),
+    BoundRow::new("crash-free")
+        .counts(Counts { generated: 1_146, distinct: 288, depth: 11 })
+        .about("the published bound, liveness included"),
+    BoundRow::new("five")
+        .set("participants=5")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 58_146, distinct: 8_832, depth: 17 })
+        .about("the published bound of five participants"),
+    BoundRow::new("three")
+        .set("crashes=true")
+        .expect_failures(&[NON_BLOCKING])
+        .counts(Counts { generated: 15_009, distinct: 2_344, depth: 17 })
+        .about("crashes among three participants"),
+    BoundRow::new("deep")
+        .set("participants=9")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 123_558_402, distinct: 10_340_352, depth: 29 })
+        .about("as many participants as engines are compared with"),
+];

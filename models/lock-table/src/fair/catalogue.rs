@@ -3,9 +3,7 @@
 use super::FairTable;
 use crate::properties::LIVENESS;
 use crate::{Bug, LockTable};
-use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant, Profile, PropertySet,
-};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
 
 impl Catalogued for FairTable {
     type Bug = Bug;
@@ -31,51 +29,11 @@ impl Catalogued for FairTable {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, policy: &str, modes: &str, size: [i64; 3], properties, found: [u64; 3]| Bound {
-            name,
-            about,
-            profile: if name.starts_with("deep") { Profile::Deep } else { Profile::Ci },
-            constants: vec![
-                ("owners", size[0].into()),
-                ("keys", size[1].into()),
-                ("policy", policy.into()),
-                ("modes", modes.into()),
-                ("generations", size[2].into()),
-                ("fairness", "eventual".into()),
-            ],
-            properties,
-            expected: &[],
-            counts: Some(Counts { generated: found[0], distinct: found[1], depth: found[2] }),
-        };
-        let (all, safety) = (PropertySet::All, PropertySet::AllBut(LIVENESS));
         let mut bounds = LockTable::bounds();
         for bound in &mut bounds {
             bound.constants.push(("fairness", "strict".into()));
         }
-        bounds.extend([
-            bound("eventual", "bounded overtaking", "detect", "S-X", [3, 2, 0], all, [1_178_414, 68_801, 15]),
-            bound("eventual-modes", "overtaking in all modes", "detect", "all", [3, 1, 0], all, [397_978, 28_468, 11]),
-            bound(
-                "eventual-four",
-                "a queue behind an upgrader",
-                "detect",
-                "S-X",
-                [4, 1, 0],
-                safety,
-                [160_709, 9_101, 11],
-            ),
-            bound("eventual-wait-die", "the younger overtake", "wait-die", "S-X", [3, 2, 0], all, [94_230, 5_239, 12]),
-            bound(
-                "eventual-wound-wait",
-                "the older overtake",
-                "wound-wait",
-                "S-X",
-                [3, 2, 0],
-                all,
-                [1_611_794, 91_293, 16],
-            ),
-            bound("eventual-generations", "sequencers", "detect", "S-U-X", [3, 1, 5], safety, [1_119_877, 85_039, 20]),
-        ]);
+        bounds.extend(Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS));
         bounds
     }
 
@@ -85,46 +43,58 @@ impl Catalogued for FairTable {
 }
 
 const MUTANTS: &[Mutant<Bug>] = &[
-    Mutant {
-        name: "unbounded-overtaking",
-        bug: Bug::OvertakesWithoutBound,
-        bound: "eventual",
-        property: "every waiter is granted, times out or is cancelled",
-        lesson: "without a limit, running owners take the key before every retry of a waiter",
-    },
-    Mutant {
-        name: "overtakes-due-waiter",
-        bug: Bug::OvertakesWithoutBound,
-        bound: "eventual",
-        property: "no one barges past the queue",
-        lesson: "a request queues behind a waiter whose time is up, even if the key is free",
-    },
-    Mutant {
-        name: "overtakes-upgrader",
-        bug: Bug::OvertakesUpgrader,
-        bound: "eventual-four",
-        property: "upgrade is atomic",
-        lesson: "no new holder joins while an upgrade waits",
-    },
-    Mutant {
-        name: "wait-die-overtakes-at-any-age",
-        bug: Bug::OvertakesAtAnyAge,
-        bound: "eventual-wait-die",
-        property: "no cycle of waits",
-        lesson: "an overtaken waiter waits for the new holder, so that one must be younger",
-    },
-    Mutant {
-        name: "wound-wait-overtakes-at-any-age",
-        bug: Bug::OvertakesAtAnyAge,
-        bound: "eventual-wound-wait",
-        property: "a cycle of waits has a wounded waiter",
-        lesson: "an overtaken waiter has not wounded the new holder, so that one must be older",
-    },
-    Mutant {
-        name: "leave-keeps-wakeup",
-        bug: Bug::LeaveKeepsWakeup,
-        bound: "eventual",
-        property: "the head of the queue is incompatible",
-        lesson: "a woken waiter that gives up must wake the next",
-    },
+    Mutant::new("unbounded-overtaking", Bug::OvertakesWithoutBound)
+        .killed_by("every waiter is granted, times out or is cancelled")
+        .at("eventual")
+        .lesson("without a limit, running owners take the key before every retry of a waiter"),
+    Mutant::new("overtakes-due-waiter", Bug::OvertakesWithoutBound)
+        .killed_by("no one barges past the queue")
+        .at("eventual")
+        .lesson("a request queues behind a waiter whose time is up, even if the key is free"),
+    Mutant::new("overtakes-upgrader", Bug::OvertakesUpgrader)
+        .killed_by("upgrade is atomic")
+        .at("eventual-four")
+        .lesson("no new holder joins while an upgrade waits"),
+    Mutant::new("wait-die-overtakes-at-any-age", Bug::OvertakesAtAnyAge)
+        .killed_by("no cycle of waits")
+        .at("eventual-wait-die")
+        .lesson("an overtaken waiter waits for the new holder, so that one must be younger"),
+    Mutant::new("wound-wait-overtakes-at-any-age", Bug::OvertakesAtAnyAge)
+        .killed_by("a cycle of waits has a wounded waiter")
+        .at("eventual-wound-wait")
+        .lesson("an overtaken waiter has not wounded the new holder, so that one must be older"),
+    Mutant::new("leave-keeps-wakeup", Bug::LeaveKeepsWakeup)
+        .killed_by("the head of the queue is incompatible")
+        .at("eventual")
+        .lesson("a woken waiter that gives up must wake the next"),
+];
+
+const DEFAULTS: &str = "owners=3 keys=2 policy=detect modes=S-X generations=0 fairness=eventual";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("eventual")
+        .counts(Counts { generated: 1_178_414, distinct: 68_801, depth: 15 })
+        .about("bounded overtaking"),
+    BoundRow::new("eventual-modes")
+        .set("keys=1 modes=all")
+        .counts(Counts { generated: 397_978, distinct: 28_468, depth: 11 })
+        .about("overtaking in all modes"),
+    BoundRow::new("eventual-four")
+        .set("owners=4 keys=1")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 160_709, distinct: 9_101, depth: 11 })
+        .about("a queue behind an upgrader"),
+    BoundRow::new("eventual-wait-die")
+        .set("policy=wait-die")
+        .counts(Counts { generated: 94_230, distinct: 5_239, depth: 12 })
+        .about("the younger overtake"),
+    BoundRow::new("eventual-wound-wait")
+        .set("policy=wound-wait")
+        .counts(Counts { generated: 1_611_794, distinct: 91_293, depth: 16 })
+        .about("the older overtake"),
+    BoundRow::new("eventual-generations")
+        .set("keys=1 modes=S-U-X generations=5")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 1_119_877, distinct: 85_039, depth: 20 })
+        .about("sequencers"),
 ];
