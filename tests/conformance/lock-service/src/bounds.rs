@@ -1,6 +1,6 @@
 //! The constants, and their values in exhaustive searches and simulated runs.
 
-use proofmark_vocabulary::{Bound, Constant, Counts, Domain, Profile, PropertySet, Value};
+use proofmark_vocabulary::{Bound, BoundRow, Constant, Counts, Domain, Value};
 
 pub(super) fn constants() -> Vec<Constant> {
     let number = |name, least, most, about| Constant { name, domain: Domain::Integer(least, most), about };
@@ -22,45 +22,7 @@ pub(super) fn constants() -> Vec<Constant> {
 }
 
 pub(super) fn all() -> Vec<Bound> {
-    let bound = |name: &'static str, about, sizes, features, [distinct, generated, depth]: [u64; 3]| Bound {
-        name,
-        about,
-        profile: if name.starts_with("deep") { Profile::Deep } else { Profile::Ci },
-        constants: values(sizes, features),
-        properties: PropertySet::All,
-        expected: &[],
-        counts: Some(Counts { generated, distinct, depth }),
-    };
-    let (fence, delay) = (&["renewals", "fenced"][..], &["renewals", "lock-delay", "failovers"][..]);
-    let repeats = "two attempts each, and every request may come again";
-    vec![
-        bound(
-            "ci",
-            "a holder that pauses beyond its lease, and a fence",
-            [2, 1, 1, 1, 2],
-            fence,
-            [57_315, 296_580, 24],
-        ),
-        bound("lock-delay", "a lock-delay, and failovers", [2, 1, 1, 2, 1], &delay[1..], [12_168, 65_018, 19]),
-        bound("shared", "three readers and writers", [3, 1, 1, 0, 1], &["shared"], [40_311, 155_461, 18]),
-        bound("duplicates", repeats, [2, 2, 1, 0, 12], &["duplicates"], [13_201, 166_821, 22]),
-        bound("checkpoints", "a lease of two ticks, with checkpoints", [1, 1, 2, 3, 12], delay, [7_450, 35_948, 21]),
-        bound("deep-fence", "a fence, with any number of messages", [2, 1, 1, 1, 12], fence, [132_861, 962_934, 25]),
-        bound(
-            "deep-lock-delay",
-            "a lock-delay and failovers, with renewals",
-            [2, 1, 1, 2, 2],
-            delay,
-            [370_656, 2_317_177, 27],
-        ),
-        bound(
-            "deep-shared",
-            "readers and writers, with any number of messages",
-            [3, 1, 1, 0, 12],
-            &["shared"],
-            [108_201, 799_205, 17],
-        ),
-    ]
+    Bound::from_rows(&constants(), DEFAULTS, BOUNDS)
 }
 
 pub(super) fn driven() -> Vec<(&'static str, Value)> {
@@ -86,3 +48,41 @@ fn values(sizes: [i64; 5], features: &[&str]) -> Vec<(&'static str, Value)> {
     let switches = switches.map(|name| (name, features.contains(&name).into()));
     numbers.map(|(name, number)| (name, number.into())).chain(switches).collect()
 }
+
+const DEFAULTS: &str = "clients=2 attempts=1 lease=1 ticks=0 messages=12 pace=1 renewals=false shared=false \
+                        fenced=false lock-delay=false duplicates=false failovers=false";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("ticks=1 messages=2 renewals=true fenced=true")
+        .counts(Counts { generated: 296_580, distinct: 57_315, depth: 24 })
+        .about("a holder that pauses beyond its lease, and a fence"),
+    BoundRow::new("lock-delay")
+        .set("ticks=2 messages=1 lock-delay=true failovers=true")
+        .counts(Counts { generated: 65_018, distinct: 12_168, depth: 19 })
+        .about("a lock-delay, and failovers"),
+    BoundRow::new("shared")
+        .set("clients=3 messages=1 shared=true")
+        .counts(Counts { generated: 155_461, distinct: 40_311, depth: 18 })
+        .about("three readers and writers"),
+    BoundRow::new("duplicates")
+        .set("attempts=2 duplicates=true")
+        .counts(Counts { generated: 166_821, distinct: 13_201, depth: 22 })
+        .about("two attempts each, and every request may come again"),
+    BoundRow::new("checkpoints")
+        .set("clients=1 lease=2 ticks=3 renewals=true lock-delay=true failovers=true")
+        .counts(Counts { generated: 35_948, distinct: 7_450, depth: 21 })
+        .about("a lease of two ticks, with checkpoints"),
+    BoundRow::new("deep-fence")
+        .set("ticks=1 renewals=true fenced=true")
+        .counts(Counts { generated: 962_934, distinct: 132_861, depth: 25 })
+        .about("a fence, with any number of messages"),
+    BoundRow::new("deep-lock-delay")
+        .set("ticks=2 messages=2 renewals=true lock-delay=true failovers=true")
+        .counts(Counts { generated: 2_317_177, distinct: 370_656, depth: 27 })
+        .about("a lock-delay and failovers, with renewals"),
+    BoundRow::new("deep-shared")
+        .set("clients=3 shared=true")
+        .counts(Counts { generated: 799_205, distinct: 108_201, depth: 17 })
+        .about("readers and writers, with any number of messages"),
+];

@@ -1,6 +1,6 @@
 //! The constants, and their values in exhaustive searches and simulated runs.
 
-use proofmark_vocabulary::{Bound, Constant, Counts, Domain, Profile, PropertySet, Value};
+use proofmark_vocabulary::{Bound, BoundRow, Constant, Counts, Domain, Value};
 
 const UNITS: &[&str] = &["entries", "bytes", "messages"];
 
@@ -67,348 +67,153 @@ pub(super) fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
     ]
 }
 
-/// The constants of the first bound.
-fn ci() -> Vec<(&'static str, Value)> {
-    vec![
-        number("servers", 3),
-        number("terms", 2),
-        number("requests", 1),
-        number("crashes", 1),
-        number("messages", 2),
-        number("batch", 1),
-        number("window", 1),
-        ("unit", "entries".into()),
-        ("pre-vote", false.into()),
-        ("check-quorum", false.into()),
-        ("async-disk", false.into()),
-        ("transfers", false.into()),
-        number("reads", 0),
-        ("follower-reads", false.into()),
-        ("lease", false.into()),
-        number("snapshots", 0),
-        number("keep", 0),
-        number("changes", 0),
-        ("cut-logs", false.into()),
-        ("all-vote", false.into()),
-        number("slow", 0),
-    ]
-}
-
-/// A bound with changes to the constants of the first one, and its counts: generated and distinct states, and depth.
-fn bound(
-    name: &'static str,
-    about: &'static str,
-    changes: &[(&'static str, Value)],
-    [generated, distinct, depth]: [u64; 3],
-) -> Bound {
-    let mut constants = ci();
-    for (name, value) in changes {
-        constants.iter_mut().filter(|(constant, _)| constant == name).for_each(|(_, old)| *old = value.clone());
-    }
-    Bound {
-        name,
-        about,
-        profile: if name.starts_with("deep") { Profile::Deep } else { Profile::Ci },
-        constants,
-        properties: PropertySet::All,
-        expected: &[],
-        counts: Some(Counts { generated, distinct, depth }),
-    }
-}
-
-fn number(name: &'static str, value: i64) -> (&'static str, Value) {
-    (name, value.into())
-}
-
-fn is(name: &'static str) -> (&'static str, Value) {
-    (name, true.into())
-}
-
 pub(super) fn bounds() -> Vec<Bound> {
-    [elections_and_logs(), windows(), reads_and_transfers(), leases(), snapshots(), members(), deep()].concat()
+    Bound::from_rows(&constants(), DEFAULTS, BOUNDS)
 }
 
-fn elections_and_logs() -> Vec<Bound> {
-    vec![
-        bound("ci", "elections, a request and a crash", &[], [8_177_551, 2_167_861, 44]),
-        bound(
-            "repeated",
-            "two servers, and every message can arrive again",
-            &[number("servers", 2), number("messages", 0)],
-            [4_055_671, 259_310, 35],
-        ),
-        bound(
-            "four",
-            "an election of four servers, and every message can arrive again",
-            &[
-                number("servers", 4),
-                number("terms", 1),
-                number("requests", 0),
-                number("crashes", 0),
-                number("messages", 0),
-            ],
-            [5_946_789, 290_393, 24],
-        ),
-        bound(
-            "conflicts",
-            "three terms, whose leaders' logs conflict",
-            &[number("terms", 3), number("requests", 0), number("crashes", 0)],
-            [1_434_883, 488_769, 45],
-        ),
-        bound(
-            "pre-vote",
-            "elections with pre-votes",
-            &[number("requests", 0), number("crashes", 0), is("pre-vote")],
-            [1_142_635, 381_383, 55],
-        ),
-        bound(
-            "check-quorum",
-            "leaders that step down",
-            &[number("requests", 0), number("crashes", 0), is("check-quorum")],
-            [2_623_105, 573_323, 38],
-        ),
-        bound(
-            "async-disk",
-            "elections while disks sync",
-            &[number("requests", 0), is("async-disk")],
-            [4_634_689, 1_166_959, 47],
-        ),
-        bound(
-            "async-log",
-            "two servers whose logs sync late",
-            &[number("servers", 2), is("async-disk")],
-            [611_933, 138_936, 43],
-        ),
-        bound(
-            "async-quorum",
-            "leaders that step down when their disks stall",
-            &[number("servers", 2), number("requests", 0), is("check-quorum"), is("async-disk")],
-            [304_473, 60_382, 40],
-        ),
-    ]
-}
+const DEFAULTS: &str = "servers=3 terms=2 requests=0 crashes=0 messages=2 batch=1 window=1 unit=entries \
+                        pre-vote=false check-quorum=false async-disk=false transfers=false reads=0 \
+                        follower-reads=false lease=false snapshots=0 keep=0 changes=0 cut-logs=false all-vote=false \
+                        slow=0";
 
-fn windows() -> Vec<Bound> {
-    vec![
-        bound(
-            "window",
-            "two entries in a message and in flight",
-            &[number("servers", 2), number("requests", 2), number("batch", 2), number("window", 2)],
-            [924_157, 219_399, 41],
-        ),
-        bound(
-            "window-bytes",
-            "messages and windows that are limited in bytes",
-            &[
-                number("servers", 2),
-                number("terms", 1),
-                number("requests", 3),
-                number("crashes", 0),
-                number("messages", 3),
-                number("batch", 2),
-                number("window", 3),
-                ("unit", "bytes".into()),
-            ],
-            [1_961_065, 334_930, 35],
-        ),
-        bound(
-            "window-messages",
-            "a window of two messages",
-            &[
-                number("servers", 2),
-                number("terms", 1),
-                number("requests", 3),
-                number("crashes", 0),
-                number("messages", 3),
-                number("window", 2),
-                ("unit", "messages".into()),
-            ],
-            [1_085_017, 184_366, 30],
-        ),
-    ]
-}
-
-fn leases() -> Vec<Bound> {
-    vec![
-        bound(
-            "leases",
-            "two servers that read under a lease, hand over and crash",
-            &[
-                number("servers", 2),
-                number("requests", 0),
-                is("check-quorum"),
-                is("transfers"),
-                number("reads", 1),
-                is("lease"),
-            ],
-            [998_069, 160_838, 35],
-        ),
-        bound(
-            "leases-late",
-            "a late answer tells a later term to a server that has promised not to vote",
-            &[
-                number("servers", 2),
-                is("pre-vote"),
-                number("requests", 0),
-                number("crashes", 0),
-                number("messages", 3),
-                is("check-quorum"),
-                number("reads", 1),
-                is("lease"),
-            ],
-            [8_945_365, 1_270_066, 43],
-        ),
-        bound(
-            "deep-leases",
-            "an election while a third server has promised not to vote",
-            &[number("requests", 0), number("crashes", 0), is("check-quorum"), number("reads", 1), is("lease")],
-            [11_665_591, 2_231_270, 42],
-        ),
-    ]
-}
-
-fn reads_and_transfers() -> Vec<Bound> {
-    vec![
-        bound(
-            "transfer",
-            "leaders that hand over while others keep to them",
-            &[number("requests", 0), number("crashes", 0), is("check-quorum"), is("transfers")],
-            [15_280_477, 2_501_069, 41],
-        ),
-        bound(
-            "transfer-log",
-            "two servers, one of which lacks entries when it is to lead",
-            &[number("servers", 2), number("terms", 3), is("transfers")],
-            [2_264_765, 471_249, 42],
-        ),
-        bound(
-            "reads",
-            "leaders that confirm reads",
-            &[number("requests", 0), number("crashes", 0), number("reads", 1)],
-            [742_594, 223_338, 37],
-        ),
-        bound(
-            "reads-again",
-            "two servers that confirm two rounds of reads, and every message can arrive again",
-            &[
-                number("servers", 2),
-                number("requests", 0),
-                number("crashes", 0),
-                number("messages", 0),
-                number("reads", 2),
-            ],
-            [567_175, 35_737, 29],
-        ),
-        bound(
-            "follower-reads",
-            "a leader that confirms reads for a follower",
-            &[number("servers", 2), number("requests", 0), number("reads", 2), is("follower-reads")],
-            [2_577_591, 464_895, 35],
-        ),
-    ]
-}
-
-fn snapshots() -> Vec<Bound> {
-    vec![
-        bound(
-            "snapshots",
-            "leaders that have replaced entries by a snapshot in two parts",
-            &[number("terms", 1), number("snapshots", 2)],
-            [1_924_609, 426_880, 36],
-        ),
-        bound(
-            "snapshots-again",
-            "a second snapshot while the first is in flight",
-            &[number("terms", 1), number("requests", 2), number("crashes", 0), number("snapshots", 2)],
-            [7_432_897, 1_442_801, 40],
-        ),
-        bound(
-            "snapshots-keep",
-            "snapshots that are deferred for a slow follower",
-            &[
-                number("terms", 1),
-                number("requests", 2),
-                number("crashes", 0),
-                number("snapshots", 1),
-                number("keep", 1),
-            ],
-            [10_996_441, 1_683_353, 42],
-        ),
-        bound(
-            "deep-snapshots",
-            "snapshots that replace conflicting entries",
-            &[number("crashes", 0), number("snapshots", 1)],
-            [9_228_661, 1_715_286, 48],
-        ),
-    ]
-}
-
-fn members() -> Vec<Bound> {
-    vec![
-        bound(
-            "members-two",
-            "a second server joins, and one leaves",
-            &[number("servers", 2), number("requests", 0), number("changes", 1)],
-            [710_655, 118_411, 43],
-        ),
-        bound(
-            "members-disk",
-            "a single voter whose disk syncs late is joined by another",
-            &[number("servers", 2), number("terms", 1), number("crashes", 0), number("changes", 1), is("async-disk")],
-            [2_893_110, 417_251, 45],
-        ),
-        bound(
-            "members",
-            "a third server joins, and one leaves",
-            &[number("requests", 0), number("crashes", 0), number("changes", 1)],
-            [6_062_554, 974_381, 54],
-        ),
-        bound(
-            "members-leave",
-            "a server that is removed while it leads",
-            &[number("requests", 0), number("crashes", 0), number("changes", 1), is("all-vote")],
-            [5_916_440, 1_032_430, 46],
-        ),
-        bound(
-            "deep-members",
-            "a third server joins, and one leaves, with a crash",
-            &[number("requests", 0), number("changes", 1)],
-            [38_295_473, 5_880_181, 56],
-        ),
-        bound(
-            "members-snapshots",
-            "a new server that gets a snapshot",
-            &[
-                number("terms", 1),
-                number("requests", 0),
-                number("crashes", 0),
-                number("changes", 1),
-                number("snapshots", 1),
-            ],
-            [7_792_487, 830_220, 51],
-        ),
-    ]
-}
-
-fn deep() -> Vec<Bound> {
-    vec![
-        bound(
-            "deep-conflicts",
-            "three terms, and a request",
-            &[number("terms", 3), number("crashes", 0)],
-            [11_935_708, 3_671_654, 50],
-        ),
-        bound(
-            "deep-window",
-            "three terms, and two entries in a message and in flight",
-            &[number("servers", 2), number("terms", 3), number("requests", 2), number("batch", 2), number("window", 2)],
-            [8_111_947, 1_916_549, 48],
-        ),
-        bound(
-            "deep-all",
-            "two servers with everything that can be on",
-            &[number("servers", 2), is("pre-vote"), is("check-quorum"), is("async-disk")],
-            [14_735_969, 2_647_308, 55],
-        ),
-    ]
-}
+const BOUNDS: &[BoundRow] = &[
+    // Elections and logs.
+    BoundRow::new("ci")
+        .set("requests=1 crashes=1")
+        .counts(Counts { generated: 8_177_551, distinct: 2_167_861, depth: 44 })
+        .about("elections, a request and a crash"),
+    BoundRow::new("repeated")
+        .set("servers=2 requests=1 crashes=1 messages=0")
+        .counts(Counts { generated: 4_055_671, distinct: 259_310, depth: 35 })
+        .about("two servers, and every message can arrive again"),
+    BoundRow::new("four")
+        .set("servers=4 terms=1 messages=0")
+        .counts(Counts { generated: 5_946_789, distinct: 290_393, depth: 24 })
+        .about("an election of four servers, and every message can arrive again"),
+    BoundRow::new("conflicts")
+        .set("terms=3")
+        .counts(Counts { generated: 1_434_883, distinct: 488_769, depth: 45 })
+        .about("three terms, whose leaders' logs conflict"),
+    BoundRow::new("pre-vote")
+        .set("pre-vote=true")
+        .counts(Counts { generated: 1_142_635, distinct: 381_383, depth: 55 })
+        .about("elections with pre-votes"),
+    BoundRow::new("check-quorum")
+        .set("check-quorum=true")
+        .counts(Counts { generated: 2_623_105, distinct: 573_323, depth: 38 })
+        .about("leaders that step down"),
+    BoundRow::new("async-disk")
+        .set("crashes=1 async-disk=true")
+        .counts(Counts { generated: 4_634_689, distinct: 1_166_959, depth: 47 })
+        .about("elections while disks sync"),
+    BoundRow::new("async-log")
+        .set("servers=2 requests=1 crashes=1 async-disk=true")
+        .counts(Counts { generated: 611_933, distinct: 138_936, depth: 43 })
+        .about("two servers whose logs sync late"),
+    BoundRow::new("async-quorum")
+        .set("servers=2 crashes=1 check-quorum=true async-disk=true")
+        .counts(Counts { generated: 304_473, distinct: 60_382, depth: 40 })
+        .about("leaders that step down when their disks stall"),
+    // Windows.
+    BoundRow::new("window")
+        .set("servers=2 requests=2 crashes=1 batch=2 window=2")
+        .counts(Counts { generated: 924_157, distinct: 219_399, depth: 41 })
+        .about("two entries in a message and in flight"),
+    BoundRow::new("window-bytes")
+        .set("servers=2 terms=1 requests=3 messages=3 batch=2 window=3 unit=bytes")
+        .counts(Counts { generated: 1_961_065, distinct: 334_930, depth: 35 })
+        .about("messages and windows that are limited in bytes"),
+    BoundRow::new("window-messages")
+        .set("servers=2 terms=1 requests=3 messages=3 window=2 unit=messages")
+        .counts(Counts { generated: 1_085_017, distinct: 184_366, depth: 30 })
+        .about("a window of two messages"),
+    // Transfers and reads.
+    BoundRow::new("transfer")
+        .set("check-quorum=true transfers=true")
+        .counts(Counts { generated: 15_280_477, distinct: 2_501_069, depth: 41 })
+        .about("leaders that hand over while others keep to them"),
+    BoundRow::new("transfer-log")
+        .set("servers=2 terms=3 requests=1 crashes=1 transfers=true")
+        .counts(Counts { generated: 2_264_765, distinct: 471_249, depth: 42 })
+        .about("two servers, one of which lacks entries when it is to lead"),
+    BoundRow::new("reads")
+        .set("reads=1")
+        .counts(Counts { generated: 742_594, distinct: 223_338, depth: 37 })
+        .about("leaders that confirm reads"),
+    BoundRow::new("reads-again")
+        .set("servers=2 messages=0 reads=2")
+        .counts(Counts { generated: 567_175, distinct: 35_737, depth: 29 })
+        .about("two servers that confirm two rounds of reads, and every message can arrive again"),
+    BoundRow::new("follower-reads")
+        .set("servers=2 crashes=1 reads=2 follower-reads=true")
+        .counts(Counts { generated: 2_577_591, distinct: 464_895, depth: 35 })
+        .about("a leader that confirms reads for a follower"),
+    // Leases.
+    BoundRow::new("leases")
+        .set("servers=2 crashes=1 check-quorum=true transfers=true reads=1 lease=true")
+        .counts(Counts { generated: 998_069, distinct: 160_838, depth: 35 })
+        .about("two servers that read under a lease, hand over and crash"),
+    BoundRow::new("leases-late")
+        .set("servers=2 messages=3 pre-vote=true check-quorum=true reads=1 lease=true")
+        .counts(Counts { generated: 8_945_365, distinct: 1_270_066, depth: 43 })
+        .about("a late answer tells a later term to a server that has promised not to vote"),
+    BoundRow::new("deep-leases")
+        .set("check-quorum=true reads=1 lease=true")
+        .counts(Counts { generated: 11_665_591, distinct: 2_231_270, depth: 42 })
+        .about("an election while a third server has promised not to vote"),
+    // Snapshots.
+    BoundRow::new("snapshots")
+        .set("terms=1 requests=1 crashes=1 snapshots=2")
+        .counts(Counts { generated: 1_924_609, distinct: 426_880, depth: 36 })
+        .about("leaders that have replaced entries by a snapshot in two parts"),
+    BoundRow::new("snapshots-again")
+        .set("terms=1 requests=2 snapshots=2")
+        .counts(Counts { generated: 7_432_897, distinct: 1_442_801, depth: 40 })
+        .about("a second snapshot while the first is in flight"),
+    BoundRow::new("snapshots-keep")
+        .set("terms=1 requests=2 snapshots=1 keep=1")
+        .counts(Counts { generated: 10_996_441, distinct: 1_683_353, depth: 42 })
+        .about("snapshots that are deferred for a slow follower"),
+    BoundRow::new("deep-snapshots")
+        .set("requests=1 snapshots=1")
+        .counts(Counts { generated: 9_228_661, distinct: 1_715_286, depth: 48 })
+        .about("snapshots that replace conflicting entries"),
+    // Changes of members.
+    BoundRow::new("members-two")
+        .set("servers=2 crashes=1 changes=1")
+        .counts(Counts { generated: 710_655, distinct: 118_411, depth: 43 })
+        .about("a second server joins, and one leaves"),
+    BoundRow::new("members-disk")
+        .set("servers=2 terms=1 requests=1 async-disk=true changes=1")
+        .counts(Counts { generated: 2_893_110, distinct: 417_251, depth: 45 })
+        .about("a single voter whose disk syncs late is joined by another"),
+    BoundRow::new("members")
+        .set("changes=1")
+        .counts(Counts { generated: 6_062_554, distinct: 974_381, depth: 54 })
+        .about("a third server joins, and one leaves"),
+    BoundRow::new("members-leave")
+        .set("changes=1 all-vote=true")
+        .counts(Counts { generated: 5_916_440, distinct: 1_032_430, depth: 46 })
+        .about("a server that is removed while it leads"),
+    BoundRow::new("deep-members")
+        .set("crashes=1 changes=1")
+        .counts(Counts { generated: 38_295_473, distinct: 5_880_181, depth: 56 })
+        .about("a third server joins, and one leaves, with a crash"),
+    BoundRow::new("members-snapshots")
+        .set("terms=1 snapshots=1 changes=1")
+        .counts(Counts { generated: 7_792_487, distinct: 830_220, depth: 51 })
+        .about("a new server that gets a snapshot"),
+    // Larger searches.
+    BoundRow::new("deep-conflicts")
+        .set("terms=3 requests=1")
+        .counts(Counts { generated: 11_935_708, distinct: 3_671_654, depth: 50 })
+        .about("three terms, and a request"),
+    BoundRow::new("deep-window")
+        .set("servers=2 terms=3 requests=2 crashes=1 batch=2 window=2")
+        .counts(Counts { generated: 8_111_947, distinct: 1_916_549, depth: 48 })
+        .about("three terms, and two entries in a message and in flight"),
+    BoundRow::new("deep-all")
+        .set("servers=2 requests=1 crashes=1 pre-vote=true check-quorum=true async-disk=true")
+        .counts(Counts { generated: 14_735_969, distinct: 2_647_308, depth: 55 })
+        .about("two servers with everything that can be on"),
+];

@@ -14,445 +14,245 @@ const SIMULATED: (Link, &str) = (Link::L2, REFINES);
 const DISAGREE: (Link, &str) = (Link::L5, AGREE);
 
 pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
-    CodeMutant {
-        name: "raft-term-vote-not-persisted",
-        bug: Bug::VoteNotPersisted,
-        bound: "ci",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a vote is durable before it is sent",
-    },
-    CodeMutant {
-        name: "raft-rpc-before-persist",
-        bug: Bug::AsksBeforeSync,
-        bound: "async-disk",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a candidate's term and vote are durable before it asks for votes",
-    },
-    CodeMutant {
-        name: "logs-not-compared",
-        bug: Bug::LogsNotCompared,
-        bound: "ci",
-        expected: &[EXPLORED, SIMULATED, DISAGREE],
-        lesson: "a leader's log has all committed entries",
-    },
-    CodeMutant {
-        name: "ccf-election-uses-lastcommit",
-        bug: Bug::ComparesCommitIndex,
-        bound: "ci",
-        expected: &[EXPLORED, SIMULATED, DISAGREE],
-        lesson: "an entry may be committed although the voter does not know it",
-    },
-    CodeMutant {
-        name: "openraft-seen-vote-as-granted",
-        bug: Bug::SeenVoteGranted,
-        bound: "ci",
-        expected: &[EXPLORED, SIMULATED, DISAGREE],
-        lesson: "a refused candidate has no vote",
-    },
-    CodeMutant {
-        name: "stale-vote-counted",
-        bug: Bug::StaleVoteCounted,
-        bound: "repeated",
-        expected: &[EXPLORED, SIMULATED, DISAGREE],
-        lesson: "a vote counts only in its own term",
-    },
-    CodeMutant {
-        name: "raft-dup-vote-response-counted",
-        bug: Bug::RepeatedVoteCounted,
-        bound: "four",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a quorum consists of servers, not of answers",
-    },
-    CodeMutant {
-        name: "raft-vote-reset-same-term",
-        bug: Bug::VoteResetInSameTerm,
-        bound: "ci",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a server has one vote in a term",
-    },
-    CodeMutant {
-        name: "nebula-term-regress-double-vote",
-        bug: Bug::TermLowered,
-        bound: "ci",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, RECOVERS)],
-        lesson: "terms never decrease",
-    },
-    CodeMutant {
-        name: "openraft-prevote-joint-deadlock",
-        bug: Bug::RefusedTermIgnored,
-        bound: "pre-vote",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a refused pre-candidate follows the later term, or its longer log blocks every election",
-    },
-    CodeMutant {
-        name: "raft-prevote-migration-deadlock",
-        bug: Bug::OldPreVoteDropped,
-        bound: "pre-vote",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a pre-candidate whose term is behind learns the later one from a refusal",
-    },
-    CodeMutant {
-        name: "pre-vote-is-vote",
-        bug: Bug::PreVoteIsVote,
-        bound: "pre-vote",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a pre-vote changes nothing at the server that grants it",
-    },
-    CodeMutant {
-        name: "raft-fig8-commit-old-term",
-        bug: Bug::CommitsOldTerm,
-        bound: "conflicts",
-        expected: &[EXPLORED, SIMULATED, (Link::L3, "Sync")],
-        lesson: "a majority does not commit an entry of an earlier term (Figure 8)",
-    },
-    CodeMutant {
-        name: "openraft-blank-log-not-flushed",
-        bug: Bug::UnsyncedCounted,
-        bound: "async-log",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a leader counts itself once its entry is durable",
-    },
-    CodeMutant {
-        name: "ccf-commit-on-nack-matchidx",
-        bug: Bug::HintIsMatch,
-        bound: "conflicts",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a hint says where logs may match, not that they do",
-    },
-    CodeMutant {
-        name: "raft-stale-ae-erases-log",
-        bug: Bug::ReplacesAll,
-        bound: "window",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, RECOVERS)],
-        lesson: "an old message does not shorten a log",
-    },
-    CodeMutant {
-        name: "ccf-early-ae-truncation",
-        bug: Bug::HeartbeatTruncates,
-        bound: "window",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, RECOVERS)],
-        lesson: "only a conflict truncates a log",
-    },
-    CodeMutant {
-        name: "ccf-stepdown-rollback-quorumlog",
-        bug: Bug::RollsBack,
-        bound: "ci",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "entries after the commit index may be committed too",
-    },
-    CodeMutant {
-        name: "etcd-maybeappend-oob",
-        bug: Bug::WrongOffset,
-        bound: "window",
-        expected: &[EXPLORED, SIMULATED, DISAGREE],
-        lesson: "the first new entry of a message need not be its first entry",
-    },
-    CodeMutant {
-        name: "etcd-single-node-ack-before-wal",
-        bug: Bug::AloneCommitsEarly,
-        bound: "members-disk",
-        expected: &[EXPLORED],
-        lesson: "the only voter waits for its disk too",
-    },
-    CodeMutant {
-        name: "window-bytes-ignored",
-        bug: Bug::WindowBytesIgnored,
-        bound: "window-bytes",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a window is full when any of its limits is reached",
-    },
-    CodeMutant {
-        name: "window-not-freed",
-        bug: Bug::WindowNotFreed,
-        bound: "window-messages",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, RECOVERS)],
-        lesson: "an acknowledgement makes room in the window",
-    },
-    CodeMutant {
-        name: "appends-without-match",
-        bug: Bug::AppendsWithoutMatch,
-        bound: "conflicts",
-        expected: &[EXPLORED, SIMULATED, DISAGREE],
-        lesson: "new entries follow an entry that matches",
-    },
-    CodeMutant {
-        name: "raft-partial-partition-livelock",
-        bug: Bug::LeadsUnheard,
-        bound: "check-quorum",
-        expected: &[EXPLORED, SIMULATED, (Link::L3, "CheckQuorum")],
-        lesson: "a leader that hears from no quorum steps down",
-    },
-    CodeMutant {
-        name: "zeebe-two-leaders-one-term",
-        bug: Bug::VotesAgain,
-        bound: "ci",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a server that has voted refuses all others in this term",
-    },
-    CodeMutant {
-        name: "heartbeat-phantom-contact",
-        bug: Bug::RefusalIsContact,
-        bound: "check-quorum",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, RECOVERS)],
-        lesson: "a refusal with a later term ends a leadership",
-    },
-    CodeMutant {
-        name: "akka-raft-heartbeat-commit",
-        bug: Bug::HeartbeatCommitIgnored,
-        bound: "ci",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, RECOVERS)],
-        lesson: "followers learn the commit index from heartbeats too",
-    },
-    CodeMutant {
-        name: "stalled-disk-ignored",
-        bug: Bug::StalledDiskIgnored,
-        bound: "async-quorum",
-        expected: &[EXPLORED, SIMULATED, (Link::L3, "CheckQuorum")],
-        lesson: "a leader whose disk stalls answers no client, and must let others lead",
-    },
-    CodeMutant {
-        name: "heartbeats-end",
-        bug: Bug::HeartbeatsEnd,
-        bound: "ci",
-        expected: &[(Link::L1, TAKES_ALL), (Link::L3, "HeartbeatResponse"), (Link::L5, RECOVERS)],
-        lesson: "a timer fires once, and is set again each time",
-    },
-    CodeMutant {
-        name: "reads-unconfirmed",
-        bug: Bug::ReadsUnconfirmed,
-        bound: "reads",
-        expected: &[EXPLORED, SIMULATED, (Link::L3, "ReadIndex"), (Link::L5, READS_ALL)],
-        lesson: "a leader answers reads once a quorum has confirmed that it still leads",
-    },
-    CodeMutant {
-        name: "reads-in-earlier-term",
-        bug: Bug::ReadsInEarlierTerm,
-        bound: "reads",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, READS_ALL)],
-        lesson: "a new leader does not know all that is committed before it commits an entry of its own",
-    },
-    CodeMutant {
-        name: "etcd-readindex-retry-stale",
-        bug: Bug::RoundsAlike,
-        bound: "reads-again",
-        expected: &[EXPLORED, SIMULATED, (Link::L3, "ReadIndex")],
-        lesson: "answers to earlier messages confirm no later read (etcd-io/etcd#20418)",
-    },
-    CodeMutant {
-        name: "follower-reads-early",
-        bug: Bug::FollowerReadsEarly,
-        bound: "follower-reads",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, READS_ALL)],
-        lesson: "a follower answers a read when it has committed as much as the leader had",
-    },
-    CodeMutant {
-        name: "tikv-readindex-fastpath-stale",
-        bug: Bug::StaleReadIndex,
-        bound: "follower-reads",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, READS_ALL)],
-        lesson: "a follower's read shows all that the leader had committed",
-    },
-    CodeMutant {
-        name: "lease-read-transfer-ignored",
-        bug: Bug::TransferKeepsLease,
-        bound: "leases",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a leader that tells another server to stand gives up its lease",
-    },
-    CodeMutant {
-        name: "lease-read-late-timeoutnow",
-        bug: Bug::AbortRestoresLease,
-        bound: "leases",
-        expected: &[EXPLORED],
-        lesson: "`TimeoutNow` can arrive after the transfer is aborted (tikv/raft-rs#234)",
-    },
-    CodeMutant {
-        name: "late-answer-extends-lease",
-        bug: Bug::LeaseFromAnswer,
-        bound: "leases",
-        expected: &[SIMULATED],
-        lesson: "a lease counts from the sending of the message, not from the answer",
-    },
-    CodeMutant {
-        name: "restart-forgets-lease",
-        bug: Bug::RestartForgetsLease,
-        bound: "leases",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a promise not to vote survives a crash",
-    },
-    CodeMutant {
-        name: "promise-ends-with-term",
-        bug: Bug::PromiseEndsWithTerm,
-        bound: "leases-late",
-        expected: &[EXPLORED],
-        lesson: "a promise not to vote also holds in a later term",
-    },
-    CodeMutant {
-        name: "compacts-uncommitted",
-        bug: Bug::CompactsUncommitted,
-        bound: "snapshots",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, IN_ORDER)],
-        lesson: "a snapshot replaces committed entries alone",
-    },
-    CodeMutant {
-        name: "etcd-ae-after-compaction-panic",
-        bug: Bug::SendsReplaced,
-        bound: "snapshots",
-        expected: &[(Link::L1, TAKES_ALL), SIMULATED, DISAGREE],
-        lesson: "a follower that lacks replaced entries gets a snapshot",
-    },
-    CodeMutant {
-        name: "openraft-purged-prev-as-conflict",
-        bug: Bug::ReplacedIsConflict,
-        bound: "snapshots",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "entries that a snapshot has replaced match",
-    },
-    CodeMutant {
-        name: "snapshot-keeps-conflicting-entry",
-        bug: Bug::SnapshotKeepsConflict,
-        bound: "deep-snapshots",
-        expected: &[EXPLORED],
-        lesson: "entries that conflict with a snapshot go, or the follower never matches the leader",
-    },
-    CodeMutant {
-        name: "etcd-snapshot-progress-stuck",
-        bug: Bug::AwaitsPendingSnapshot,
-        bound: "snapshots-again",
-        expected: &[EXPLORED],
-        lesson: "a follower needs no snapshot once the leader's log continues its own",
-    },
-    CodeMutant {
-        name: "dragonboat-swallowed-persist-error",
-        bug: Bug::SnapshotNotWritten,
-        bound: "snapshots",
-        expected: &[EXPLORED, SIMULATED, (Link::L5, RECOVERS)],
-        lesson: "a snapshot is durable before it is acknowledged",
-    },
-    CodeMutant {
-        name: "snapshots-mixed",
-        bug: Bug::SnapshotsMixed,
-        bound: "snapshots-again",
-        expected: &[(Link::L1, RESTORES)],
-        lesson: "the parts of a snapshot are all of the same one",
-    },
-    CodeMutant {
-        name: "transfers-early",
-        bug: Bug::TransfersEarly,
-        bound: "transfer-log",
-        expected: &[EXPLORED, SIMULATED, (Link::L3, "Transfer")],
-        lesson: "a leader hands over to a server that has its whole log",
-    },
-    CodeMutant {
-        name: "appends-in-transfer",
-        bug: Bug::AppendsInTransfer,
-        bound: "transfer-log",
-        expected: &[SIMULATED],
-        lesson: "a leader that hands over takes no commands, or the next one never has its whole log",
-    },
-    CodeMutant {
-        name: "transfer-never-ends",
-        bug: Bug::TransferNeverEnds,
-        bound: "transfer",
-        expected: &[(Link::L1, TAKES_ALL), (Link::L3, "AbortTransfer")],
-        lesson: "a leader whose successor is not elected goes on to lead",
-    },
-    CodeMutant {
-        name: "late-timeout-now",
-        bug: Bug::LateTimeoutNowObeyed,
-        bound: "transfer-log",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "only the leader of the term can hand over",
-    },
-    CodeMutant {
-        name: "successor-ignored",
-        bug: Bug::SuccessorIgnored,
-        bound: "transfer",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "servers that hear from a leader vote for its successor at once",
-    },
-    CodeMutant {
-        name: "raft-single-server-change-2015",
-        bug: Bug::ChangesEarly,
-        bound: "members",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a new leader does not know whether a change is committed before it commits an entry of its own",
-    },
-    CodeMutant {
-        name: "etcd-joint-autoleave-stuck",
-        bug: Bug::JointNotLeft,
-        bound: "members",
-        expected: &[(Link::L1, TAKES_ALL), (Link::L5, RECOVERS)],
-        lesson: "whoever leads leaves a joint membership",
-    },
-    CodeMutant {
-        name: "etcd-autoleave-multiple",
-        bug: Bug::JointLeftTwice,
-        bound: "members",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "only one change of members is pending at a time",
-    },
-    CodeMutant {
-        name: "async-raft-joint-single-counter",
-        bug: Bug::JointQuorumOfUnion,
-        bound: "members",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a joint membership needs a majority of the old voters and one of the new",
-    },
-    CodeMutant {
-        name: "nuraft-ignore-uncommitted-conf",
-        bug: Bug::UncommittedIgnored,
-        bound: "members",
-        expected: &[(Link::L1, TAKES_ALL), SIMULATED],
-        lesson: "new members count as soon as they are in the log",
-    },
-    CodeMutant {
-        name: "raft-joint-paper-liveness",
-        bug: Bug::RemovedStandsNoMore,
-        bound: "members-leave",
-        expected: &[(Link::L1, TAKES_ALL)],
-        lesson: "until its removal is committed, a server may be the only one that can win an election",
-    },
-    CodeMutant {
-        name: "ccf-premature-retirement",
-        bug: Bug::RetiresEarly,
-        bound: "members-leave",
-        expected: &[(Link::L1, TAKES_ALL)],
-        lesson: "a leader that is to be removed replicates until that is committed",
-    },
-    CodeMutant {
-        name: "etcd-learner-must-vote",
-        bug: Bug::LearnerRefuses,
-        bound: "members",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a server may be a voter before it knows",
-    },
-    CodeMutant {
-        name: "snapshot-without-configuration",
-        bug: Bug::SnapshotWithoutMembers,
-        bound: "members-snapshots",
-        expected: &[EXPLORED, SIMULATED],
-        lesson: "a snapshot tells who the members are",
-    },
-    CodeMutant {
-        name: "etcd-restore-drops-joint",
-        bug: Bug::SnapshotDropsJoint,
-        bound: "members-snapshots",
-        expected: &[EXPLORED],
-        lesson: "a snapshot can be of a joint membership",
-    },
-    CodeMutant {
-        name: "fixed-election-timeout",
-        bug: Bug::FixedElectionTimeout,
-        bound: "ci",
-        expected: &[(Link::L5, RECOVERS)],
-        lesson: "servers that stand at the same time need new random timeouts, or they do so forever",
-    },
-    CodeMutant {
-        name: "older-snapshot-restored",
-        bug: Bug::OlderSnapshotRestored,
-        bound: "snapshots",
-        expected: &[(Link::L2, SAME_RECOVERY)],
-        lesson: "a snapshot that is written after a checkpoint can be older than that",
-    },
+    CodeMutant::new("raft-term-vote-not-persisted", Bug::VoteNotPersisted)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .lesson("a vote is durable before it is sent"),
+    CodeMutant::new("raft-rpc-before-persist", Bug::AsksBeforeSync)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("async-disk")
+        .lesson("a candidate's term and vote are durable before it asks for votes"),
+    CodeMutant::new("logs-not-compared", Bug::LogsNotCompared)
+        .killed_by(&[EXPLORED, SIMULATED, DISAGREE])
+        .lesson("a leader's log has all committed entries"),
+    CodeMutant::new("ccf-election-uses-lastcommit", Bug::ComparesCommitIndex)
+        .killed_by(&[EXPLORED, SIMULATED, DISAGREE])
+        .lesson("an entry may be committed although the voter does not know it"),
+    CodeMutant::new("openraft-seen-vote-as-granted", Bug::SeenVoteGranted)
+        .killed_by(&[EXPLORED, SIMULATED, DISAGREE])
+        .lesson("a refused candidate has no vote"),
+    CodeMutant::new("stale-vote-counted", Bug::StaleVoteCounted)
+        .killed_by(&[EXPLORED, SIMULATED, DISAGREE])
+        .at("repeated")
+        .lesson("a vote counts only in its own term"),
+    CodeMutant::new("raft-dup-vote-response-counted", Bug::RepeatedVoteCounted)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("four")
+        .lesson("a quorum consists of servers, not of answers"),
+    CodeMutant::new("raft-vote-reset-same-term", Bug::VoteResetInSameTerm)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .lesson("a server has one vote in a term"),
+    CodeMutant::new("nebula-term-regress-double-vote", Bug::TermLowered)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .lesson("terms never decrease"),
+    CodeMutant::new("openraft-prevote-joint-deadlock", Bug::RefusedTermIgnored)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("pre-vote")
+        .lesson("a refused pre-candidate follows the later term, or its longer log blocks every election"),
+    CodeMutant::new("raft-prevote-migration-deadlock", Bug::OldPreVoteDropped)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("pre-vote")
+        .lesson("a pre-candidate whose term is behind learns the later one from a refusal"),
+    CodeMutant::new("pre-vote-is-vote", Bug::PreVoteIsVote)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("pre-vote")
+        .lesson("a pre-vote changes nothing at the server that grants it"),
+    CodeMutant::new("raft-fig8-commit-old-term", Bug::CommitsOldTerm)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "Sync")])
+        .at("conflicts")
+        .lesson("a majority does not commit an entry of an earlier term (Figure 8)"),
+    CodeMutant::new("openraft-blank-log-not-flushed", Bug::UnsyncedCounted)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("async-log")
+        .lesson("a leader counts itself once its entry is durable"),
+    CodeMutant::new("ccf-commit-on-nack-matchidx", Bug::HintIsMatch)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("conflicts")
+        .lesson("a hint says where logs may match, not that they do"),
+    CodeMutant::new("raft-stale-ae-erases-log", Bug::ReplacesAll)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .at("window")
+        .lesson("an old message does not shorten a log"),
+    CodeMutant::new("ccf-early-ae-truncation", Bug::HeartbeatTruncates)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .at("window")
+        .lesson("only a conflict truncates a log"),
+    CodeMutant::new("ccf-stepdown-rollback-quorumlog", Bug::RollsBack)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .lesson("entries after the commit index may be committed too"),
+    CodeMutant::new("etcd-maybeappend-oob", Bug::WrongOffset)
+        .killed_by(&[EXPLORED, SIMULATED, DISAGREE])
+        .at("window")
+        .lesson("the first new entry of a message need not be its first entry"),
+    CodeMutant::new("etcd-single-node-ack-before-wal", Bug::AloneCommitsEarly)
+        .killed_by(&[EXPLORED])
+        .at("members-disk")
+        .lesson("the only voter waits for its disk too"),
+    CodeMutant::new("window-bytes-ignored", Bug::WindowBytesIgnored)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("window-bytes")
+        .lesson("a window is full when any of its limits is reached"),
+    CodeMutant::new("window-not-freed", Bug::WindowNotFreed)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .at("window-messages")
+        .lesson("an acknowledgement makes room in the window"),
+    CodeMutant::new("appends-without-match", Bug::AppendsWithoutMatch)
+        .killed_by(&[EXPLORED, SIMULATED, DISAGREE])
+        .at("conflicts")
+        .lesson("new entries follow an entry that matches"),
+    CodeMutant::new("raft-partial-partition-livelock", Bug::LeadsUnheard)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "CheckQuorum")])
+        .at("check-quorum")
+        .lesson("a leader that hears from no quorum steps down"),
+    CodeMutant::new("zeebe-two-leaders-one-term", Bug::VotesAgain)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .lesson("a server that has voted refuses all others in this term"),
+    CodeMutant::new("heartbeat-phantom-contact", Bug::RefusalIsContact)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .at("check-quorum")
+        .lesson("a refusal with a later term ends a leadership"),
+    CodeMutant::new("akka-raft-heartbeat-commit", Bug::HeartbeatCommitIgnored)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .lesson("followers learn the commit index from heartbeats too"),
+    CodeMutant::new("stalled-disk-ignored", Bug::StalledDiskIgnored)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "CheckQuorum")])
+        .at("async-quorum")
+        .lesson("a leader whose disk stalls answers no client, and must let others lead"),
+    CodeMutant::new("heartbeats-end", Bug::HeartbeatsEnd)
+        .killed_by(&[(Link::L1, TAKES_ALL), (Link::L3, "HeartbeatResponse"), (Link::L5, RECOVERS)])
+        .lesson("a timer fires once, and is set again each time"),
+    CodeMutant::new("reads-unconfirmed", Bug::ReadsUnconfirmed)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "ReadIndex"), (Link::L5, READS_ALL)])
+        .at("reads")
+        .lesson("a leader answers reads once a quorum has confirmed that it still leads"),
+    CodeMutant::new("reads-in-earlier-term", Bug::ReadsInEarlierTerm)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, READS_ALL)])
+        .at("reads")
+        .lesson("a new leader does not know all that is committed before it commits an entry of its own"),
+    CodeMutant::new("etcd-readindex-retry-stale", Bug::RoundsAlike)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "ReadIndex")])
+        .at("reads-again")
+        .lesson("answers to earlier messages confirm no later read (etcd-io/etcd#20418)"),
+    CodeMutant::new("follower-reads-early", Bug::FollowerReadsEarly)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, READS_ALL)])
+        .at("follower-reads")
+        .lesson("a follower answers a read when it has committed as much as the leader had"),
+    CodeMutant::new("tikv-readindex-fastpath-stale", Bug::StaleReadIndex)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, READS_ALL)])
+        .at("follower-reads")
+        .lesson("a follower's read shows all that the leader had committed"),
+    CodeMutant::new("lease-read-transfer-ignored", Bug::TransferKeepsLease)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("leases")
+        .lesson("a leader that tells another server to stand gives up its lease"),
+    CodeMutant::new("lease-read-late-timeoutnow", Bug::AbortRestoresLease)
+        .killed_by(&[EXPLORED])
+        .at("leases")
+        .lesson("`TimeoutNow` can arrive after the transfer is aborted (tikv/raft-rs#234)"),
+    CodeMutant::new("late-answer-extends-lease", Bug::LeaseFromAnswer)
+        .killed_by(&[SIMULATED])
+        .at("leases")
+        .lesson("a lease counts from the sending of the message, not from the answer"),
+    CodeMutant::new("restart-forgets-lease", Bug::RestartForgetsLease)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("leases")
+        .lesson("a promise not to vote survives a crash"),
+    CodeMutant::new("promise-ends-with-term", Bug::PromiseEndsWithTerm)
+        .killed_by(&[EXPLORED])
+        .at("leases-late")
+        .lesson("a promise not to vote also holds in a later term"),
+    CodeMutant::new("compacts-uncommitted", Bug::CompactsUncommitted)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, IN_ORDER)])
+        .at("snapshots")
+        .lesson("a snapshot replaces committed entries alone"),
+    CodeMutant::new("etcd-ae-after-compaction-panic", Bug::SendsReplaced)
+        .killed_by(&[(Link::L1, TAKES_ALL), SIMULATED, DISAGREE])
+        .at("snapshots")
+        .lesson("a follower that lacks replaced entries gets a snapshot"),
+    CodeMutant::new("openraft-purged-prev-as-conflict", Bug::ReplacedIsConflict)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("snapshots")
+        .lesson("entries that a snapshot has replaced match"),
+    CodeMutant::new("snapshot-keeps-conflicting-entry", Bug::SnapshotKeepsConflict)
+        .killed_by(&[EXPLORED])
+        .at("deep-snapshots")
+        .lesson("entries that conflict with a snapshot go, or the follower never matches the leader"),
+    CodeMutant::new("etcd-snapshot-progress-stuck", Bug::AwaitsPendingSnapshot)
+        .killed_by(&[EXPLORED])
+        .at("snapshots-again")
+        .lesson("a follower needs no snapshot once the leader's log continues its own"),
+    CodeMutant::new("dragonboat-swallowed-persist-error", Bug::SnapshotNotWritten)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .at("snapshots")
+        .lesson("a snapshot is durable before it is acknowledged"),
+    CodeMutant::new("snapshots-mixed", Bug::SnapshotsMixed)
+        .killed_by(&[(Link::L1, RESTORES)])
+        .at("snapshots-again")
+        .lesson("the parts of a snapshot are all of the same one"),
+    CodeMutant::new("transfers-early", Bug::TransfersEarly)
+        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "Transfer")])
+        .at("transfer-log")
+        .lesson("a leader hands over to a server that has its whole log"),
+    CodeMutant::new("appends-in-transfer", Bug::AppendsInTransfer)
+        .killed_by(&[SIMULATED])
+        .at("transfer-log")
+        .lesson("a leader that hands over takes no commands, or the next one never has its whole log"),
+    CodeMutant::new("transfer-never-ends", Bug::TransferNeverEnds)
+        .killed_by(&[(Link::L1, TAKES_ALL), (Link::L3, "AbortTransfer")])
+        .at("transfer")
+        .lesson("a leader whose successor is not elected goes on to lead"),
+    CodeMutant::new("late-timeout-now", Bug::LateTimeoutNowObeyed)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("transfer-log")
+        .lesson("only the leader of the term can hand over"),
+    CodeMutant::new("successor-ignored", Bug::SuccessorIgnored)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("transfer")
+        .lesson("servers that hear from a leader vote for its successor at once"),
+    CodeMutant::new("raft-single-server-change-2015", Bug::ChangesEarly)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("members")
+        .lesson("a new leader does not know whether a change is committed before it commits an entry of its own"),
+    CodeMutant::new("etcd-joint-autoleave-stuck", Bug::JointNotLeft)
+        .killed_by(&[(Link::L1, TAKES_ALL), (Link::L5, RECOVERS)])
+        .at("members")
+        .lesson("whoever leads leaves a joint membership"),
+    CodeMutant::new("etcd-autoleave-multiple", Bug::JointLeftTwice)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("members")
+        .lesson("only one change of members is pending at a time"),
+    CodeMutant::new("async-raft-joint-single-counter", Bug::JointQuorumOfUnion)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("members")
+        .lesson("a joint membership needs a majority of the old voters and one of the new"),
+    CodeMutant::new("nuraft-ignore-uncommitted-conf", Bug::UncommittedIgnored)
+        .killed_by(&[(Link::L1, TAKES_ALL), SIMULATED])
+        .at("members")
+        .lesson("new members count as soon as they are in the log"),
+    CodeMutant::new("raft-joint-paper-liveness", Bug::RemovedStandsNoMore)
+        .killed_by(&[(Link::L1, TAKES_ALL)])
+        .at("members-leave")
+        .lesson("until its removal is committed, a server may be the only one that can win an election"),
+    CodeMutant::new("ccf-premature-retirement", Bug::RetiresEarly)
+        .killed_by(&[(Link::L1, TAKES_ALL)])
+        .at("members-leave")
+        .lesson("a leader that is to be removed replicates until that is committed"),
+    CodeMutant::new("etcd-learner-must-vote", Bug::LearnerRefuses)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("members")
+        .lesson("a server may be a voter before it knows"),
+    CodeMutant::new("snapshot-without-configuration", Bug::SnapshotWithoutMembers)
+        .killed_by(&[EXPLORED, SIMULATED])
+        .at("members-snapshots")
+        .lesson("a snapshot tells who the members are"),
+    CodeMutant::new("etcd-restore-drops-joint", Bug::SnapshotDropsJoint)
+        .killed_by(&[EXPLORED])
+        .at("members-snapshots")
+        .lesson("a snapshot can be of a joint membership"),
+    CodeMutant::new("fixed-election-timeout", Bug::FixedElectionTimeout)
+        .killed_by(&[(Link::L5, RECOVERS)])
+        .lesson("servers that stand at the same time need new random timeouts, or they do so forever"),
+    CodeMutant::new("older-snapshot-restored", Bug::OlderSnapshotRestored)
+        .killed_by(&[(Link::L2, SAME_RECOVERY)])
+        .at("snapshots")
+        .lesson("a snapshot that is written after a checkpoint can be older than that"),
 ];
