@@ -1,7 +1,7 @@
 //! The constants, and their values in exhaustive searches and simulated runs.
 
 use super::requests::{KINDS, Kind};
-use proofmark_vocabulary::{Constant, Domain, Value};
+use proofmark_vocabulary::{BoundRow, Constant, Counts, Domain, Value};
 
 pub(super) fn constants() -> Vec<Constant> {
     let number = |name, least, most, about| Constant { name, domain: Domain::Integer(least, most), about };
@@ -62,52 +62,56 @@ pub(super) fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
 
 const WORKLOADS: &[&str] = &["transfer", "rivals", "skew", "put", "audit", "local", "scan", "branches", "wide", "all"];
 
-pub(super) const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
-    (
-        "ci",
-        "a transaction and a failover",
-        "workload=transfer attempts=1 proposed=1 messages=1 crashes=1",
-        [2_076, 530, 22],
-    ),
-    ("repeated", "every message can arrive again", "proposed=2 messages=0 crashes=0", [1_944, 246, 22]),
-    ("timeout", "timeouts and refusals", "proposed=2 crashes=0 timeouts=true refusals=true", [32_461, 4_175, 26]),
-    (
-        "deposed",
-        "two leaders take the same request",
-        "attempts=2 proposed=2 crashes=0 deposals=true",
-        [30_101, 6_822, 31],
-    ),
-    (
-        "deposed-reader",
-        "a deposed leader collects reads",
-        "workload=audit proposed=2 crashes=0 deposals=true",
-        [16_684, 3_637, 26],
-    ),
-    (
-        "rivals",
-        "two transactions write the same two keys",
-        "workload=rivals attempts=2 proposed=2 crashes=0",
-        [26_413, 5_031, 37],
-    ),
-    (
-        "skew",
-        "each transaction reads the key that the other writes",
-        "workload=skew proposed=2 crashes=0",
-        [8_055, 1_558, 30],
-    ),
-    ("skew-crash", "two transactions and a failover", "workload=skew proposed=2", [163_487, 32_336, 38]),
-    (
-        "local",
-        "a read and a write within one shard meet a transaction",
-        "workload=local proposed=2 crashes=0",
-        [14_219, 2_394, 24],
-    ),
-    ("scan", "a write meets the read of a range", "workload=scan attempts=2 proposed=2 crashes=0", [45_246, 8_942, 35]),
-    (
-        "branches",
-        "a comparison chooses the shard that writes",
-        "workload=branches proposed=2 crashes=0",
-        [6_950, 1_318, 24],
-    ),
-    ("wide", "three participants, of which one only reads", "workload=wide messages=2 crashes=0", [28_398, 4_206, 33]),
+pub(super) const DEFAULTS: &str =
+    "workload=transfer attempts=1 proposed=2 messages=1 crashes=0 timeouts=false refusals=false deposals=false";
+
+pub(super) const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("proposed=1 crashes=1")
+        .counts(Counts { generated: 2_076, distinct: 530, depth: 22 })
+        .about("a transaction and a failover"),
+    BoundRow::new("repeated")
+        .set("messages=0")
+        .counts(Counts { generated: 1_944, distinct: 246, depth: 22 })
+        .about("every message can arrive again"),
+    BoundRow::new("timeout")
+        .set("timeouts=true refusals=true")
+        .counts(Counts { generated: 32_461, distinct: 4_175, depth: 26 })
+        .about("timeouts and refusals"),
+    BoundRow::new("deposed")
+        .set("attempts=2 deposals=true")
+        .counts(Counts { generated: 30_101, distinct: 6_822, depth: 31 })
+        .about("two leaders take the same request"),
+    BoundRow::new("deposed-reader")
+        .set("workload=audit deposals=true")
+        .counts(Counts { generated: 16_684, distinct: 3_637, depth: 26 })
+        .about("a deposed leader collects reads"),
+    BoundRow::new("rivals")
+        .set("workload=rivals attempts=2")
+        .counts(Counts { generated: 26_413, distinct: 5_031, depth: 37 })
+        .about("two transactions write the same two keys"),
+    BoundRow::new("skew")
+        .set("workload=skew")
+        .counts(Counts { generated: 8_055, distinct: 1_558, depth: 30 })
+        .about("each transaction reads the key that the other writes"),
+    BoundRow::new("skew-crash")
+        .set("workload=skew crashes=1")
+        .counts(Counts { generated: 163_487, distinct: 32_336, depth: 38 })
+        .about("two transactions and a failover"),
+    BoundRow::new("local")
+        .set("workload=local")
+        .counts(Counts { generated: 14_219, distinct: 2_394, depth: 24 })
+        .about("a read and a write within one shard meet a transaction"),
+    BoundRow::new("scan")
+        .set("workload=scan attempts=2")
+        .counts(Counts { generated: 45_246, distinct: 8_942, depth: 35 })
+        .about("a write meets the read of a range"),
+    BoundRow::new("branches")
+        .set("workload=branches")
+        .counts(Counts { generated: 6_950, distinct: 1_318, depth: 24 })
+        .about("a comparison chooses the shard that writes"),
+    BoundRow::new("wide")
+        .set("workload=wide proposed=1 messages=2")
+        .counts(Counts { generated: 28_398, distinct: 4_206, depth: 33 })
+        .about("three participants, of which one only reads"),
 ];

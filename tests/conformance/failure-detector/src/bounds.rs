@@ -1,6 +1,6 @@
 //! The constants, and their values in exhaustive searches and simulated runs.
 
-use proofmark_vocabulary::{Constant, Domain, Value};
+use proofmark_vocabulary::{BoundRow, Constant, Counts, Domain, Value};
 
 pub(super) fn constants() -> Vec<Constant> {
     let number = |name, least, most, about| Constant { name, domain: Domain::Integer(least, most), about };
@@ -44,17 +44,36 @@ pub(super) fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
     ]
 }
 
-pub(super) const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
-    ("ci", "a probe with a helper, and a crash", "nodes=3 helpers=1 crashes=1 messages=2", [8_347, 2_173, 25]),
-    ("pair", "two nodes probe each other", "nodes=2 helpers=0 probers=2 probes=2 crashes=0", [912_727, 176_542, 32]),
-    ("restart", "a node forgets its incarnation", "nodes=2 helpers=0 probes=3", [110_769, 24_780, 47]),
-    ("gossip", "news reaches a third node", "fanout=2 transmissions=3 helpers=0 crashes=0", [43_143, 8_831, 25]),
-    (
-        "lifeguard",
-        "two nodes confirm a suspicion",
-        "probers=2 probes=2 helpers=0 crashes=0 messages=1 lifeguard=true",
-        [999_158, 246_054, 37],
-    ),
-    ("sync", "nodes exchange all members", "helpers=0 crashes=0 sync=true joins=true", [77_634, 14_047, 23]),
-    ("four", "two helpers", "nodes=4 helpers=2 crashes=0 messages=3", [23_256, 4_408, 19]),
+pub(super) const DEFAULTS: &str = "nodes=3 absent=0 probers=1 probes=1 helpers=0 fanout=0 transmissions=1 crashes=0 \
+                                   messages=2 sync=false joins=false lifeguard=false phi=false one-seed=false";
+
+pub(super) const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("helpers=1 crashes=1")
+        .counts(Counts { generated: 8_347, distinct: 2_173, depth: 25 })
+        .about("a probe with a helper, and a crash"),
+    BoundRow::new("pair")
+        .set("nodes=2 probers=2 probes=2")
+        .counts(Counts { generated: 912_727, distinct: 176_542, depth: 32 })
+        .about("two nodes probe each other"),
+    BoundRow::new("restart")
+        .set("nodes=2 probes=3 crashes=1")
+        .counts(Counts { generated: 110_769, distinct: 24_780, depth: 47 })
+        .about("a node forgets its incarnation"),
+    BoundRow::new("gossip")
+        .set("fanout=2 transmissions=3")
+        .counts(Counts { generated: 43_143, distinct: 8_831, depth: 25 })
+        .about("news reaches a third node"),
+    BoundRow::new("lifeguard")
+        .set("probers=2 probes=2 messages=1 lifeguard=true")
+        .counts(Counts { generated: 999_158, distinct: 246_054, depth: 37 })
+        .about("two nodes confirm a suspicion"),
+    BoundRow::new("sync")
+        .set("sync=true joins=true")
+        .counts(Counts { generated: 77_634, distinct: 14_047, depth: 23 })
+        .about("nodes exchange all members"),
+    BoundRow::new("four")
+        .set("nodes=4 helpers=2 messages=3")
+        .counts(Counts { generated: 23_256, distinct: 4_408, depth: 19 })
+        .about("two helpers"),
 ];

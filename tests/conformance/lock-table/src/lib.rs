@@ -38,8 +38,7 @@ use proofmark_model_lock_table::{
 };
 use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{
-    Bound, Clause, Constant, ConstantError, Constants, Counts, Domain, Model, Profile, PropertySet, Refinement,
-    Temporal, Value,
+    Bound, BoundRow, Clause, Constant, ConstantError, Constants, Counts, Domain, Model, Refinement, Temporal, Value,
 };
 
 /// A table, and the owners that ask it.
@@ -120,37 +119,7 @@ impl System for LockTable {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, modes: &str, [owners, keys, generations]: [i64; 3], found: [u64; 3]| Bound {
-            name,
-            about,
-            profile: if name.starts_with("deep") { Profile::Deep } else { Profile::Ci },
-            constants: vec![
-                ("owners", owners.into()),
-                ("keys", keys.into()),
-                ("modes", modes.into()),
-                ("generations", generations.into()),
-                ("fairness", if name.starts_with("eventual") { "eventual" } else { "strict" }.into()),
-                ("simulated", false.into()),
-            ],
-            properties: PropertySet::All,
-            expected: &[],
-            counts: Some(Counts { generated: found[0], distinct: found[1], depth: found[2] }),
-        };
-        vec![
-            bound("ci", "three owners, who share, wait and upgrade", "S-U-X", [3, 1, 5], [102_241, 20_323, 15]),
-            bound("modes", "all modes", "all", [3, 1, 3], [96_319, 19_142, 12]),
-            bound("two-keys", "owners that wait for each other", "X", [3, 2, 4], [18_601, 2_941, 17]),
-            bound("eventual", "bounded overtaking", "S-U-X", [3, 1, 5], [376_141, 62_809, 17]),
-            bound("eventual-two-keys", "overtaking and deadlocks", "X", [3, 2, 4], [131_839, 16_177, 17]),
-            bound("deep", "all modes", "all", [3, 1, 5], [4_137_937, 748_182, 17]),
-            bound(
-                "deep-two-keys",
-                "owners that share, upgrade and wait for each other",
-                "S-X",
-                [3, 2, 4],
-                [2_194_069, 248_040, 17],
-            ),
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -442,3 +411,35 @@ impl Mapping for AsModel {
 pub fn row() -> SystemEntry {
     SystemEntry::of::<LockTable>()
 }
+
+const DEFAULTS: &str = "owners=3 keys=1 modes=S-U-X generations=5 fairness=strict simulated=false";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .counts(Counts { generated: 102_241, distinct: 20_323, depth: 15 })
+        .about("three owners, who share, wait and upgrade"),
+    BoundRow::new("modes")
+        .set("modes=all generations=3")
+        .counts(Counts { generated: 96_319, distinct: 19_142, depth: 12 })
+        .about("all modes"),
+    BoundRow::new("two-keys")
+        .set("keys=2 modes=X generations=4")
+        .counts(Counts { generated: 18_601, distinct: 2_941, depth: 17 })
+        .about("owners that wait for each other"),
+    BoundRow::new("eventual")
+        .set("fairness=eventual")
+        .counts(Counts { generated: 376_141, distinct: 62_809, depth: 17 })
+        .about("bounded overtaking"),
+    BoundRow::new("eventual-two-keys")
+        .set("keys=2 modes=X generations=4 fairness=eventual")
+        .counts(Counts { generated: 131_839, distinct: 16_177, depth: 17 })
+        .about("overtaking and deadlocks"),
+    BoundRow::new("deep")
+        .set("modes=all")
+        .counts(Counts { generated: 4_137_937, distinct: 748_182, depth: 17 })
+        .about("all modes"),
+    BoundRow::new("deep-two-keys")
+        .set("keys=2 modes=S-X generations=4")
+        .counts(Counts { generated: 2_194_069, distinct: 248_040, depth: 17 })
+        .about("owners that share, upgrade and wait for each other"),
+];

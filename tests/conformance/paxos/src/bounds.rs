@@ -1,6 +1,6 @@
 //! The constants, and their values in exhaustive searches and simulated runs.
 
-use proofmark_vocabulary::{Constant, Domain, Value};
+use proofmark_vocabulary::{BoundRow, Constant, Counts, Domain, Value};
 
 pub(super) fn constants() -> Vec<Constant> {
     let number = |name, least, most, about| Constant { name, domain: Domain::Integer(least, most), about };
@@ -55,65 +55,89 @@ pub(super) fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
     ]
 }
 
-pub(super) const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
-    (
-        "ci",
-        "two rivals and a crash",
-        "servers=3 proposers=2 commands=2 crashes=1 messages=2 window=2",
-        [144_241, 39_064, 30],
-    ),
-    ("repeated", "every message can arrive again", "servers=2 rounds=2 commands=1 messages=0", [717_366, 58_928, 29]),
-    ("log", "gaps, and promises in parts", "slots=2 crashes=0", [420_544, 134_165, 40]),
-    ("log-pair", "the same in several rounds", "servers=2 rounds=3 slots=2 crashes=0 messages=1", [19_091, 9_289, 30]),
-    ("write-one", "one voter chooses, and all promise", "accept-quorum=1 crashes=0", [7_423, 2_521, 21]),
-    (
-        "pre-vote",
-        "pre-votes and transfers",
-        "servers=2 rounds=2 commands=1 crashes=0 pre-vote=true transfers=true",
-        [389_340, 64_649, 34],
-    ),
-    ("async-disk", "a crash before a sync", "servers=2 rounds=2 commands=1 async-disk=true", [112_390, 26_377, 32]),
-    ("reads", "reads at a new leader", "servers=2 rounds=2 commands=1 crashes=0 reads=2", [149_583, 34_496, 29]),
-    (
-        "snapshots",
-        "snapshots in parts",
-        "servers=2 accept-quorum=1 rounds=2 slots=2 commands=1 crashes=0 snapshots=2",
-        [327_879, 65_795, 31],
-    ),
-    (
-        "members",
-        "the voters change",
-        "servers=2 rounds=2 slots=2 commands=1 crashes=0 changes=true",
-        [488_667, 73_037, 28],
-    ),
-    (
-        "members-learner",
-        "a server joins",
-        "servers=2 spare=1 rounds=2 slots=3 commands=0 crashes=0 changes=true async-disk=true",
-        [189_171, 26_612, 29],
-    ),
-    (
-        "members-crash",
-        "a server joins by a snapshot, with a crash",
-        "servers=2 spare=1 rounds=3 slots=4 commands=0 messages=1 changes=true snapshots=1",
-        [14_313, 2_506, 20],
-    ),
-    (
-        "three-members",
-        "three voters change",
-        "proposers=1 rounds=2 slots=2 commands=0 crashes=0 changes=true",
-        [392_032, 42_225, 27],
-    ),
-    ("rounds", "three servers in two rounds", "rounds=2 crashes=0", [165_925, 54_827, 37]),
-    ("three-disks", "three servers, and a crash before a sync", "commands=1 async-disk=true", [186_877, 46_460, 38]),
-    ("three-reads", "a read at a replaced leader", "commands=1 crashes=0 reads=1", [55_479, 17_987, 34]),
-    ("three-pre-vote", "pre-votes among three servers", "commands=1 crashes=0 pre-vote=true", [209_735, 46_353, 43]),
-    ("three-snapshots", "snapshots among three servers, with a crash", "commands=1 snapshots=1", [203_729, 41_202, 32]),
-    ("deep-log", "gaps in two rounds, with a crash", "rounds=2 slots=2", [33_781_129, 9_072_192, 64]),
-    (
-        "deep-members",
-        "rivals change three voters",
-        "rounds=2 slots=2 commands=0 crashes=0 changes=true",
-        [48_885_470, 3_192_532, 37],
-    ),
+pub(super) const DEFAULTS: &str = "servers=3 spare=0 proposers=2 accept-quorum=0 rounds=2 slots=1 commands=1 \
+                                   crashes=0 messages=2 batch=1 window=2 pre-vote=false async-disk=false \
+                                   transfers=false changes=false reads=0 snapshots=0 keep=0";
+
+pub(super) const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("rounds=1 commands=2 crashes=1")
+        .counts(Counts { generated: 144_241, distinct: 39_064, depth: 30 })
+        .about("two rivals and a crash"),
+    BoundRow::new("repeated")
+        .set("servers=2 crashes=1 messages=0")
+        .counts(Counts { generated: 717_366, distinct: 58_928, depth: 29 })
+        .about("every message can arrive again"),
+    BoundRow::new("log")
+        .set("rounds=1 slots=2 commands=2")
+        .counts(Counts { generated: 420_544, distinct: 134_165, depth: 40 })
+        .about("gaps, and promises in parts"),
+    BoundRow::new("log-pair")
+        .set("servers=2 rounds=3 slots=2 commands=2 messages=1")
+        .counts(Counts { generated: 19_091, distinct: 9_289, depth: 30 })
+        .about("the same in several rounds"),
+    BoundRow::new("write-one")
+        .set("accept-quorum=1 rounds=1 commands=2")
+        .counts(Counts { generated: 7_423, distinct: 2_521, depth: 21 })
+        .about("one voter chooses, and all promise"),
+    BoundRow::new("pre-vote")
+        .set("servers=2 pre-vote=true transfers=true")
+        .counts(Counts { generated: 389_340, distinct: 64_649, depth: 34 })
+        .about("pre-votes and transfers"),
+    BoundRow::new("async-disk")
+        .set("servers=2 crashes=1 async-disk=true")
+        .counts(Counts { generated: 112_390, distinct: 26_377, depth: 32 })
+        .about("a crash before a sync"),
+    BoundRow::new("reads")
+        .set("servers=2 reads=2")
+        .counts(Counts { generated: 149_583, distinct: 34_496, depth: 29 })
+        .about("reads at a new leader"),
+    BoundRow::new("snapshots")
+        .set("servers=2 accept-quorum=1 slots=2 snapshots=2")
+        .counts(Counts { generated: 327_879, distinct: 65_795, depth: 31 })
+        .about("snapshots in parts"),
+    BoundRow::new("members")
+        .set("servers=2 slots=2 changes=true")
+        .counts(Counts { generated: 488_667, distinct: 73_037, depth: 28 })
+        .about("the voters change"),
+    BoundRow::new("members-learner")
+        .set("servers=2 spare=1 slots=3 commands=0 async-disk=true changes=true")
+        .counts(Counts { generated: 189_171, distinct: 26_612, depth: 29 })
+        .about("a server joins"),
+    BoundRow::new("members-crash")
+        .set("servers=2 spare=1 rounds=3 slots=4 commands=0 crashes=1 messages=1 changes=true snapshots=1")
+        .counts(Counts { generated: 14_313, distinct: 2_506, depth: 20 })
+        .about("a server joins by a snapshot, with a crash"),
+    BoundRow::new("three-members")
+        .set("proposers=1 slots=2 commands=0 changes=true")
+        .counts(Counts { generated: 392_032, distinct: 42_225, depth: 27 })
+        .about("three voters change"),
+    BoundRow::new("rounds")
+        .set("commands=2")
+        .counts(Counts { generated: 165_925, distinct: 54_827, depth: 37 })
+        .about("three servers in two rounds"),
+    BoundRow::new("three-disks")
+        .set("rounds=1 crashes=1 async-disk=true")
+        .counts(Counts { generated: 186_877, distinct: 46_460, depth: 38 })
+        .about("three servers, and a crash before a sync"),
+    BoundRow::new("three-reads")
+        .set("rounds=1 reads=1")
+        .counts(Counts { generated: 55_479, distinct: 17_987, depth: 34 })
+        .about("a read at a replaced leader"),
+    BoundRow::new("three-pre-vote")
+        .set("rounds=1 pre-vote=true")
+        .counts(Counts { generated: 209_735, distinct: 46_353, depth: 43 })
+        .about("pre-votes among three servers"),
+    BoundRow::new("three-snapshots")
+        .set("rounds=1 crashes=1 snapshots=1")
+        .counts(Counts { generated: 203_729, distinct: 41_202, depth: 32 })
+        .about("snapshots among three servers, with a crash"),
+    BoundRow::new("deep-log")
+        .set("slots=2 commands=2 crashes=1")
+        .counts(Counts { generated: 33_781_129, distinct: 9_072_192, depth: 64 })
+        .about("gaps in two rounds, with a crash"),
+    BoundRow::new("deep-members")
+        .set("slots=2 commands=0 changes=true")
+        .counts(Counts { generated: 48_885_470, distinct: 3_192_532, depth: 37 })
+        .about("rivals change three voters"),
 ];

@@ -91,7 +91,7 @@ impl Protocol for Paxos {
     }
 
     fn bounds() -> Vec<Bound> {
-        Bound::table(&bounds::constants(), bounds::BOUNDS)
+        Bound::from_rows(&bounds::constants(), bounds::DEFAULTS, bounds::BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {

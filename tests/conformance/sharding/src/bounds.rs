@@ -1,6 +1,6 @@
 //! The constants, and their values in exhaustive searches and simulated runs.
 
-use proofmark_vocabulary::{Constant, Domain, Value};
+use proofmark_vocabulary::{BoundRow, Constant, Counts, Domain, Value};
 
 pub(super) fn constants() -> Vec<Constant> {
     let number = |name, least, most, about| Constant { name, domain: Domain::Integer(least, most), about };
@@ -58,37 +58,56 @@ pub(super) fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
     ]
 }
 
-pub(super) const BOUNDS: &[(&str, &str, &str, [u64; 3])] = &[
-    (
-        "ci",
-        "an arc moves while it is written, and any node crashes",
-        "writes=1 crashes=1 handoffs=2",
-        [57_763, 4_098, 23],
-    ),
-    (
-        "keys",
-        "two keys are copied one after the other",
-        "keys=2 writes=3 crashes=0 messages=2",
-        [1_009_669, 186_556, 30],
-    ),
-    ("writes", "two routers write one key", "routers=2 writes=2 crashes=0", [2_263_587, 103_260, 31]),
-    ("reads", "a read at an old owner", "routers=2 reads=1 crashes=0", [768_779, 36_292, 30]),
-    ("back", "an arc comes back, or its handoff is aborted", "views=3 crashes=0", [165_465, 7_989, 29]),
-    ("back-crash", "an arc comes back while it is written, with a crash", "views=3", [1_070_797, 56_237, 31]),
-    ("abort-crash", "four views, with aborts and a crash", "views=4 writes=0", [19_763, 1_610, 19]),
-    ("chain", "an arc moves among three shards", "shards=3 views=3 crashes=0", [4_487_781, 177_902, 33]),
-    ("overlap", "two arcs move at once, with a crash", "arcs=2 keys=2", [532_093, 28_506, 28]),
-    (
-        "told",
-        "a router that is told of views gives up",
-        "tell-routers=true attempts=1 writes=2 crashes=0",
-        [846_004, 46_931, 27],
-    ),
-    (
-        "deep-keys",
-        "two keys, and every message can arrive again",
-        "keys=2 writes=2 crashes=0",
-        [10_003_743, 427_818, 33],
-    ),
-    ("deep-chain", "three shards, and a crash", "shards=3 views=3", [33_553_572, 1_429_211, 35]),
+pub(super) const DEFAULTS: &str = "shards=2 routers=1 arcs=1 keys=1 views=2 writes=1 reads=0 batch=1 handoffs=2 \
+                                   patience=0 attempts=0 crashes=0 messages=0 retry=20 pace=1 tell-routers=false";
+
+pub(super) const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("crashes=1")
+        .counts(Counts { generated: 57_763, distinct: 4_098, depth: 23 })
+        .about("an arc moves while it is written, and any node crashes"),
+    BoundRow::new("keys")
+        .set("keys=2 writes=3 messages=2")
+        .counts(Counts { generated: 1_009_669, distinct: 186_556, depth: 30 })
+        .about("two keys are copied one after the other"),
+    BoundRow::new("writes")
+        .set("routers=2 writes=2")
+        .counts(Counts { generated: 2_263_587, distinct: 103_260, depth: 31 })
+        .about("two routers write one key"),
+    BoundRow::new("reads")
+        .set("routers=2 reads=1")
+        .counts(Counts { generated: 768_779, distinct: 36_292, depth: 30 })
+        .about("a read at an old owner"),
+    BoundRow::new("back")
+        .set("views=3")
+        .counts(Counts { generated: 165_465, distinct: 7_989, depth: 29 })
+        .about("an arc comes back, or its handoff is aborted"),
+    BoundRow::new("back-crash")
+        .set("views=3 crashes=1")
+        .counts(Counts { generated: 1_070_797, distinct: 56_237, depth: 31 })
+        .about("an arc comes back while it is written, with a crash"),
+    BoundRow::new("abort-crash")
+        .set("views=4 writes=0 crashes=1")
+        .counts(Counts { generated: 19_763, distinct: 1_610, depth: 19 })
+        .about("four views, with aborts and a crash"),
+    BoundRow::new("chain")
+        .set("shards=3 views=3")
+        .counts(Counts { generated: 4_487_781, distinct: 177_902, depth: 33 })
+        .about("an arc moves among three shards"),
+    BoundRow::new("overlap")
+        .set("arcs=2 keys=2 crashes=1")
+        .counts(Counts { generated: 532_093, distinct: 28_506, depth: 28 })
+        .about("two arcs move at once, with a crash"),
+    BoundRow::new("told")
+        .set("writes=2 attempts=1 tell-routers=true")
+        .counts(Counts { generated: 846_004, distinct: 46_931, depth: 27 })
+        .about("a router that is told of views gives up"),
+    BoundRow::new("deep-keys")
+        .set("keys=2 writes=2")
+        .counts(Counts { generated: 10_003_743, distinct: 427_818, depth: 33 })
+        .about("two keys, and every message can arrive again"),
+    BoundRow::new("deep-chain")
+        .set("shards=3 views=3 crashes=1")
+        .counts(Counts { generated: 33_553_572, distinct: 1_429_211, depth: 35 })
+        .about("three shards, and a crash"),
 ];

@@ -30,7 +30,7 @@ use proofmark_model_problems::transaction_commit::Phase;
 use proofmark_model_two_phase_commit::{self as model, Action};
 use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{
-    BitSet, Bound, Clause, Constant, ConstantError, Constants, Counts, Domain, Profile, PropertySet, Temporal, Value,
+    BitSet, Bound, BoundRow, Clause, Constant, ConstantError, Constants, Counts, Domain, Temporal, Value,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -109,49 +109,7 @@ impl System for TwoPhase {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, about, profile, [participants, transactions, crashes]: [i64; 3], found: [u64; 3]| Bound {
-            name,
-            about,
-            profile,
-            constants: vec![
-                ("participants", participants.into()),
-                ("transactions", transactions.into()),
-                ("crashes", crashes.into()),
-                ("workload", 0_i64.into()),
-                ("simulated", false.into()),
-            ],
-            properties: PropertySet::All,
-            expected: &[],
-            counts: Some(Counts { generated: found[0], distinct: found[1], depth: found[2] }),
-        };
-        vec![
-            bound("ci", "one transaction, and a crash of any node", Profile::Ci, [2, 1, 1], [10_482, 1_312, 16]),
-            bound(
-                "two-transactions",
-                "two that want the same keys, and a crash",
-                Profile::Ci,
-                [1, 2, 1],
-                [110_300, 13_361, 18],
-            ),
-            bound(
-                "three-crashes",
-                "one transaction, and crashes upon crashes",
-                Profile::Ci,
-                [1, 1, 3],
-                [5_899, 1_368, 14],
-            ),
-            bound(
-                "three-participants",
-                "one transaction, where a majority is not all",
-                Profile::Ci,
-                [3, 1, 0],
-                [13_029, 1_119, 20],
-            ),
-            Bound {
-                counts: None,
-                ..bound("deep", "two transactions of two participants, and a crash", Profile::Deep, [2, 2, 1], [0; 3])
-            },
-        ]
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
@@ -589,3 +547,25 @@ fn participant_holds(state: &mut model::State, id: TransactionId, p: usize, Memb
 pub fn row() -> SystemEntry {
     SystemEntry::of::<TwoPhase>()
 }
+
+const DEFAULTS: &str = "participants=2 transactions=1 crashes=0 workload=0 simulated=false";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .set("crashes=1")
+        .counts(Counts { generated: 10_482, distinct: 1_312, depth: 16 })
+        .about("one transaction, and a crash of any node"),
+    BoundRow::new("two-transactions")
+        .set("participants=1 transactions=2 crashes=1")
+        .counts(Counts { generated: 110_300, distinct: 13_361, depth: 18 })
+        .about("two that want the same keys, and a crash"),
+    BoundRow::new("three-crashes")
+        .set("participants=1 crashes=3")
+        .counts(Counts { generated: 5_899, distinct: 1_368, depth: 14 })
+        .about("one transaction, and crashes upon crashes"),
+    BoundRow::new("three-participants")
+        .set("participants=3")
+        .counts(Counts { generated: 13_029, distinct: 1_119, depth: 20 })
+        .about("one transaction, where a majority is not all"),
+    BoundRow::new("deep").set("transactions=2 crashes=1").about("two transactions of two participants, and a crash"),
+];
