@@ -14,8 +14,11 @@ mod show;
 mod state;
 mod view;
 
+use crate::check::check_as;
+use crate::control::{Options, Settings, Watch};
 use crate::large::{self, Part, Plan};
-use crate::{AnyModel, Comparison, Options, Outcome, Settings, Watch, check};
+use crate::model::AnyModel;
+use crate::results::{Comparison, Outcome};
 use digest::Scope;
 use foldhash::quality::FixedState;
 use packed::Packed;
@@ -115,8 +118,8 @@ impl<A: CheckableActor, C, H: CheckableHistory> Actors<A, C, H> {
         self
     }
 
-    /// Keeps a duplicating network from remembering the message that it has delivered last, which multiplies the states.
-    /// No actor can read that message. A property or boundary that reads it gets `None`.
+    /// Keeps a duplicating network from remembering the message that it has delivered last, which multiplies the
+    /// states. No actor can read that message. A property or boundary that reads it gets `None`.
     #[must_use]
     pub fn forget_last_delivery(mut self) -> Self {
         forget_last_delivery(&mut self.model.init_network);
@@ -138,7 +141,7 @@ pub fn check_with<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHisto
     watch: &dyn Watch,
 ) -> Result<(Outcome, Comparison), String> {
     let (packed, any) = pack(actors, Scope::Process);
-    check::check_as((&packed, &any), selected, settings, watch)
+    check_as(&packed, &any, selected, settings, watch)
 }
 
 /// Searches an actor model like [`large::search`], and with the same results.
@@ -262,8 +265,8 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Describe 
     }
 }
 
-/// Orders two actions of one kind as Stateright lists them. If a hand-written `Ord` calls unequal ones equal, Stateright
-/// leaves their order to its hash tables, and this function decides by their hashes.
+/// Orders two actions of one kind as Stateright lists them. If a hand-written `Ord` calls unequal ones equal,
+/// Stateright leaves their order to its hash tables, and this function decides by their hashes.
 fn order<A: CheckableActor>(one: &Action<A>, other: &Action<A>) -> Ordering {
     let hash = |action: &Action<A>| match action {
         ActorModelAction::Deliver { msg, .. } | ActorModelAction::Drop(Envelope { msg, .. }) => {

@@ -1,16 +1,16 @@
 //! Checks a model: searches its states, then judges its properties of whole behaviours.
 
-use crate::any_model::AnyModel;
-use crate::claims::Claims;
-use crate::compare::Key;
-use crate::compare::table::{MOST_ALIKE, Table, WhileUsable};
-use crate::found::{Failed, Found};
-use crate::graph::{Classes, GraphClaim};
-use crate::retry::{Merged, Observed, Steady, in_any_order};
-use crate::search::Search;
-use crate::stepper::{AnyStepper, Stepper};
-use crate::{Collision, Compared, Comparison, Cut, Engine, Options, Outcome, Settings, Watch, judge, oracle, symmetry};
-use proofmark_vocabulary::{Describe, Model};
+use crate::collections::distinct::index::MOST_ALIKE;
+use crate::control::{Engine, Options, Settings, Watch};
+use crate::identity::{Key, Table, WhileUsable};
+use crate::liveness::{Classes, GraphClaim};
+use crate::model::{AnyModel, Claims, OrderedModel};
+use crate::results::{Collision, Compared, Comparison, Cut, Outcome};
+use crate::search::{
+    AnyStepper, BreadthFirst, Failed, Merged, Observed, SearchState, Steady, Stepper, evaluation, in_any_order, oracle,
+    symmetry,
+};
+use proofmark_vocabulary::Describe;
 use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Instant;
@@ -55,23 +55,24 @@ pub fn check_with<D: Describe>(
     settings: &Settings,
     watch: &dyn Watch,
 ) -> Result<(Outcome, Comparison), String> {
-    check_as((model, &AnyModel::new(Arc::clone(model))), selected, settings, watch)
+    check_as(model, &AnyModel::new(Arc::clone(model)), selected, settings, watch)
 }
 
 /// Checks a model that is given with its type and without.
 pub(crate) fn check_as<D: Describe>(
-    (model, any): (&Arc<D>, &AnyModel),
+    model: &Arc<D>,
+    any: &AnyModel,
     selected: &dyn Fn(&str) -> bool,
     settings: &Settings,
     watch: &dyn Watch,
 ) -> Result<(Outcome, Comparison), String> {
     // The oracle must not depend on the packing.
     let any = if settings.options.engine == Engine::Stateright { any.original() } else { any };
-    check_any(any, selected, settings, watch, &|found, observed| native(model.as_ref(), selected, found, observed))
+    check_any(any, selected, settings, watch, &|search, observed| native(model.as_ref(), selected, search, observed))
 }
 
 /// Searches once with our own engine.
-type Native<'a> = dyn Fn(Found<'_>, &mut Observed) -> Result<(Outcome, Compared), Failed> + 'a;
+type Native<'a> = dyn Fn(SearchState<'_>, &mut Observed) -> Result<(Outcome, Comparison), Failed> + 'a;
 
 fn check_any(
     any: &AnyModel,
@@ -81,25 +82,19 @@ fn check_any(
     native: &Native<'_>,
 ) -> Result<(Outcome, Comparison), String> {
     let claims = Arc::new(Claims::new(any, selected));
-    claims.refuse_twins()?;
-    let (started, undecided) = (Instant::now(), Cell::new(Vec::new()));
-    let native: &Native<'_> = &|found, observed| {
-        let ended = native(found, observed);
-        undecided.set(std::mem::take(&mut observed.undecided));
-        ended
-    };
-    let search = |settings: &Settings| search_any((any, &claims), settings, (watch, started), native);
+    claims.refuse_duplicate_names()?;
+    let started = Instant::now();
+    let search = |settings: &Settings| search_any(any, &claims, settings, watch, started, native);
     if !settings.options.symmetry {
-        let (outcome, comparison) = search(settings)?;
-        return Ok((outcome, Comparison { undecided: undecided.take(), ..comparison }));
+        return search(settings);
     }
-    refuse_symmetry(any, &claims)?;
+    symmetry::refuse_unsound(any, &claims)?;
     let (outcome, comparison) = search(settings)?;
     // A violation is real in any case, so only a search that has ended relies on the symmetry.
     if outcome.cut.is_some() {
         return Ok((outcome, comparison));
     }
-    let asymmetry = symmetry::test(any, &claims, watch);
+    let asymmetry = symmetry::find_asymmetry(any, &claims, watch);
     if asymmetry.is_none() && !watch.interrupted() {
         return Ok((outcome, comparison));
     }
@@ -109,39 +104,41 @@ fn check_any(
 
 /// Searches by fingerprints, and again with whole states if that turns out to be necessary.
 fn search_any(
-    (any, claims): (&AnyModel, &Arc<Claims<AnyModel>>),
+    any: &AnyModel,
+    claims: &Arc<Claims<AnyModel>>,
     Settings { options, exact }: &Settings,
-    (watch, started): (&dyn Watch, Instant),
+    watch: &dyn Watch,
+    started: Instant,
     native: &Native<'_>,
 ) -> Result<(Outcome, Comparison), String> {
     let hash_omits = any.hash_omits().filter(|_| !exact);
     if let Some(omitted) = hash_omits {
         refuse_omission(omitted, claims)?;
     }
-    let compared = Cell::new(Compared::None);
+    // The compared states and the undecided properties of the last search that had an outcome.
+    let last = Cell::new(Comparison::default());
     let search = |table: Option<&Arc<Table>>, watch: &dyn Watch| match options.engine {
         Engine::Native => in_any_order(&|order, observed| {
             let key = table.map_or(Key::Hash, |table| Key::Exact(table));
-            let (outcome, states) = native(Found::new((any, order, key), claims, options, (watch, started)), observed)?;
-            compared.set(states);
+            let search = SearchState::new(OrderedModel { any, order }, key, claims, options, watch, started);
+            let (outcome, comparison) = native(search, observed)?;
+            last.set(comparison);
             Ok(outcome)
         }),
-        Engine::Stateright => oracle::check((any, table), claims, options, watch),
+        Engine::Stateright => oracle::check(any, table, claims, options, watch),
     };
-    let exactly = |known| exactly(&|table, watch| search(Some(table), watch), known, watch);
+    let exactly = |known| {
+        let ended = search_exactly(&|table, watch| search(Some(table), watch), known, watch);
+        ended.map(|(outcome, comparison)| (outcome, Comparison { undecided: last.take().undecided, ..comparison }))
+    };
     // Stateright's search has no levels to sample, so it compares all states.
     if *exact || options.engine == Engine::Stateright && hash_omits.is_none() {
         return exactly(None);
     }
-    let merged = match search(None, watch)? {
-        Ok(outcome) => {
-            return Ok((outcome, Comparison { compared: compared.get(), hash_omits, ..Comparison::default() }));
-        }
-        Err(merged) => merged,
-    };
-    match merged {
-        Merged::Certainly(collision) => exactly(Some(collision)),
-        Merged::Perhaps(unsteady) => {
+    match search(None, watch)? {
+        Ok(outcome) => Ok((outcome, Comparison { hash_omits, ..last.take() })),
+        Err(Merged::Certainly(collision)) => exactly(Some(collision)),
+        Err(Merged::Perhaps(unsteady)) => {
             let (outcome, comparison) = exactly(None)?;
             if comparison.collision.is_none() && outcome.cut.is_none() {
                 unsteady.give_up();
@@ -155,16 +152,16 @@ fn search_any(
 type WithTable<'a> = dyn Fn(&Arc<Table>, &dyn Watch) -> Result<Steady, String> + 'a;
 
 /// Searches with a table of all states. `known` is the collision that an earlier search has found.
-fn exactly(
+fn search_exactly(
     search: &WithTable<'_>,
     known: Option<Collision>,
     watch: &dyn Watch,
 ) -> Result<(Outcome, Comparison), String> {
     let mut table = Arc::new(Table::new(true));
-    let mut ended = search(&table, &WhileUsable(&table, watch))?;
+    let mut ended = search(&table, &WhileUsable { table: &table, watch })?;
     if table.may_have_duplicates() {
         table = Arc::new(Table::new(false));
-        ended = search(&table, &WhileUsable(&table, watch))?;
+        ended = search(&table, &WhileUsable { table: &table, watch })?;
     }
     let Ok(mut outcome) = ended else { unreachable!("an exact search has no sample") };
     let is_unresolved = table.is_crowded() && outcome.cut == Some(Cut::Interrupted) && !watch.interrupted();
@@ -191,42 +188,25 @@ fn refuse_omission(omitted: &str, claims: &Claims<AnyModel>) -> Result<(), Strin
     ))
 }
 
-pub(super) fn refuse_symmetry(model: &AnyModel, claims: &Claims<AnyModel>) -> Result<(), String> {
-    if model.init_states().iter().any(|state| model.canonical(state).is_none()) {
-        return Err("the model has no symmetry with these constants: leave out --symmetry, or declare one with \
-                    `Adapted::symmetric`, `Actors::symmetric` or `Describe::canonical`"
-            .into());
-    }
-    let liveness: Vec<_> = claims.list.iter().filter(|claim| claim.formula.needs_graph()).map(|c| c.name).collect();
-    if liveness.is_empty() {
-        return Ok(());
-    }
-    Err(format!(
-        "--symmetry is not sound for liveness properties ({}): leave it out, or choose a bound without them",
-        liveness.join(", ")
-    ))
-}
-
 fn native<D: Describe>(
     model: &D,
     selected: &dyn Fn(&str) -> bool,
-    found: Found<'_>,
+    search: SearchState<'_>,
     observed: &mut Observed,
-) -> Result<(Outcome, Compared), Failed> {
+) -> Result<(Outcome, Comparison), Failed> {
     let claims = &Claims::new(model, selected);
     let classes = claims.needs_graph().then(|| Classes::new(claims)).transpose()?;
     let of_graph = classes.as_ref().map_or(&[][..], |classes| &classes.claims);
-    search(&Stepper { model, claims, classes: classes.as_ref() }, of_graph, found, observed)
+    explore_and_judge(&Stepper { model, claims, classes: classes.as_ref() }, of_graph, search, observed)
 }
 
-fn search(
+fn explore_and_judge(
     stepper: &dyn AnyStepper,
     of_graph: &[GraphClaim],
-    found: Found<'_>,
+    search: SearchState<'_>,
     observed: &mut Observed,
-) -> Result<(Outcome, Compared), Failed> {
-    let (found, ended) = Search::new(stepper, found)?.run();
-    *observed = found.observed();
-    let compared = found.compared();
-    Ok((judge::outcome(found, ended?, stepper.witnessed(), of_graph, observed)?, compared))
+) -> Result<(Outcome, Comparison), Failed> {
+    let (search, ended) = BreadthFirst::new(stepper, search)?.run();
+    *observed = search.observed();
+    evaluation::outcome(search, ended?, stepper.witnessed(), of_graph, observed)
 }

@@ -18,12 +18,11 @@ mod runs;
 mod width;
 mod worker;
 
-use crate::check::refuse_symmetry;
-use crate::claims::Claims;
-use crate::compare::Key;
-use crate::found::Found;
-use crate::retry::{Merged, in_any_order};
-use crate::{AnyModel, Comparison, Engine, Options, Outcome, Watch};
+use crate::control::{Engine, Options, Watch};
+use crate::identity::Key;
+use crate::model::{AnyModel, Claims, OrderedModel};
+use crate::results::{Comparison, Outcome};
+use crate::search::{Merged, PARTITIONS, SearchState, in_any_order, symmetry};
 use coordinator::Coordinator;
 use proofmark_vocabulary::Describe;
 use rebuild::MakeRebuilders;
@@ -36,7 +35,7 @@ use std::time::{Duration, Instant};
 use worker::Worker;
 
 /// The most processes of a search: each needs a partition of the visited set.
-pub const MOST_PROCESSES: usize = crate::visited::PARTITIONS;
+pub const MOST_PROCESSES: usize = PARTITIONS;
 
 /// Options of a search in addition to [`Options`].
 #[derive(Clone, Debug)]
@@ -188,9 +187,8 @@ fn search_any(
     let outcome = loop {
         let key = if coordinator.borrow().has_collision() { Key::Text } else { Key::Hash };
         let ended = in_any_order(&|order, observed| {
-            coordinator
-                .borrow_mut()
-                .search(Found::new((model, order, key), &claims, options, (watch, started)), observed)
+            let search = SearchState::new(OrderedModel { any: model, order }, key, &claims, options, watch, started);
+            coordinator.borrow_mut().search(search, observed)
         });
         match ended {
             Ok(Ok(outcome)) => break Ok(outcome),
@@ -209,7 +207,7 @@ fn refuse_unfit(
     processes: usize,
     watch: &dyn Watch,
 ) -> Result<(), String> {
-    claims.refuse_twins()?;
+    claims.refuse_duplicate_names()?;
     if options.engine != Engine::Native {
         return Err("only the native engine can use a disk or several processes".to_owned());
     }
@@ -225,9 +223,9 @@ fn refuse_unfit(
     if !options.symmetry {
         return Ok(());
     }
-    refuse_symmetry(model, claims)?;
+    symmetry::refuse_unsound(model, claims)?;
     // A search of this size may be hopeless without the reduction, so the user decides.
-    match crate::symmetry::test(model, claims, watch) {
+    match symmetry::find_asymmetry(model, claims, watch) {
         Some(asymmetry) => Err(format!("{}\nleave out --symmetry", asymmetry.lines().join("\n"))),
         None => Ok(()),
     }

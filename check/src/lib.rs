@@ -4,82 +4,61 @@
 //! breadth-first search finds, in the same order. So a counterexample is a shortest one, and it is the same on
 //! every run and with any number of threads. See `docs/internals/search.md` for the invariants.
 //!
-//! | module | content |
-//! | --- | --- |
-//! | (root) | [`check()`] and [`check_with`], their [`Settings`] and their [`Outcome`] |
-//! | [`actors`] | the same search for Stateright's actor models, with each part of a state stored once |
-//! | [`large`] | the same search on disk, with checkpoints and on several processes |
-//! | [`simulate`] | random walks, for models that are too large to search |
-//! | [`size`] | which variables and actions make a model large |
-//! | [`shrink`] | the shrinker, which deletes chunks of a failing sequence |
-//! | [`judgement`] | the verdict on an outcome at a bound |
-//! | [`saved`] | a counterexample with everything that replaying it needs |
-//! | [`behaviour`] | whether a given behaviour violates a property |
-//! | [`walk`] | the states of a model one by one, for the web explorer |
-//! | [`steps_text`] | a behaviour as text |
-//! | [`memory`] | memory use and limits of the process |
+//! Start with [`check()`] or [`check_with`], their [`Settings`] and their [`Outcome`].
+//!
+//! The source is divided into groups. Each imports only from those above it, which `tests/imports.rs` enforces.
+//!
+//! | Group | Content | Public modules |
+//! | --- | --- | --- |
+//! | `runtime` | the memory, threads and panics of the process | [`memory`], [`panics`] |
+//! | `display` | numbers and states as text | [`text`], [`state_text`] |
+//! | `collections` | sets that compare their values with `==` | [`distinct`], [`intern`] |
+//! | `control` | options, limits and progress | |
+//! | `results` | outcomes and verdicts | [`verdict`], [`counterexample_file`], [`source_location`], [`steps_text`] |
+//! | `model` | a model without its type, its properties and its fairness | [`behaviour`] |
+//! | `identity` | fingerprints, and the comparison of states whose fingerprints match | |
+//! | `paths` | the trace log, and the paths that are computed from it | |
+//! | `liveness` | the graph of steps, and its fair cycles | |
+//! | `search` | the breadth-first search, the test of symmetry, and Stateright's checker as an oracle | |
+//! | `check` | a whole check in memory, which may take several searches | |
+//! | `large` | the same search on disk, with checkpoints and on several processes | [`large`] |
+//! | `actors` | the same search for Stateright's actor models, with each part of a state stored once | [`actors`] |
+//! | `simulate` | random walks, for models that are too large to search | [`simulate`] |
+//! | `size` | the variables and actions that make a model large | [`size`] |
+//! | `state_space` | the states of a model on demand, for the web explorer | [`state_space`] |
 
 #![forbid(unsafe_code)]
 
 pub mod actors;
-mod ancestry;
-mod any_model;
-pub mod behaviour;
 mod check;
-mod claims;
-mod compare;
-mod components;
-mod crash;
-pub mod distinct;
-mod expander;
-mod fairness;
-mod fingerprint;
-mod found;
-mod frontier;
-mod graph;
-mod initial;
-pub mod intern;
-mod judge;
-pub mod judgement;
+mod collections;
+mod control;
+mod display;
+mod identity;
 pub mod large;
 mod liveness;
-mod maximal;
-pub mod memory;
-mod options;
-mod oracle;
-mod order;
-mod outcome;
-pub mod panics;
-mod path;
-pub mod place;
-mod probe;
-mod progress;
-mod report;
-mod retry;
-pub mod saved;
-mod scope;
+mod model;
+mod paths;
+mod results;
+mod runtime;
 mod search;
 pub mod simulate;
 pub mod size;
-mod slots;
-pub mod state_text;
-mod stepper;
-pub mod steps_text;
-mod symmetry;
-pub mod text;
-mod threads;
-mod trace_log;
-mod visited;
-pub mod walk;
+pub mod state_space;
 
-pub use any_model::{AnyAction, AnyModel, AnyState};
 pub use check::{check, check_with};
-pub use claims::{twin, two_of_one_name};
-pub use compare::{Collision, Compared, Comparison};
-pub use options::{Cut, Engine, Fingerprint, Options, Settings};
-pub use outcome::{ActionCoverage, Counterexample, Finding, Outcome, PropertyOutcome, Step};
-pub use probe::Undecided;
-pub use progress::{Details, Progress, Watch};
+pub use collections::{distinct, intern};
+pub use control::{Details, Engine, Fingerprint, Options, Progress, Settings, Watch};
+pub use display::{state_text, text};
+pub use liveness::{LEFT, PENDING};
+pub use model::{AnyAction, AnyModel, AnyState, behaviour, twin, two_of_one_name};
 pub use proofmark_shrink as shrink;
-pub use scope::{LEFT, PENDING};
-pub use symmetry::Asymmetry;
+pub use results::{
+    ActionCoverage, Asymmetry, Collision, Compared, Comparison, Counterexample, Cut, Finding, Outcome, PropertyOutcome,
+    Step, Undecided, counterexample_file, source_location, steps_text, verdict,
+};
+pub use runtime::{memory, panics};
+
+// Former names, which released programs use.
+#[doc(hidden)]
+pub use self::{counterexample_file as saved, source_location as place, state_space as walk, verdict as judgement};

@@ -15,7 +15,7 @@ mod walker;
 
 pub use run::simulate;
 
-use crate::{Comparison, Outcome};
+use crate::results::{Comparison, Outcome};
 use serde::Serialize;
 
 /// Seed, number and length of random walks.

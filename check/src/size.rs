@@ -7,9 +7,12 @@ mod actions;
 mod multipliers;
 mod variables;
 
-use crate::fingerprint::fingerprint;
-use crate::state_text::{is_of_actors, with_names};
-use crate::{AnyModel, AnyState, Cut, Options, Progress, Watch, memory};
+use crate::control::{Options, Progress, Watch};
+use crate::display::state_text::{is_of_actors, with_names};
+use crate::identity::fingerprint;
+use crate::model::{AnyModel, AnyState};
+use crate::results::Cut;
+use crate::runtime::memory;
 use actions::Kinds;
 use multipliers::ActorGraph;
 use proofmark_vocabulary::{Describe, Model, Value};

@@ -1,10 +1,10 @@
 //! States that are explored on demand, numbered in the order in which they are reached.
 
-use crate::Fingerprint;
-use crate::distinct::equal;
-use crate::distinct::index::Index;
-use crate::fingerprint::Fingerprinter;
-use crate::state_text::{digest, value_changes};
+use crate::collections::distinct::equal;
+use crate::collections::distinct::index::Index;
+use crate::control::Fingerprint;
+use crate::display::state_text::{digest, value_changes};
+use crate::identity::Fingerprinter;
 use proofmark_vocabulary::{Change, Clause, Describe, Formula, Message, Scene, Temporal, Value};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
@@ -218,7 +218,7 @@ impl<D: Describe> Space<D> {
         };
         for state in space.model.init_states() {
             if space.model.within_boundary(&state) {
-                let id = space.meet(state);
+                let id = space.intern(state);
                 if !space.initial.contains(&id) {
                     space.initial.push(id);
                 }
@@ -227,9 +227,11 @@ impl<D: Describe> Space<D> {
         space
     }
 
-    /// The number of a state, a new one if it was not met before.
-    fn meet(&mut self, state: D::State) -> StateId {
-        let (hashed, states, id) = (self.fingerprinter.print(&state), &self.states, self.states.len());
+    /// Returns the number of a state, after adding it if it is new.
+    fn intern(&mut self, state: D::State) -> StateId {
+        let hashed = self.fingerprinter.print(&state);
+        let states = &self.states;
+        let id = self.states.len();
         let is_equal = |known: StateId| equal(&state, &states[known]);
         let digests = |known: Option<StateId>| digest(known.map_or(&state, |known| &states[known]));
         if let Some(known) = self.by_hash.find_or_add(hashed.low, id, &is_equal, Some(&digests)) {
@@ -262,8 +264,8 @@ impl<D: Describe> Space<D> {
         Some((action, next))
     }
 
-    /// Learns the words of the actions of a state.
-    fn learn(&mut self, id: StateId) {
+    /// Records the actions of a state by their description.
+    fn record_actions(&mut self, id: StateId) {
         let candidates = self.expanded[id].as_ref().map_or(&[][..], |expanded| &expanded.actions);
         for action in candidates {
             self.actions.entry(self.model.action_in_words(action)).or_insert_with(|| action.clone());
@@ -274,7 +276,14 @@ impl<D: Describe> Space<D> {
         self.model.action_kinds().get(self.model.action_kind(action)).copied()
     }
 
-    fn show(&self, id: StateId, value: &Value, to: Option<StateId>, action: &D::Action, next: &D::State) -> Step {
+    fn describe_step(
+        &self,
+        id: StateId,
+        value: &Value,
+        to: Option<StateId>,
+        action: &D::Action,
+        next: &D::State,
+    ) -> Step {
         let before = &self.states[id];
         Step {
             action: self.model.action_in_words(action),
@@ -319,7 +328,8 @@ impl<D: Describe> Walk for Space<D> {
     }
 
     fn truths(&self, id: StateId) -> Vec<Truth> {
-        let (model, state) = (&*self.model, &self.states[id]);
+        let model = &*self.model;
+        let state = &self.states[id];
         let of_claim = |claim: &Temporal<D>| {
             let truth = |(predicate, holds): Predicate<'_, D>| Truth {
                 claim: claim.name,
@@ -364,11 +374,12 @@ impl<D: Describe> Walk for Space<D> {
         if let Some(known) = self.known_edges(id) {
             return known;
         }
-        let (mut edges, mut actions) = (Vec::new(), Vec::new());
+        let mut edges = Vec::new();
+        let mut actions = Vec::new();
         self.model.actions(&self.states[id], &mut actions);
         for (at, action) in (0..).zip(&actions) {
             let Some(next) = self.model.next_state(&self.states[id], action.clone()) else { continue };
-            let to = if self.model.within_boundary(&next) { self.meet(next) as u32 } else { NOWHERE };
+            let to = if self.model.within_boundary(&next) { self.intern(next) as u32 } else { NOWHERE };
             edges.push(Edge { action: at, to });
         }
         let edges: Arc<[Edge]> = edges.into();
@@ -399,14 +410,14 @@ impl<D: Describe> Walk for Space<D> {
         let value = self.value(id);
         let shown = edges.iter().filter_map(|&edge| {
             let (action, next) = self.taken(id, edge)?;
-            Some(self.show(id, &value, edge.to(), action, &next))
+            Some(self.describe_step(id, &value, edge.to(), action, &next))
         });
         shown.collect()
     }
 
     fn step(&mut self, id: StateId, edge: Edge) -> Step {
         let value = self.value(id);
-        let shown = self.taken(id, edge).map(|(action, next)| self.show(id, &value, edge.to(), action, &next));
+        let shown = self.taken(id, edge).map(|(action, next)| self.describe_step(id, &value, edge.to(), action, &next));
         // A model whose actions are no function of the state has lost this one since.
         shown.unwrap_or_else(|| Step {
             action: "an action that the model no longer has".to_owned(),
@@ -440,7 +451,7 @@ impl<D: Describe> Walk for Space<D> {
 
     fn disabled(&mut self, id: StateId) -> Vec<Disabled> {
         let edges = self.edges(id);
-        self.learn(id);
+        self.record_actions(id);
         let candidates = self.candidates(id);
         let enabled: Vec<_> = edges.iter().filter_map(|edge| candidates.get(edge.action as usize)).collect();
         let state = &self.states[id];
@@ -461,7 +472,7 @@ impl<D: Describe> Walk for Space<D> {
     fn look_around(&mut self, states: usize) -> (usize, bool) {
         while self.looked_at < states.min(self.states.len()) {
             self.edges(self.looked_at);
-            self.learn(self.looked_at);
+            self.record_actions(self.looked_at);
             self.looked_at += 1;
         }
         (self.looked_at, self.looked_at == self.states.len())
@@ -524,7 +535,7 @@ impl Breadth {
         breadth
     }
 
-    /// Meets a state, if it was not met before; whether it was not.
+    /// Adds a state to the queue unless it was reached before. Returns whether it is new.
     pub fn offer(&mut self, id: StateId, from: Option<(usize, Edge)>) -> bool {
         if self.seen.len() <= id {
             self.seen.resize((id + 1).next_power_of_two(), false);
@@ -544,7 +555,7 @@ impl Breadth {
         Some((self.next - 1, id))
     }
 
-    /// Meets the states that one leads to, which stands at a place of the order.
+    /// Adds the successors of the state at a place of the order.
     pub fn expand(&mut self, walk: &mut dyn Walk, place: usize) {
         for &edge in walk.edges(self.met[place].0).iter() {
             if let Some(to) = edge.to() {
@@ -575,7 +586,8 @@ impl Breadth {
 
     /// The edges that lead from a start to the state at a place, each with the state that it leaves.
     pub fn way(&self, place: usize) -> (StateId, VecDeque<(StateId, Edge)>) {
-        let (mut at, mut way) = (place, VecDeque::new());
+        let mut at = place;
+        let mut way = VecDeque::new();
         while let (_, Some((before, edge))) = self.met[at] {
             way.push_front((self.met[before].0, edge));
             at = before;

@@ -1,7 +1,7 @@
 //! Hashes of the parts of a state, which add up to the hash of the state.
 
-use crate::intern::Pool;
-use crate::state_text;
+use crate::collections::intern::Pool;
+use crate::display::state_text;
 use foldhash::quality::FixedState;
 use std::collections::HashSet;
 use std::fmt::{self, Debug};
@@ -83,8 +83,8 @@ impl<T: PartialEq + Hash + Debug> Digested<T> {
         let (number, equal) = self.pool.find_or_add(Entry { value, digest: OnceLock::new() });
         assert!(
             !self.pool.is_overwhelmed(),
-            "too many values of the kind `{}` have the same hash, and their Debug text cannot tell them apart: make Hash \
-             cover the variables that == compares",
+            "too many values of the kind `{}` have the same hash, and their Debug text cannot tell them apart: make \
+             Hash cover the variables that == compares",
             self.kind
         );
         if self.scope == Scope::Search

@@ -31,7 +31,8 @@ impl<A: CheckableActor, C, H: CheckableHistory> Actors<A, C, H> {
         self.assume(Kind::Random)
     }
 
-    /// Assumes for `eventually` that a crashed actor recovers. This is weak fairness for each actor; it may crash again.
+    /// Assumes for `eventually` that a crashed actor recovers. This is weak fairness for each actor; it may crash
+    /// again.
     #[must_use]
     pub fn fair_recovery(self) -> Self {
         self.assume(Kind::Recovery)

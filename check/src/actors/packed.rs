@@ -9,7 +9,7 @@ use super::properties::Condition;
 use super::state::{Messages, NetworkKind, PackedState};
 use super::view::View;
 use super::{Action, Actors, CheckableActor, CheckableHistory};
-use crate::intern::Memo;
+use crate::collections::intern::Memo;
 use proofmark_vocabulary::{ActionFairness, Describe, Model, StatePredicate, Temporal, Value};
 use stateright::actor::{ActorModelAction, ActorModelState, LossyNetwork};
 use std::cell::{Cell, OnceCell};

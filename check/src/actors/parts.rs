@@ -3,7 +3,7 @@
 use super::digest::{Digest, Digested, Scope};
 use super::local::{Handled, Local};
 use super::{Action, CheckableActor, CheckableHistory, order};
-use crate::intern::Memo;
+use crate::collections::intern::Memo;
 use proofmark_vocabulary::ActionFairness;
 use stateright::actor::{ActorModel, ActorModelAction, Envelope, Id, Network};
 use std::fmt::{self, Debug};

@@ -3,7 +3,7 @@
 //! Words and values enter the IDs of counterexamples, so they must be the same on every run.
 
 use super::{Action, CheckableActor, CheckableHistory};
-use crate::state_text::{on_one_line, with_names};
+use crate::display::state_text::{on_one_line, with_names};
 use proofmark_vocabulary::{Fault, Message, Model, Scene, Value};
 use stateright::actor::{Actor, ActorModel, ActorModelState, Command, Envelope, Id, Network, Out};
 use std::any::TypeId;

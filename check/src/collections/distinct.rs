@@ -2,14 +2,14 @@
 
 pub(crate) mod index;
 
-use crate::state_text::digest;
+use crate::display::state_text::digest;
 use foldhash::fast::FixedState;
 use index::Index;
 use std::fmt::Debug;
 use std::hash::{BuildHasher, Hash};
 
-/// Returns whether two states are equal. States that are not equal to themselves, such as those with a NaN, are compared
-/// by their hashes.
+/// Returns whether two states are equal. States that are not equal to themselves, such as those with a NaN, are
+/// compared by their hashes.
 pub fn same<S: PartialEq + Hash>(one: &S, other: &S) -> bool {
     #[expect(clippy::eq_op, reason = "a NaN is not equal to itself")]
     let is_itself = |state: &S| state == state;
@@ -52,13 +52,16 @@ impl<T: Hash + PartialEq> Distinct<T> {
 
     /// Returns the index of a value, after adding it if it is new.
     pub fn insert(&mut self, value: T) -> u32 {
-        let (values, next) = (&self.values, self.values.len());
+        let values = &self.values;
+        let next = self.values.len();
         let at = |place: Option<usize>| place.map_or(&value, |place| &values[place]);
         let digests = self.digest.map(|digest| move |place| digest(at(place)));
         let is_equal = |place| (self.is_equal)(&value, &values[place]);
         let hash = FixedState::default().hash_one(&value);
         let known = self.index.find_or_add(hash, next, &is_equal, digests.as_ref().map(|digests| digests as _));
-        self.values.extend(known.is_none().then_some(value));
+        if known.is_none() {
+            self.values.push(value);
+        }
         known.unwrap_or(next) as u32
     }
 

@@ -56,23 +56,6 @@ pub enum Fingerprint {
     Bits128,
 }
 
-/// Reason why a search ended before it was exhaustive.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Cut {
-    /// `Options::max_depth` was reached.
-    Depth(u64),
-    /// `Options::max_states` was reached.
-    States(u64),
-    /// `Options::timeout` was reached.
-    Timeout(Duration),
-    /// `Options::memory`, in bytes, would have been exceeded.
-    Memory(u64),
-    /// A violation was found and `Options::fail_fast` set.
-    FirstViolation,
-    /// The user stopped it.
-    Interrupted,
-}
-
 impl Default for Options {
     /// One thread a processor, 64-bit fingerprints, no limit.
     fn default() -> Self {
@@ -94,25 +77,5 @@ impl Default for Options {
 impl From<Options> for Settings {
     fn from(options: Options) -> Self {
         Self { options, exact: false }
-    }
-}
-
-impl std::fmt::Display for Cut {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Cut::Depth(depth) => write!(f, "the depth limit of {depth} was reached"),
-            Cut::States(states) => write!(f, "the limit of {states} states was reached"),
-            Cut::Timeout(time) => write!(f, "the time limit of {time:?} was reached"),
-            Cut::Memory(bytes) => {
-                let (shift, unit) = match bytes {
-                    0..1024 => (0, "B"),
-                    1024..0x10_0000 => (10, "KiB"),
-                    _ => (20, "MiB"),
-                };
-                write!(f, "the memory limit of {} {unit} was reached", bytes >> shift)
-            }
-            Cut::FirstViolation => write!(f, "stopped at the first violation"),
-            Cut::Interrupted => write!(f, "interrupted"),
-        }
     }
 }

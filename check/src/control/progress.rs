@@ -36,7 +36,7 @@ pub trait Watch: Sync {
     /// Called on the thread that drives the search.
     fn progress(&self, progress: &Progress);
 
-    /// Called after [`Self::progress`], and asks where it wants to know more.
+    /// Called after [`Self::progress`], with a function that computes further details on demand.
     fn details(&self, details: &dyn Fn() -> Details) {
         let _ = details;
     }

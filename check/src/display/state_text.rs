@@ -1,5 +1,5 @@
-//! States of plain models, which are known by their `Debug` text alone. A hash set or a hash map lists its members there in
-//! another order each time.
+//! States of plain models, which are known by their `Debug` text alone. A hash set or a hash map lists its members
+//! there in another order each time.
 
 mod actors;
 mod digest;
@@ -31,7 +31,8 @@ pub fn changes(before: &str, after: &str) -> Option<Vec<Change>> {
     Some(found)
 }
 
-/// Returns the value that a text of `{:#?}` shows: structs as records, and so on. A text that cannot be read stays a text.
+/// Returns the value that a text of `{:#?}` shows: structs as records, and so on. A text that cannot be read stays a
+/// text.
 ///
 /// The names of structs and of struct variants are lost. That must not change, since the IDs of stored counterexamples
 /// depend on it; [`with_names`] keeps them.
@@ -96,8 +97,8 @@ fn differ(path: String, before: Option<&Tree<'_>>, after: Option<&Tree<'_>>, fou
 /// A path, with the value there before and after.
 type Place<'t, 'a> = (String, Option<&'t Tree<'a>>, Option<&'t Tree<'a>>);
 
-/// Returns the places in which two values of one type may differ. `None` if their difference is shown as a whole: that of
-/// sets, and a short one of tuples, enum variants and lists of different length.
+/// Returns the places in which two values of one type may differ. `None` if their difference is shown as a whole: that
+/// of sets, and a short one of tuples, enum variants and lists of different length.
 fn places<'t, 'a>(path: &str, old: &'t Group<'a>, new: &'t Group<'a>) -> Option<Vec<Place<'t, 'a>>> {
     let of_parts = |path: &dyn Fn(usize) -> String| {
         let part = |group: &'t Group<'a>, at: usize| group.parts.get(at).map(|part| &part.value);
@@ -170,7 +171,8 @@ pub fn sorted(text: &str) -> String {
 
 /// The value that begins in this line, down to the line in which it ends.
 fn item(first: &str, lines: &mut Lines<'_>) -> String {
-    let (mut text, mut line) = (first.to_owned(), first);
+    let mut text = first.to_owned();
+    let mut line = first;
     // The key of a map may be written over several lines too: its last line opens the value.
     while line.ends_with(['{', '[', '(']) {
         let mut members = Vec::new();

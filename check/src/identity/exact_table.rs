@@ -1,11 +1,11 @@
 //! A table of all states of a search, which gives each state a fingerprint of its own.
 
-use super::Collision;
-use crate::any_model::{AnyState, ErasedState};
-use crate::distinct::index::Index;
-use crate::fingerprint::Print;
-use crate::state_text::digest;
-use crate::{Details, Progress, Watch};
+use super::fingerprint::Print;
+use crate::collections::distinct::index::{Index, MOST_ALIKE};
+use crate::control::{Details, Progress, Watch};
+use crate::display::state_text::digest;
+use crate::model::{AnyState, ErasedState};
+use crate::results::Collision;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -26,7 +26,10 @@ struct Shard {
 }
 
 /// An observer that also stops a search whose table cannot go on.
-pub(crate) struct WhileUsable<'a>(pub(crate) &'a Table, pub(crate) &'a dyn Watch);
+pub(crate) struct WhileUsable<'a> {
+    pub(crate) table: &'a Table,
+    pub(crate) watch: &'a dyn Watch,
+}
 
 impl Table {
     pub(crate) fn new(uses_text: bool) -> Self {
@@ -84,15 +87,15 @@ impl Table {
 
 impl Watch for WhileUsable<'_> {
     fn progress(&self, progress: &Progress) {
-        self.1.progress(progress);
+        self.watch.progress(progress);
     }
 
     fn details(&self, details: &dyn Fn() -> Details) {
-        self.1.details(details);
+        self.watch.details(details);
     }
 
     fn interrupted(&self) -> bool {
-        self.1.interrupted() || self.0.is_crowded() || self.0.may_have_duplicates()
+        self.watch.interrupted() || self.table.is_crowded() || self.table.may_have_duplicates()
     }
 }
 
@@ -102,6 +105,3 @@ fn lock(shard: &Mutex<Shard>) -> MutexGuard<'_, Shard> {
 }
 
 const SHARDS: usize = 64;
-
-/// Number of states that may share a hash and a text. The time to search them grows with the square of their number.
-pub(crate) const MOST_ALIKE: usize = 5_000;

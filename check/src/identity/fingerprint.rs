@@ -1,7 +1,8 @@
 //! Fingerprints, by which states are told apart.
 
-use super::state_text::digest;
-use super::{AnyState, Fingerprint};
+use crate::control::Fingerprint;
+use crate::display::state_text::digest;
+use crate::model::AnyState;
 use foldhash::quality::FixedState;
 use serde::{Deserialize, Serialize};
 use std::fmt::Debug;

@@ -3,10 +3,10 @@
 //! It keeps all states until they fill the sample's capacity. From then on it keeps those whose fingerprint ends in a
 //! number of zeros, so that colliding states are chosen together. That number is chosen anew for each level.
 
-use super::Collision;
-use crate::any_model::{AnyState, ErasedState};
-use crate::fingerprint::Print;
-use crate::panics::isolate;
+use super::fingerprint::Print;
+use crate::model::{AnyState, ErasedState};
+use crate::results::Collision;
+use crate::runtime::panics::isolate;
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -97,7 +97,8 @@ impl Sample {
         }
         self.earlier.extend(ended.into_iter().enumerate().map(|(rank, (print, state))| (print, (state, rank))));
         self.levels += 1;
-        (self.rate.mask, self.rate.expected) = (0, width.div_ceil(PER_LEVEL).next_power_of_two() - 1);
+        self.rate.mask = 0;
+        self.rate.expected = width.div_ceil(PER_LEVEL).next_power_of_two() - 1;
     }
 
     /// Reduces the earlier levels to a quarter of the capacity. Wide levels give way first.

@@ -1,7 +1,8 @@
 //! The division of a process's memory among tables and buffers.
 
 use super::{Disk, Plan};
-use crate::{Options, memory};
+use crate::control::Options;
+use crate::runtime::memory;
 
 /// Bytes that each part of a process may occupy.
 #[derive(Clone, Copy)]

@@ -5,17 +5,15 @@
 
 use super::files::{failed, sync_directory};
 use super::frontier::SavedFrontier;
-use super::messages::{RunRecords, Witnessed};
+use super::messages::{Identity, RunRecords, Witnessed};
 use super::{Disk, Plan};
-use crate::claims::{Claims, Findings};
-use crate::order::Order;
-use crate::report::Tally;
-use crate::retry::{Levels, Observed};
-use crate::trace_log::Paths;
-use crate::{AnyModel, Collision, Fingerprint, Options};
+use crate::control::{Fingerprint, Options};
+use crate::model::{AnyModel, Claims, Findings, Order};
+use crate::paths::Paths;
+use crate::results::Collision;
+use crate::search::{Levels, Observed, Tally};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, ErrorKind, Write};
 use std::path::Path;
@@ -26,9 +24,6 @@ use std::time::Duration;
 const VERSION: u32 = 1;
 
 const MANIFEST: &str = "checkpoint.jsonl";
-
-/// The names and values that the result of a search depends on.
-pub(super) type Identity = BTreeMap<String, String>;
 
 #[derive(Serialize, Deserialize)]
 struct Header {
@@ -122,7 +117,7 @@ pub(super) fn identity(
     if plan.disk.checkpoints().is_none() && processes == 1 {
         return Ok(Identity::new());
     }
-    let properties: Vec<_> = (0..claims.len()).map(|claim| claims.told(claim).0).collect();
+    let properties: Vec<_> = (0..claims.len()).map(|claim| claims.name(claim)).collect();
     let disk = match plan.disk {
         Disk::Unused => "none",
         Disk::Spill(_) => "spill",

@@ -11,13 +11,11 @@ use super::rebuild::add_witnessed;
 use super::recheck::{Rechecked, recheck};
 use super::worker::Worker;
 use super::{Disk, Failure, Plan, Resources, Searched};
-use crate::fingerprint::collision_probability;
-use crate::found::{Failed, Found};
-use crate::frontier::Child;
-use crate::initial::{Initial, initial_states};
-use crate::order::{Order, Unsteady};
-use crate::retry::Observed;
-use crate::{Collision, Compared, Comparison, Cut, Outcome, judge};
+use crate::identity::collision_probability;
+use crate::model::{Order, Unsteady};
+use crate::paths::IndexPath;
+use crate::results::{Collision, Compared, Comparison, Cut, Outcome};
+use crate::search::{Child, Failed, Initial, Observed, SearchState, evaluation, initial_states};
 use proofmark_vocabulary::Describe;
 use rounds::Rounds;
 use std::time::{Duration, Instant};
@@ -77,22 +75,22 @@ impl<'a> Coordinator<'a> {
     }
 
     /// Searches once.
-    pub(super) fn search(&mut self, mut found: Found<'_>, observed: &mut Observed) -> Result<Outcome, Failed> {
-        self.comparison.hash_omits = found.any.hash_omits();
-        self.comparison.compared = found.any.compared();
-        let explored = self.explore(&mut found);
-        *observed = match found.order {
-            Order::Listed => self.listed.get_or_insert_with(|| found.observed()).clone(),
-            Order::Sorted => found.observed(),
+    pub(super) fn search(&mut self, mut search: SearchState<'_>, observed: &mut Observed) -> Result<Outcome, Failed> {
+        self.comparison.hash_omits = search.any.hash_omits();
+        self.comparison.compared = search.any.compared();
+        let explored = self.explore(&mut search);
+        *observed = match search.order {
+            Order::Listed => self.listed.get_or_insert_with(|| search.observed()).clone(),
+            Order::Sorted => search.observed(),
         };
         let cut = match explored {
             Ok(cut) => cut,
             Err(Ended::Failed(Failed::Collided(collision))) if self.has_collision() => {
                 self.comparison.collision = Some(collision);
-                Some(self.give_up("unequal states have the same Debug text too", &found))
+                Some(self.give_up("unequal states have the same Debug text too", &search))
             }
             Err(Ended::Failed(failed)) => return Err(failed),
-            Err(Ended::Halted(halt)) => Some(self.cut_by(halt, &found)),
+            Err(Ended::Halted(halt)) => Some(self.cut_by(halt, &search)),
         };
         // The findings stand without these counts.
         let counted = self.count().unwrap_or_default();
@@ -102,8 +100,8 @@ impl<'a> Coordinator<'a> {
                 *count = all.get(*kind).copied().unwrap_or(*count);
             }
         }
-        let width = found.options.fingerprint;
-        let mut outcome = judge::outcome(found, cut, witnessed, &[], observed)?;
+        let width = search.options.fingerprint;
+        let (mut outcome, _) = evaluation::outcome(search, cut, witnessed, &[], observed)?;
         outcome.elapsed += self.earlier.0;
         outcome.collision_probability = match self.comparison.compared {
             Compared::All => 0.0,
@@ -113,31 +111,31 @@ impl<'a> Coordinator<'a> {
     }
 
     /// Explores the states, and compares them all if they are few.
-    fn explore(&mut self, found: &mut Found<'_>) -> Result<Option<Cut>, Ended> {
+    fn explore(&mut self, search: &mut SearchState<'_>) -> Result<Option<Cut>, Ended> {
         const TEXTS_DIFFER: &str = "equal states have different Debug texts";
-        if self.has_collision() && matches!(recheck(found, TRIAL_STATES), Rechecked::TextsDiffer) {
-            return Ok(Some(self.give_up(TEXTS_DIFFER, found)));
+        if self.has_collision() && matches!(recheck(search, TRIAL_STATES), Rechecked::TextsDiffer) {
+            return Ok(Some(self.give_up(TEXTS_DIFFER, search)));
         }
-        self.start(found)?;
-        let cut = Rounds::new(self, found).explore()?;
+        self.start(search)?;
+        let cut = Rounds::new(self, search).explore()?;
         if matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_) | Cut::FirstViolation)) {
-            match recheck(found, found.explored) {
+            match recheck(search, search.explored) {
                 Rechecked::All => self.comparison.compared = Compared::All,
                 Rechecked::Undecided => {}
                 Rechecked::Collided(collision) => return Err(Failed::Collided(collision).into()),
-                Rechecked::TextsDiffer => return Ok(Some(self.give_up(TEXTS_DIFFER, found))),
+                Rechecked::TextsDiffer => return Ok(Some(self.give_up(TEXTS_DIFFER, search))),
             }
         }
         Ok(cut)
     }
 
     /// Ends a search by text that cannot tell states apart.
-    fn give_up(&mut self, why: &str, found: &Found<'_>) -> Cut {
+    fn give_up(&mut self, why: &str, search: &SearchState<'_>) -> Cut {
         self.comparison.unresolved = Some(format!(
             "a search on disk or on several processes cannot keep these states apart, because {why}: make Hash cover \
              the variables that == compares, or search in memory"
         ));
-        Cut::States(found.distinct)
+        Cut::States(search.distinct)
     }
 
     /// Lets the workers go.
@@ -150,9 +148,9 @@ impl<'a> Coordinator<'a> {
         Ok(Searched { outcome: outcome?, failure, comparison, resources, saved_states })
     }
 
-    fn cut_by(&mut self, halt: Halt, found: &Found<'_>) -> Cut {
+    fn cut_by(&mut self, halt: Halt, search: &SearchState<'_>) -> Cut {
         self.failure = match halt {
-            Halt::Memory => return Cut::Memory(found.options.memory.or(self.plan.buffers).unwrap_or_default()),
+            Halt::Memory => return Cut::Memory(search.options.memory.or(self.plan.buffers).unwrap_or_default()),
             Halt::Disk(error) => Some(Failure::Disk(error)),
             Halt::Network(error) => Some(Failure::Network(error)),
         };
@@ -160,7 +158,7 @@ impl<'a> Coordinator<'a> {
     }
 
     /// Starts the workers, from the checkpoint or from the initial states.
-    fn start(&mut self, found: &mut Found<'_>) -> Result<(), Ended> {
+    fn start(&mut self, search: &mut SearchState<'_>) -> Result<(), Ended> {
         let is_first = !std::mem::replace(&mut self.has_started, true);
         if is_first {
             self.open().map_err(Failed::Refused)?;
@@ -174,24 +172,24 @@ impl<'a> Coordinator<'a> {
             }
             // A checkpoint from before a collision lacks states.
             let is_valid = checkpoint.collision.is_some() == self.has_collision();
-            if is_valid && checkpoint.order == found.order {
-                return self.restore(found, checkpoint);
+            if is_valid && checkpoint.order == search.order {
+                return self.restore(search, checkpoint);
             } else if is_valid && checkpoint.order == Order::Sorted {
                 self.listed = checkpoint.listed;
                 let unsteady = Unsteady::new("it had other states or violations before the checkpoint");
                 return Err(Failed::Unsteady(unsteady).into());
             }
         }
-        self.start_workers(found, RunRecords::new(), is_first && matches!(self.plan.disk, Disk::Checkpoint(_)))?;
-        let initial = initial_states(found)?;
-        for number in found.findings.iter().map(|(_, evidence)| evidence.state()) {
-            found.log.paths.insert(number, (initial[number as usize].index, Vec::new()));
+        self.start_workers(search, RunRecords::new(), is_first && matches!(self.plan.disk, Disk::Checkpoint(_)))?;
+        let initial = initial_states(search)?;
+        for number in search.findings.iter().map(|(_, evidence)| evidence.state()) {
+            search.log.paths.insert(number, IndexPath { initial: initial[number as usize].index, actions: Vec::new() });
         }
         self.tell(&Command::Insert(initial.iter().map(|state| state.print).collect()))?;
         let child = |state: Initial| Child { print: state.print.short(), parent: 0, action: state.index as u32 };
         let states: Vec<_> = initial.into_iter().map(child).collect();
-        PathPiece::initial(&states).try_for_each(|piece| self.append(found, piece))?;
-        Ok(self.save(found, false)?)
+        PathPiece::initial(&states).try_for_each(|piece| self.append(search, piece))?;
+        Ok(self.save(search, false)?)
     }
 
     /// Opens and locks the directory of the frontier.
@@ -206,9 +204,9 @@ impl<'a> Coordinator<'a> {
         Ok(())
     }
 
-    fn start_workers(&mut self, found: &Found<'_>, runs: RunRecords, is_new: bool) -> Result<(), Ended> {
-        let compares = found.any.compared() == Compared::Sample;
-        let method = Method { order: found.order, by_text: self.has_collision(), compares };
+    fn start_workers(&mut self, search: &SearchState<'_>, runs: RunRecords, is_new: bool) -> Result<(), Ended> {
+        let compares = search.any.compared() == Compared::Sample;
+        let method = Method { order: search.order, by_text: self.has_collision(), compares };
         match self.tell(&Command::Start { identity: self.worker.identity.clone(), method, runs, is_new }) {
             Ok(_) => Ok(()),
             Err(Halt::Disk(error)) => Err(Failed::Refused(error).into()),
@@ -216,23 +214,23 @@ impl<'a> Coordinator<'a> {
         }
     }
 
-    fn restore(&mut self, found: &mut Found<'_>, checkpoint: Checkpoint) -> Result<(), Ended> {
+    fn restore(&mut self, search: &mut SearchState<'_>, checkpoint: Checkpoint) -> Result<(), Ended> {
         self.frontier.restore(checkpoint.frontier).map_err(Failed::Refused)?;
-        self.start_workers(found, checkpoint.runs, false)?;
-        (found.distinct, found.explored, found.depth) = (checkpoint.distinct, checkpoint.explored, checkpoint.depth);
-        (found.levels, found.tally) = (checkpoint.levels, checkpoint.tally);
-        (found.findings, found.log.paths) = (checkpoint.findings, checkpoint.paths);
+        self.start_workers(search, checkpoint.runs, false)?;
+        (search.distinct, search.explored, search.depth) = (checkpoint.distinct, checkpoint.explored, checkpoint.depth);
+        (search.levels, search.tally) = (checkpoint.levels, checkpoint.tally);
+        (search.findings, search.log.paths) = (checkpoint.findings, checkpoint.paths);
         self.earlier = (checkpoint.elapsed, checkpoint.witnessed);
-        self.resumed_states = Some(found.distinct);
+        self.resumed_states = Some(search.distinct);
         self.saved_states = self.resumed_states;
         self.schedule_checkpoint(Duration::ZERO);
         Ok(self.prune()?)
     }
 
     /// Writes a checkpoint, if the search has them. No piece may be pending.
-    fn save(&mut self, found: &Found<'_>, is_finished: bool) -> Result<(), Halt> {
+    fn save(&mut self, search: &SearchState<'_>, is_finished: bool) -> Result<(), Halt> {
         let Some(directory) = self.plan.disk.checkpoints() else { return Ok(()) };
-        if found.enough_states().is_some() {
+        if search.state_limit_reached().is_some() {
             // States beyond the limit were dropped, so the search could not continue from here.
             return Ok(());
         }
@@ -241,20 +239,20 @@ impl<'a> Coordinator<'a> {
             runs: self.tell(&Command::Save { is_finished })?.into_iter().flat_map(|reply| reply.runs).collect(),
             frontier: self.frontier.save()?,
             witnessed: self.count()?,
-            distinct: found.distinct,
-            explored: found.explored,
-            depth: found.depth,
-            elapsed: self.earlier.0 + found.elapsed(),
-            order: found.order,
+            distinct: search.distinct,
+            explored: search.explored,
+            depth: search.depth,
+            elapsed: self.earlier.0 + search.elapsed(),
+            order: search.order,
             collision: self.comparison.collision.clone(),
-            levels: found.levels.clone(),
+            levels: search.levels.clone(),
             listed: self.listed.clone(),
-            tally: found.tally.clone(),
-            findings: found.findings.clone(),
-            paths: found.log.paths.clone(),
+            tally: search.tally.clone(),
+            findings: search.findings.clone(),
+            paths: search.log.paths.clone(),
         };
         checkpoint.write(directory, &self.worker.identity)?;
-        self.saved_states = Some(found.distinct);
+        self.saved_states = Some(search.distinct);
         self.prune()?;
         self.schedule_checkpoint(started.elapsed());
         Ok(())
@@ -290,13 +288,13 @@ impl<'a> Coordinator<'a> {
     }
 
     /// Numbers the states of a piece, as far as the limit allows, and appends them to the next level.
-    fn append(&mut self, found: &mut Found<'_>, mut piece: PathPiece) -> Result<(), Halt> {
-        let room = found.options.max_states.map_or(u64::MAX, |limit| limit.max(1).saturating_sub(found.distinct));
-        (piece.first, piece.len) = (found.distinct, room.min(piece.len as u64) as usize);
-        found.distinct += piece.len as u64;
+    fn append(&mut self, search: &mut SearchState<'_>, mut piece: PathPiece) -> Result<(), Halt> {
+        let room = search.options.max_states.map_or(u64::MAX, |limit| limit.max(1).saturating_sub(search.distinct));
+        (piece.first, piece.len) = (search.distinct, room.min(piece.len as u64) as usize);
+        search.distinct += piece.len as u64;
         let (mut family, mut families) = (Family::default(), piece.families());
         while families.read(&mut family) {
-            found.levels.add(family.children.iter().map(|child| child.print));
+            search.levels.add(family.children.iter().map(|child| child.print));
         }
         if piece.len > 0 {
             self.frontier.push(piece)?;

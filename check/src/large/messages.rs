@@ -1,14 +1,12 @@
 //! Messages between the coordinator and the workers, and among the workers.
 
 use super::Resources;
-use super::checkpoint::Identity;
 use super::files::FileRecord;
 use super::paths::PathPiece;
-use crate::claims::Findings;
-use crate::fingerprint::Print;
-use crate::order::Order;
-use crate::report::Report;
-use crate::trace_log::Paths;
+use crate::identity::Print;
+use crate::model::{Findings, Order};
+use crate::paths::Paths;
+use crate::search::PieceReport;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -62,7 +60,7 @@ pub(super) struct Reply {
     /// Whether the user has interrupted this process.
     pub(super) is_interrupted: bool,
     /// For `Expand`: a report for each piece.
-    pub(super) reports: Vec<Report>,
+    pub(super) reports: Vec<PieceReport>,
     /// For `Expand`: the paths to the states that the reports name.
     pub(super) paths: Paths,
     /// For `Expand`: the worker's load.
@@ -100,6 +98,9 @@ pub(super) enum Halt {
     /// A process is lost.
     Network(String),
 }
+
+/// The names and values that the result of a search depends on.
+pub(super) type Identity = BTreeMap<String, String>;
 
 /// The files of the visited set, by partition.
 pub(super) type RunRecords = BTreeMap<usize, Vec<FileRecord>>;

@@ -4,8 +4,8 @@ use super::files::FileRecord;
 use super::messages::{Bits, Halt};
 use super::runs::Runs;
 use super::width::Width;
-use crate::fingerprint::Print;
-use crate::visited::{Answer, Batch, Origin, Partition};
+use crate::identity::Print;
+use crate::search::{Answer, Batch, Origin, Partition};
 
 /// A hash table in front of sorted runs.
 ///

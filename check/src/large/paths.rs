@@ -1,7 +1,7 @@
 //! Pieces of the frontier as paths. States cannot be serialised, but the actions that lead to them can.
 
-use crate::frontier::{Child, FULL};
-use crate::trace_log::{put, take};
+use crate::paths::{IndexPath, put, take};
+use crate::search::{Child, FULL};
 use serde::{Deserialize, Serialize};
 
 /// Consecutive states of one level. It has the same states as the piece of a search in memory.
@@ -104,7 +104,7 @@ impl PathPiece {
     }
 
     /// Returns the path to one of the states: the index of the initial state, then of each action.
-    pub(super) fn path(&self, number: u64) -> Option<(usize, Vec<usize>)> {
+    pub(super) fn path(&self, number: u64) -> Option<IndexPath> {
         let mut place = number.checked_sub(self.first)? as usize;
         let (mut family, mut families) = (Family::default(), self.families());
         while families.read(&mut family) {
@@ -112,7 +112,7 @@ impl PathPiece {
                 let mut bytes = family.path.as_slice();
                 let indices = std::iter::from_fn(|| (!bytes.is_empty()).then(|| take(&mut bytes) as usize));
                 let mut indices = indices.chain([child.action as usize]);
-                return Some((indices.next()?, indices.collect()));
+                return Some(IndexPath { initial: indices.next()?, actions: indices.collect() });
             }
             place -= family.children.len();
         }

@@ -2,20 +2,12 @@
 
 use super::messages::Witnessed;
 use super::paths::{Family, PathPiece};
-use crate::any_model::AnyModel;
-use crate::claims::{Claims, Findings};
-use crate::compare::Key;
-use crate::compare::sample::{Sample, Selected};
-use crate::crash::{Panicked, Question};
-use crate::expander::{Expander, Round, Stop};
-use crate::frontier::{Child, Piece, States};
-use crate::initial::Roots;
-use crate::options::Options;
-use crate::order::{Order, Unsteady, repeat_step};
-use crate::panics::isolate;
-use crate::report::Report;
-use crate::stepper::{AnyStepper, Stepper, print_and_offer};
-use crate::trace_log::take;
+use crate::control::Options;
+use crate::identity::{Key, Sample, Selected};
+use crate::model::{AnyModel, Claims, Findings, Order, Unsteady, repeat_step};
+use crate::paths::{Panicked, Question, Roots, take};
+use crate::runtime::panics::isolate;
+use crate::search::{AnyStepper, Child, Expander, Piece, PieceReport, Round, States, Stepper, Stop, print_and_offer};
 use proofmark_vocabulary::{Describe, Model};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -114,10 +106,10 @@ impl Rebuilder {
     }
 
     /// Judges the states of a piece, and generates their successors if the task says so.
-    pub(super) fn expand(&mut self, paths: &PathPiece, task: &Task<'_>) -> Report {
+    pub(super) fn expand(&mut self, paths: &PathPiece, task: &Task<'_>) -> PieceReport {
         let sample = || task.sample.lock().unwrap_or_else(PoisonError::into_inner);
         let round =
-            Round::new((self.common.roots.order, task.key, sample().rate()), task.options, task.findings, task.stop);
+            Round::new(self.common.roots.order, task.key, sample().rate(), task.options, task.findings, task.stop);
         let (piece, unsteady, panic) = match isolate(|| self.trail.piece(&self.common, paths, task.kept)) {
             Ok(Ok(piece)) => (Some(piece), None, None),
             Ok(Err(unsteady)) => (None, Some(unsteady), None),
@@ -144,7 +136,7 @@ impl Rebuilder {
     pub(super) fn sample_initial(&self, task: &Task<'_>) {
         let mut sample = task.sample.lock().unwrap_or_else(PoisonError::into_inner);
         let round =
-            Round::new((self.common.roots.order, task.key, sample.rate()), task.options, task.findings, task.stop);
+            Round::new(self.common.roots.order, task.key, sample.rate(), task.options, task.findings, task.stop);
         let (model, mut selected) = (&self.common.roots.model, Selected::new(round.rate));
         let _ = isolate(|| {
             for state in self.common.roots.all().iter().filter(|state| model.within_boundary(state)) {
@@ -208,7 +200,7 @@ impl<D: Describe> Trail<D> {
                 Some((_, state)) => {
                     self.actions.clear();
                     common.roots.order.list(self.model.as_ref(), state, &mut self.actions);
-                    repeat_step(self.model.as_ref(), state, (&self.actions, index))?
+                    repeat_step(self.model.as_ref(), state, &self.actions, index)?
                 }
             };
             self.states.push((path.len() - rest.len(), next));
@@ -217,8 +209,8 @@ impl<D: Describe> Trail<D> {
 }
 
 impl Common {
-    fn report(&self) -> Report {
-        Report::new(self.claims, self.roots.model.action_kinds().len())
+    fn report(&self) -> PieceReport {
+        PieceReport::new(self.claims, self.roots.model.action_kinds().len())
     }
 }
 

@@ -1,13 +1,11 @@
-//! Compares the first states of a search with each other, which its workers cannot do: each sees only the states that it
-//! generates, and none those from before a checkpoint.
+//! Compares the first states of a search with each other, which its workers cannot do: each sees only the states that
+//! it generates, and none those from before a checkpoint.
 
-use crate::compare::Key;
-use crate::compare::sample::{MOST_STATES, Sample, Selected};
-use crate::distinct::Distinct;
-use crate::found::Found;
-use crate::panics::isolate;
-use crate::stepper::print_and_offer;
-use crate::{Collision, Compared};
+use crate::collections::distinct::Distinct;
+use crate::identity::{Key, MOST_STATES, Sample, Selected};
+use crate::results::{Collision, Compared};
+use crate::runtime::panics::isolate;
+use crate::search::{SearchState, print_and_offer};
 use proofmark_vocabulary::Model;
 
 /// The result of generating states again in this process.
@@ -23,18 +21,18 @@ pub(super) enum Rechecked {
 }
 
 /// Generates and compares the initial states, and the successors of the first `parents` states.
-pub(super) fn recheck(found: &Found<'_>, parents: u64) -> Rechecked {
-    if found.distinct > MOST_STATES as u64 || found.any.compared() != Compared::Sample {
+pub(super) fn recheck(search: &SearchState<'_>, parents: u64) -> Rechecked {
+    if search.distinct > MOST_STATES as u64 || search.any.compared() != Compared::Sample {
         return Rechecked::Undecided;
     }
     // The search reports the panics that count.
-    isolate(|| compare(found, parents as usize)).unwrap_or(Rechecked::Undecided)
+    isolate(|| compare(search, parents as usize)).unwrap_or(Rechecked::Undecided)
 }
 
-fn compare(found: &Found<'_>, parents: usize) -> Rechecked {
-    let (model, round, mut sample) = (found.any, found.round(), Sample::new(found.options.memory));
+fn compare(search: &SearchState<'_>, parents: usize) -> Rechecked {
+    let (model, round, mut sample) = (search.any, search.round(), Sample::new(search.options.memory));
     let (mut states, mut expanded) = (Distinct::of([]), 0);
-    let mut successors = found.order.initial(model);
+    let mut successors = search.order.initial(model);
     loop {
         for state in successors.drain(..).filter(|state| model.within_boundary(state)) {
             let mut selected = Selected::new(sample.rate());
@@ -46,14 +44,13 @@ fn compare(found: &Found<'_>, parents: usize) -> Rechecked {
                 return Rechecked::Undecided;
             }
             let known = states.all().len();
-            if is_new && (states.insert(state) as usize) < known && matches!(found.key, Key::Text) {
+            if is_new && (states.insert(state) as usize) < known && matches!(search.key, Key::Text) {
                 return Rechecked::TextsDiffer;
             }
         }
         let Some(state) = states.all().get(expanded).filter(|_| expanded < parents) else { return Rechecked::All };
         expanded += 1;
-        let mut actions = Vec::new();
-        found.order.list(model, state, &mut actions);
+        let actions = search.model().actions(state);
         successors.extend(actions.into_iter().filter_map(|action| model.next_state(state, action)));
     }
 }

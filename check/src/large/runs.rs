@@ -2,7 +2,7 @@
 
 use super::files::{CHUNK, Directory, FileRecord, Stored};
 use super::width::Width;
-use crate::fingerprint::Print;
+use crate::identity::Print;
 
 /// Files of sorted fingerprints, from old and large to new and small.
 pub(super) struct Runs {

@@ -1,7 +1,7 @@
 //! Fingerprints of 64 or 128 bits in lists of words.
 
-use crate::Fingerprint;
-use crate::fingerprint::Print;
+use crate::control::Fingerprint;
+use crate::identity::Print;
 
 /// The number of words of a fingerprint.
 #[derive(Clone, Copy)]

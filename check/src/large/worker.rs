@@ -3,21 +3,19 @@
 mod round;
 
 use super::budget::Budget;
-use super::checkpoint::{self, Identity};
+use super::checkpoint;
 use super::files::{Directory, Usage};
-use super::messages::{Bits, Command, Halt, Method, Reply, RunRecords, decode, encode};
+use super::messages::{Bits, Command, Halt, Identity, Method, Reply, RunRecords, decode, encode};
 use super::partition::Spilling;
 use super::paths::PathPiece;
 use super::rebuild::{Kept, MakeRebuilders, Rebuilder, add_witnessed};
 use super::runs::Runs;
 use super::width::Width;
 use super::{Failure, Network, Plan, Resources};
-use crate::compare::Key;
-use crate::compare::sample::Sample;
-use crate::fingerprint::Print;
-use crate::frontier::Child;
-use crate::visited::{PARTITIONS, owner, owner_of_short};
-use crate::{Options, Watch, memory, threads};
+use crate::control::{Options, Watch};
+use crate::identity::{Key, Print, Sample};
+use crate::runtime::{memory, threads};
+use crate::search::{Child, PARTITIONS, owner, owner_of_short};
 use rayon::ThreadPool;
 use round::Grace;
 use std::collections::{BTreeMap, VecDeque};

@@ -1,7 +1,6 @@
 //! Strongly connected components of a part of the graph of steps.
 
-use super::graph::Graph;
-use super::liveness::Stopped;
+use super::graph::{Graph, Stopped};
 use std::collections::HashMap;
 
 /// The components of a part of the graph, each with its states in ascending order.

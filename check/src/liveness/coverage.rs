@@ -3,17 +3,20 @@
 //! A behaviour that leaves the model's boundary is no counterexample, whatever it does later. So a claim may hold only
 //! because every behaviour left before it was decided, which shows nothing.
 
-use super::graph::{FairClass, Form, Graph, LEAVES};
-use super::liveness::{Reach, Stopped, leading_to, stays};
+use super::fair_cycles::has_fair_cycle;
+use super::graph::{Graph, Stopped};
+use super::predicates::{FairClass, Form, LEAVES};
+use super::reachability::{Reach, leading_to};
 
 /// Coverage of a liveness property that was not violated: the states in which it could be decided.
-pub(super) struct Scope {
-    /// Number of states in which the claim's goal was still to be reached.
-    pending: u64,
+pub(crate) struct Coverage {
+    /// The states in which the claim's goal was still to be reached, nearest first. Empty if no step leaves the
+    /// boundary.
+    pub(crate) pending: Vec<u32>,
     /// Number of those in which behaviours leave the boundary and are not followed.
     left: u64,
     /// Whether some behaviour decided the claim within the boundary.
-    pub(super) is_tested: bool,
+    pub(crate) is_tested: bool,
 }
 
 /// Name of the number of states in which a property of behaviours was pending.
@@ -22,7 +25,7 @@ pub const PENDING: &str = "pending states";
 /// Name of the number of those that lead out of the model's boundary.
 pub const LEFT: &str = "pending states that lead out of the boundary";
 
-impl Scope {
+impl Coverage {
     /// Judges how a claim was tested. `initial` is the number of initial states.
     pub(crate) fn of(graph: &Graph, form: &Form, initial: usize, stop: &dyn Fn() -> bool) -> Result<Self, Stopped> {
         let states = graph.expanded() as u32;
@@ -33,26 +36,26 @@ impl Scope {
                 Form::LeadsTo { from, .. } => (0..states).any(|state| graph.is_marked(state, *from)),
                 _ => true,
             };
-            return Ok(Self { pending: 0, left: 0, is_tested });
+            return Ok(Self { pending: Vec::new(), left: 0, is_tested });
         }
         match form {
             Form::Inevitable { goal } | Form::Eventually { goal, .. } => Self::until(graph, &starts(), *goal, stop),
             Form::EventuallyAlways { fairness, .. } => Self::for_ever(graph, &starts(), fairness, stop),
             Form::AlwaysCan { goal, excluded, .. } => {
                 let reaches_goal = leading_to(graph, *excluded, |state| graph.is_marked(state, *goal), stop)?;
-                let pending = (0..states).filter(|&state| !graph.is_marked(state, *goal)).count() as u64;
+                let pending = (0..states).filter(|&state| !graph.is_marked(state, *goal)).collect();
                 let left = reaches_goal.iter().filter(|reaches| !**reaches).count() as u64;
                 Ok(Self { pending, left, is_tested: left < u64::from(states) })
             }
             Form::LeadsTo { from, to, .. } => {
                 let starts: Vec<_> = (0..states).filter(|&state| graph.is_marked(state, *from)).collect();
-                let scope = Self::until(graph, &starts, *to, stop)?;
-                Ok(Self { is_tested: scope.is_tested && !starts.is_empty(), ..scope })
+                let coverage = Self::until(graph, &starts, *to, stop)?;
+                Ok(Self { is_tested: coverage.is_tested && !starts.is_empty(), ..coverage })
             }
         }
     }
 
-    /// A goal that is to be reached from each of `starts`.
+    /// Measures a goal that is to be reached from each of `starts`.
     fn until(graph: &Graph, starts: &[u32], goal: u64, stop: &dyn Fn() -> bool) -> Result<Self, Stopped> {
         let is_goal = |state: u32| (state as usize) < graph.expanded() && graph.is_marked(state, goal);
         let reach = Reach::new(graph, starts, &|state| !is_goal(state), stop)?;
@@ -61,10 +64,11 @@ impl Scope {
             starts.iter().any(|&state| is_goal(state))
                 || reach.order.iter().any(|&state| graph.targets(state).iter().any(|&to| is_goal(to)))
         };
-        Ok(Self { pending: reach.order.len() as u64, left, is_tested: left == 0 || is_reached() })
+        let is_tested = left == 0 || is_reached();
+        Ok(Self { pending: reach.order, left, is_tested })
     }
 
-    /// A goal of behaviours that go on for ever: they have to stay within the boundary.
+    /// Measures a goal of behaviours that go on for ever: they have to stay within the boundary.
     fn for_ever(
         graph: &Graph,
         starts: &[u32],
@@ -73,12 +77,12 @@ impl Scope {
     ) -> Result<Self, Stopped> {
         let states = graph.expanded() as u32;
         let left = (0..states).filter(|&state| leaves(graph, state)).count() as u64;
-        Ok(Self { pending: states.into(), left, is_tested: stays(graph, starts, fairness, stop)? })
+        Ok(Self { pending: (0..states).collect(), left, is_tested: has_fair_cycle(graph, starts, fairness, stop)? })
     }
 
-    /// The figures by name; none where no behaviour left the boundary.
-    pub(super) fn counts(&self) -> Vec<(&'static str, u64)> {
-        if self.left == 0 { Vec::new() } else { vec![(PENDING, self.pending), (LEFT, self.left)] }
+    /// Returns the figures by name; none where no behaviour left the boundary.
+    pub(crate) fn counts(&self) -> Vec<(&'static str, u64)> {
+        if self.left == 0 { Vec::new() } else { vec![(PENDING, self.pending.len() as u64), (LEFT, self.left)] }
     }
 }
 

@@ -1,12 +1,13 @@
 //! Fair maximal paths, which are the counterexamples to Stateright's `eventually`.
 //!
 //! Such a path ends where no action is enabled, or loops for ever while it is fair to the classes of
-//! [`crate::fairness`]. There may be as many classes as steps, so they are counted and not kept as bits.
+//! `model/fairness.rs`. There may be as many classes as steps, so they are counted and not kept as bits.
 
-use crate::components::components;
-use crate::fairness::{Class, Obligations, StepClasses};
-use crate::graph::{Graph, LEAVES};
-use crate::liveness::{Inner, Stopped, Taken};
+use super::components::components;
+use super::graph::{Graph, Stopped};
+use super::predicates::LEAVES;
+use super::reachability::{Subgraph, Taken};
+use crate::model::{Class, Obligations, StepClasses};
 use std::collections::HashMap;
 
 /// Calls `found` with each largest set among `states` in which a fair maximal path can stay, in ascending order.
@@ -41,17 +42,19 @@ pub(super) fn fair_loop(
     entry: u32,
     stop: &dyn Fn() -> bool,
 ) -> Result<Vec<Taken>, Stopped> {
-    let inner = Inner { graph, component: trap };
+    let subgraph = Subgraph { graph, component: trap };
     let enabled = |state| graph.fair_enabled(state).collect::<Vec<_>>();
     let mut obligations = Obligations::new(&enabled(entry));
-    let (mut steps, mut here) = (Vec::new(), entry);
-    let mut walk = inner.walk(entry, |_, taken| taken.to == entry);
+    let mut steps = Vec::new();
+    let mut here = entry;
+    let mut walk = subgraph.walk(entry, |_, taken| taken.to == entry);
     while let Some(part) = walk {
         for taken in part {
             if stop() {
                 return Err(Stopped);
             }
-            let (met, enabled) = (graph.fair_met(here, taken.place), enabled(taken.to));
+            let met = graph.fair_met(here, taken.place);
+            let enabled = enabled(taken.to);
             // A stutter that meets no obligation is of no use in a loop that has to go on.
             if taken.to != here || obligations.are_met() || obligations.is_advanced_by(&met, &enabled) {
                 obligations.step(&met, &enabled);
@@ -60,11 +63,11 @@ pub(super) fn fair_loop(
             here = taken.to;
         }
         walk = if !obligations.are_met() {
-            inner.walk(here, |from, taken| {
+            subgraph.walk(here, |from, taken| {
                 obligations.is_advanced_by(&graph.fair_met(from, taken.place), &enabled(taken.to))
             })
         } else if here != entry {
-            inner.walk(here, |_, taken| taken.to == entry)
+            subgraph.walk(here, |_, taken| taken.to == entry)
         } else {
             None
         };
@@ -88,11 +91,18 @@ struct Pruning<'a> {
     graph: &'a Graph,
     component: &'a [u32],
     classes: HashMap<Class, Usage>,
-    /// The steps within the component as target, source and classes, sorted by target.
-    incoming: Vec<(u32, u32, StepClasses)>,
+    /// The steps within the component, sorted by target.
+    incoming: Vec<InnerStep>,
     /// Number of remaining steps from each state.
     degrees: Vec<u32>,
     is_removed: Vec<bool>,
+}
+
+/// A step within a component.
+struct InnerStep {
+    from: u32,
+    to: u32,
+    classes: StepClasses,
 }
 
 /// The occurrences of a class in a component.
@@ -106,7 +116,8 @@ struct Usage {
 
 impl<'a> Pruning<'a> {
     fn new(graph: &'a Graph, component: &'a [u32], stop: &dyn Fn() -> bool) -> Result<Self, Stopped> {
-        let (mut classes, mut incoming) = (HashMap::<Class, Usage>::new(), Vec::new());
+        let mut classes = HashMap::<Class, Usage>::new();
+        let mut incoming = Vec::new();
         let mut degrees = vec![0; component.len()];
         for (&state, from) in component.iter().zip(0..) {
             if stop() {
@@ -120,11 +131,11 @@ impl<'a> Pruning<'a> {
             }
             for (to, of_step) in inner_steps(graph, component, state) {
                 of_step.iter().for_each(|class| classes.entry(class).or_default().steps += 1);
-                incoming.push((to, from, of_step));
+                incoming.push(InnerStep { from, to, classes: of_step });
                 degrees[from as usize] += 1;
             }
         }
-        incoming.sort_unstable_by_key(|&(to, ..)| to);
+        incoming.sort_unstable_by_key(|step| step.to);
         Ok(Self { graph, component, classes, incoming, degrees, is_removed: vec![false; component.len()] })
     }
 
@@ -154,9 +165,9 @@ impl<'a> Pruning<'a> {
         if std::mem::replace(&mut self.is_removed[state as usize], true) {
             return;
         }
-        let first = self.incoming.partition_point(|&(to, ..)| to < state);
-        let incoming = self.incoming[first..].iter().take_while(|&&(to, ..)| to == state);
-        let incoming = incoming.map(|&(_, from, classes)| (from, classes));
+        let first = self.incoming.partition_point(|step| step.to < state);
+        let incoming = self.incoming[first..].iter().take_while(|step| step.to == state);
+        let incoming = incoming.map(|step| (step.from, step.classes));
         let outgoing = inner_steps(self.graph, self.component, self.component[state as usize]);
         let remains = |&(other, _): &(u32, StepClasses)| !self.is_removed[other as usize];
         for (from, _) in incoming.clone().filter(remains) {

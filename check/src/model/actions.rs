@@ -1,6 +1,7 @@
-//! The order in which the search takes a state's actions.
+//! The actions of a state: the order in which the search takes them, and the successors that they lead to.
 
-use crate::{AnyModel, AnyState, state_text};
+use super::erased::{AnyAction, AnyModel, AnyState};
+use crate::display::state_text;
 use foldhash::quality::FixedState;
 use proofmark_vocabulary::{Describe, Model, Value};
 use serde::{Deserialize, Serialize};
@@ -11,36 +12,43 @@ use std::hash::BuildHasher;
 /// The search names an action by its place among those of its state, and asks the model for the list again when it
 /// needs the action. A model that collects its actions in a `HashSet` lists them differently each time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Order {
+pub(crate) enum Order {
     /// The model's own order. Code that repeats a step verifies that it leads to the same state.
     Listed,
     /// Sorted by the state that an action leads to, so that only the set of actions has to be the same each time.
     Sorted,
 }
 
+/// A model and the order of its actions. Together they give the index of an action its meaning.
+#[derive(Clone, Copy)]
+pub(crate) struct OrderedModel<'a> {
+    pub(crate) any: &'a AnyModel,
+    pub(crate) order: Order,
+}
+
 /// The model gave another answer when it was asked again.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Unsteady {
+pub(crate) struct Unsteady {
     /// Description of the difference between the model's answers.
-    pub(super) difference: String,
+    pub(crate) difference: String,
     /// Whether another order of its actions may explain it. Then the model can be searched with sorted actions.
-    pub(super) may_be_order: bool,
+    pub(crate) may_be_order: bool,
 }
 
 impl Unsteady {
-    pub(super) fn new(difference: impl Into<String>) -> Self {
+    pub(crate) fn new(difference: impl Into<String>) -> Self {
         Self { difference: difference.into(), may_be_order: true }
     }
 
     /// Ends the check as an internal error: nothing that was found of such a model is a verdict.
-    pub(super) fn give_up(&self) -> ! {
+    pub(crate) fn give_up(&self) -> ! {
         panic!("the model gives different results for the same state, or its Hash and Eq disagree: {}", self.difference)
     }
 }
 
 impl Order {
     /// The initial states.
-    pub(super) fn initial(self, model: &AnyModel) -> Vec<AnyState> {
+    pub(crate) fn initial(self, model: &AnyModel) -> Vec<AnyState> {
         let mut states = model.init_states();
         if self == Order::Sorted {
             states.sort_by_cached_key(hash);
@@ -52,7 +60,7 @@ impl Order {
     }
 
     /// Returns a state as it is shown: the same text on every run, since a counterexample's ID is a hash of it.
-    pub(super) fn shown(self, state: Value) -> Value {
+    pub(crate) fn shown(self, state: Value) -> Value {
         match state {
             Value::Text(text) if self == Order::Sorted => Value::Text(state_text::sorted(&text)),
             state => state,
@@ -61,7 +69,7 @@ impl Order {
 
     /// Puts the actions of a state into `actions`; when sorted, without those that are not enabled.
     #[inline]
-    pub(super) fn list<D: Describe>(self, model: &D, state: &D::State, actions: &mut Vec<D::Action>) {
+    pub(crate) fn list<D: Describe>(self, model: &D, state: &D::State, actions: &mut Vec<D::Action>) {
         model.actions(state, actions);
         if self == Order::Sorted {
             sort(model, state, actions);
@@ -69,11 +77,36 @@ impl Order {
     }
 }
 
+impl OrderedModel<'_> {
+    /// Returns the model that this one packs, or else this one.
+    pub(crate) fn original(self) -> Self {
+        Self { any: self.any.original(), ..self }
+    }
+
+    pub(crate) fn initial(self) -> Vec<AnyState> {
+        self.order.initial(self.any)
+    }
+
+    pub(crate) fn actions(self, state: &AnyState) -> Vec<AnyAction> {
+        let mut actions = Vec::new();
+        self.order.list(self.any, state, &mut actions);
+        actions
+    }
+}
+
+/// Returns the enabled actions of a state in the model's order, each with the state that it leads to.
+pub(crate) fn successors<D: Describe>(model: &D, state: &D::State) -> impl Iterator<Item = (D::Action, D::State)> {
+    let mut actions = Vec::new();
+    model.actions(state, &mut actions);
+    actions.into_iter().filter_map(move |action| Some((action.clone(), model.next_state(state, action)?)))
+}
+
 /// Takes the action with this index again, which was enabled when the search took it.
-pub(super) fn repeat_step<M: Model<Action: Clone>>(
+pub(crate) fn repeat_step<M: Model<Action: Clone>>(
     model: &M,
     state: &M::State,
-    (actions, index): (&[M::Action], usize),
+    actions: &[M::Action],
+    index: usize,
 ) -> Result<M::State, Unsteady> {
     let action = actions.get(index).ok_or_else(|| Unsteady::new("an action is missing"))?;
     model.next_state(state, action.clone()).ok_or_else(|| Unsteady::new("an action is no longer enabled"))

@@ -1,7 +1,8 @@
 //! Judges whether a behaviour violates a property, from the behaviour alone.
 
-use crate::distinct::{Distinct, equal};
-use crate::fairness::Loop;
+use super::actions::successors;
+use super::fairness::Loop;
+use crate::collections::distinct::{Distinct, equal};
 use proofmark_vocabulary::{Change, Describe, Fairness, Formula, Strength, Temporal};
 
 /// Result of replaying a stored counterexample.
@@ -149,7 +150,8 @@ impl<D: Describe> Path<D> {
     /// Returns the last step alone.
     #[must_use]
     pub fn end(&self) -> Self {
-        let [states, actions] = [self.states.len().saturating_sub(2), self.actions.len().saturating_sub(1)];
+        let states = self.states.len().saturating_sub(2);
+        let actions = self.actions.len().saturating_sub(1);
         Self { states: self.states[states..].to_vec(), actions: self.actions[actions..].to_vec(), back_to: None }
     }
 
@@ -221,12 +223,6 @@ impl<D: Describe> Path<D> {
 
 fn harmless_unless(violated: bool, why: &str) -> Replay {
     if violated { Replay::Reproduced(None) } else { Replay::Harmless(why.to_owned()) }
-}
-
-pub(super) fn successors<D: Describe>(model: &D, state: &D::State) -> impl Iterator<Item = (D::Action, D::State)> {
-    let mut actions = Vec::new();
-    model.actions(state, &mut actions);
-    actions.into_iter().filter_map(move |action| Some((action.clone(), model.next_state(state, action)?)))
 }
 
 /// Whether allowed actions reach a state that satisfies `goal`, or leave the boundary, beyond which nothing is

@@ -1,8 +1,8 @@
 //! A model with its type erased. What need not be as fast as the search (replay, the explorer, Stateright's checker) is
 //! compiled once for this type, instead of once for each model.
 
-use crate::Compared;
-use crate::state_text::digest;
+use crate::display::state_text::digest;
+use crate::results::Compared;
 use proofmark_vocabulary::{
     ActionFairness, ActionPredicate, AnyRefinement, Clause, Describe, Divergence, Fairness, Formula, Message, Model,
     RunPredicate, Scene, StatePredicate, StepPredicate, Temporal, Value,
@@ -15,7 +15,11 @@ use std::sync::Arc;
 
 /// A model with its type erased. It gives the same answers and the same fingerprints as the model itself.
 #[derive(Clone)]
-pub struct AnyModel(Arc<dyn ErasedModel>, Option<Arc<AnyModel>>);
+pub struct AnyModel {
+    erased: Arc<dyn ErasedModel>,
+    /// The model that this one packs, if any.
+    original: Option<Arc<AnyModel>>,
+}
 
 /// A state of an [`AnyModel`].
 #[derive(Clone)]
@@ -28,23 +32,23 @@ pub struct AnyAction(Arc<dyn ErasedAction>);
 impl AnyModel {
     /// Erases the type of a model.
     pub fn new<D: Describe>(model: Arc<D>) -> Self {
-        Self(model, None)
+        Self { erased: model, original: None }
     }
 
     /// Declares that this model packs another: it has the same states, properties and lists of actions, and unequal
     /// states have different hashes.
     pub(crate) fn packing(self, original: Self) -> Self {
-        Self(self.0, Some(Arc::new(original)))
+        Self { original: Some(Arc::new(original)), ..self }
     }
 
     /// Returns the model that this one packs, or else this one.
     pub(crate) fn original(&self) -> &Self {
-        self.1.as_deref().unwrap_or(self)
+        self.original.as_deref().unwrap_or(self)
     }
 
     /// Returns the states that a search by fingerprints compares with `==`, unless it has few.
     pub(crate) fn compared(&self) -> Compared {
-        match self.1 {
+        match self.original {
             Some(_) => Compared::Parts,
             None if Describe::hash_omits(self).is_some() => Compared::None,
             None => Compared::Sample,
@@ -53,11 +57,11 @@ impl AnyModel {
 
     /// Returns the size of a state of the model itself, without what it has on the heap.
     pub(crate) fn state_bytes(&self) -> usize {
-        self.0.state_bytes()
+        self.erased.state_bytes()
     }
 
     fn get<D: Describe>(&self) -> &D {
-        let model: &dyn Any = &*self.0;
+        let model: &dyn Any = &*self.erased;
         model.downcast_ref().expect("a claim is asked about its own model")
     }
 }
@@ -110,114 +114,114 @@ impl Model for AnyModel {
     type Action = AnyAction;
 
     fn init_states(&self) -> Vec<AnyState> {
-        self.0.init_states()
+        self.erased.init_states()
     }
 
     fn actions(&self, state: &AnyState, actions: &mut Vec<AnyAction>) {
-        self.0.actions(state, actions);
+        self.erased.actions(state, actions);
     }
 
     fn next_state(&self, state: &AnyState, action: AnyAction) -> Option<AnyState> {
-        self.0.next_state(state, &action)
+        self.erased.next_state(state, &action)
     }
 
     fn within_boundary(&self, state: &AnyState) -> bool {
-        self.0.within_boundary(state)
+        self.erased.within_boundary(state)
     }
 }
 
 impl Describe for AnyModel {
     fn action_kinds(&self) -> &'static [&'static str] {
-        self.0.action_kinds()
+        self.erased.action_kinds()
     }
 
     fn action_kind(&self, action: &AnyAction) -> usize {
-        self.0.action_kind(action)
+        self.erased.action_kind(action)
     }
 
     fn action_in_words(&self, action: &AnyAction) -> String {
-        self.0.action_in_words(action)
+        self.erased.action_in_words(action)
     }
 
     fn value(&self, state: &AnyState) -> Value {
-        self.0.value(state)
+        self.erased.value(state)
     }
 
     fn switched_off(&self) -> Vec<&'static str> {
-        self.0.switched_off()
+        self.erased.switched_off()
     }
 
     fn guards(&self) -> &'static [&'static str] {
-        self.0.guards()
+        self.erased.guards()
     }
 
     fn guard_says(&self, guard: &str) -> Option<&'static str> {
-        self.0.guard_says(guard)
+        self.erased.guard_says(guard)
     }
 
     fn refusal(&self, state: &AnyState, action: &AnyAction) -> Option<&'static str> {
-        self.0.refusal(state, action)
+        self.erased.refusal(state, action)
     }
 
     fn note(&self, before: &AnyState, action: &AnyAction) -> Option<String> {
-        self.0.note(before, action)
+        self.erased.note(before, action)
     }
 
     fn processes(&self) -> Vec<String> {
-        self.0.processes()
+        self.erased.processes()
     }
 
     fn scene(&self, before: &AnyState, action: &AnyAction, after: &AnyState) -> Scene {
-        self.0.scene(before, action, after)
+        self.erased.scene(before, action, after)
     }
 
     fn initial_messages(&self, initial: &AnyState) -> Vec<Message> {
-        self.0.initial_messages(initial)
+        self.erased.initial_messages(initial)
     }
 
     fn clauses(&self, claim: &str, state: &AnyState) -> Vec<Clause> {
-        self.0.clauses(claim, state)
+        self.erased.clauses(claim, state)
     }
 
     fn file(&self) -> Option<&'static str> {
-        self.0.file()
+        self.erased.file()
     }
 
     /// All claims of the model: it has no others among [`Model::properties`].
     fn claims(&self) -> Vec<Temporal<Self>> {
-        self.0.claims()
+        self.erased.claims()
     }
 
     fn fairness(&self, action: &AnyAction) -> ActionFairness {
-        self.0.fairness(action)
+        self.erased.fairness(action)
     }
 
     fn excuses(&self, before: &AnyState, action: &AnyAction, after: Option<&AnyState>, excused: &mut Vec<AnyAction>) {
-        self.0.excuses(before, action, after, excused);
+        self.erased.excuses(before, action, after, excused);
     }
 
     fn trusts_boundary(&self, property: &str) -> bool {
-        self.0.trusts_boundary(property)
+        self.erased.trusts_boundary(property)
     }
 
     fn forbids_deadlock(&self) -> bool {
-        self.0.forbids_deadlock()
+        self.erased.forbids_deadlock()
     }
 
     fn may_end(&self, state: &AnyState) -> bool {
-        self.0.may_end(state)
+        self.erased.may_end(state)
     }
 
     fn canonical(&self, state: &AnyState) -> Option<AnyState> {
-        self.0.canonical(state)
+        self.erased.canonical(state)
     }
 
     fn hash_omits(&self) -> Option<&'static str> {
-        self.0.hash_omits()
+        self.erased.hash_omits()
     }
 
     fn synonyms(&self) -> &'static [(&'static str, &'static str)] {
-        self.0.synonyms()
+        self.erased.synonyms()
     }
 }
 

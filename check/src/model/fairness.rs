@@ -6,46 +6,47 @@
 //!
 //! The IDs of classes depend on the timing of threads, so no result may depend on their order.
 
-use crate::distinct::equal;
+use super::actions::successors;
+use crate::collections::distinct::equal;
 use proofmark_vocabulary::{ActionFairness, Describe, Strength};
 use std::collections::{HashMap, HashSet};
 
 /// A fairness class.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) struct Class {
-    pub(super) is_strong: bool,
+pub(crate) struct Class {
+    pub(crate) is_strong: bool,
     id: u32,
 }
 
 /// The IDs of a step's weak and strong class, or `u32::MAX` where it has none.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct StepClasses([u32; 2]);
+pub(crate) struct StepClasses([u32; 2]);
 
 /// The classes of an action that a step or a state excuses.
 #[derive(Clone, Copy)]
-pub(super) struct Excuse {
-    pub(super) state: u32,
+pub(crate) struct Excuse {
+    pub(crate) state: u32,
     /// The index of the step among those of the state, or [`Self::NO_STEP`].
-    pub(super) place: u32,
-    pub(super) classes: StepClasses,
+    pub(crate) place: u32,
+    pub(crate) classes: StepClasses,
 }
 
 impl Excuse {
-    pub(super) const NO_STEP: u32 = u32::MAX;
+    pub(crate) const NO_STEP: u32 = u32::MAX;
 }
 
 impl StepClasses {
-    pub(super) const NONE: Self = Self([u32::MAX; 2]);
+    pub(crate) const NONE: Self = Self([u32::MAX; 2]);
 
-    pub(super) fn of(fairness: &ActionFairness) -> Self {
+    pub(crate) fn of(fairness: &ActionFairness) -> Self {
         Self([Strength::Weak, Strength::Strong].map(|strength| fairness.class(strength).unwrap_or(u32::MAX)))
     }
 
-    pub(super) fn contains(self, class: Class) -> bool {
+    pub(crate) fn contains(self, class: Class) -> bool {
         self.0[usize::from(class.is_strong)] == class.id
     }
 
-    pub(super) fn iter(self) -> impl Iterator<Item = Class> {
+    pub(crate) fn iter(self) -> impl Iterator<Item = Class> {
         let [weak, strong] = self.0;
         let classes = [Class { is_strong: false, id: weak }, Class { is_strong: true, id: strong }];
         classes.into_iter().filter(|class| class.id != u32::MAX)
@@ -53,7 +54,7 @@ impl StepClasses {
 }
 
 /// The classes that a loop still has to take to be fair, while it is followed step by step.
-pub(super) struct Obligations {
+pub(crate) struct Obligations {
     /// The weak classes that were enabled in every state so far, and were not taken.
     weak: Vec<Class>,
     /// The strong classes that were enabled in some state, and were not taken.
@@ -63,13 +64,13 @@ pub(super) struct Obligations {
 
 impl Obligations {
     /// Starts in a state that enables these classes.
-    pub(super) fn new(enabled: &[Class]) -> Self {
+    pub(crate) fn new(enabled: &[Class]) -> Self {
         let (strong, weak): (Vec<_>, _) = enabled.iter().partition(|class| class.is_strong);
         Self { weak, strong: strong.into_iter().collect(), taken: HashSet::new() }
     }
 
     /// Takes a step by which some classes count as taken, to a state that enables others.
-    pub(super) fn step(&mut self, met: &[Class], enabled: &[Class]) {
+    pub(crate) fn step(&mut self, met: &[Class], enabled: &[Class]) {
         for &class in met {
             self.taken.insert(class);
             self.strong.remove(&class);
@@ -79,11 +80,11 @@ impl Obligations {
     }
 
     /// Returns whether such a step would meet an open obligation.
-    pub(super) fn is_advanced_by(&self, met: &[Class], enabled: &[Class]) -> bool {
+    pub(crate) fn is_advanced_by(&self, met: &[Class], enabled: &[Class]) -> bool {
         met.iter().any(|&class| self.is_open(class)) || self.weak.iter().any(|class| !enabled.contains(class))
     }
 
-    pub(super) fn are_met(&self) -> bool {
+    pub(crate) fn are_met(&self) -> bool {
         self.weak.is_empty() && self.strong.is_empty()
     }
 
@@ -93,10 +94,10 @@ impl Obligations {
 }
 
 /// The part of a behaviour that repeats for ever. Its last state equals its first; a single state stutters.
-pub(super) struct Loop<'a, D: Describe> {
-    pub(super) model: &'a D,
-    pub(super) states: &'a [D::State],
-    pub(super) actions: &'a [D::Action],
+pub(crate) struct Loop<'a, D: Describe> {
+    pub(crate) model: &'a D,
+    pub(crate) states: &'a [D::State],
+    pub(crate) actions: &'a [D::Action],
 }
 
 /// An action that is enabled in a loop.
@@ -109,7 +110,7 @@ struct Enabled<A> {
 
 impl<D: Describe> Loop<'_, D> {
     /// Returns an action, in words, of an assumed class to which the loop is unfair.
-    pub(super) fn unfair_to(&self) -> Option<String> {
+    pub(crate) fn unfair_to(&self) -> Option<String> {
         let classes = |action: &D::Action| StepClasses::of(&self.model.fairness(action));
         let enabled = |at| self.moves(at).flat_map(|(action, _)| classes(&action).iter()).collect::<Vec<_>>();
         let mut obligations = Obligations::new(&enabled(0));
@@ -129,7 +130,7 @@ impl<D: Describe> Loop<'_, D> {
     /// Names an action that the loop neglects, and the option that would rule the loop out. It prefers an action that
     /// reaches the goal, and then one that is always enabled. If no option would help, it names an action that the loop
     /// excuses.
-    pub(super) fn advice(&self, goal: impl Fn(&D::State) -> bool) -> Option<String> {
+    pub(crate) fn advice(&self, goal: impl Fn(&D::State) -> bool) -> Option<String> {
         // Actions need not be `Hash`, so they are grouped by their text.
         let mut enabled: HashMap<String, Enabled<D::Action>> = HashMap::new();
         for at in 0..self.states.len() {
@@ -155,7 +156,8 @@ impl<D: Describe> Loop<'_, D> {
     /// Describes the best option that would make the loop take one of these actions.
     fn neglect(&self, enabled: &HashMap<String, Enabled<D::Action>>) -> Option<String> {
         let neglected = enabled.values().filter_map(|Enabled { action, states, reaches_goal }| {
-            let (fairness, is_always) = (self.model.fairness(action), states.len() == self.states.len());
+            let fairness = self.model.fairness(action);
+            let is_always = states.len() == self.states.len();
             let option = fairness.option(Strength::Weak).filter(|_| is_always).or(fairness.option(Strength::Strong))?;
             Some(((!reaches_goal, !is_always, self.model.action_in_words(action), option), action))
         });
@@ -208,6 +210,6 @@ impl<D: Describe> Loop<'_, D> {
     /// Returns the model's steps from the state with this index that do not stutter.
     fn moves(&self, at: usize) -> impl Iterator<Item = (D::Action, D::State)> {
         let state = &self.states[at];
-        crate::behaviour::successors(self.model, state).filter(move |(_, next)| !equal(next, state))
+        successors(self.model, state).filter(move |(_, next)| !equal(next, state))
     }
 }

@@ -1,20 +1,19 @@
 //! Text of a panic in the model: the steps to the state where it happened, the state, and the action or property.
 
-use super::any_model::{AnyAction, AnyModel, AnyState};
-use super::order::{Order, Unsteady};
-use super::outcome::Step;
-use super::panics::{Caught, isolate};
 use super::path::Path;
-use super::steps_text::UNSTYLED;
 use super::trace_log::TraceLog;
-use crate::distinct::equal;
+use crate::collections::distinct::equal;
+use crate::model::{AnyAction, AnyModel, AnyState, Order, OrderedModel, Unsteady};
+use crate::results::Step;
+use crate::results::steps_text::UNSTYLED;
+use crate::runtime::panics::{Caught, isolate};
 use proofmark_vocabulary::{Describe, Model, Value};
 use serde::{Deserialize, Serialize};
 use std::fmt::{Debug, Write as _};
 
 /// Question that the search asks the model about a state. Actions and claims are named by their indices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Question {
+pub(crate) enum Question {
     /// Makes a state again that was found before.
     State,
     /// Judges the state.
@@ -33,12 +32,12 @@ pub(super) enum Question {
 
 impl Question {
     /// Returns whether it is also asked about states that a limit keeps from being expanded.
-    pub(super) fn is_of_waiting(self) -> bool {
+    pub(crate) fn is_of_waiting(self) -> bool {
         matches!(self, Question::State | Question::Claim(_))
     }
 
     /// Returns the claim that it is about.
-    pub(super) fn claim(self) -> Option<usize> {
+    pub(crate) fn claim(self) -> Option<usize> {
         match self {
             Question::Claim(claim)
             | Question::Step { claim, .. }
@@ -51,129 +50,129 @@ impl Question {
 
 /// A panic of the model while it was asked about a state.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Panicked {
+pub(crate) struct Panicked {
     /// Number of the state.
-    pub(super) number: u64,
+    pub(crate) number: u64,
     /// The state itself, where it is at hand.
     #[serde(skip)]
-    pub(super) state: Option<AnyState>,
-    pub(super) question: Question,
-    pub(super) panic: Caught,
+    pub(crate) state: Option<AnyState>,
+    pub(crate) question: Question,
+    pub(crate) panic: Caught,
 }
 
 /// A panic of the model and the text in front of its message.
 #[derive(Debug)]
-pub(super) struct Crash {
+pub(crate) struct ModelPanic {
     context: String,
     panic: Caught,
     /// Whether the steps were not found again, because the model lists its actions in another order each time.
-    pub(super) is_unsteady: bool,
+    pub(crate) is_unsteady: bool,
 }
 
-impl Crash {
+impl ModelPanic {
     /// Describes a panic that concerns no state.
-    pub(super) fn during(activity: &str, panic: Caught) -> Self {
-        let mut crash = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady: false };
-        crash.add("while", activity);
-        crash
+    pub(crate) fn during(activity: &str, panic: Caught) -> Self {
+        let mut text = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady: false };
+        text.add("while", activity);
+        text
     }
 
     /// Describes a panic in the initial state of that index, before the state has a number.
-    pub(super) fn in_initial_state(asked: (&AnyModel, Order), index: usize, panic: Caught) -> Self {
-        let mut crash = Self::during("examining an initial state", panic);
-        if let Ok(Some(state)) = isolate(|| asked.1.initial(asked.0).into_iter().nth(index)) {
-            crash.add_lines("state", &UNSTYLED.state(&shown(asked, &state)));
+    pub(crate) fn in_initial_state(model: OrderedModel<'_>, index: usize, panic: Caught) -> Self {
+        let mut text = Self::during("examining an initial state", panic);
+        if let Ok(Some(state)) = isolate(|| model.initial().into_iter().nth(index)) {
+            text.add_lines("state", &UNSTYLED.state(&shown(model, &state)));
         }
-        crash
+        text
     }
 
     /// Describes a panic in a state that has a number; `property` is the one that was judged. Leaves out the steps if
     /// the model panics again on the way, and shows `Debug` texts if it panics over the words.
-    pub(super) fn in_state(
-        asked: (&AnyModel, Order),
+    pub(crate) fn in_state(
+        model: OrderedModel<'_>,
         property: Option<&str>,
         log: &TraceLog,
         panicked: Panicked,
     ) -> Self {
         let Panicked { number, state, question, panic } = panicked;
-        let made = isolate(|| match (Path::to(asked, log, number)?, &state) {
+        let made = isolate(|| match (Path::to(model, log, number)?, &state) {
             (path, Some(state)) if !equal(state, path.last()) => Err(Unsteady::new("a path leads to another state")),
             (path, _) => Ok(path),
         });
         let is_unsteady = matches!(made, Ok(Err(_)));
-        let mut crash = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady };
+        let mut text = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady };
         let path = made.ok().and_then(Result::ok);
         if let Some(path) = &path {
-            crash.add_steps(asked, path);
+            text.add_steps(model, path);
         }
         let state = state.as_ref().or_else(|| path.as_ref().map(Path::last));
         // A path without a step shows the state already.
         if let Some(state) = state.filter(|_| path.as_ref().is_none_or(|path| path.steps().len() > 1)) {
-            crash.add_lines("state", &UNSTYLED.state(&shown(asked, state)));
+            text.add_lines("state", &UNSTYLED.state(&shown(model, state)));
         }
-        let action = state.and_then(|state| crash.find_action(asked, state, question));
+        let action = state.and_then(|state| text.find_action(model, state, question));
         if let Some(action) = &action {
-            crash.add("action", &words(asked.0, action));
+            text.add("action", &words(model.any, action));
         }
         if let Some(property) = property {
-            crash.add("property", property);
+            text.add("property", property);
         }
         match question {
-            Question::State => crash.add("while", "making a state again"),
-            Question::Actions if action.is_none() => crash.add("while", "listing the actions"),
-            Question::Action(_) if action.is_none() => crash.add("while", "taking an action"),
-            Question::Counterexample { .. } => crash.add("while", "describing the counterexample"),
+            Question::State => text.add("while", "making a state again"),
+            Question::Actions if action.is_none() => text.add("while", "listing the actions"),
+            Question::Action(_) if action.is_none() => text.add("while", "taking an action"),
+            Question::Counterexample { .. } => text.add("while", "describing the counterexample"),
             _ => {}
         }
-        crash
+        text
     }
 
     /// Describes a panic at the end of a path, while `action` was taken or `property` was judged. Without either, the
     /// actions were being listed.
-    pub(super) fn after(
-        asked: (&AnyModel, Order),
+    pub(crate) fn after(
+        model: OrderedModel<'_>,
         path: &Path,
         action: Option<AnyAction>,
         property: Option<&str>,
         panic: Caught,
     ) -> Self {
-        let mut crash = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady: false };
-        crash.add_steps(asked, path);
+        let mut text = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady: false };
+        text.add_steps(model, path);
         if path.steps().len() > 1 {
-            crash.add_lines("state", &UNSTYLED.state(&shown(asked, path.last())));
+            text.add_lines("state", &UNSTYLED.state(&shown(model, path.last())));
         }
         let action = match (action, property) {
-            (None, None) => crash.find_action(asked, path.last(), Question::Actions),
+            (None, None) => text.find_action(model, path.last(), Question::Actions),
             (action, _) => action,
         };
         if let Some(action) = &action {
-            crash.add("action", &words(asked.0, action));
+            text.add("action", &words(model.any, action));
         }
         match property {
-            Some(property) => crash.add("property", property),
-            None if action.is_none() => crash.add("while", "listing the actions"),
+            Some(property) => text.add("property", property),
+            None if action.is_none() => text.add("while", "listing the actions"),
             None => {}
         }
-        crash
+        text
     }
 
-    fn add_steps(&mut self, asked: (&AnyModel, Order), path: &Path) {
+    fn add_steps(&mut self, model: OrderedModel<'_>, path: &Path) {
         let steps = path.steps().map(|(action, state)| Step {
-            action: action.map(|action| words(asked.0, action)),
+            action: action.map(|action| words(model.any, action)),
             kind: None,
-            state: shown(asked, state),
+            state: shown(model, state),
         });
         self.add_lines("steps", &UNSTYLED.behaviour(&steps.collect::<Vec<_>>(), None));
     }
 
     /// Returns the action that the question is about.
-    fn find_action(&mut self, asked: (&AnyModel, Order), state: &AnyState, question: Question) -> Option<AnyAction> {
+    fn find_action(&mut self, model: OrderedModel<'_>, state: &AnyState, question: Question) -> Option<AnyAction> {
         match question {
-            Question::Action(index) => self.find_panicking(asked, state, Some(index)),
+            Question::Action(index) => self.find_panicking(model, state, Some(index)),
             // To sort the actions is to take them.
-            Question::Actions if asked.1 == Order::Sorted => self.find_panicking(asked, state, None),
+            Question::Actions if model.order == Order::Sorted => self.find_panicking(model, state, None),
             Question::Step { action, .. } | Question::Counterexample { action: Some(action), .. } => {
-                nth(asked, state, action)
+                nth(model, state, action)
             }
             _ => None,
         }
@@ -181,23 +180,18 @@ impl Crash {
 
     /// Finds the action that panics when it is taken: that of the index, if the model lists its actions in the same
     /// order each time, else the first in the order of their words, whose own panic is kept then.
-    fn find_panicking(
-        &mut self,
-        (model, order): (&AnyModel, Order),
-        state: &AnyState,
-        index: Option<usize>,
-    ) -> Option<AnyAction> {
+    fn find_panicking(&mut self, model: OrderedModel<'_>, state: &AnyState, index: Option<usize>) -> Option<AnyAction> {
         if let Some(index) = index {
-            let is_steady = isolate(|| list((model, order), state) == list((model, order), state));
+            let is_steady = isolate(|| model.actions(state) == model.actions(state));
             if is_steady.is_ok_and(|is_steady| is_steady) {
-                return nth((model, order), state, index);
+                return nth(model, state, index);
             }
             self.is_unsteady = true;
         }
-        let actions = isolate(|| list((model, Order::Listed), state)).unwrap_or_default();
+        let actions = isolate(|| OrderedModel { order: Order::Listed, ..model }.actions(state)).unwrap_or_default();
         let panicking = actions.into_iter().filter_map(|action| {
-            let panic = isolate(|| model.next_state(state, action.clone())).err()?;
-            Some((words(model, &action), panic, action))
+            let panic = isolate(|| model.any.next_state(state, action.clone())).err()?;
+            Some((words(model.any, &action), panic, action))
         });
         let (_, panic, action) = panicking.min_by(|(one, ..), (other, ..)| one.cmp(other))?;
         self.panic = panic;
@@ -216,20 +210,14 @@ impl Crash {
     }
 
     /// Panics with the whole text.
-    pub(super) fn pass_on(self) -> ! {
+    pub(crate) fn pass_on(self) -> ! {
         self.panic.pass_on(&format!("{}  panic: ", self.context))
     }
 }
 
-fn list((model, order): (&AnyModel, Order), state: &AnyState) -> Vec<AnyAction> {
-    let mut actions = Vec::new();
-    order.list(model, state, &mut actions);
-    actions
-}
-
 /// The action of that index, if the model still lists one.
-fn nth(asked: (&AnyModel, Order), state: &AnyState, index: usize) -> Option<AnyAction> {
-    isolate(|| list(asked, state)).ok()?.into_iter().nth(index)
+fn nth(model: OrderedModel<'_>, state: &AnyState, index: usize) -> Option<AnyAction> {
+    isolate(|| model.actions(state)).ok()?.into_iter().nth(index)
 }
 
 /// The action in words, or its `Debug` text if the model panics over the words.
@@ -238,8 +226,8 @@ fn words(model: &AnyModel, action: &AnyAction) -> String {
 }
 
 /// The state as a counterexample shows it, or its `Debug` text if the model panics over its fields.
-fn shown((model, order): (&AnyModel, Order), state: &AnyState) -> Value {
-    isolate(|| order.shown(model.value(state))).unwrap_or_else(|_| Value::Text(debug(state)))
+fn shown(model: OrderedModel<'_>, state: &AnyState) -> Value {
+    isolate(|| model.order.shown(model.any.value(state))).unwrap_or_else(|_| Value::Text(debug(state)))
 }
 
 fn debug(value: &impl Debug) -> String {

@@ -1,83 +1,64 @@
 //! Reconstructs a behaviour from the records of the search.
 
-use super::any_model::{AnyAction, AnyModel, AnyState};
-use super::fingerprint::fingerprint;
-use super::liveness::Behaviour;
-use super::order::{Order, Unsteady, repeat_step};
-use super::outcome::{Counterexample, Step};
-use super::trace_log::TraceLog;
-use crate::behaviour::{self, Replay};
+use super::trace_log::{IndexPath, TraceLog};
+use crate::identity::fingerprint;
+use crate::model::behaviour::{self, Replay};
+use crate::model::{AnyAction, AnyModel, AnyState, Claims, OrderedModel, Unsteady, repeat_step};
+use crate::results::{Counterexample, Step};
 use proofmark_vocabulary::Model;
 
 /// A behaviour of a model: states, each with the action that led there.
-pub(super) struct Path(Vec<(Option<AnyAction>, AnyState)>);
+pub(crate) struct Path(Vec<(Option<AnyAction>, AnyState)>);
 
 impl Path {
-    /// The states with the action that leads there.
+    /// Returns the path of these states, each with the action that leads there.
     pub(crate) fn of(steps: Vec<(Option<AnyAction>, AnyState)>) -> Self {
         Self(steps)
     }
 
-    /// The shortest path to the state of that number.
+    /// Returns the shortest path to the state of that number.
     ///
     /// # Errors
     /// If the model does not list the actions that the search saw; so do the other methods.
-    pub(super) fn to((model, order): (&AnyModel, Order), log: &TraceLog, number: u64) -> Result<Self, Unsteady> {
-        let (initial, actions) = log.path(number);
-        let state = order.initial(model).into_iter().nth(initial);
+    pub(crate) fn to(model: OrderedModel<'_>, log: &TraceLog, number: u64) -> Result<Self, Unsteady> {
+        let IndexPath { initial, actions } = log.path(number);
+        let state = model.initial().into_iter().nth(initial);
         let state = state.ok_or_else(|| Unsteady::new("an initial state is missing"))?;
         let mut path = Self(vec![(None, state)]);
         for action in actions {
-            path.take((model, order), action)?;
+            path.take(model, action)?;
         }
         Ok(path)
     }
 
     /// Takes the action of that index, which was enabled when the search was here.
-    pub(super) fn take(&mut self, (model, order): (&AnyModel, Order), index: usize) -> Result<(), Unsteady> {
+    pub(crate) fn take(&mut self, model: OrderedModel<'_>, index: usize) -> Result<(), Unsteady> {
         let state = self.last();
-        let mut actions = Vec::new();
-        order.list(model, state, &mut actions);
-        let next = repeat_step(model, state, (&actions, index))?;
+        let mut actions = model.actions(state);
+        let next = repeat_step(model.any, state, &actions, index)?;
         self.push(actions.swap_remove(index), next);
         Ok(())
     }
 
     /// Adds a step.
-    pub(super) fn push(&mut self, action: AnyAction, state: AnyState) {
+    pub(crate) fn push(&mut self, action: AnyAction, state: AnyState) {
         self.0.push((Some(action), state));
     }
 
-    pub(super) fn last(&self) -> &AnyState {
+    pub(crate) fn last(&self) -> &AnyState {
         &self.0.last().expect("a path has an initial state").1
     }
 
     /// The states, each with the action that leads there.
-    pub(super) fn steps(&self) -> impl ExactSizeIterator<Item = (Option<&AnyAction>, &AnyState)> {
+    pub(crate) fn steps(&self) -> impl ExactSizeIterator<Item = (Option<&AnyAction>, &AnyState)> {
         self.0.iter().map(|(action, state)| (action.as_ref(), state))
     }
 
-    /// The path that a behaviour in the graph stands for.
-    pub(super) fn along(
-        asked: (&AnyModel, Order),
-        log: &TraceLog,
-        behaviour: &Behaviour,
-    ) -> Result<(Self, Option<usize>), Unsteady> {
-        let mut path = Self::to(asked, log, behaviour.start.into())?;
-        let back_to = behaviour.back_to.map(|place| path.0.len() - 1 + place);
-        for &place in &behaviour.steps {
-            path.follow(asked, place)?;
-        }
-        Ok((path, back_to))
-    }
-
     /// Takes the step of that place among those that stay within the boundary, which the graph has in order.
-    fn follow(&mut self, (model, order): (&AnyModel, Order), place: usize) -> Result<(), Unsteady> {
+    pub(crate) fn follow(&mut self, model: OrderedModel<'_>, place: usize) -> Result<(), Unsteady> {
         let state = self.last();
-        let mut actions = Vec::new();
-        order.list(model, state, &mut actions);
-        let steps = actions.into_iter().filter_map(|action| {
-            let next = model.next_state(state, action.clone()).filter(|next| model.within_boundary(next))?;
+        let steps = model.actions(state).into_iter().filter_map(|action| {
+            let next = model.any.next_state(state, action.clone()).filter(|next| model.any.within_boundary(next))?;
             Some((Some(action), next))
         });
         let step = { steps }.nth(place).ok_or_else(|| Unsteady::new("a step is missing"))?;
@@ -90,31 +71,33 @@ impl Path {
     ///
     /// # Errors
     /// If the path is not one of the model, or does not violate the claim.
-    pub(super) fn shows(
+    pub(crate) fn verified_counterexample(
         &self,
-        (model, order): (&AnyModel, Order),
-        claim: (&str, &str),
+        model: OrderedModel<'_>,
+        claims: &Claims<AnyModel>,
+        claim: usize,
         back_to: Option<usize>,
         explanation: Option<String>,
     ) -> Result<Counterexample, Unsteady> {
-        self.check_steps(model)?;
+        self.check_steps(model.any)?;
+        let name = claims.name(claim);
         let states = self.0.iter().map(|(_, state)| state.clone()).collect();
         let actions = self.0.iter().filter_map(|(action, _)| action.clone()).collect();
         let path = behaviour::Path::<AnyModel> { states, actions, back_to };
         if !path.is_closed() {
-            let difference = format!("the behaviour that violates `{}` does not return to where it was", claim.0);
+            let difference = format!("the behaviour that violates `{name}` does not return to where it was");
             return Err(Unsteady::new(difference));
         }
-        let explanation = match behaviour::judge(model, claim, &path, WORTH_SEARCHING) {
+        let explanation = match behaviour::judge(model.any, (name, claims.kind(claim)), &path, WORTH_SEARCHING) {
             Replay::Harmless(why) => {
-                let difference = format!("the behaviour that violates `{}` does not do so again: {why}", claim.0);
+                let difference = format!("the behaviour that violates `{name}` does not do so again: {why}");
                 return Err(Unsteady::new(difference));
             }
             // The search does not know which fairness would rule out a loop.
             Replay::Reproduced(advice) if back_to.is_some() => explanation.or(advice),
             _ => explanation,
         };
-        Ok(self.describe((model, order), back_to, explanation))
+        Ok(self.describe(model, back_to, explanation))
     }
 
     /// Checks that each action leads to the next state, within the boundary. A path is rebuilt from the indices of its
@@ -133,15 +116,15 @@ impl Path {
         Ok(())
     }
 
-    pub(super) fn describe(
+    pub(crate) fn describe(
         &self,
-        (model, order): (&AnyModel, Order),
+        model: OrderedModel<'_>,
         back_to: Option<usize>,
         explanation: Option<String>,
     ) -> Counterexample {
         let step = |(action, state): &(Option<AnyAction>, AnyState)| {
-            let step = Step::of(model, action.as_ref(), state);
-            Step { state: order.shown(step.state), ..step }
+            let step = Step::of(model.any, action.as_ref(), state);
+            Step { state: model.order.shown(step.state), ..step }
         };
         Counterexample { steps: self.0.iter().map(step).collect(), back_to, explanation }
     }

@@ -1,6 +1,6 @@
 //! The trace log: how each state was first reached, in two to three bytes a state.
 
-use crate::ancestry::Ancestry;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// An append-only log from which the shortest path to any state can be read back.
@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// order, how many children it has and by which of its actions (an index into what the model lists) each was
 /// reached. The parent of a state is found by summing the counts from the last sample on.
 #[derive(Default)]
-pub(super) struct TraceLog {
+pub(crate) struct TraceLog {
     /// For each initial state that is distinct from those before it, its index among the model's.
     initial: Vec<usize>,
     records: Vec<u8>,
@@ -20,11 +20,32 @@ pub(super) struct TraceLog {
     /// The number that the next child gets.
     next_child: u64,
     /// Paths to single states, for a search that appends no records.
-    pub(super) paths: Paths,
+    pub(crate) paths: Paths,
 }
 
-/// Paths by the number of their last state: the index of the initial state, then of each action.
-pub(super) type Paths = BTreeMap<u64, (usize, Vec<usize>)>;
+/// Paths by the number of their last state.
+pub(crate) type Paths = BTreeMap<u64, IndexPath>;
+
+/// A path as the index of its initial state, and of each action among those of its state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct IndexPath {
+    pub(crate) initial: usize,
+    pub(crate) actions: Vec<usize>,
+}
+
+/// The shortest paths to some states of one level, as a tree. Close relatives share most of their paths.
+pub(crate) struct Ancestry {
+    /// The indices of the initial states.
+    pub(crate) roots: Vec<usize>,
+    /// The steps to each further level, the last level first.
+    pub(crate) levels: Vec<Vec<Link>>,
+}
+
+/// A step in an [`Ancestry`]: the index of its source in the level before, and the index of its action.
+pub(crate) struct Link {
+    pub(crate) parent: u32,
+    pub(crate) action: u32,
+}
 
 /// Position of a parent's record in the log.
 #[derive(Clone, Copy)]
@@ -36,21 +57,21 @@ struct Sample {
 
 /// The records of consecutive parents, made apart from the log and appended in order.
 #[derive(Default)]
-pub(super) struct Records {
+pub(crate) struct Records {
     bytes: Vec<u8>,
     parents: u64,
     children: u64,
 }
 
 impl Records {
-    pub(super) fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.bytes.clear();
         self.parents = 0;
         self.children = 0;
     }
 
     /// Records the next parent's children by the indices of their actions.
-    pub(super) fn push(&mut self, actions: impl ExactSizeIterator<Item = u32>) {
+    pub(crate) fn push(&mut self, actions: impl ExactSizeIterator<Item = u32>) {
         self.children += actions.len() as u64;
         put(&mut self.bytes, actions.len() as u64);
         for action in actions {
@@ -62,13 +83,13 @@ impl Records {
 
 impl TraceLog {
     /// Numbers the next initial state.
-    pub(super) fn push_initial(&mut self, index: usize) {
+    pub(crate) fn push_initial(&mut self, index: usize) {
         self.initial.push(index);
         self.next_child += 1;
     }
 
     /// Appends the records of the parents that follow those already there.
-    pub(super) fn append(&mut self, records: &Records) {
+    pub(crate) fn append(&mut self, records: &Records) {
         let due = self.samples.last().is_none_or(|last| self.records.len() - last.offset >= SAMPLE_BYTES);
         if due && records.parents > 0 {
             self.samples.push(Sample {
@@ -82,19 +103,20 @@ impl TraceLog {
         self.next_child += records.children;
     }
 
-    /// The shortest path to the state of that number: the index of its initial state, then of each action.
-    pub(super) fn path(&self, number: u64) -> (usize, Vec<usize>) {
+    /// Returns the shortest path to the state of that number.
+    pub(crate) fn path(&self, number: u64) -> IndexPath {
         if let Some(path) = self.paths.get(&number) {
             return path.clone();
         }
         let Ancestry { roots, levels } = self.ancestry(&[number], usize::MAX).expect("there is no limit");
-        (roots[0], levels.iter().rev().map(|steps| steps[0].1 as usize).collect())
+        IndexPath { initial: roots[0], actions: levels.iter().rev().map(|steps| steps[0].action as usize).collect() }
     }
 
     /// Returns the shortest paths to some states, or `None` if together they have more than `most` distinct steps. The
     /// numbers must ascend within one level.
-    pub(super) fn ancestry(&self, numbers: &[u64], mut most: usize) -> Option<Ancestry> {
-        let (mut numbers, mut levels) = (numbers.to_vec(), Vec::new());
+    pub(crate) fn ancestry(&self, numbers: &[u64], mut most: usize) -> Option<Ancestry> {
+        let mut numbers = numbers.to_vec();
+        let mut levels = Vec::new();
         while numbers[0] >= self.initial.len() as u64 {
             most = most.checked_sub(numbers.len())?;
             let (parents, steps) = self.parents(&numbers);
@@ -104,17 +126,22 @@ impl TraceLog {
         Some(Ancestry { roots: numbers.iter().map(|&number| self.initial[number as usize]).collect(), levels })
     }
 
-    /// Returns the parents of some states, and for each state the place of its parent among them and its action.
-    fn parents(&self, mut numbers: &[u64]) -> (Vec<u64>, Vec<(u32, u32)>) {
+    /// Returns the parents of some states, and the step to each state.
+    fn parents(&self, mut numbers: &[u64]) -> (Vec<u64>, Vec<Link>) {
         let sample = self.samples[self.samples.partition_point(|sample| sample.first_child <= numbers[0]) - 1];
-        let (mut parent, mut child) = (sample.parent, sample.first_child);
-        let (mut bytes, mut parents, mut steps) = (&self.records[sample.offset..], Vec::new(), Vec::new());
+        let mut parent = sample.parent;
+        let mut child = sample.first_child;
+        let mut bytes = &self.records[sample.offset..];
+        let mut parents = Vec::new();
+        let mut steps = Vec::new();
         while !numbers.is_empty() {
             for _ in 0..take(&mut bytes) {
                 let action = take(&mut bytes) as u32;
                 if numbers.first() == Some(&child) {
-                    parents.extend((parents.last() != Some(&parent)).then_some(parent));
-                    steps.push((parents.len() as u32 - 1, action));
+                    if parents.last() != Some(&parent) {
+                        parents.push(parent);
+                    }
+                    steps.push(Link { parent: parents.len() as u32 - 1, action });
                     numbers = &numbers[1..];
                 }
                 child += 1;
@@ -125,14 +152,14 @@ impl TraceLog {
     }
 
     /// Returns the number of initial states.
-    pub(super) fn initial_states(&self) -> usize {
+    pub(crate) fn initial_states(&self) -> usize {
         self.initial.len()
     }
 }
 
 /// Appends a number as seven bits a byte, the last byte below 128 (LEB128).
 #[inline]
-pub(super) fn put(bytes: &mut Vec<u8>, mut number: u64) {
+pub(crate) fn put(bytes: &mut Vec<u8>, mut number: u64) {
     while number >= 0x80 {
         bytes.push(number as u8 | 0x80);
         number >>= 7;
@@ -142,8 +169,9 @@ pub(super) fn put(bytes: &mut Vec<u8>, mut number: u64) {
 
 /// Reads a number that [`put`] wrote, and moves past it.
 #[inline]
-pub(super) fn take(bytes: &mut &[u8]) -> u64 {
-    let (mut number, mut shift) = (0, 0);
+pub(crate) fn take(bytes: &mut &[u8]) -> u64 {
+    let mut number = 0;
+    let mut shift = 0;
     loop {
         let byte = bytes[0];
         *bytes = &bytes[1..];
@@ -167,7 +195,10 @@ mod tests {
     proptest! {
         /// The log remembers what a list of parents would.
         #[test]
-        fn remembers_every_parent(initial in 1..4_usize, families in prop::collection::vec(prop::collection::vec(0..300_u32, 0..5), 0..3000)) {
+        fn remembers_every_parent(
+            initial in 1..4_usize,
+            families in prop::collection::vec(prop::collection::vec(0..300_u32, 0..5), 0..3000),
+        ) {
             let mut log = TraceLog::default();
             let mut parents = Vec::new();
             for index in 0..initial {
@@ -191,7 +222,7 @@ mod tests {
                     actions.insert(0, action);
                     at = parent;
                 }
-                prop_assert_eq!(log.path(number as u64), (at * 2, actions));
+                prop_assert_eq!(log.path(number as u64), IndexPath { initial: at * 2, actions });
             }
         }
     }

@@ -1,19 +1,10 @@
-//! Compares states whose fingerprints match, and searches again if two of them are unequal.
-//!
-//! A `Hash` may omit variables, or feed the same bytes for different values. A search by fingerprints alone then takes
-//! unequal states for one, whatever the width of the fingerprints.
+//! The method by which a search compared states, and its doubts about hashes, symmetry and the boundary.
 
-pub(crate) mod sample;
-pub(crate) mod table;
-
-use crate::any_model::ErasedState;
-use crate::fingerprint::Print;
-use crate::state_text;
-use crate::text::abridge;
-use crate::{Asymmetry, Undecided};
+use super::outcome::Step;
+use crate::display::state_text::{self, value_on_one_line};
+use crate::display::text::abridge;
 use serde::{Deserialize, Serialize};
 use std::fmt::{self, Debug};
-use table::Table;
 
 /// The method by which a search compared states, and the results that [`Outcome`](crate::Outcome) has no fields for.
 /// Serialised, it is the field `comparison` of `--format json`.
@@ -65,15 +56,51 @@ pub struct Collision {
     pub differences: Vec<String>,
 }
 
-/// The source of a state's fingerprint in one search.
-#[derive(Clone, Copy)]
-pub(crate) enum Key<'a> {
-    /// Its `Hash`.
-    Hash,
-    /// Its `Hash` and its `Debug` text. This needs no memory, and all processes agree on it.
-    Text,
-    /// Its number in a table of all states.
-    Exact(&'a Table),
+/// Two reachable states that have the same representative, but do not behave alike.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Asymmetry {
+    /// The two states, each on one line.
+    pub states: [String; 2],
+    /// The difference between them, as a clause.
+    pub difference: String,
+}
+
+impl Asymmetry {
+    /// Returns the finding in words, followed by a line for each state.
+    pub(crate) fn lines(&self) -> Vec<String> {
+        let finding =
+            format!("the model is not symmetric: these states have the same representative, but {}:", self.difference);
+        let states = self.states.iter().map(|state| format!("  {}", abridge(state, LONGEST_LINE)));
+        std::iter::once(finding).chain(states).collect()
+    }
+}
+
+/// A liveness property that is pending in a state from which the checker has found no way to its goal, within the
+/// boundary or beyond it. The property is neither violated nor known to hold.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Undecided {
+    /// The property's name.
+    pub property: String,
+    /// A shortest path to that state.
+    pub steps: Vec<Step>,
+    /// Whether a panic of the model ended a path from that state.
+    pub has_panicked: bool,
+}
+
+impl fmt::Display for Undecided {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let state = self.steps.last().map(|step| value_on_one_line(&step.state)).unwrap_or_default();
+        write!(
+            f,
+            "the goal of `{}` is out of reach within the boundary, and was not found in up to {PROBE_STEPS} steps \
+             beyond it, from the state {}{}",
+            self.property,
+            abridge(&state, 200),
+            if self.has_panicked { "; a panic of the model ended some of these paths" } else { "" }
+        )
+    }
 }
 
 impl Comparison {
@@ -89,8 +116,11 @@ impl Comparison {
 
     /// Returns the result in words, in one line for each sentence and each state.
     pub fn lines(&self) -> Vec<String> {
-        let mut lines = self.asymmetry.as_ref().map(Asymmetry::lines).unwrap_or_default();
-        lines.extend(self.asymmetry.as_ref().map(|_| "the search was repeated without symmetry reduction".to_owned()));
+        let mut lines = Vec::new();
+        if let Some(asymmetry) = &self.asymmetry {
+            lines.extend(asymmetry.lines());
+            lines.push("the search was repeated without symmetry reduction".to_owned());
+        }
         lines.extend(self.lines_of_hashes());
         lines
     }
@@ -140,17 +170,8 @@ impl Collision {
     }
 }
 
-impl Key<'_> {
-    /// Returns the fingerprint of a state, given the one that its `Hash` yields.
-    #[inline]
-    pub(crate) fn refine(self, print: Print, state: &dyn ErasedState) -> Print {
-        match self {
-            Key::Hash => print,
-            Key::Text => print.with_text(state),
-            Key::Exact(table) => table.print(print, state),
-        }
-    }
-}
-
 /// Longer lines are cut for the screen. The JSON output has all of them.
-pub(crate) const LONGEST_LINE: usize = 2000;
+const LONGEST_LINE: usize = 2000;
+
+/// Number of steps on the longest path that looks for a goal beyond the boundary.
+pub(crate) const PROBE_STEPS: usize = 100;

@@ -1,7 +1,7 @@
-//! A counterexample with everything that is needed to replay it, and its ID.
+//! The file format of a counterexample, with everything that is needed to replay it, and its ID.
 
-use crate::judgement::{CheckRequest, Judgement};
-use crate::{Counterexample, Step};
+use super::outcome::{Counterexample, Step};
+use super::verdict::{CheckRequest, Judgement};
 use proofmark_vocabulary::Value;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -42,21 +42,21 @@ pub const SCHEMA: u32 = 1;
 
 /// Returns the ID of a counterexample: the model's name and a hash of its identifying content. It is the same on every
 /// run and machine.
-pub fn id(asked: &CheckRequest, property: &str, found: &Counterexample) -> String {
-    let constants: BTreeMap<_, _> = asked.constants.iter().collect();
-    let told = serde_json::json!([
+pub fn id(request: &CheckRequest, property: &str, found: &Counterexample) -> String {
+    let constants: BTreeMap<_, _> = request.constants.iter().collect();
+    let content = serde_json::json!([
         SCHEMA,
-        asked.model,
-        asked.bound,
+        request.model,
+        request.bound,
         constants,
-        asked.mutant,
+        request.mutant,
         property,
-        asked.symmetry,
+        request.symmetry,
         found.steps,
         found.back_to
     ]);
-    let digest = Sha256::digest(told.to_string());
-    format!("{}-{}", asked.model, hex(&digest[..ID_BYTES]))
+    let digest = Sha256::digest(content.to_string());
+    format!("{}-{}", request.model, hex(&digest[..ID_BYTES]))
 }
 
 /// Bytes in hexadecimal.
@@ -69,17 +69,17 @@ pub fn hex(bytes: &[u8]) -> String {
 }
 
 /// Returns a counterexample of a property as it is kept, with its ID.
-pub fn keep(asked: &CheckRequest, property: &str, kind: &str, found: Counterexample) -> (String, Saved) {
-    let id = id(asked, property, &found);
+pub fn keep(request: &CheckRequest, property: &str, kind: &str, found: Counterexample) -> (String, Saved) {
+    let id = id(request, property, &found);
     let saved = Saved {
         schema: SCHEMA,
-        model: asked.model.clone(),
-        bound: asked.bound.clone(),
-        constants: asked.constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect(),
-        mutant: asked.mutant.clone(),
+        model: request.model.clone(),
+        bound: request.bound.clone(),
+        constants: request.constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect(),
+        mutant: request.mutant.clone(),
         property: property.to_owned(),
         kind: kind.to_owned(),
-        symmetry: asked.symmetry,
+        symmetry: request.symmetry,
         steps: found.steps,
         back_to: found.back_to,
         explanation: found.explanation,

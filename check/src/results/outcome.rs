@@ -1,6 +1,5 @@
 //! Results of a search.
 
-use super::Cut;
 use proofmark_vocabulary::{Describe, Value};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -31,6 +30,23 @@ pub struct Outcome {
     pub actions: Vec<ActionCoverage>,
 }
 
+/// Reason why a search ended before it was exhaustive.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Cut {
+    /// `Options::max_depth` was reached.
+    Depth(u64),
+    /// `Options::max_states` was reached.
+    States(u64),
+    /// `Options::timeout` was reached.
+    Timeout(Duration),
+    /// `Options::memory`, in bytes, would have been exceeded.
+    Memory(u64),
+    /// A violation was found and `Options::fail_fast` set.
+    FirstViolation,
+    /// The user stopped it.
+    Interrupted,
+}
+
 /// Result of a search for one property.
 #[derive(Clone, Debug)]
 pub struct PropertyOutcome {
@@ -54,8 +70,8 @@ pub enum Finding {
     Holds,
     /// The property fails, as this counterexample shows.
     Violated(Box<Counterexample>),
-    /// The search was exhaustive and nothing tested the property: no state satisfies a `can`, or no behaviour within the
-    /// model's boundary decides a property of behaviours.
+    /// The search was exhaustive and nothing tested the property: no state satisfies a `can`, or no behaviour within
+    /// the model's boundary decides a property of behaviours.
     Unmet,
     /// The search was cut before it decided the property, or the boundary leaves it
     /// [undecided](crate::Undecided).
@@ -117,6 +133,26 @@ impl PropertyOutcome {
         match &self.finding {
             Finding::Violated(counterexample) => Some(counterexample),
             _ => None,
+        }
+    }
+}
+
+impl std::fmt::Display for Cut {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Cut::Depth(depth) => write!(f, "the depth limit of {depth} was reached"),
+            Cut::States(states) => write!(f, "the limit of {states} states was reached"),
+            Cut::Timeout(time) => write!(f, "the time limit of {time:?} was reached"),
+            Cut::Memory(bytes) => {
+                let (shift, unit) = match bytes {
+                    0..1024 => (0, "B"),
+                    1024..0x10_0000 => (10, "KiB"),
+                    _ => (20, "MiB"),
+                };
+                write!(f, "the memory limit of {} {unit} was reached", bytes >> shift)
+            }
+            Cut::FirstViolation => write!(f, "stopped at the first violation"),
+            Cut::Interrupted => write!(f, "interrupted"),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Places in the source where properties are stated.
+//! The file and line where a property is stated.
 
 use serde::Serialize;
 use std::fmt;
@@ -21,15 +21,15 @@ impl Place {
     /// line defines a constant, it finds the first call with the constant.
     pub fn of(file: &str, property: &str, kind: &str) -> Self {
         let sought = if kind == "deadlock" { "fn forbids_deadlock".to_owned() } else { format!("{property:?}") };
-        let stated = std::iter::once(file.to_owned()).chain(beside(file));
+        let stated = std::iter::once(file.to_owned()).chain(sibling_files(file));
         let place = |file: String| line_of(&file, &sought).map(|line| Self { file, line: Some(line) });
         stated.into_iter().find_map(place).unwrap_or_else(|| Self { file: file.to_owned(), line: None })
     }
 }
 
 /// Returns the other files of a model that has a directory or a crate of its own, in the order of their names.
-fn beside(file: &str) -> Vec<String> {
-    let path = found(file).unwrap_or_default();
+fn sibling_files(file: &str) -> Vec<String> {
+    let path = find_file(file).unwrap_or_default();
     let Some(directory) = path.parent() else { return Vec::new() };
     let names = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
     let mut sources: Vec<_> =
@@ -51,7 +51,7 @@ fn models_in(file: &Path) -> usize {
 }
 
 fn line_of(file: &str, sought: &str) -> Option<usize> {
-    let text = found(file).and_then(|path| std::fs::read_to_string(path).ok()).unwrap_or_default();
+    let text = find_file(file).and_then(|path| std::fs::read_to_string(path).ok()).unwrap_or_default();
     let lines: Vec<_> = text.lines().map(str::trim).collect();
     let first = |is: &dyn Fn(usize) -> bool| {
         // A mutant names the property that kills it, and teaches something; neither states a property.
@@ -77,7 +77,7 @@ impl Place {
     #[must_use]
     pub fn within_repository(&self) -> Self {
         let in_repository = || {
-            let found = found(&self.file)?.canonicalize().ok()?;
+            let found = find_file(&self.file)?.canonicalize().ok()?;
             let root = found.ancestors().find(|directory| directory.join(".git").exists())?;
             let file = found.strip_prefix(root).ok()?.to_str()?;
             // GitHub separates directories by `/` on every system.
@@ -88,7 +88,7 @@ impl Place {
 }
 
 /// Finds a file that the compiler names relative to the root of its workspace, from the current directory upwards.
-fn found(file: &str) -> Option<PathBuf> {
+fn find_file(file: &str) -> Option<PathBuf> {
     let here = std::env::current_dir().ok()?;
     here.ancestors().map(|directory| directory.join(file)).find(|path| path.is_file())
 }

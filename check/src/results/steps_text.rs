@@ -1,6 +1,7 @@
 //! Behaviours as text: each action in words and what it changed.
 
-use crate::{Step, state_text};
+use super::outcome::Step;
+use crate::display::state_text;
 use proofmark_vocabulary::{Change, Value};
 use similar::DiffTag;
 use similar::algorithms::{Capture, Replace, myers};

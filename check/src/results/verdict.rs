@@ -1,7 +1,8 @@
 //! The verdict on an outcome at a bound, with the failures that are expected there.
 
-use crate::place::Place;
-use crate::{Counterexample, Cut, Engine, Finding, Outcome};
+use super::outcome::{Counterexample, Cut, Finding, Outcome};
+use super::source_location::Place;
+use crate::control::Engine;
 use proofmark_vocabulary::{Constants, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -154,7 +155,7 @@ impl Judgement {
     /// Judges an outcome. `id` returns the ID of a property's counterexample, and `stated` the source location of a
     /// property with a given name and kind.
     pub fn new(
-        asked: &CheckRequest,
+        request: &CheckRequest,
         outcome: Outcome,
         peak_memory_bytes: u64,
         id: impl Fn(&str, &Counterexample) -> String,
@@ -166,7 +167,7 @@ impl Judgement {
             .properties
             .into_iter()
             .map(|property| {
-                let expected = asked.expected.contains(&property.name);
+                let expected = request.expected.contains(&property.name);
                 let (verdict, counterexample) = match property.finding {
                     Finding::Violated(found) => {
                         let verdict = if expected { PropertyVerdict::Expected } else { PropertyVerdict::Violated };
@@ -210,16 +211,16 @@ impl Judgement {
             Verdict::Vacuous
         };
         Self {
-            model: asked.model.clone(),
-            bound: asked.bound.clone(),
-            constants: asked.constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect(),
-            engine: match asked.engine {
+            model: request.model.clone(),
+            bound: request.bound.clone(),
+            constants: request.constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect(),
+            engine: match request.engine {
                 Engine::Native => "native",
                 Engine::Stateright => "stateright",
             },
-            threads: asked.threads,
-            mutant: asked.mutant.clone(),
-            symmetry: asked.symmetry,
+            threads: request.threads,
+            mutant: request.mutant.clone(),
+            symmetry: request.symmetry,
             verdict,
             complete: outcome.cut.is_none(),
             interrupted: outcome.cut == Some(Cut::Interrupted),

@@ -5,13 +5,13 @@ use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Mutex, PoisonError};
 
-/// Keeps what panics say from now on, instead of printing it in the middle of everything else. With
-/// `RUST_BACKTRACE` set it is printed as well, with the backtrace.
+/// Installs a hook that records the messages of panics instead of printing them amid other output. With
+/// `RUST_BACKTRACE` set, they are printed as well, with the backtrace.
 pub fn install() {
     let print = panic::take_hook();
-    let wordy = std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0");
+    let is_verbose = std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0");
     panic::set_hook(Box::new(move |panic| {
-        if wordy && !EXPECTED.get() {
+        if is_verbose && !EXPECTED.get() {
             print(panic);
         }
         let place = panic.location().map_or_else(String::new, |place| format!(" ({place})"));
@@ -19,9 +19,9 @@ pub fn install() {
             PLACE.set(Some(place));
             return;
         }
-        let said = panic.payload_as_str().unwrap_or(WITHOUT_TEXT).to_owned();
-        // The first panic is the cause; others are threads that miss it.
-        SAID.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert((said, place));
+        let message = panic.payload_as_str().unwrap_or(WITHOUT_TEXT).to_owned();
+        // The first panic is the cause; later ones come from threads that depend on it.
+        FIRST_PANIC.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert((message, place));
     }));
 }
 
@@ -31,12 +31,12 @@ pub fn install() {
 /// If `work` panics: the message of the panic, and its place.
 pub fn catch<T>(work: impl FnOnce() -> T) -> Result<T, String> {
     panic::catch_unwind(AssertUnwindSafe(work)).map_err(|payload| {
-        let said = SAID.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let message = FIRST_PANIC.lock().unwrap_or_else(PoisonError::into_inner).take();
         let text = text_of(payload.as_ref());
-        match (said, text) {
-            // Whoever passed it on has said more: where it comes from.
-            (Some((said, place)), Some(text)) if text.ends_with(&said) => text + &place,
-            (Some((said, place)), _) => said + &place,
+        match (message, text) {
+            // The panic was passed on with its context in front of the message.
+            (Some((message, place)), Some(text)) if text.ends_with(&message) => text + &place,
+            (Some((message, place)), _) => message + &place,
             (None, text) => text.unwrap_or_else(|| WITHOUT_TEXT.to_owned()),
         }
     })
@@ -45,7 +45,7 @@ pub fn catch<T>(work: impl FnOnce() -> T) -> Result<T, String> {
 /// A panic that was caught by [`isolate`].
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Caught {
-    said: String,
+    message: String,
     /// Source position; `None` without the hook of [`install`].
     place: Option<String>,
 }
@@ -59,8 +59,8 @@ pub fn isolate<T>(work: impl FnOnce() -> T) -> Result<T, Caught> {
     let done = panic::catch_unwind(AssertUnwindSafe(work));
     ISOLATED.set(outer);
     done.map_err(|payload| {
-        let said = text_of(payload.as_ref()).unwrap_or_else(|| WITHOUT_TEXT.to_owned());
-        Caught { said, place: PLACE.take() }
+        let message = text_of(payload.as_ref()).unwrap_or_else(|| WITHOUT_TEXT.to_owned());
+        Caught { message, place: PLACE.take() }
     })
 }
 
@@ -78,10 +78,10 @@ impl Caught {
     /// # Panics
     /// Always.
     pub fn pass_on(self, context: &str) -> ! {
-        let Self { said, place } = self;
-        let text = format!("{context}{said}");
+        let Self { message, place } = self;
+        let text = format!("{context}{message}");
         if let Some(place) = place {
-            *SAID.lock().unwrap_or_else(PoisonError::into_inner) = Some((said, place));
+            *FIRST_PANIC.lock().unwrap_or_else(PoisonError::into_inner) = Some((message, place));
         }
         panic!("{text}")
     }
@@ -95,7 +95,7 @@ fn text_of(payload: &(dyn std::any::Any + Send)) -> Option<String> {
 const WITHOUT_TEXT: &str = "a panic without a text";
 
 /// Message and place of the first panic.
-static SAID: Mutex<Option<(String, String)>> = Mutex::new(None);
+static FIRST_PANIC: Mutex<Option<(String, String)>> = Mutex::new(None);
 
 thread_local! {
     /// Whether this thread is within [`isolate`].

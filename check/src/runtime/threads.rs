@@ -4,18 +4,18 @@ use rayon::prelude::*;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 
 /// Starts the threads of a search, if it has more than one.
-pub(super) fn start(threads: usize) -> Result<Option<ThreadPool>, String> {
+pub(crate) fn start(threads: usize) -> Result<Option<ThreadPool>, String> {
     (threads > 1).then(|| pool(threads)).transpose()
 }
 
 /// Starts a number of threads.
-pub(super) fn pool(threads: usize) -> Result<ThreadPool, String> {
+pub(crate) fn pool(threads: usize) -> Result<ThreadPool, String> {
     let pool = ThreadPoolBuilder::new().num_threads(threads).build();
     pool.map_err(|error| format!("cannot start {threads} threads: {error}"))
 }
 
 /// Calls `work` with each item and its index, spread over the threads of the current pool or on this thread alone.
-pub(super) fn each<T: Send>(spread: bool, items: &mut [T], work: &(dyn Fn(usize, &mut T) + Sync)) {
+pub(crate) fn each<T: Send>(spread: bool, items: &mut [T], work: &(dyn Fn(usize, &mut T) + Sync)) {
     if spread {
         items.par_iter_mut().enumerate().for_each(|(at, item)| work(at, item));
     } else {
@@ -24,7 +24,7 @@ pub(super) fn each<T: Send>(spread: bool, items: &mut [T], work: &(dyn Fn(usize,
 }
 
 /// Returns the results of `work` in the order of the items. It runs on the pool if there is one.
-pub(super) fn map<T: Send, R: Send>(pool: Option<&ThreadPool>, items: Vec<T>, work: impl Fn(T) -> R + Sync) -> Vec<R> {
+pub(crate) fn map<T: Send, R: Send>(pool: Option<&ThreadPool>, items: Vec<T>, work: impl Fn(T) -> R + Sync) -> Vec<R> {
     let mut slots: Vec<_> = items.into_iter().map(|item| (Some(item), None)).collect();
     let work = &work;
     run(pool, slots.iter_mut().map(|(item, result)| Box::new(move || *result = item.take().map(work)) as _).collect());

@@ -1,26 +1,29 @@
-//! The search: rounds of expanding, absorbing and collecting, level by level.
+//! The search in memory: rounds of expanding, absorbing and collecting, level by level.
 
 use super::expander::Expander;
-use super::found::{Failed, Found};
+use super::failure::Failed;
 use super::frontier::{Child, FULL, Piece};
-use super::initial::{Initial, initial_states};
-use super::options::Cut;
-use super::order::Unsteady;
-use super::path::Path;
-use super::stepper::{AnyStepper, print};
-use super::threads::{self, each};
+use super::initial_states::{Initial, initial_states};
+use super::round::print;
+use super::state::SearchState;
+use super::stepper::AnyStepper;
 use super::visited::{Answer, Batch, Origin, PARTITIONS, Partition, owner};
-use crate::memory;
+use crate::liveness::Position;
+use crate::model::Unsteady;
+use crate::paths::Path;
+use crate::results::Cut;
+use crate::runtime::memory;
+use crate::runtime::threads::{self, each};
 use std::collections::VecDeque;
 
-/// A search under way, and at its end what it found.
+/// A breadth-first search in progress.
 ///
 /// A round takes some pieces of the frontier, in order. Each is expanded into candidates, whose fingerprints
 /// are sorted by the partition that owns them; each partition absorbs its batches in the order of the pieces;
 /// and the candidates that were new are numbered in the same order and become the next level. So a state's
 /// parent is the first that a sequential breadth-first search would have found, whatever the number of
 /// threads, of pieces and of partitions.
-pub(super) struct Search<'a> {
+pub(crate) struct BreadthFirst<'a> {
     stepper: &'a dyn AnyStepper,
     pool: Option<rayon::ThreadPool>,
     partitions: Vec<Partition>,
@@ -35,14 +38,14 @@ pub(super) struct Search<'a> {
     /// The number of parents that the frontier has, and an estimate of the bytes of one.
     kept: usize,
     state_bytes: usize,
-    pub(super) found: Found<'a>,
+    search: SearchState<'a>,
 }
 
-impl<'a> Search<'a> {
-    pub(super) fn new(stepper: &'a dyn AnyStepper, found: Found<'a>) -> Result<Self, String> {
-        let threads = found.options.threads.max(1);
+impl<'a> BreadthFirst<'a> {
+    pub(crate) fn new(stepper: &'a dyn AnyStepper, search: SearchState<'a>) -> Result<Self, String> {
+        let threads = search.options.threads.max(1);
         let expanders = threads * PIECES_PER_THREAD;
-        let partition = || Partition::new(found.round().fingerprinter.is_wide(), found.graph.is_some());
+        let partition = || Partition::new(search.round().fingerprinter.is_wide(), search.graph.is_some());
         let answers = || (0..expanders).map(|_| Answer::default()).collect();
         Ok(Self {
             stepper,
@@ -50,21 +53,21 @@ impl<'a> Search<'a> {
             partitions: (0..PARTITIONS).map(|_| partition()).collect(),
             answers: (0..PARTITIONS).map(|_| answers()).collect(),
             expanders: (0..expanders)
-                .map(|_| Expander::new(stepper.empty_states(), found.empty_report(), RECENT))
+                .map(|_| Expander::new(stepper.empty_states(), search.empty_report(), RECENT))
                 .collect(),
             frontier: VecDeque::new(),
             next: VecDeque::new(),
-            pieces: if found.options.memory.is_some() { 1 } else { expanders },
+            pieces: if search.options.memory.is_some() { 1 } else { expanders },
             piece_bytes: 0,
             kept: 0,
             state_bytes: 0,
-            found,
+            search,
         })
     }
 
     /// Searches until all states are explored or a limit is reached, and returns that limit. Drops everything except
     /// the result, because judging needs the memory.
-    pub(super) fn run(mut self) -> (Found<'a>, Result<Option<Cut>, Failed>) {
+    pub(crate) fn run(mut self) -> (SearchState<'a>, Result<Option<Cut>, Failed>) {
         // Within the pool once and for all: entering it anew for each step of a round would wake its threads.
         let explored = match self.pool.take() {
             Some(pool) => pool.install(|| self.explore()),
@@ -76,50 +79,50 @@ impl<'a> Search<'a> {
             }
             Ok(cut)
         });
-        (self.found, ended)
+        (self.search, ended)
     }
 
     fn explore(&mut self) -> Result<Option<Cut>, Failed> {
         self.start()?;
         while !self.next.is_empty() {
             std::mem::swap(&mut self.frontier, &mut self.next);
-            self.found.begin_level();
-            if let Some(graph) = &mut self.found.graph {
+            self.search.begin_level();
+            if let Some(graph) = &mut self.search.graph {
                 graph.levels.push(self.frontier[0].first);
             }
-            if let Some(cut) = self.found.deep_enough() {
+            if let Some(cut) = self.search.depth_limit_reached() {
                 return Ok(Some(cut));
             }
-            self.try_path()?;
-            self.weigh();
+            self.verify_path()?;
+            self.estimate_state_bytes();
             while !self.frontier.is_empty() {
-                if let Some(cut) = self.found.limit_reached().map_or_else(|| self.round(), |cut| Ok(Some(cut)))? {
+                if let Some(cut) = self.search.limit_reached().map_or_else(|| self.run_round(), |cut| Ok(Some(cut)))? {
                     return Ok(Some(cut));
                 }
-                self.found.tell_progress();
+                self.search.report_progress();
             }
         }
-        Ok(self.found.first_violation())
+        Ok(self.search.first_violation())
     }
 
     /// Makes the path to the last state of some early levels, so that a model that lists its actions in another order
     /// each time is found out before much was searched.
-    fn try_path(&self) -> Result<(), Unsteady> {
+    fn verify_path(&self) -> Result<(), Unsteady> {
         let last = self.frontier.back().and_then(Piece::last);
         let Some((number, expected)) =
-            last.filter(|_| self.found.depth.is_power_of_two() && self.found.depth <= TRIED_DEPTH)
+            last.filter(|_| self.search.depth.is_power_of_two() && self.search.depth <= TRIED_DEPTH)
         else {
             return Ok(());
         };
-        let path = Path::to((self.found.any, self.found.order), &self.found.log, number)?;
-        if print(self.found.any, &self.found.round(), path.last()).short() == expected {
+        let path = Path::to(self.search.model(), &self.search.log, number)?;
+        if print(self.search.any, &self.search.round(), path.last()).short() == expected {
             return Ok(());
         }
         Err(Unsteady::new("the path to a state leads to another one"))
     }
 
     /// Estimates the size of a state anew, if the level has enough of them to matter.
-    fn weigh(&mut self) {
+    fn estimate_state_bytes(&mut self) {
         if let Some(piece) = self.frontier.iter().rfind(|piece| piece.parents.len() > 0).filter(|_| self.kept >= FULL) {
             self.state_bytes = piece.parents.bytes_of_last();
         }
@@ -127,24 +130,25 @@ impl<'a> Search<'a> {
 
     /// Returns whether the frontier has as many large states as it may keep.
     fn is_full(&self) -> bool {
-        let budget = self.found.options.memory.map_or(KEPT_BYTES, |limit| KEPT_BYTES.min(limit as usize / 8));
+        let budget = self.search.options.memory.map_or(KEPT_BYTES, |limit| KEPT_BYTES.min(limit as usize / 8));
         self.state_bytes >= LARGE_STATE && self.kept * self.state_bytes > budget
     }
 
     /// Numbers the initial states.
     fn start(&mut self) -> Result<(), Failed> {
-        let is_wide = self.found.round().fingerprinter.is_wide();
-        let (mut batch, mut answer) = (Batch::default(), Answer::default());
-        for states in initial_states(&mut self.found)?.chunks(FULL) {
+        let is_wide = self.search.round().fingerprinter.is_wide();
+        let mut batch = Batch::default();
+        let mut answer = Answer::default();
+        for states in initial_states(&mut self.search)?.chunks(FULL) {
             let mut piece = Piece::new(0, self.stepper.empty_states(), Vec::new());
             for &Initial { index, ref state, print } in states {
                 batch.clear();
                 batch.push(print, is_wide, Origin { parent: 0, action: 0 });
                 self.partitions[owner(print)].absorb(&batch, &mut answer);
-                if let Some(graph) = &mut self.found.graph {
-                    graph.push_state((owner(print) as u32, answer.places[0]));
+                if let Some(graph) = &mut self.search.graph {
+                    graph.push_state(Position::new(owner(print), answer.places[0]));
                 }
-                self.found.log.push_initial(index);
+                self.search.log.push_initial(index);
                 piece.children.push(Child::initial(print.short(), piece.len()));
                 piece.parents.push_copy(state);
             }
@@ -153,8 +157,8 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// One round. One that is stopped half way leaves no trace but the evidence that it found.
-    fn round(&mut self) -> Result<Option<Cut>, Failed> {
+    /// Runs one round. If it is stopped half way, only the evidence that it found is kept.
+    fn run_round(&mut self) -> Result<Option<Cut>, Failed> {
         let mut expanders = std::mem::take(&mut self.expanders);
         let taken = self.frontier.len().min(self.pieces);
         let used = &mut expanders[..taken];
@@ -175,19 +179,20 @@ impl<'a> Search<'a> {
 
     /// Keeps the evidence of a round that was stopped, and returns why it was.
     fn abandon(&mut self, used: &mut [Expander]) -> Result<Cut, Failed> {
-        used.iter_mut().try_for_each(|expander| self.found.refuse_failure(&mut expander.work.report))?;
+        used.iter_mut().try_for_each(|expander| self.search.propagate_failure(&mut expander.work.report))?;
         for expander in used {
-            self.found.take_evidence(&mut expander.work.report);
+            self.search.take_evidence(&mut expander.work.report);
         }
-        Ok(self.found.cut_within_piece())
+        Ok(self.search.cut_within_piece())
     }
 
-    /// The three steps of a round; false when it was stopped by the watch, the time or the memory.
+    /// Runs the three phases of a round. Returns false if it was stopped by the watch, the time or the memory.
     fn expand_and_absorb(&mut self, used: &mut [Expander], worth_threads: bool) -> bool {
-        let (round, stop) = (self.found.round(), self.found.stop());
-        let spread = worth_threads && self.found.options.threads > 1;
+        let round = self.search.round();
+        let stop = self.search.stop();
+        let spread = worth_threads && self.search.options.threads > 1;
         each(spread, used, &|_, expander| expander.expand(self.stepper, &round));
-        // Whoever stopped has not seen all successors, whatever the memory is by now.
+        // An expander that stopped has not seen all successors, even if memory is available again.
         if used.iter().any(|expander| expander.work.report.stopped) || stop.now() || self.exceeds_memory(used) {
             return false;
         }
@@ -199,10 +204,10 @@ impl<'a> Search<'a> {
         });
         let fresh = |at: usize| self.answers.iter().map(|answers| answers[at].fresh.len() as u64).sum::<u64>();
         let firsts: Vec<_> = (0..used.len())
-            .scan(self.found.distinct, |next, at| Some(std::mem::replace(next, *next + fresh(at))))
+            .scan(self.search.distinct, |next, at| Some(std::mem::replace(next, *next + fresh(at))))
             .collect();
-        let limit = self.found.options.max_states.unwrap_or(u64::MAX);
-        let log = self.is_full().then_some(&self.found.log);
+        let limit = self.search.options.max_states.unwrap_or(u64::MAX);
+        let log = self.is_full().then_some(&self.search.log);
         each(spread, used, &|at, expander| {
             let answers: Vec<_> = self.answers.iter().map(|answers| &answers[at]).collect();
             expander.collect(&answers, limit.saturating_sub(firsts[at]), log);
@@ -219,35 +224,41 @@ impl<'a> Search<'a> {
             if let Some(cut) = &cut {
                 // Its states wait, as those of a later round would.
                 if matches!(cut, Cut::States(_)) {
-                    self.found.take_waiting(&mut expander.work.report)?;
+                    self.search.take_waiting(&mut expander.work.report)?;
                 }
                 continue;
             }
-            expander.work.report.collision = self.found.sample.merge(expander.work.selected.take());
-            self.found.refuse_failure(&mut expander.work.report)?;
-            self.found.take_expanded(&mut expander.work.report);
-            self.found.log.append(&expander.records);
-            expander.found.drain(..).for_each(|piece| self.append(piece));
-            if let Some(graph) = &mut self.found.graph {
-                expander.work.recording.found.iter().for_each(|&place| graph.push_state(place));
+            expander.work.report.collision = self.search.sample.merge(expander.work.selected.take());
+            self.search.propagate_failure(&mut expander.work.report)?;
+            self.search.take_expanded(&mut expander.work.report);
+            self.search.log.append(&expander.records);
+            for piece in expander.found.drain(..) {
+                self.append(piece);
+            }
+            if let Some(graph) = &mut self.search.graph {
+                for &position in &expander.work.recording.found {
+                    graph.push_state(position);
+                }
                 graph.push_steps(&expander.work.recording)?;
             }
-            cut = self.found.cut_after_piece();
+            cut = self.search.cut_after_piece();
         }
         Ok(cut)
     }
 
     /// Appends a piece to the next level.
     fn append(&mut self, mut piece: Piece) {
-        piece.first = self.found.distinct;
-        self.found.distinct += piece.len() as u64;
+        piece.first = self.search.distinct;
+        self.search.distinct += piece.len() as u64;
         self.kept += piece.parents.len();
-        self.found.levels.add(piece.children.iter().map(|child| child.print));
+        self.search.levels.add(piece.children.iter().map(|child| child.print));
         let left = match self.next.back_mut() {
             Some(last) => last.join(piece),
             None => Some(piece),
         };
-        self.next.extend(left);
+        if let Some(piece) = left {
+            self.next.push_back(piece);
+        }
     }
 
     /// Judges the states that wait when a limit keeps them from being expanded.
@@ -255,11 +266,11 @@ impl<'a> Search<'a> {
         let waiting: Vec<_> = self.frontier.drain(..).chain(self.next.drain(..)).collect();
         let expander = &mut self.expanders[0];
         // It may still have the report of a piece that came after the limit.
-        expander.work.report = self.found.empty_report();
+        expander.work.report = self.search.empty_report();
         for piece in waiting {
             expander.load(piece);
-            expander.judge_states(self.stepper, &self.found.round());
-            self.found.take_waiting(&mut expander.work.report)?;
+            expander.judge_states(self.stepper, &self.search.round());
+            self.search.take_waiting(&mut expander.work.report)?;
             if expander.work.report.stopped {
                 break;
             }
@@ -270,15 +281,15 @@ impl<'a> Search<'a> {
     /// Returns whether the visited set would exceed the memory limit after growing for the waiting batches. A round
     /// uses most memory at this point, so this also sets the size of the next round.
     fn exceeds_memory(&mut self, used: &[Expander]) -> bool {
-        let Some(limit) = self.found.options.memory else { return false };
-        let before = std::mem::replace(&mut self.found.resident, memory::resident());
+        let Some(limit) = self.search.options.memory else { return false };
+        let before = std::mem::replace(&mut self.search.resident, memory::resident());
         let growth =
             self.partitions.iter().enumerate().map(|(at, partition)| {
                 partition.growth(used.iter().map(|expander| expander.work.batches[at].len()).sum())
             });
-        let needed = self.found.resident + growth.sum::<u64>();
-        // What is kept from round to round is not seen to grow, so a quarter of the room is enough for twice as much.
-        self.piece_bytes = self.piece_bytes.max(self.found.resident.saturating_sub(before) / used.len().max(1) as u64);
+        let needed = self.search.resident + growth.sum::<u64>();
+        // Buffers that rounds reuse do not show as growth, so the next round may take only a quarter of the room.
+        self.piece_bytes = self.piece_bytes.max(self.search.resident.saturating_sub(before) / used.len().max(1) as u64);
         let most = limit.saturating_sub(needed) / 4 / self.piece_bytes.max(1);
         let wanted = if used.len() == self.pieces { self.pieces * 2 } else { self.pieces };
         self.pieces = wanted.min(self.answers[0].len()).min(usize::try_from(most).unwrap_or(usize::MAX)).max(1);

@@ -1,84 +1,86 @@
 //! Judges the claims once a search has ended.
 
-use crate::claims::{DEADLOCK, Evidence};
-use crate::crash::Question;
-use crate::found::{Failed, Found};
-use crate::graph::{Form, Graph, GraphClaim};
-use crate::liveness::Stopped;
-use crate::path::Path;
-use crate::retry::Observed;
-use crate::scope::Scope;
-use crate::{
-    ActionCoverage, Compared, Cut, Details, Finding, Outcome, PropertyOutcome, fingerprint, liveness, memory, probe,
-};
+use super::failure::Failed;
+use super::sorted_retry::Observed;
+use super::state::SearchState;
+use crate::control::Details;
+use crate::identity::collision_probability;
+use crate::liveness::{Coverage, Form, Graph, GraphClaim, Stopped, counterexample, probe_beyond_boundary};
+use crate::model::{DEADLOCK, Evidence};
+use crate::paths::{Path, Question};
+use crate::results::{ActionCoverage, Compared, Comparison, Cut, Finding, Outcome, PropertyOutcome, Undecided};
+use crate::runtime::memory;
 use proofmark_vocabulary::{Describe, Formula};
 use std::time::{Duration, Instant};
 
-/// Judges every claim once the search has ended. `witnessed` is what [`Claims::witnessed`](crate::claims::Claims)
-/// gives, and `of_behaviours` has the claims that are judged over the graph. Their violations are added to `observed`.
-pub(super) fn outcome(
-    mut found: Found<'_>,
+/// Judges every claim once the search has ended. `witnessed` is what `Claims::witnessed` gives, and `of_behaviours` has
+/// the claims that are judged over the graph. Their violations are added to `observed`.
+pub(crate) fn outcome(
+    mut search: SearchState<'_>,
     mut cut: Option<Cut>,
     witnessed: Vec<Vec<(&'static str, u64)>>,
     of_behaviours: &[GraphClaim],
     observed: &mut Observed,
-) -> Result<Outcome, Failed> {
-    let graph = found.graph.take();
-    let mut properties = safety(&found, witnessed, cut.is_none())?;
+) -> Result<(Outcome, Comparison), Failed> {
+    let graph = search.graph.take();
+    let mut properties = safety(&search, witnessed, cut.is_none())?;
+    let mut comparison = Comparison { compared: search.compared(), ..Comparison::default() };
     if let Some(graph) = graph.filter(|_| cut != Some(Cut::FirstViolation)) {
-        let judged = Liveness { graph: &graph, claims: of_behaviours, found: &found };
-        let stopped = judged.judge(&mut properties, cut.is_none(), observed)?;
+        let judged = Liveness { graph: &graph, claims: of_behaviours, search: &search };
+        let stopped = judged.judge(&mut properties, cut.is_none(), observed, &mut comparison.undecided)?;
         cut = cut.or(stopped);
     }
-    let switched_off = found.any.switched_off();
-    let kinds = found.any.action_kinds().iter().zip(found.coverage());
+    let switched_off = search.any.switched_off();
+    let kinds = search.any.action_kinds().iter().zip(search.coverage());
     let actions = kinds.map(|(&name, (generated, distinct))| ActionCoverage {
         name,
         generated,
         distinct: Some(distinct),
         switched_off: switched_off.contains(&name),
     });
-    Ok(Outcome {
+    let outcome = Outcome {
         cut,
-        generated: found.generated(),
-        distinct: found.distinct,
-        depth: found.depth,
-        left_boundary: found.left_boundary(),
-        state_bytes: found.any.state_bytes() as u64,
-        elapsed: found.elapsed(),
-        collision_probability: match found.compared() {
+        generated: search.tally.generated,
+        distinct: search.distinct,
+        depth: search.depth,
+        left_boundary: search.tally.left_boundary,
+        state_bytes: search.any.state_bytes() as u64,
+        elapsed: search.elapsed(),
+        collision_probability: match comparison.compared {
             Compared::All => 0.0,
-            _ => fingerprint::collision_probability(found.distinct, found.options.fingerprint),
+            _ => collision_probability(search.distinct, search.options.fingerprint),
         },
         properties,
         actions: actions.collect(),
-    })
+    };
+    Ok((outcome, comparison))
 }
 
 /// Returns the outcome of each claim that the search itself decides, and leaves those of behaviours unknown.
 /// `witnessed` has for each claim of the list how often a refinement took each action of its specification.
 fn safety(
-    found: &Found<'_>,
+    search: &SearchState<'_>,
     mut witnessed: Vec<Vec<(&'static str, u64)>>,
     exhaustive: bool,
 ) -> Result<Vec<PropertyOutcome>, Failed> {
-    let (asked, claims) = ((found.any.original(), found.order), found.claims);
+    let model = search.model().original();
+    let claims = search.claims;
     let shown = |claim: usize, evidence: &Evidence| {
         let (number, action, explanation) = match evidence {
             Evidence::State(number, explanation) => (*number, None, explanation),
             Evidence::Step(number, index, explanation) => (*number, Some(*index), explanation),
         };
-        found.describe(Question::Counterexample { claim, action }, number, || {
-            let mut path = Path::to(asked, &found.log, number)?;
+        search.describe(Question::Counterexample { claim, action }, number, || {
+            let mut path = Path::to(model, &search.log, number)?;
             if let Some(index) = action {
-                path.take(asked, index)?;
+                path.take(model, index)?;
             }
-            path.shows(asked, claims.told(claim), None, explanation.clone())
+            path.verified_counterexample(model, claims, claim, None, explanation.clone())
         })
     };
     let of_list = claims.list.iter().enumerate().map(|(at, claim)| {
         let is_can = claims.is_can(at);
-        let finding = match found.findings.get(at) {
+        let finding = match search.findings.get(at) {
             _ if claim.formula.needs_graph() || matches!(claim.formula, Formula::Run(..)) => Finding::Unknown,
             Some(_) if is_can => Finding::Holds,
             Some(evidence) => shown(at, evidence)?,
@@ -90,7 +92,7 @@ fn safety(
         Ok(PropertyOutcome { name: claim.name.to_owned(), kind: claim.formula.kind(), finding, witnessed })
     });
     let deadlock = claims.deadlock.then(|| {
-        let finding = match found.findings.get(claims.list.len()) {
+        let finding = match search.findings.get(claims.list.len()) {
             Some(evidence) => shown(claims.list.len(), evidence)?,
             None if exhaustive => Finding::Holds,
             None => Finding::Unknown,
@@ -104,7 +106,7 @@ fn safety(
 struct Liveness<'a, 'b> {
     graph: &'a Graph,
     claims: &'a [GraphClaim],
-    found: &'a Found<'b>,
+    search: &'a SearchState<'b>,
 }
 
 impl Liveness<'_, '_> {
@@ -115,61 +117,62 @@ impl Liveness<'_, '_> {
         properties: &mut [PropertyOutcome],
         exhaustive: bool,
         observed: &mut Observed,
+        undecided: &mut Vec<Undecided>,
     ) -> Result<Option<Cut>, Failed> {
-        if let Some(limit) = self.found.options.memory.filter(|&limit| self.needs_more_than(limit)) {
+        if let Some(limit) = self.search.options.memory.filter(|&limit| self.needs_more_than(limit)) {
             return Ok(Some(Cut::Memory(limit)));
         }
-        let spent = if exhaustive { self.found.elapsed() } else { Duration::ZERO };
-        let deadline = self.found.options.timeout.map(|timeout| (timeout, timeout.saturating_sub(spent)));
+        let spent = if exhaustive { self.search.elapsed() } else { Duration::ZERO };
+        let deadline = self.search.options.timeout.map(|timeout| (timeout, timeout.saturating_sub(spent)));
         let started = Instant::now();
         let is_late = || deadline.is_some_and(|(_, left)| started.elapsed() >= left);
-        let must_stop = || self.found.watch.interrupted() || is_late();
+        let must_stop = || self.search.watch.interrupted() || is_late();
         let cut = || deadline.filter(|_| is_late()).map_or(Cut::Interrupted, |(timeout, _)| Cut::Timeout(timeout));
         if must_stop() {
             return Ok(Some(cut()));
         }
-        let asked = std::cell::Cell::new(0_u32);
+        let calls = std::cell::Cell::new(0_u32);
         let stop = || {
-            // The clock is asked now and then only.
-            asked.set(asked.get().wrapping_add(1));
-            asked.get().is_multiple_of(1024) && must_stop()
+            // Reading the clock on every call would be slow.
+            calls.set(calls.get().wrapping_add(1));
+            calls.get().is_multiple_of(1024) && must_stop()
         };
-        let asked = (self.found.any.original(), self.found.order);
+        let model = self.search.model().original();
         for claim in self.claims {
-            self.found.watch.progress(&self.found.liveness_progress());
-            let initial = self.found.log.initial_states();
-            let Ok(found) = liveness::counterexample(self.graph, &claim.form, initial, &stop) else {
+            self.search.watch.progress(&self.search.progress_in("liveness"));
+            let initial = self.search.log.initial_states();
+            let Ok(violation) = counterexample(self.graph, &claim.form, initial, &stop) else {
                 return Ok(Some(cut()));
             };
             let outcome = &mut properties[claim.claim];
-            outcome.finding = match found {
+            outcome.finding = match violation {
                 Some(behaviour) => {
                     observed.violated.push(claim.claim);
                     let question = Question::Counterexample { claim: claim.claim, action: None };
-                    let shown = self.found.describe(question, behaviour.start.into(), || {
-                        let (path, back_to) = Path::along(asked, &self.found.log, &behaviour)?;
+                    let shown = self.search.describe(question, behaviour.start.into(), || {
+                        let (path, back_to) = behaviour.replay(model, &self.search.log)?;
                         let explanation = matches!(claim.form, Form::AlwaysCan { .. })
                             .then(|| "no allowed behaviour from the last state reaches the goal".to_owned());
-                        path.shows(asked, self.found.claims.told(claim.claim), back_to, explanation)
+                        path.verified_counterexample(model, self.search.claims, claim.claim, back_to, explanation)
                     });
                     shown.map_err(|failed| match failed {
-                        Failed::Unsteady(why) if self.found.compared() == Compared::Sample => Failed::Misled(why),
+                        Failed::Unsteady(why) if self.search.compared() == Compared::Sample => Failed::Misled(why),
                         failed => failed,
                     })?
                 }
                 None if !exhaustive => Finding::Unknown,
                 None => {
-                    let Ok(finding) = self.unviolated(claim, outcome, observed, &stop) else {
+                    let Ok(finding) = self.unviolated(claim, outcome, undecided, &stop) else {
                         return Ok(Some(cut()));
                     };
                     finding?
                 }
             };
-            self.found.watch.details(&|| self.details(properties));
+            self.search.watch.details(&|| self.details(properties));
             let is_violated = matches!(properties[claim.claim].finding, Finding::Violated(_));
             if is_violated
-                && self.found.options.fail_fast
-                && self.found.claims.is_intolerable(claim.claim, self.found.options)
+                && self.search.options.fail_fast
+                && self.search.claims.is_intolerable(claim.claim, self.search.options)
             {
                 return Ok(Some(Cut::FirstViolation));
             }
@@ -182,32 +185,46 @@ impl Liveness<'_, '_> {
         &self,
         claim: &GraphClaim,
         outcome: &mut PropertyOutcome,
-        observed: &mut Observed,
+        undecided: &mut Vec<Undecided>,
         stop: &dyn Fn() -> bool,
     ) -> Result<Result<Finding, Failed>, Stopped> {
-        let scope = Scope::of(self.graph, &claim.form, self.found.log.initial_states(), stop)?;
-        outcome.witnessed = scope.counts();
-        if !scope.is_tested {
+        let coverage = Coverage::of(self.graph, &claim.form, self.search.log.initial_states(), stop)?;
+        outcome.witnessed = coverage.counts();
+        if !coverage.is_tested {
             return Ok(Ok(Finding::Unmet));
         }
-        if outcome.witnessed.is_empty() || self.found.any.trusts_boundary(&outcome.name) {
+        if outcome.witnessed.is_empty() || self.search.any.trusts_boundary(&outcome.name) {
             return Ok(Ok(Finding::Holds));
         }
-        Ok(probe::undecided(self.graph, claim, self.found, stop)?.map(|undecided| {
-            let finding = if undecided.is_some() { Finding::Unknown } else { Finding::Holds };
-            observed.undecided.extend(undecided);
-            finding
-        }))
+        let property = &self.search.claims.list[claim.claim];
+        let log = &self.search.log;
+        let probed = probe_beyond_boundary(
+            self.graph,
+            &claim.form,
+            &coverage.pending,
+            property,
+            self.search.model(),
+            log,
+            stop,
+        )?;
+        Ok(match probed {
+            Ok(None) => Ok(Finding::Holds),
+            Ok(Some(out_of_reach)) => {
+                undecided.push(out_of_reach);
+                Ok(Finding::Unknown)
+            }
+            Err(unsteady) => Err(unsteady.into()),
+        })
     }
 
     /// Properties decided so far, and the coverage of actions.
     fn details(&self, properties: &[PropertyOutcome]) -> Details {
         let decided = properties.iter().enumerate().filter_map(|(at, property)| match property.finding {
-            Finding::Holds => Some((self.found.claims.told(at).0, true)),
-            Finding::Violated(_) => Some((self.found.claims.told(at).0, false)),
+            Finding::Holds => Some((self.search.claims.name(at), true)),
+            Finding::Violated(_) => Some((self.search.claims.name(at), false)),
             Finding::Unmet | Finding::Unknown => None,
         });
-        Details { actions: self.found.coverage().collect(), decided: decided.collect() }
+        Details { actions: self.search.coverage().collect(), decided: decided.collect() }
     }
 
     /// Whether judging would take the process beyond the limit.

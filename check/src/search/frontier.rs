@@ -1,7 +1,7 @@
 //! The frontier: states that were found and are to be expanded.
 
-use crate::any_model::AnyState;
-use crate::compare::sample::estimate_bytes;
+use crate::identity::estimate_bytes;
+use crate::model::AnyState;
 use std::any::Any;
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -11,26 +11,33 @@ use std::hash::Hash;
 /// A found state is kept as the action by which its parent reached it, and computed again when it is expanded: in a
 /// large space fewer parents have a new child than there are new children, and states are what fills the memory. Its
 /// fingerprint is kept too, since a model may list its actions in another order when it is asked again.
-pub(super) struct Piece {
+pub(crate) struct Piece {
     /// The number of the first state.
-    pub(super) first: u64,
+    pub(crate) first: u64,
     /// The parents that were kept.
-    pub(super) parents: Box<dyn States>,
-    /// The place among all parents and the number of each other one. It is computed again from the trace log.
-    pub(super) dropped: Vec<(u32, u64)>,
-    pub(super) children: Vec<Child>,
+    pub(crate) parents: Box<dyn States>,
+    /// The other parents, which are computed again from the trace log.
+    pub(crate) dropped: Vec<Dropped>,
+    pub(crate) children: Vec<Child>,
+}
+
+/// A parent that a piece has not kept: its index among all parents of the piece, and its number in the search.
+#[derive(Clone, Copy)]
+pub(crate) struct Dropped {
+    pub(crate) place: u32,
+    pub(crate) number: u64,
 }
 
 /// A found state: its short fingerprint, its parent's index in the piece and the index of the action that leads there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Child {
-    pub(super) print: u32,
-    pub(super) parent: u32,
-    pub(super) action: u32,
+pub(crate) struct Child {
+    pub(crate) print: u32,
+    pub(crate) parent: u32,
+    pub(crate) action: u32,
 }
 
 /// A vector of states, with their type erased.
-pub(super) trait States: Any + Send + Sync {
+pub(crate) trait States: Any + Send + Sync {
     fn len(&self) -> usize;
 
     /// Returns a copy of the state at that index.
@@ -54,26 +61,26 @@ pub(super) trait States: Any + Send + Sync {
 
 impl Piece {
     /// Returns a piece that has all its parents.
-    pub(super) fn new(first: u64, parents: Box<dyn States>, children: Vec<Child>) -> Self {
+    pub(crate) fn new(first: u64, parents: Box<dyn States>, children: Vec<Child>) -> Self {
         Self { first, parents, dropped: Vec::new(), children }
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.children.len()
     }
 
     /// Returns the number and the fingerprint of the last state.
-    pub(super) fn last(&self) -> Option<(u64, u32)> {
+    pub(crate) fn last(&self) -> Option<(u64, u32)> {
         Some((self.first + self.children.len() as u64 - 1, self.children.last()?.print))
     }
 
     /// Appends the piece that follows. Returns it if the two have too many states for one.
-    pub(super) fn join(&mut self, mut next: Self) -> Option<Self> {
+    pub(crate) fn join(&mut self, mut next: Self) -> Option<Self> {
         if self.len() + next.len() > FULL {
             return Some(next);
         }
         let shift = (self.parents.len() + self.dropped.len()) as u32;
-        self.dropped.extend(next.dropped.iter().map(|&(place, number)| (place + shift, number)));
+        self.dropped.extend(next.dropped.iter().map(|&dropped| Dropped { place: dropped.place + shift, ..dropped }));
         self.parents.append(next.parents.as_mut());
         let shifted = |child: Child| Child { parent: child.parent + shift, ..child };
         self.children.extend(next.children.into_iter().map(shifted));
@@ -83,21 +90,21 @@ impl Piece {
 
 impl Child {
     /// Returns an initial state, which is its own parent.
-    pub(super) fn initial(print: u32, parent: usize) -> Self {
+    pub(crate) fn initial(print: u32, parent: usize) -> Self {
         Self { print, parent: parent as u32, action: ITSELF }
     }
 
-    pub(super) fn is_initial(self) -> bool {
+    pub(crate) fn is_initial(self) -> bool {
         self.action == ITSELF
     }
 }
 
 impl dyn States {
-    pub(super) fn typed<S: 'static>(&self) -> &[S] {
+    pub(crate) fn typed<S: 'static>(&self) -> &[S] {
         (self as &dyn Any).downcast_ref::<Vec<S>>().expect("a search has the states of one model")
     }
 
-    pub(super) fn typed_mut<S: 'static>(&mut self) -> &mut Vec<S> {
+    pub(crate) fn typed_mut<S: 'static>(&mut self) -> &mut Vec<S> {
         (self as &mut dyn Any).downcast_mut().expect("a search has the states of one model")
     }
 }
@@ -149,4 +156,4 @@ impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> States for Vec
 const ITSELF: u32 = u32::MAX;
 
 /// Number of states in a full piece: enough to be worth a task, few enough that their successors stay in cache.
-pub(super) const FULL: usize = 256;
+pub(crate) const FULL: usize = 256;

@@ -10,18 +10,17 @@
 //!
 //! Stateright tells states apart by their hash alone. So each state is hashed as its number in a table of all states.
 
-use super::any_model::{AnyAction, AnyModel, AnyState};
-use super::claims::{Claims, DEADLOCK, StepClaim};
-use super::compare::table::Table;
-use super::fingerprint::{Print, collision_probability, fingerprint};
-use super::found::Failed;
-use super::order::{Order, Unsteady};
-use super::outcome::{ActionCoverage, Counterexample, Finding, Outcome, PropertyOutcome};
-use super::panics::isolate;
-use super::path::Path;
-use super::retry::{Observed, Steady, in_any_order};
-use super::{Cut, Fingerprint, Options, Progress, Watch};
-use crate::memory;
+use super::failure::Failed;
+use super::sorted_retry::{Observed, Steady, in_any_order};
+use crate::control::{Fingerprint, Options, Progress, Watch};
+use crate::identity::{Print, Table, collision_probability, fingerprint};
+use crate::model::{
+    AnyAction, AnyModel, AnyState, Claims, DEADLOCK, Order, OrderedModel, StepClaim, Unsteady, successors,
+};
+use crate::paths::Path;
+use crate::results::{ActionCoverage, Counterexample, Cut, Finding, Outcome, PropertyOutcome};
+use crate::runtime::memory;
+use crate::runtime::panics::isolate;
 use proofmark_vocabulary::{Describe, Formula, Model, Property};
 use stateright::Checker;
 use std::collections::{HashMap, HashSet};
@@ -34,15 +33,16 @@ use std::time::{Duration, Instant};
 ///
 /// Stateright rebuilds a trace from the indices of its actions. If that fails, the model may list them in another order
 /// each time, so it is searched again with sorted actions.
-pub(super) fn check(
-    (model, table): (&AnyModel, Option<&Arc<Table>>),
+pub(crate) fn check(
+    model: &AnyModel,
+    table: Option<&Arc<Table>>,
     claims: &Arc<Claims<AnyModel>>,
     options: &Options,
     watch: &dyn Watch,
 ) -> Result<Steady, String> {
-    refuse_what_it_lacks(claims, options)?;
+    refuse_unsupported(claims, options)?;
     in_any_order(&|order, observed| {
-        search(Oracle::new((model, order), table.cloned(), Arc::clone(claims)), options, watch, observed)
+        search(Oracle::new(model, order, table.cloned(), Arc::clone(claims)), options, watch, observed)
     })
 }
 
@@ -55,10 +55,11 @@ fn search(oracle: Oracle, options: &Options, watch: &dyn Watch, observed: &mut O
     let depth = options.max_depth.map_or(0, |depth| usize::try_from(depth.max(1)).unwrap_or(usize::MAX));
     let mut checker = oracle.checker().threads(options.threads.max(1)).target_max_depth(depth).spawn_bfs();
     let mut handles = checker.handles();
-    let (mut cut, mut nap) = (None, Duration::from_micros(100));
+    let mut cut = None;
+    let mut pause = Duration::from_micros(100);
     while !handles.is_empty() {
-        std::thread::sleep(nap);
-        nap = (nap * 2).min(Duration::from_millis(20));
+        std::thread::sleep(pause);
+        pause = (pause * 2).min(Duration::from_millis(20));
         let progress = Progress {
             phase: "states",
             generated: checker.state_count() as u64,
@@ -71,7 +72,7 @@ fn search(oracle: Oracle, options: &Options, watch: &dyn Watch, observed: &mut O
         watch.progress(&progress);
         cut = cut.or_else(|| limit_reached(&progress, checker.model(), options, watch));
         if cut.is_some() {
-            // From now on the model has no actions, so that the search soon runs dry.
+            // From now on the model has no actions, so that the search soon ends.
             findings.stopped.store(true, Relaxed);
         }
         for handle in handles.extract_if(.., |handle| handle.is_finished()) {
@@ -81,14 +82,14 @@ fn search(oracle: Oracle, options: &Options, watch: &dyn Watch, observed: &mut O
             }
         }
     }
-    // Its greatest depth is a race between its threads; that it left states alone is certain.
+    // Its threads race for the greatest depth, so only the number of expanded states shows that the limit was reached.
     let all_expanded = findings.expanded.load(Relaxed) == checker.unique_state_count() as u64;
     let cut = cut.or(options.max_depth.filter(|_| !all_expanded).map(Cut::Depth));
     observed.violated = findings.violated().collect();
     Ok(outcome(&checker, cut, started.elapsed())?)
 }
 
-fn refuse_what_it_lacks(claims: &Claims<AnyModel>, options: &Options) -> Result<(), String> {
+fn refuse_unsupported(claims: &Claims<AnyModel>, options: &Options) -> Result<(), String> {
     if options.symmetry {
         return Err("`--engine stateright` does not support --symmetry: leave out one of them".into());
     }
@@ -148,30 +149,41 @@ impl Hash for Numbered {
 /// Observations of all threads during the search.
 struct Seen {
     stopped: AtomicBool,
-    /// For each claim and for deadlock: the initial state by which it fails, and whether it fails.
-    violations: Vec<(OnceLock<Counterexample>, AtomicBool)>,
+    /// One for each claim and for deadlock.
+    violations: Vec<Violation>,
     generated: Vec<AtomicU64>,
     left_boundary: AtomicU64,
     expanded: AtomicU64,
 }
 
+#[derive(Default)]
+struct Violation {
+    is_found: AtomicBool,
+    /// The counterexample, if an initial state violates a refinement.
+    initial: OnceLock<Counterexample>,
+}
+
 impl Seen {
     /// Returns the indices of the violated claims.
     fn violated(&self) -> impl Iterator<Item = usize> {
-        self.violations.iter().enumerate().filter(|(_, (_, violated))| violated.load(Relaxed)).map(|(at, _)| at)
+        self.violations.iter().enumerate().filter(|(_, violation)| violation.is_found.load(Relaxed)).map(|(at, _)| at)
     }
 }
 
 impl Oracle {
-    fn new((model, order): (&AnyModel, Order), table: Option<Arc<Table>>, claims: Arc<Claims<AnyModel>>) -> Self {
+    fn new(model: &AnyModel, order: Order, table: Option<Arc<Table>>, claims: Arc<Claims<AnyModel>>) -> Self {
         let findings = Seen {
             stopped: AtomicBool::new(false),
-            violations: (0..claims.len()).map(|_| (OnceLock::new(), AtomicBool::new(false))).collect(),
+            violations: (0..claims.len()).map(|_| Violation::default()).collect(),
             generated: model.action_kinds().iter().map(|_| AtomicU64::new(0)).collect(),
             left_boundary: AtomicU64::new(0),
             expanded: AtomicU64::new(0),
         };
         Self { model: model.clone(), order, table, claims, findings: Arc::new(findings) }
+    }
+
+    fn ordered(&self) -> OrderedModel<'_> {
+        OrderedModel { any: &self.model, order: self.order }
     }
 
     fn numbered(&self, state: AnyState) -> Numbered {
@@ -182,15 +194,13 @@ impl Oracle {
         Numbered { number, state }
     }
 
-    /// The first step from `state` that violates the claim of steps, with why.
-    fn straying(
+    /// Returns the first step from `state` that violates the claim of steps, with the explanation.
+    fn violating_step(
         &self,
         claim: &StepClaim<'_, AnyModel>,
         state: &AnyState,
     ) -> Option<(AnyAction, AnyState, Option<String>)> {
-        let mut actions = Vec::new();
-        self.order.list(&self.model, state, &mut actions);
-        actions.into_iter().find_map(|action| {
+        self.ordered().actions(state).into_iter().find_map(|action| {
             let next = self.model.next_state(state, action.clone())?;
             let within = self.model.within_boundary(&next);
             let why = claim.judge(&self.model, state, &action, &next).err().filter(|_| within)?;
@@ -199,10 +209,7 @@ impl Oracle {
     }
 
     fn is_deadlock(&self, state: &AnyState) -> bool {
-        let mut actions = Vec::new();
-        self.model.actions(state, &mut actions);
-        let mut reached = actions.into_iter().filter_map(|action| self.model.next_state(state, action));
-        reached.next().is_none() && !self.model.may_end(state)
+        successors(&self.model, state).next().is_none() && !self.model.may_end(state)
     }
 }
 
@@ -219,14 +226,14 @@ impl Model for Oracle {
         states.retain(|state| state.number.is_some_and(|number| seen.insert(number)));
         for Numbered { state, .. } in &states {
             for (claim, divergence) in self.claims.initial_divergences(state) {
-                let (first, violated) = &self.findings.violations[claim];
+                let violation = &self.findings.violations[claim];
                 let path = Path::of(vec![(None, state.clone())]);
-                let told = self.claims.told(claim);
-                first.get_or_init(|| {
-                    let shown = path.shows((&self.model, self.order), told, None, Some(divergence));
+                violation.initial.get_or_init(|| {
+                    let shown =
+                        path.verified_counterexample(self.ordered(), &self.claims, claim, None, Some(divergence));
                     shown.unwrap_or_else(|unsteady| unsteady.give_up())
                 });
-                violated.store(true, Relaxed);
+                violation.is_found.store(true, Relaxed);
             }
         }
         states
@@ -274,7 +281,7 @@ impl Model for Oracle {
 /// once, at the first state: Stateright would keep the last.
 fn holds<const CLAIM: usize>(oracle: &Oracle, Numbered { state, .. }: &Numbered) -> bool {
     let Seen { violations, stopped, .. } = oracle.findings.as_ref();
-    let (_, violated) = &violations[CLAIM];
+    let violated = &violations[CLAIM].is_found;
     let formula = oracle.claims.list.get(CLAIM).map(|claim| &claim.formula);
     if let Some(Formula::Can(holds)) = formula {
         return holds(&oracle.model, state);
@@ -284,10 +291,10 @@ fn holds<const CLAIM: usize>(oracle: &Oracle, Numbered { state, .. }: &Numbered)
     }
     let holds = match formula {
         Some(Formula::Always(holds)) => holds(&oracle.model, state),
-        // A stopped search only has to run dry.
+        // A stopped search only has to empty its queue.
         _ if stopped.load(Relaxed) => true,
         None => !oracle.is_deadlock(state),
-        Some(_) => oracle.claims.of_step(CLAIM).is_none_or(|claim| oracle.straying(&claim, state).is_none()),
+        Some(_) => oracle.claims.of_step(CLAIM).is_none_or(|claim| oracle.violating_step(&claim, state).is_none()),
     };
     holds || violated.swap(true, Relaxed)
 }
@@ -300,7 +307,9 @@ macro_rules! conditions {
         }
     };
 }
-conditions!(0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39);
+conditions!(
+    0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39
+);
 const CONDITIONS: usize = 40;
 
 /// Name of the property that keeps Stateright searching. Properties are identified by name, and no claim can have this
@@ -319,11 +328,15 @@ fn outcome(checker: &impl Checker<Oracle>, cut: Option<Cut>, elapsed: Duration) 
         Order::Listed => isolate(|| checker.discoveries()).map_err(|_| Unsteady::new("an action is missing"))?,
         Order::Sorted => checker.discoveries(),
     };
-    let named = (0..oracle.claims.len()).map(|at| (at, oracle.claims.told(at)));
-    let properties = named.map(|(at, (name, kind))| {
+    let properties = (0..oracle.claims.len()).map(|at| {
         let finding = finding(oracle, at, &mut discoveries, cut.is_none())?;
-        // The oracle asks for a step only whether it strays, and counts no witnesses.
-        Ok(PropertyOutcome { name: name.to_owned(), kind, finding, witnessed: Vec::new() })
+        // The oracle asks for a step only whether it violates a claim, and counts no witnesses.
+        Ok(PropertyOutcome {
+            name: oracle.claims.name(at).to_owned(),
+            kind: oracle.claims.kind(at),
+            finding,
+            witnessed: Vec::new(),
+        })
     });
     let properties = properties.collect::<Result<_, _>>()?;
     let switched_off = oracle.model.switched_off();
@@ -363,13 +376,13 @@ fn finding(
     discoveries: &mut HashMap<&'static str, stateright::Path<Numbered, AnyAction>>,
     exhaustive: bool,
 ) -> Result<Finding, Unsteady> {
-    let (initial, _) = &oracle.findings.violations[at];
+    let initial = &oracle.findings.violations[at].initial;
     let formula = oracle.claims.list.get(at).map(|claim| &claim.formula);
     if formula.is_some_and(Formula::needs_graph) {
         return Ok(Finding::Unknown);
     }
     let is_can = oracle.claims.is_can(at);
-    Ok(match (initial.get(), discoveries.remove(oracle.claims.told(at).0)) {
+    Ok(match (initial.get(), discoveries.remove(oracle.claims.name(at))) {
         (Some(found), _) => Finding::Violated(Box::new(found.clone())),
         (None, Some(_)) if is_can => Finding::Holds,
         (None, Some(path)) => Finding::Violated(Box::new(shown(oracle, at, path)?)),
@@ -385,10 +398,11 @@ fn shown(oracle: &Oracle, at: usize, found: stateright::Path<Numbered, AnyAction
     let steps = found.into_vec().into_iter().map(|(state, next)| (std::mem::replace(&mut led, next), state.state));
     let mut path = Path::of(steps.collect());
     let mut explanation = None;
-    if let Some((action, next, why)) = oracle.claims.of_step(at).and_then(|claim| oracle.straying(&claim, path.last()))
+    if let Some((action, next, why)) =
+        oracle.claims.of_step(at).and_then(|claim| oracle.violating_step(&claim, path.last()))
     {
         path.push(action, next);
         explanation = why;
     }
-    path.shows((&oracle.model, oracle.order), oracle.claims.told(at), None, explanation)
+    path.verified_counterexample(oracle.ordered(), &oracle.claims, at, None, explanation)
 }

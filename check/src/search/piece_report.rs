@@ -1,44 +1,43 @@
 //! Results of expanding one piece of the frontier, apart from the new states.
 
-use crate::claims::Findings;
-use crate::compare::Collision;
-use crate::crash::Panicked;
-use crate::order::Unsteady;
+use crate::model::{Findings, Unsteady};
+use crate::paths::Panicked;
+use crate::results::Collision;
 use serde::{Deserialize, Serialize};
 
 /// Findings and counts of one piece.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Report {
+pub(crate) struct PieceReport {
     /// Evidence in the states of the piece.
-    pub(super) of_states: Findings,
+    pub(crate) of_states: Findings,
     /// Evidence in their steps.
-    pub(super) of_steps: Findings,
-    pub(super) tally: Tally,
+    pub(crate) of_steps: Findings,
+    pub(crate) tally: Tally,
     /// Number of states in the piece.
-    pub(super) taken: u64,
+    pub(crate) taken: u64,
     /// Whether the piece was left before its end.
-    pub(super) stopped: bool,
+    pub(crate) stopped: bool,
     /// The reason, if the model gave another answer than before.
-    pub(super) unsteady: Option<Unsteady>,
+    pub(crate) unsteady: Option<Unsteady>,
     /// Two unequal states of one fingerprint, one of which is a successor in this piece.
-    pub(super) collision: Option<Collision>,
+    pub(crate) collision: Option<Collision>,
     /// The panic of the model that ended the piece.
-    pub(super) panicked: Option<Panicked>,
+    pub(crate) panicked: Option<Panicked>,
 }
 
 /// Counts of steps.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Tally {
-    pub(super) generated: u64,
-    pub(super) left_boundary: u64,
+pub(crate) struct Tally {
+    pub(crate) generated: u64,
+    pub(crate) left_boundary: u64,
     /// For each kind of action, its steps.
-    pub(super) taken: Vec<u64>,
+    pub(crate) taken: Vec<u64>,
     /// For each kind of action, its steps that led to a new state: counted when that state's turn comes.
-    pub(super) led: Vec<u64>,
+    pub(crate) led: Vec<u64>,
 }
 
-impl Report {
-    pub(super) fn new(claims: usize, kinds: usize) -> Self {
+impl PieceReport {
+    pub(crate) fn new(claims: usize, kinds: usize) -> Self {
         Self {
             of_states: Findings::new(claims),
             of_steps: Findings::new(claims),
@@ -52,18 +51,18 @@ impl Report {
     }
 
     /// Returns the numbers of the states that the evidence and the panic are about.
-    pub(super) fn named_states(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn named_states(&self) -> impl Iterator<Item = u64> {
         let evidence = self.of_states.iter().chain(self.of_steps.iter()).map(|(_, evidence)| evidence.state());
         evidence.chain(self.panicked.as_ref().map(|panicked| panicked.number))
     }
 }
 
 impl Tally {
-    pub(super) fn new(kinds: usize) -> Self {
+    pub(crate) fn new(kinds: usize) -> Self {
         Self { generated: 0, left_boundary: 0, taken: vec![0; kinds], led: vec![0; kinds] }
     }
 
-    pub(super) fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         self.generated += other.generated;
         self.left_boundary += other.left_boundary;
         self.taken.iter_mut().zip(&other.taken).for_each(|(mine, theirs)| *mine += theirs);
@@ -71,11 +70,11 @@ impl Tally {
     }
 
     /// Adds what is known of states whose steps do not count.
-    pub(super) fn add_led(&mut self, other: &Self) {
+    pub(crate) fn add_led(&mut self, other: &Self) {
         self.led.iter_mut().zip(&other.led).for_each(|(mine, theirs)| *mine += theirs);
     }
 
-    pub(super) fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.generated = 0;
         self.left_boundary = 0;
         self.taken.fill(0);

@@ -1,36 +1,33 @@
 //! Searches again with sorted actions if their order changes between calls.
 
-use crate::found::Failed;
-use crate::order::{Order, Unsteady};
-use crate::{Collision, Finding, Outcome, Undecided};
+use super::failure::Failed;
+use crate::model::{Order, Unsteady};
+use crate::results::{Collision, Finding, Outcome};
 use serde::{Deserialize, Serialize};
 
 /// One search. It records what it observes, even if it fails.
-pub(super) type SearchOnce<'a> = dyn Fn(Order, &mut Observed) -> Result<Outcome, Failed> + 'a;
+pub(crate) type SearchOnce<'a> = dyn Fn(Order, &mut Observed) -> Result<Outcome, Failed> + 'a;
 
 /// Results of a search that do not depend on the order of actions.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(super) struct Observed {
-    pub(super) levels: Levels,
+pub(crate) struct Observed {
+    pub(crate) levels: Levels,
     /// The indices of the claims that were violated.
-    pub(super) violated: Vec<usize>,
-    /// The liveness properties that the boundary leaves undecided. Only a search in one process judges any.
-    #[serde(skip)]
-    pub(super) undecided: Vec<Undecided>,
+    pub(crate) violated: Vec<usize>,
 }
 
 /// A checksum of each level. Its high half sums the states' short fingerprints, and its low half counts them.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(super) struct Levels {
+pub(crate) struct Levels {
     complete: Vec<u64>,
     current: u64,
 }
 
 /// The end of a search in a steady order.
-pub(super) type Steady = Result<Outcome, Merged>;
+pub(crate) type Steady = Result<Outcome, Merged>;
 
 /// Evidence that a search has taken unequal states for one.
-pub(super) enum Merged {
+pub(crate) enum Merged {
     /// Two such states.
     Certainly(Collision),
     /// A behaviour in its graph that is not one of the model.
@@ -41,12 +38,13 @@ pub(super) enum Merged {
 ///
 /// # Panics
 /// If the model panics, or if the order does not explain why it gave two answers.
-pub(super) fn in_any_order(search: &SearchOnce<'_>) -> Result<Steady, String> {
-    let (mut first, mut second) = (Observed::default(), Observed::default());
+pub(crate) fn in_any_order(search: &SearchOnce<'_>) -> Result<Steady, String> {
+    let mut first = Observed::default();
+    let mut second = Observed::default();
     let mut found = search(Order::Listed, &mut first);
     let may_be_order = match &found {
         Err(Failed::Unsteady(unsteady)) => unsteady.may_be_order,
-        Err(Failed::Crashed(crash)) => crash.is_unsteady,
+        Err(Failed::Panic(panic)) => panic.is_unsteady,
         _ => false,
     };
     if may_be_order {
@@ -57,7 +55,7 @@ pub(super) fn in_any_order(search: &SearchOnce<'_>) -> Result<Steady, String> {
                 unsteady.give_up()
             }
             // The second search only makes the trace reproducible. If it does not panic, report the first panic.
-            (Err(Failed::Crashed(crash)), Ok(_) | Err(Failed::Refused(_) | Failed::Unsteady(_))) => crash.pass_on(),
+            (Err(Failed::Panic(panic)), Ok(_) | Err(Failed::Refused(_) | Failed::Unsteady(_))) => panic.pass_on(),
             (_, sorted) => sorted,
         };
     }
@@ -66,7 +64,7 @@ pub(super) fn in_any_order(search: &SearchOnce<'_>) -> Result<Steady, String> {
         Failed::Misled(unsteady) => Ok(Err(Merged::Perhaps(unsteady))),
         Failed::Refused(why) => Err(why),
         Failed::Unsteady(unsteady) => unsteady.give_up(),
-        Failed::Crashed(crash) => crash.pass_on(),
+        Failed::Panic(panic) => panic.pass_on(),
     })
 }
 
@@ -83,12 +81,12 @@ impl Observed {
 
 impl Levels {
     /// Adds states to the current level, by their short fingerprints.
-    pub(super) fn add(&mut self, prints: impl Iterator<Item = u32>) {
+    pub(crate) fn add(&mut self, prints: impl Iterator<Item = u32>) {
         self.current = prints.fold(self.current, |sum, print| sum.wrapping_add(u64::from(print) << 32 | 1));
     }
 
     /// Marks the current level as complete, and begins the next.
-    pub(super) fn advance(&mut self) {
+    pub(crate) fn advance(&mut self) {
         self.complete.push(std::mem::take(&mut self.current));
     }
 }

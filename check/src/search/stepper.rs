@@ -2,19 +2,16 @@
 //!
 //! This is compiled for each model, so everything that does not need the model's type is elsewhere.
 
-use crate::claims::{Claims, Evidence, StepClaim};
-use crate::compare::sample::Selected;
-use crate::crash::Question;
-use crate::expander::{Round, Work};
-use crate::fingerprint::Print;
-use crate::frontier::{Child, Piece, States};
-use crate::graph::Classes;
-use crate::order::Unsteady;
-use crate::visited::Origin;
+use super::frontier::{Child, Piece, States};
+use super::round::{Round, Work, print, print_and_offer};
+use super::visited::Origin;
+use crate::liveness::Classes;
+use crate::model::{Claims, Evidence, StateClaim, StepClaim, Unsteady};
+use crate::paths::Question;
 use proofmark_vocabulary::Describe;
 
 /// A model with its claims, and its type erased.
-pub(super) trait AnyStepper: Sync {
+pub(crate) trait AnyStepper: Sync {
     /// Returns an empty vector for the model's states.
     fn empty_states(&self) -> Box<dyn States>;
 
@@ -29,11 +26,11 @@ pub(super) trait AnyStepper: Sync {
 }
 
 /// A model with its claims.
-pub(super) struct Stepper<'a, D: Describe> {
-    pub(super) model: &'a D,
-    pub(super) claims: &'a Claims<D>,
+pub(crate) struct Stepper<'a, D: Describe> {
+    pub(crate) model: &'a D,
+    pub(crate) claims: &'a Claims<D>,
     /// The predicates and classes of actions that the graph of steps records, if it is kept.
-    pub(super) classes: Option<&'a Classes<'a, D>>,
+    pub(crate) classes: Option<&'a Classes<'a, D>>,
 }
 
 /// The claims of steps that have no finding yet.
@@ -64,7 +61,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
         let of_states = self.claims.of_states(round.findings);
         for (state, number) in states.iter().zip(piece.first..) {
             work.number = number;
-            for &(claim, predicate, deciding) in &of_states {
+            for &StateClaim { claim, predicate, deciding } in &of_states {
                 work.question = Question::Claim(claim);
                 if predicate(self.model, state) == deciding {
                     work.report.of_states.offer(claim, || Evidence::State(number, None));
@@ -89,9 +86,10 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
             if work.report.stopped || at % MANY_STATES == MANY_STATES - 1 && work.must_stop(&round.stop) {
                 break;
             }
-            (work.number, work.question) = (first + at as u64, Question::Actions);
+            work.number = first + at as u64;
+            work.question = Question::Actions;
             round.order.list(self.model, state, &mut actions);
-            self.expand_state((at as u32, state), &mut actions, &open, round, work);
+            self.expand_state(at as u32, state, &mut actions, &open, round, work);
         }
     }
 
@@ -104,9 +102,9 @@ impl<D: Describe> Stepper<'_, D> {
     /// Computes the parents that a piece has dropped, and puts them in their places.
     fn restore(&self, piece: &mut Piece, round: &Round<'_>) -> Result<(), Unsteady> {
         let Some(origins) = round.origins.filter(|_| !piece.dropped.is_empty()) else { return Ok(()) };
-        let (places, numbers): (Vec<_>, Vec<_>) = piece.dropped.iter().copied().unzip();
-        for (state, place) in origins.states(self.model, &numbers)?.into_iter().zip(places) {
-            piece.parents.typed_mut().insert(place as usize, state);
+        let numbers: Vec<_> = piece.dropped.iter().map(|dropped| dropped.number).collect();
+        for (state, dropped) in origins.states(self.model, &numbers)?.into_iter().zip(&piece.dropped) {
+            piece.parents.typed_mut().insert(dropped.place as usize, state);
         }
         Ok(())
     }
@@ -200,14 +198,19 @@ impl<D: Describe> Stepper<'_, D> {
     /// Takes the actions of the state with the index `parent` in its piece.
     fn expand_state(
         &self,
-        (parent, state): (u32, &D::State),
+        parent: u32,
+        state: &D::State,
         actions: &mut Vec<D::Action>,
         open: &Open<'_, D>,
         round: &Round<'_>,
         work: &mut Work,
     ) {
-        let (model, classes, number) = (self.model, self.classes, work.number);
-        let (mut is_final, mut leaving, mut escapes) = (true, 0, 0);
+        let model = self.model;
+        let classes = self.classes;
+        let number = work.number;
+        let mut is_final = true;
+        let mut leaving = 0;
+        let mut escapes = 0;
         for (index, action) in actions.drain(..).enumerate() {
             // A state may have more successors than there is time or memory for.
             if index % MANY_ACTIONS == MANY_ACTIONS - 1 && work.must_stop(&round.stop) {
@@ -220,7 +223,7 @@ impl<D: Describe> Stepper<'_, D> {
             let fair = kept.as_ref().filter(|_| classes.is_some_and(|classes| classes.asks_fairness));
             let Some(next) = &reached else {
                 if let Some(action) = fair {
-                    self.record_excuses((state, action, None), work);
+                    self.record_excuses(state, action, None, work);
                 }
                 continue;
             };
@@ -230,7 +233,7 @@ impl<D: Describe> Stepper<'_, D> {
             if let Some(action) = fair {
                 work.recording.push_fairness(&model.fairness(action), is_within_boundary);
                 if is_within_boundary {
-                    self.record_excuses((state, action, Some(next)), work);
+                    self.record_excuses(state, action, Some(next), work);
                 }
             }
             if !is_within_boundary {
@@ -268,36 +271,13 @@ impl<D: Describe> Stepper<'_, D> {
 
     /// Records the classes that an action excuses, before its step is recorded.
     #[inline(never)]
-    fn record_excuses(&self, (before, action, after): (&D::State, &D::Action, Option<&D::State>), work: &mut Work) {
+    fn record_excuses(&self, before: &D::State, action: &D::Action, after: Option<&D::State>, work: &mut Work) {
         let mut excused = Vec::new();
         self.model.excuses(before, action, after, &mut excused);
         for action in &excused {
             work.recording.push_excuse(&self.model.fairness(action), after.is_some());
         }
     }
-}
-
-/// Returns the fingerprint of a state or, with symmetry, of its representative.
-#[inline]
-pub(super) fn print<D: Describe>(model: &D, round: &Round<'_>, state: &D::State) -> Print {
-    print_and_offer(model, round, state, None)
-}
-
-/// Returns the same, and offers the state or its representative to the sample.
-#[inline]
-pub(super) fn print_and_offer<D: Describe>(
-    model: &D,
-    round: &Round<'_>,
-    state: &D::State,
-    selected: Option<&mut Selected>,
-) -> Print {
-    let representative = if round.symmetry { model.canonical(state) } else { None };
-    let state = representative.as_ref().unwrap_or(state);
-    let print = round.key.refine(round.fingerprinter.print(state), state);
-    if let Some(selected) = selected {
-        selected.offer(print, state);
-    }
-    print
 }
 
 /// Number of states between two readings of the clock and, if due, of the memory.

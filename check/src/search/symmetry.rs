@@ -3,44 +3,39 @@
 //! It compares only states that the reduction would merge. Swapping two actors instead would raise false alarms where
 //! actors have different roles, and the representative itself need not be a state that makes sense.
 
-use crate::behaviour::successors;
-use crate::claims::Claims;
-use crate::distinct::{Distinct, equal};
-use crate::fingerprint::fingerprint;
-use crate::order::Order;
-use crate::panics::isolate;
-use crate::state_text::value_on_one_line;
-use crate::text::{abridge, plural};
-use crate::{AnyModel, AnyState, Watch};
+use crate::collections::distinct::{Distinct, equal};
+use crate::control::Watch;
+use crate::display::state_text::value_on_one_line;
+use crate::display::text::plural;
+use crate::identity::fingerprint;
+use crate::model::{AnyModel, AnyState, Claims, Order, successors};
+use crate::results::Asymmetry;
+use crate::runtime::panics::isolate;
 use fastrand::Rng;
 use proofmark_vocabulary::{Describe, Formula, Model};
-use serde::Serialize;
 use std::collections::BTreeSet;
 use std::mem::swap;
 
-/// Two reachable states that have the same representative, but do not behave alike.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct Asymmetry {
-    /// The two states, each on one line.
-    pub states: [String; 2],
-    /// The difference between them, as a clause.
-    pub difference: String,
-}
-
-impl Asymmetry {
-    /// Returns the finding in words, followed by a line for each state.
-    pub(crate) fn lines(&self) -> Vec<String> {
-        let finding =
-            format!("the model is not symmetric: these states have the same representative, but {}:", self.difference);
-        let states = self.states.iter().map(|state| format!("  {}", abridge(state, crate::compare::LONGEST_LINE)));
-        std::iter::once(finding).chain(states).collect()
+/// Refuses symmetry reduction for a model without a symmetry, and for liveness properties.
+pub(crate) fn refuse_unsound(model: &AnyModel, claims: &Claims<AnyModel>) -> Result<(), String> {
+    if model.init_states().iter().any(|state| model.canonical(state).is_none()) {
+        return Err("the model has no symmetry with these constants: leave out --symmetry, or declare one with \
+                    `Adapted::symmetric`, `Actors::symmetric` or `Describe::canonical`"
+            .into());
     }
+    let liveness: Vec<_> = claims.list.iter().filter(|claim| claim.formula.needs_graph()).map(|c| c.name).collect();
+    if liveness.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "--symmetry is not sound for liveness properties ({}): leave it out, or choose a bound without them",
+        liveness.join(", ")
+    ))
 }
 
 /// Looks for an asymmetry among the first states of a search without the reduction, and then along random walks. The
 /// result is the same on every run.
-pub(crate) fn test(model: &AnyModel, claims: &Claims<AnyModel>, watch: &dyn Watch) -> Option<Asymmetry> {
+pub(crate) fn find_asymmetry(model: &AnyModel, claims: &Claims<AnyModel>, watch: &dyn Watch) -> Option<Asymmetry> {
     let mut tester = Tester {
         model,
         claims,
@@ -105,7 +100,8 @@ struct Traits {
 
 impl Tester<'_> {
     fn search_breadth_first(&mut self) -> Result<(), Asymmetry> {
-        (self.steps_left, self.future_steps_left) = (PHASE_STEPS, PHASE_STEPS);
+        self.steps_left = PHASE_STEPS;
+        self.future_steps_left = PHASE_STEPS;
         let mut state = 0;
         while (state as usize) < self.nodes.len().min(BREADTH_STATES) && !self.must_stop() {
             self.visit(state)?;
@@ -116,7 +112,8 @@ impl Tester<'_> {
 
     /// Takes random steps. Once a walk has a twin, which is another state of its class, both step together.
     fn walk_from(&mut self, initial: &[u32]) -> Result<(), Asymmetry> {
-        (self.steps_left, self.future_steps_left) = (PHASE_STEPS, PHASE_STEPS);
+        self.steps_left = PHASE_STEPS;
+        self.future_steps_left = PHASE_STEPS;
         let mut rng = Rng::with_seed(0);
         for _ in 0..WALKS {
             let Some(mut state) = rng.choice(initial).copied() else { break };
@@ -134,7 +131,8 @@ impl Tester<'_> {
                 let class = self.nodes[next as usize].class;
                 let mut twins = self.steps(twin).targets;
                 twins.retain(|&other| other != next && self.nodes[other as usize].class == class);
-                (state, twin) = (next, rng.choice(twins).unwrap_or(self.first_members[class as usize]));
+                state = next;
+                twin = rng.choice(twins).unwrap_or(self.first_members[class as usize]);
             }
         }
         Ok(())
@@ -174,7 +172,7 @@ impl Tester<'_> {
             [one, other] if one == other => return Ok(()),
             [Some(one), Some(other)] => {
                 let claim = (0..one.len()).find(|&claim| one[claim] != other[claim]).unwrap_or_default();
-                format!("`{}` is true in only one of them", self.claims.told(claim).0)
+                format!("`{}` is true in only one of them", self.claims.name(claim))
             }
             _ => "a property panics in only one of them".to_owned(),
         };
@@ -255,7 +253,9 @@ impl Tester<'_> {
     }
 
     fn take_steps(&self, state: &AnyState) -> (Vec<AnyState>, Traits) {
-        let (model, mut targets, mut traits) = (self.model, Vec::new(), Traits::default());
+        let model = self.model;
+        let mut targets = Vec::new();
+        let mut traits = Traits::default();
         for (action, next) in successors(model, state) {
             if !model.within_boundary(&next) {
                 traits.leaves_boundary = true;
@@ -263,7 +263,7 @@ impl Tester<'_> {
             }
             let violated =
                 self.claims.of_steps().filter(|(_, claim)| claim.judge(model, state, &action, &next).is_err());
-            traits.violated.extend(violated.map(|(claim, _)| self.claims.told(claim).0));
+            traits.violated.extend(violated.map(|(claim, _)| self.claims.name(claim)));
             targets.push(next);
         }
         traits.is_deadlock =

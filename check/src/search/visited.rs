@@ -1,36 +1,36 @@
 //! The visited set: which fingerprints were seen, one partition of it at a time.
 
-use super::fingerprint::Print;
-use super::slots::Slots;
+use super::huge_pages::Slots;
+use crate::identity::Print;
 
 /// Number of partitions. The topmost bits of a fingerprint select its partition, so no two partitions hold the same
 /// state. A partition is small enough to stay in the cache while it absorbs a batch.
-pub(super) const PARTITIONS: usize = 16;
+pub(crate) const PARTITIONS: usize = 16;
 const PARTITION_BITS: u32 = PARTITIONS.trailing_zeros();
 
 /// The partition that owns a fingerprint.
 #[inline]
-pub(super) fn owner(print: Print) -> usize {
+pub(crate) fn owner(print: Print) -> usize {
     owner_of_short(print.short())
 }
 
 /// The partition that owns the fingerprints with these topmost bits.
 #[inline]
-pub(super) fn owner_of_short(short: u32) -> usize {
+pub(crate) fn owner_of_short(short: u32) -> usize {
     (short >> (32 - PARTITION_BITS)) as usize
 }
 
 /// The step that reached a candidate: the index of the parent in the piece, and that of the action. Origins are ordered
 /// as candidates are generated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Origin {
-    pub(super) parent: u32,
-    pub(super) action: u32,
+pub(crate) struct Origin {
+    pub(crate) parent: u32,
+    pub(crate) action: u32,
 }
 
 /// A batch of candidates for one partition, in the order in which they were generated.
 #[derive(Default)]
-pub(super) struct Batch {
+pub(crate) struct Batch {
     candidates: Vec<(u64, Origin)>,
     /// The upper halves of the fingerprints; empty in a search by 64 bits.
     high: Vec<u64>,
@@ -38,31 +38,31 @@ pub(super) struct Batch {
 
 impl Batch {
     #[inline]
-    pub(super) fn push(&mut self, print: Print, wide: bool, origin: Origin) {
+    pub(crate) fn push(&mut self, print: Print, wide: bool, origin: Origin) {
         self.candidates.push((print.low, origin));
         if wide {
             self.high.push(print.high);
         }
     }
 
-    pub(super) fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.candidates.clear();
         self.high.clear();
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.candidates.len()
     }
 
     /// The short fingerprint of the candidate in that place.
     #[inline]
-    pub(super) fn short_print(&self, at: u32) -> u32 {
+    pub(crate) fn short_print(&self, at: u32) -> u32 {
         Print { low: self.candidates[at as usize].0, high: 0 }.short()
     }
 
     /// The fingerprint and the origin of the candidate in that place.
     #[inline]
-    pub(super) fn get(&self, at: usize) -> (Print, Origin) {
+    pub(crate) fn get(&self, at: usize) -> (Print, Origin) {
         let (low, origin) = self.candidates[at];
         (Print { low, high: self.high.get(at).copied().unwrap_or(0) }, origin)
     }
@@ -70,19 +70,19 @@ impl Batch {
 
 /// A partition's response to a batch.
 #[derive(Default)]
-pub(super) struct Answer {
+pub(crate) struct Answer {
     /// The candidates that no one had seen before, each with its place in the batch, in the batch's order.
-    pub(super) fresh: Vec<(Origin, u32)>,
+    pub(crate) fresh: Vec<(Origin, u32)>,
     /// Index of each candidate's state in this partition, by order of arrival. Filled only if the graph of steps is
     /// kept.
-    pub(super) places: Vec<u32>,
+    pub(crate) places: Vec<u32>,
 }
 
 /// One partition of the visited set: open addressing with linear probing, eight bytes a slot.
 ///
 /// A fingerprint's home grows with the fingerprint, so that a growing table is filled from the old one in
 /// sequence. It doubles: a page that the kernel has to clear costs more than one that stays empty.
-pub(super) struct Partition {
+pub(crate) struct Partition {
     /// Zero is an empty slot.
     low: Slots,
     high: Option<Vec<u64>>,
@@ -92,12 +92,12 @@ pub(super) struct Partition {
 }
 
 impl Partition {
-    pub(super) fn new(wide: bool, with_places: bool) -> Self {
+    pub(crate) fn new(wide: bool, with_places: bool) -> Self {
         Self { low: Slots::zeroed(0), high: wide.then(Vec::new), places: with_places.then(Vec::new), len: 0 }
     }
 
     /// Adds a batch and answers which of it were new. The same fingerprint twice in a batch is new once.
-    pub(super) fn absorb(&mut self, batch: &Batch, answer: &mut Answer) {
+    pub(crate) fn absorb(&mut self, batch: &Batch, answer: &mut Answer) {
         answer.fresh.clear();
         answer.places.clear();
         self.reserve(batch.len());
@@ -130,18 +130,18 @@ impl Partition {
     }
 
     /// Bytes by which the partition would grow to take `more` fingerprints.
-    pub(super) fn growth(&self, more: usize) -> u64 {
+    pub(crate) fn growth(&self, more: usize) -> u64 {
         let slots = self.capacity_for(self.len + more);
         if slots > self.low.words().len() { (slots * self.bytes_per_slot()) as u64 } else { 0 }
     }
 
     /// Bytes that the table occupies.
-    pub(super) fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         (self.low.words().len() * self.bytes_per_slot()) as u64
     }
 
     /// Forgets all fingerprints, and keeps the table's size.
-    pub(super) fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.low.words_mut().fill(0);
         self.len = 0;
     }
@@ -149,13 +149,14 @@ impl Partition {
     /// Passes all fingerprints to `take`, in ascending order, until it fails.
     ///
     /// Homes grow with fingerprints, so only the slots between two empty ones need sorting.
-    pub(super) fn sorted<E>(&self, mut take: impl FnMut(Print) -> Result<(), E>) -> Result<(), E> {
+    pub(crate) fn sorted<E>(&self, mut take: impl FnMut(Print) -> Result<(), E>) -> Result<(), E> {
         let words = self.low.words();
         let mut pass_on = |cluster: &mut Vec<Print>| {
             cluster.sort_unstable();
             cluster.drain(..).try_for_each(&mut take)
         };
-        let (mut cluster, mut wrapped) = (Vec::new(), Vec::new());
+        let mut cluster = Vec::new();
+        let mut wrapped = Vec::new();
         for (slot, &low) in words.iter().enumerate() {
             if low == 0 {
                 pass_on(&mut cluster)?;
@@ -269,7 +270,10 @@ mod tests {
                     let print = Print { low, high: if wide { high } else { 0 } };
                     batch.push(print, wide, origin);
                     let next = map.len() as u32;
-                    let place = *map.entry((print.low, print.high)).or_insert_with(|| { fresh.push((origin, at)); next });
+                    let place = *map.entry((print.low, print.high)).or_insert_with(|| {
+                        fresh.push((origin, at));
+                        next
+                    });
                     places.push(place);
                 }
                 let mut answer = Answer::default();

@@ -1,6 +1,6 @@
 //! Draws the actions of a state at random, with a preference for kinds that were rarely taken.
 
-use crate::{AnyAction, AnyModel};
+use crate::model::{AnyAction, AnyModel};
 use fastrand::Rng;
 use proofmark_vocabulary::Describe;
 use std::collections::BTreeMap;

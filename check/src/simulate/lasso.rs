@@ -1,7 +1,7 @@
 //! Selects the infinite behaviours within a walk that liveness properties are judged on.
 
 use super::trace::Trace;
-use crate::distinct::equal;
+use crate::collections::distinct::equal;
 use fastrand::Rng;
 use foldhash::fast::FixedState;
 use std::collections::HashMap;

@@ -3,13 +3,11 @@
 use super::lasso::MAX_LOOP;
 use super::trace::{MAX_SEARCHED, Trace};
 use super::walker::formula;
-use crate::claims::Claims;
-use crate::distinct::equal;
-use crate::fingerprint::fingerprint;
-use crate::order::Order;
-use crate::panics::isolate;
-use crate::shrink::{Attempt, Schedule, delete_chunks};
-use crate::{AnyAction, AnyModel, AnyState};
+use crate::collections::distinct::equal;
+use crate::identity::fingerprint;
+use crate::model::{AnyAction, AnyModel, AnyState, Claims, Order};
+use crate::runtime::panics::isolate;
+use proofmark_shrink::{Attempt, Schedule, delete_chunks};
 use proofmark_vocabulary::{Formula, Model};
 use std::collections::HashMap;
 

@@ -7,17 +7,15 @@ use super::sample::Sample;
 use super::trace::Trace;
 use super::walker::{Panic, Plan, Walked};
 use super::{Minimised, Simulated, Summary, Walks};
-use crate::behaviour::Replay;
-use crate::claims::Claims;
-use crate::compare::Key;
-use crate::compare::table::Table;
-use crate::crash::Crash;
-use crate::order::Order;
-use crate::panics::isolate;
-use crate::{
-    ActionCoverage, AnyModel, AnyState, Collision, Compared, Comparison, Cut, Details, Finding, Options, Outcome,
-    Progress, PropertyOutcome, Watch, initial, memory, threads,
-};
+use crate::control::{Details, Options, Progress, Watch};
+use crate::identity::{Key, Table};
+use crate::model::behaviour::Replay;
+use crate::model::{AnyModel, AnyState, Claims, Order, OrderedModel};
+use crate::paths::ModelPanic;
+use crate::results::{ActionCoverage, Collision, Compared, Comparison, Cut, Finding, Outcome, PropertyOutcome};
+use crate::runtime::panics::isolate;
+use crate::runtime::{memory, threads};
+use crate::search::initial_within_boundary;
 use proofmark_vocabulary::Describe;
 use rayon::ThreadPool;
 use std::collections::BTreeMap;
@@ -50,7 +48,7 @@ pub fn simulate(
         return Err("the length of a walk is 0: it counts the initial state, so it must be at least 1".to_owned());
     }
     let claims = &Claims::new(model, selected);
-    claims.refuse_twins()?;
+    claims.refuse_duplicate_names()?;
     let pool = threads::pool(options.threads.max(1))?;
     let started = Instant::now();
     let must_stop = &|| watch.interrupted() || options.timeout.is_some_and(|timeout| started.elapsed() >= timeout);
@@ -82,7 +80,7 @@ pub fn simulate(
 
 /// Returns the initial states within the boundary.
 fn initial_states(model: &AnyModel, order: Order) -> Vec<AnyState> {
-    let states = initial::within_boundary((model, order)).unwrap_or_else(|crash| crash.pass_on());
+    let states = initial_within_boundary(OrderedModel { any: model, order }).unwrap_or_else(|panic| panic.pass_on());
     states.into_iter().map(|(_, state)| state).collect()
 }
 
@@ -207,12 +205,12 @@ impl Simulation<'_> {
 
     /// Minimises a violation, verifies it, and records it.
     fn record(&mut self, plan: &Plan<'_>, claim: usize, walk: u64, found: Trace) {
-        let (asked, told) = ((plan.model, plan.order), plan.claims.told(claim));
+        let model = OrderedModel { any: plan.model, order: plan.order };
         // A refinement counts the steps that it judges, and replayed steps are not coverage.
-        let replayed = &Claims::new(plan.model, &|name| name == told.0);
+        let replayed = &Claims::new(plan.model, &|name| name == plan.claims.name(claim));
         let limit = plan.options.timeout.map(|timeout| timeout.saturating_mul(2));
         let found_steps = found.actions.len() as u64;
-        let trace = minimise(asked, replayed, 0, found, &mut || {
+        let trace = minimise((plan.model, plan.order), replayed, 0, found, &mut || {
             self.report_if_due(plan);
             self.watch.interrupted() || limit.is_some_and(|limit| self.started.elapsed() >= limit)
         });
@@ -222,13 +220,14 @@ impl Simulation<'_> {
                 Replay::Reproduced(explanation) => explanation,
                 _ => None,
             };
-            trace.to_path().shows(asked, told, trace.back_to, explanation)
+            trace.to_path().verified_counterexample(model, plan.claims, claim, trace.back_to, explanation)
         });
         let counterexample = shown
             .unwrap_or_else(|caught| pass_on(plan, Panic { trace, action: None, claim: Some(claim), caught }))
             .unwrap_or_else(|unsteady| unsteady.give_up());
         self.findings[claim] = Finding::Violated(Box::new(counterexample));
-        self.minimised.insert(claim, Minimised { property: told.0.to_owned(), walk, found_steps, steps });
+        self.minimised
+            .insert(claim, Minimised { property: plan.claims.name(claim).to_owned(), walk, found_steps, steps });
     }
 
     fn report_if_due(&mut self, plan: &Plan<'_>) {
@@ -252,8 +251,7 @@ impl Simulation<'_> {
         self.watch.details(&|| {
             let actions = (0..plan.model.action_kinds().len()).map(|kind| (totals.taken.get(kind), 0));
             let decided = self.findings.iter().enumerate().filter(|(_, finding)| !matches!(finding, Finding::Unknown));
-            let decided =
-                decided.map(|(claim, finding)| (plan.claims.told(claim).0, matches!(finding, Finding::Holds)));
+            let decided = decided.map(|(claim, finding)| (plan.claims.name(claim), matches!(finding, Finding::Holds)));
             Details { actions: actions.collect(), decided: decided.collect() }
         });
     }
@@ -262,7 +260,8 @@ impl Simulation<'_> {
         let Self { started, totals, findings, minimised, .. } = self;
         let mut witnessed = plan.claims.witnessed().into_iter();
         let properties = findings.into_iter().enumerate().map(|(claim, finding)| {
-            let (name, kind) = plan.claims.told(claim);
+            let name = plan.claims.name(claim);
+            let kind = plan.claims.kind(claim);
             PropertyOutcome { name: name.to_owned(), kind, finding, witnessed: witnessed.next().unwrap_or_default() }
         });
         let switched_off = plan.model.switched_off();
@@ -307,6 +306,7 @@ impl Simulation<'_> {
 
 /// Panics with the steps that lead to the model's panic.
 fn pass_on(plan: &Plan<'_>, Panic { trace, action, claim, caught }: Panic) -> ! {
-    let property = claim.map(|claim| plan.claims.told(claim).0);
-    Crash::after((plan.model, plan.order), &trace.to_path(), action, property, caught).pass_on()
+    let property = claim.map(|claim| plan.claims.name(claim));
+    ModelPanic::after(OrderedModel { any: plan.model, order: plan.order }, &trace.to_path(), action, property, caught)
+        .pass_on()
 }

@@ -1,9 +1,8 @@
 //! The states and actions of a walk.
 
-use crate::behaviour::{self, Replay};
-use crate::claims::Claims;
-use crate::path::Path;
-use crate::{AnyAction, AnyModel, AnyState};
+use crate::model::behaviour::{self, Replay};
+use crate::model::{AnyAction, AnyModel, AnyState, Claims};
+use crate::paths::Path;
 
 /// A path or a lasso of the model.
 pub(super) type Trace = behaviour::Path<AnyModel>;
@@ -35,7 +34,7 @@ impl Trace {
 
     /// Judges the claim of that index.
     pub(super) fn judge(&self, model: &AnyModel, claims: &Claims<AnyModel>, claim: usize) -> Replay {
-        behaviour::judge_among(&claims.list, model, claims.told(claim), self, MAX_SEARCHED)
+        behaviour::judge_among(&claims.list, model, (claims.name(claim), claims.kind(claim)), self, MAX_SEARCHED)
     }
 
     /// Returns whether the trace violates the claim of that index.

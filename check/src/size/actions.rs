@@ -2,8 +2,8 @@
 
 use super::ActionKind;
 use super::multipliers::Event;
-use crate::state_text::with_names;
-use crate::{AnyAction, AnyModel};
+use crate::display::state_text::with_names;
+use crate::model::{AnyAction, AnyModel};
 use proofmark_vocabulary::{Describe, Value};
 use std::cmp::Reverse;
 use std::collections::HashMap;

@@ -51,7 +51,9 @@ impl Index {
         let Some(digest) = digests.filter(|_| places.len() >= FEW && !self.text_misleads) else {
             self.longest_scan = self.longest_scan.max(places.len());
             let known = among(places);
-            places.extend(known.is_none().then_some(next));
+            if known.is_none() {
+                places.push(next);
+            }
             return known;
         };
         if by_text.is_empty() {
@@ -105,3 +107,6 @@ const FEW: usize = 32;
 
 /// Comparisons that test the first values. Later tests may take as long as writing the texts.
 const FREE_TESTS: usize = 1 << 18;
+
+/// Number of values that may share a hash and a text. The time to search them grows with the square of their number.
+pub(crate) const MOST_ALIKE: usize = 5_000;

@@ -1,9 +1,8 @@
 //! A set that numbers its values.
 
-use crate::compare::table::MOST_ALIKE;
-use crate::distinct::equal;
-use crate::distinct::index::Index;
-use crate::state_text::digest;
+use crate::collections::distinct::equal;
+use crate::collections::distinct::index::{Index, MOST_ALIKE};
+use crate::display::state_text::digest;
 use foldhash::quality::FixedState;
 use std::fmt::Debug;
 use std::hash::{BuildHasher, Hash};
@@ -72,8 +71,8 @@ impl<T> Pool<T> {
         self.values[number as usize].1
     }
 
-    /// Returns whether very many values have one hash and their `Debug` texts fail to tell them apart. Adding one is then
-    /// slow, or may give it a second number.
+    /// Returns whether very many values have one hash and their `Debug` texts fail to tell them apart. Adding one is
+    /// then slow, or may give it a second number.
     pub(crate) fn is_overwhelmed(&self) -> bool {
         self.is_overwhelmed.load(Relaxed)
     }

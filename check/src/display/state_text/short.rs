@@ -17,7 +17,8 @@ pub fn short_fields(state: &Value) -> Option<Vec<(String, String)>> {
     Some(if is_of_actors(state) { without_repetition(&fields) } else { fields })
 }
 
-/// Shows an actor that takes several lines by its differences from an earlier one with the same fields, if they are few.
+/// Shows an actor that takes several lines by its differences from an earlier one with the same fields, if they are
+/// few.
 fn without_repetition(fields: &[(String, String)]) -> Vec<(String, String)> {
     let name = |path: &str| path.split(['.', '[']).next().unwrap_or_default().to_owned();
     let mut in_full: Vec<(String, &[(String, String)])> = Vec::new();

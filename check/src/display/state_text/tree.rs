@@ -45,8 +45,8 @@ impl<'a> Tree<'a> {
     }
 }
 
-/// Reads the value that begins with `text` on a line that is indented `depth` times. Returns it with the rest of its last
-/// line. A value on one line goes as far as `end`.
+/// Reads the value that begins with `text` on a line that is indented `depth` times. Returns it with the rest of its
+/// last line. A value on one line goes as far as `end`.
 fn read<'a>(text: &'a str, end: &str, depth: usize, lines: &mut Split<'a, char>) -> Option<(Tree<'a>, &'a str)> {
     let close = match text.chars().last() {
         Some('{') => "}",

@@ -1,11 +1,10 @@
 //! The coordinator's loop: hands out rounds of pieces, and merges their results in the order of the search.
 
 use super::{Coordinator, Ended, first_halt};
-use crate::Cut;
-use crate::found::Found;
 use crate::large::messages::{Command, Halt, Level, Load};
 use crate::large::paths::PathPiece;
-use crate::report::Report;
+use crate::results::Cut;
+use crate::search::{PieceReport, SearchState};
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
@@ -15,9 +14,9 @@ use std::time::{Duration, Instant};
 /// together, since that takes a pass over the disk. Only then do counts and findings change.
 pub(super) struct Rounds<'r, 'a, 'f> {
     coordinator: &'r mut Coordinator<'a>,
-    found: &'r mut Found<'f>,
+    search: &'r mut SearchState<'f>,
     /// The reports of this epoch in the order of the search, each with its worker.
-    pending: VecDeque<(usize, Report)>,
+    pending: VecDeque<(usize, PieceReport)>,
     /// The number of tentative states of this epoch.
     tentative: u64,
     /// The time at which this epoch ends at the latest.
@@ -29,10 +28,10 @@ pub(super) struct Rounds<'r, 'a, 'f> {
 }
 
 impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
-    pub(super) fn new(coordinator: &'r mut Coordinator<'a>, found: &'r mut Found<'f>) -> Self {
+    pub(super) fn new(coordinator: &'r mut Coordinator<'a>, search: &'r mut SearchState<'f>) -> Self {
         Self {
             coordinator,
-            found,
+            search,
             pending: VecDeque::new(),
             tentative: 0,
             epoch_end: Instant::now() + EPOCH,
@@ -60,30 +59,30 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
             if self.coordinator.frontier.is_level_done() {
                 if !self.coordinator.frontier.advance() {
                     // The result stands even if it cannot be saved.
-                    let _ = self.coordinator.save(self.found, true);
-                    return Ok(self.found.first_violation());
+                    let _ = self.coordinator.save(self.search, true);
+                    return Ok(self.search.first_violation());
                 }
-                self.found.begin_level();
+                self.search.begin_level();
             }
-            if let Some(cut) = self.found.deep_enough().or_else(|| self.limit_reached()) {
-                self.coordinator.save(self.found, false)?;
+            if let Some(cut) = self.search.depth_limit_reached().or_else(|| self.limit_reached()) {
+                self.coordinator.save(self.search, false)?;
                 return Ok(Some(cut));
             }
             if self.coordinator.is_checkpoint_due() {
-                self.coordinator.save(self.found, false)?;
+                self.coordinator.save(self.search, false)?;
             }
             while self.round()? {
-                self.found.tell_progress();
+                self.search.report_progress();
             }
             if let Some(cut) = self.end_epoch()? {
                 return Ok(Some(cut));
             }
-            self.found.tell_progress();
+            self.search.report_progress();
         }
     }
 
     fn limit_reached(&mut self) -> Option<Cut> {
-        if self.is_interrupted { Some(Cut::Interrupted) } else { self.found.limit_reached() }
+        if self.is_interrupted { Some(Cut::Interrupted) } else { self.search.limit_reached() }
     }
 
     /// Expands the next pieces, and returns whether the epoch goes on.
@@ -98,7 +97,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         let ends = has_news
             || load.is_full
             || self.coordinator.frontier.is_level_done()
-            || self.found.options.max_states.is_some_and(|limit| self.found.distinct + self.tentative >= limit)
+            || self.search.options.max_states.is_some_and(|limit| self.search.distinct + self.tentative >= limit)
             || self.limit_reached().is_some()
             || self.coordinator.is_checkpoint_due()
             || Instant::now() >= self.epoch_end;
@@ -114,8 +113,8 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         let pieces = self.coordinator.frontier.take(self.pieces * size)?;
         let taken = pieces.len();
         let (workers, shares) = deal(pieces, size);
-        let findings = &self.found.findings;
-        let level = Level { depth: self.found.depth, width: self.found.distinct - self.found.explored };
+        let findings = &self.search.findings;
+        let level = Level { depth: self.search.depth, width: self.search.distinct - self.search.explored };
         let command =
             |pieces| Command::Expand { pieces, workers: workers.clone(), findings: findings.clone(), has_steps, level };
         let replies = self.coordinator.ask(shares.into_iter().map(command))?;
@@ -123,7 +122,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         let (mut load, mut reports) = (Load::default(), Vec::new());
         for mut reply in replies {
             self.is_interrupted |= reply.is_interrupted;
-            self.found.log.paths.append(&mut reply.paths);
+            self.search.log.paths.append(&mut reply.paths);
             reports.push(reply.reports.into_iter());
             load.tentative += reply.load.tentative;
             load.has_garbage |= reply.load.has_garbage;
@@ -136,10 +135,10 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         if started.elapsed() > ROUND * 4 || load.round_percent > 100 {
             self.pieces = (taken.div_ceil(size) / 2).max(1);
         } else if taken == self.pieces * size
-            && (started.elapsed() < ROUND || self.pieces < self.found.options.threads)
+            && (started.elapsed() < ROUND || self.pieces < self.search.options.threads)
             && load.round_percent < 50
         {
-            self.pieces = (self.pieces * 2).min(self.found.options.threads.max(1) * MOST_PIECES_PER_THREAD);
+            self.pieces = (self.pieces * 2).min(self.search.options.threads.max(1) * MOST_PIECES_PER_THREAD);
         }
         halt.map_or(Ok(load), Err)
     }
@@ -153,15 +152,15 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         while !self.pending.is_empty() {
             for pieces in self.collect()? {
                 let Some((_, mut report)) = self.pending.pop_front() else { break };
-                self.found.refuse_failure(&mut report)?;
+                self.search.propagate_failure(&mut report)?;
                 if report.stopped {
-                    self.found.take_evidence(&mut report);
+                    self.search.take_evidence(&mut report);
                     self.keep_evidence()?;
-                    return Ok(Some(self.limit_reached().unwrap_or_else(|| self.found.cut_within_piece())));
+                    return Ok(Some(self.limit_reached().unwrap_or_else(|| self.search.cut_within_piece())));
                 }
-                self.found.take_expanded(&mut report);
-                pieces.into_iter().try_for_each(|piece| self.coordinator.append(self.found, piece))?;
-                if let Some(cut) = self.found.cut_after_piece() {
+                self.search.take_expanded(&mut report);
+                pieces.into_iter().try_for_each(|piece| self.coordinator.append(self.search, piece))?;
+                if let Some(cut) = self.search.cut_after_piece() {
                     return Ok(Some(cut));
                 }
             }
@@ -184,13 +183,13 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
     fn judge_waiting(&mut self) -> Result<(), Ended> {
         loop {
             while let Some((_, mut report)) = self.pending.pop_front() {
-                self.found.take_waiting(&mut report)?;
+                self.search.take_waiting(&mut report)?;
                 if report.stopped {
                     return Ok(());
                 }
             }
             let frontier = &mut self.coordinator.frontier;
-            if self.is_interrupted || self.found.stop().now() || frontier.is_level_done() && !frontier.advance() {
+            if self.is_interrupted || self.search.stop().now() || frontier.is_level_done() && !frontier.advance() {
                 return Ok(());
             }
             self.expand(false)?;
@@ -200,8 +199,8 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
     /// Keeps the violations and panics of the pending pieces, although their successors are never confirmed.
     fn keep_evidence(&mut self) -> Result<(), Ended> {
         for (_, mut report) in self.pending.drain(..) {
-            self.found.refuse_failure(&mut report)?;
-            self.found.take_evidence(&mut report);
+            self.search.propagate_failure(&mut report)?;
+            self.search.take_evidence(&mut report);
         }
         Ok(())
     }

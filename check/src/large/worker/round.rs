@@ -1,16 +1,14 @@
 //! A round in one worker: expand pieces, exchange fingerprints, absorb them, and exchange the answers.
 
 use super::Worker;
-use crate::claims::Findings;
-use crate::expander::Stop;
-use crate::frontier::{Child, States};
+use crate::control::{Progress, Watch};
 use crate::large::messages::{Bits, Halt, Level, Load, Reply, decode, encode};
 use crate::large::paths::PathPiece;
 use crate::large::rebuild::Task;
 use crate::large::width::Width;
-use crate::report::Report;
-use crate::visited::{Batch, Origin, PARTITIONS};
-use crate::{Progress, Watch, memory, threads};
+use crate::model::Findings;
+use crate::runtime::{memory, threads};
+use crate::search::{Batch, Child, Origin, PARTITIONS, PieceReport, States, Stop};
 use serde_bytes::Bytes;
 use std::sync::{OnceLock, PoisonError};
 use std::time::{Duration, Instant};
@@ -25,7 +23,7 @@ pub(super) struct Grace<'a> {
 
 /// The result of expanding a piece.
 struct Expanded {
-    report: Report,
+    report: PieceReport,
     candidates: Candidates,
     /// The states of the piece, if they are worth keeping.
     states: Option<Box<dyn States>>,

@@ -88,8 +88,8 @@ impl Interface {
 
 /// The directory of a group in each mount that shows it, after the mount point.
 ///
-/// In a container, the group's path may belong to a namespace that the mount does not show. What is mounted there is the
-/// container's own group.
+/// In a container, the group's path may belong to a namespace that the mount does not show. What is mounted there is
+/// the container's own group.
 fn directories(mounts: &[&MountInfo], group: &str) -> Vec<(PathBuf, PathBuf)> {
     let shown = mounts.iter().filter_map(|mount| {
         let inside = Path::new(group).strip_prefix(unescaped(&mount.root)).ok()?;

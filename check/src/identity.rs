@@ -1,0 +1,14 @@
+//! Tells states apart: by their fingerprints, and by `==` where those match.
+//!
+//! A `Hash` may omit variables, or feed the same bytes for different values. A search by fingerprints alone then takes
+//! unequal states for one, whatever the width of the fingerprints.
+
+mod exact_table;
+mod fingerprint;
+mod key;
+mod sample;
+
+pub(crate) use exact_table::{Table, WhileUsable};
+pub(crate) use fingerprint::{Fingerprinter, Print, collision_probability, fingerprint};
+pub(crate) use key::Key;
+pub(crate) use sample::{MOST_STATES, Rate, Sample, Selected, estimate_bytes};

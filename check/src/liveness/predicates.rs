@@ -1,0 +1,152 @@
+//! The predicates of states and actions in liveness properties, each as a bit that the graph records.
+
+use crate::model::Claims;
+use proofmark_vocabulary::{ActionPredicate, Describe, Fairness, Formula, StatePredicate, Strength};
+
+/// A set of classes of actions: those of fairness and those that an `always-can` excludes.
+pub(crate) type ClassSet = u128;
+
+/// The state predicates and action classes that the graph records, with the bit of each.
+pub(crate) struct Classes<'a, D: Describe> {
+    of_actions: Vec<&'a ActionPredicate<D>>,
+    /// Each with the index of its claim.
+    of_states: Vec<(usize, &'a StatePredicate<D>)>,
+    /// For each `always-can`, the class that it excludes.
+    excluded: Vec<ClassSet>,
+    pub(crate) claims: Vec<GraphClaim>,
+    /// Whether a claim depends on [`Describe::fairness`].
+    pub(crate) asks_fairness: bool,
+}
+
+/// A claim of behaviours, by the bits of its predicates and classes.
+pub(crate) struct GraphClaim {
+    /// Its index among all claims.
+    pub(crate) claim: usize,
+    pub(crate) form: Form,
+}
+
+/// The forms of claims of behaviours. Predicates are bits of a state's marks.
+pub(crate) enum Form {
+    Inevitable { goal: u64 },
+    Eventually { goal: u64, fairness: Vec<FairClass> },
+    EventuallyAlways { goal: u64, fairness: Vec<FairClass> },
+    LeadsTo { from: u64, to: u64, fairness: Vec<FairClass> },
+    AlwaysCan { goal: u64, excluded: ClassSet, escape: u64 },
+}
+
+/// One obligation of fairness.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FairClass {
+    pub(crate) strength: Strength,
+    pub(crate) class: ClassSet,
+}
+
+/// The bit of `Graph::escapes` that is set if any action leaves the boundary.
+pub(crate) const LEAVES: u64 = 1 << 63;
+
+impl<'a, D: Describe> Classes<'a, D> {
+    /// Gives every predicate and class of the claims a bit.
+    ///
+    /// # Errors
+    /// If there are more than there are bits.
+    pub(crate) fn new(claims: &'a Claims<D>) -> Result<Self, String> {
+        let mut classes = Self {
+            of_actions: Vec::new(),
+            of_states: Vec::new(),
+            excluded: Vec::new(),
+            claims: Vec::new(),
+            asks_fairness: claims.list.iter().any(|claim| matches!(claim.formula, Formula::Inevitable(_))),
+        };
+        for (claim, temporal) in claims.list.iter().enumerate() {
+            if let Some(form) = classes.form(claim, &temporal.formula) {
+                classes.claims.push(GraphClaim { claim, form });
+            }
+        }
+        let exceeded: Vec<_> = [
+            (classes.of_actions.len(), 128, "classes of actions"),
+            (classes.of_states.len(), 64, "state predicates"),
+            (classes.excluded.len(), 63, "always-can claims"),
+        ]
+        .into_iter()
+        .filter(|(named, most, _)| named > most)
+        .map(|(named, most, what)| format!("{named} {what} (at most {most})"))
+        .collect();
+        if exceeded.is_empty() {
+            return Ok(classes);
+        }
+        Err(format!(
+            "the liveness properties have {}: reduce the constants, such as the number of processes, or choose a bound \
+             whose `PropertySet` has fewer liveness properties",
+            exceeded.join(" and ")
+        ))
+    }
+
+    fn form(&mut self, claim: usize, formula: &'a Formula<D>) -> Option<Form> {
+        match formula {
+            Formula::Always(_) | Formula::Can(_) | Formula::Step(_) | Formula::Refinement(_) | Formula::Run(..) => None,
+            Formula::Inevitable(goal) => Some(Form::Inevitable { goal: self.predicate(claim, goal) }),
+            Formula::Eventually(goal, fairness) => {
+                Some(Form::Eventually { goal: self.predicate(claim, goal), fairness: self.fairness(fairness) })
+            }
+            Formula::EventuallyAlways(goal, fairness) => {
+                Some(Form::EventuallyAlways { goal: self.predicate(claim, goal), fairness: self.fairness(fairness) })
+            }
+            Formula::LeadsTo(from, to, fairness) => Some(Form::LeadsTo {
+                from: self.predicate(claim, from),
+                to: self.predicate(claim, to),
+                fairness: self.fairness(fairness),
+            }),
+            Formula::AlwaysCan(goal, excluded) => {
+                let excluded = excluded.as_ref().map_or(0, |excluded| self.class(excluded));
+                self.excluded.push(excluded);
+                let escape = bit(self.excluded.len() - 1) as u64;
+                Some(Form::AlwaysCan { goal: self.predicate(claim, goal), excluded, escape })
+            }
+        }
+    }
+
+    fn predicate(&mut self, claim: usize, predicate: &'a StatePredicate<D>) -> u64 {
+        self.of_states.push((claim, predicate));
+        bit(self.of_states.len() - 1) as u64
+    }
+
+    fn class(&mut self, class: &'a ActionPredicate<D>) -> ClassSet {
+        self.of_actions.push(class);
+        bit(self.of_actions.len() - 1)
+    }
+
+    fn fairness(&mut self, fairness: &'a [Fairness<D>]) -> Vec<FairClass> {
+        let classes = fairness.iter().map(|fair| (fair.strength, self.class(&fair.includes)));
+        classes.map(|(strength, class)| FairClass { strength, class }).collect()
+    }
+
+    /// The classes of an action.
+    pub(crate) fn label(&self, action: &D::Action) -> ClassSet {
+        let classes = self.of_actions.iter().enumerate();
+        classes.filter(|(_, includes)| includes(action)).fold(0, |label, (at, _)| label | bit(at))
+    }
+
+    /// The predicates that hold in a state. Calls `judging` with the index of each claim before its predicate.
+    pub(crate) fn marks(&self, model: &D, state: &D::State, mut judging: impl FnMut(usize)) -> u64 {
+        let mut marks = 0;
+        for (at, &(claim, holds)) in self.of_states.iter().enumerate() {
+            judging(claim);
+            if holds(model, state) {
+                marks |= bit(at) as u64;
+            }
+        }
+        marks
+    }
+
+    /// The `always-can` claims that an action with this label does not spoil when it leaves the boundary:
+    /// what lies beyond is not known, so the claim is not refuted there.
+    pub(crate) fn escape(&self, label: ClassSet) -> u64 {
+        let claims = self.excluded.iter().enumerate();
+        claims.filter(|(_, excluded)| *excluded & label == 0).fold(LEAVES, |escape, (at, _)| escape | bit(at) as u64)
+    }
+}
+
+/// The bit of that index; none beyond the last, which `Classes::new` then refuses.
+fn bit(at: usize) -> u128 {
+    1_u128.checked_shl(at as u32).unwrap_or(0)
+}

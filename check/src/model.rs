@@ -1,0 +1,14 @@
+//! A model as the checker sees it: without its type, with selected properties, and with its actions in an order.
+
+mod actions;
+pub mod behaviour;
+mod erased;
+mod fairness;
+mod properties;
+
+pub(crate) use actions::{Order, OrderedModel, Unsteady, repeat_step, successors};
+pub(crate) use erased::ErasedState;
+pub use erased::{AnyAction, AnyModel, AnyState};
+pub(crate) use fairness::{Class, Excuse, Obligations, StepClasses};
+pub(crate) use properties::{Claims, DEADLOCK, Evidence, Findings, StateClaim, StepClaim};
+pub use properties::{twin, two_of_one_name};

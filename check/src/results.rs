@@ -1,0 +1,12 @@
+//! The results of a check: outcomes, verdicts and counterexamples.
+
+mod comparison;
+pub mod counterexample_file;
+mod outcome;
+pub mod source_location;
+pub mod steps_text;
+pub mod verdict;
+
+pub(crate) use comparison::PROBE_STEPS;
+pub use comparison::{Asymmetry, Collision, Compared, Comparison, Undecided};
+pub use outcome::{ActionCoverage, Counterexample, Cut, Finding, Outcome, PropertyOutcome, Step};

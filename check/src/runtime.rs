@@ -1,0 +1,5 @@
+//! The resources of the process: its memory, its threads and its panics.
+
+pub mod memory;
+pub mod panics;
+pub(crate) mod threads;

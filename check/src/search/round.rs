@@ -1,0 +1,161 @@
+//! The inputs and outputs of the inner loops in one round.
+
+use super::piece_report::PieceReport;
+use super::visited::{Batch, Origin, PARTITIONS, owner};
+use crate::control::{Options, Watch};
+use crate::identity::{Fingerprinter, Key, Print, Rate, Selected};
+use crate::liveness::{ClassSet, Position, Recording};
+use crate::model::{Findings, Order};
+use crate::paths::{Origins, Question};
+use crate::runtime::memory;
+use proofmark_vocabulary::Describe;
+use std::time::{Duration, Instant};
+
+/// The inputs of all expanders in one round.
+pub(crate) struct Round<'a> {
+    pub(crate) order: Order,
+    pub(crate) fingerprinter: Fingerprinter,
+    pub(crate) key: Key<'a>,
+    /// The rule that selects successors for the sample.
+    pub(crate) rate: Rate,
+    pub(crate) symmetry: bool,
+    /// Claims that have a finding are not judged again.
+    pub(crate) findings: &'a Findings,
+    pub(crate) stop: Stop<'a>,
+    /// The source of parents that pieces have dropped.
+    pub(crate) origins: Option<Origins<'a>>,
+}
+
+impl<'a> Round<'a> {
+    pub(crate) fn new(
+        order: Order,
+        key: Key<'a>,
+        rate: Rate,
+        options: &Options,
+        findings: &'a Findings,
+        stop: Stop<'a>,
+    ) -> Self {
+        let fingerprinter = Fingerprinter::new(options.fingerprint);
+        Self { order, fingerprinter, key, rate, symmetry: options.symmetry, findings, stop, origins: None }
+    }
+}
+
+/// The reasons to stop a round half way.
+#[derive(Clone, Copy)]
+pub(crate) struct Stop<'a> {
+    pub(crate) watch: &'a dyn Watch,
+    pub(crate) deadline: Option<Instant>,
+    /// Bytes that the process may occupy.
+    pub(crate) memory: Option<u64>,
+}
+
+impl Stop<'_> {
+    /// Whether the watch or the time stops it.
+    pub(crate) fn now(&self) -> bool {
+        self.watch.interrupted() || self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
+    }
+
+    /// Returns whether the process exceeds its memory limit. Measures only if enough time has passed since `measured`.
+    fn exceeds_memory(&self, measured: &mut Instant) -> bool {
+        let Some(limit) = self.memory.filter(|_| measured.elapsed() >= MEASURED_EVERY) else { return false };
+        *measured = Instant::now();
+        memory::resident() > limit
+    }
+}
+
+/// The outputs of the inner loops.
+pub(crate) struct Work {
+    /// The candidates for each partition.
+    pub(crate) batches: Vec<Batch>,
+    recent: Recent,
+    pub(crate) selected: Selected,
+    pub(crate) report: PieceReport,
+    pub(crate) recording: Recording,
+    /// Number of the state that the model is measured about.
+    pub(crate) number: u64,
+    pub(crate) question: Question,
+    /// Time of the last measurement of the memory.
+    pub(crate) measured: Instant,
+}
+
+impl Work {
+    /// Returns empty outputs. `recent` is the number of fingerprints to remember, a power of two.
+    pub(crate) fn new(report: PieceReport, recent: usize) -> Self {
+        Self {
+            batches: (0..PARTITIONS).map(|_| Batch::default()).collect(),
+            recent: Recent(vec![Print { low: 0, high: 0 }; recent]),
+            selected: Selected::new(Rate::NONE),
+            report,
+            recording: Recording::default(),
+            number: 0,
+            question: Question::State,
+            measured: Instant::now(),
+        }
+    }
+
+    /// Returns whether to leave the piece.
+    pub(crate) fn must_stop(&mut self, stop: &Stop<'_>) -> bool {
+        self.report.stopped |= stop.now() || stop.exceeds_memory(&mut self.measured);
+        self.report.stopped
+    }
+
+    /// Adds a successor to the batch of its partition. Its step has a label if the graph of steps is kept.
+    #[inline]
+    pub(crate) fn push(&mut self, round: &Round<'_>, print: Print, origin: Origin, label: Option<ClassSet>) {
+        let owner = owner(print);
+        let batch = &mut self.batches[owner];
+        if let Some(label) = label {
+            // A step to a state already sent is of no use to the search, but the graph needs it.
+            self.recording.labels.push(label);
+            self.recording.sent.push(Position::new(owner, batch.len() as u32));
+        } else if self.recent.is_known(print) {
+            return;
+        }
+        batch.push(print, round.fingerprinter.is_wide(), origin);
+    }
+}
+
+/// Fingerprints that this expander has sent before. It forgets most of them and is never wrong: most steps
+/// lead to a state that a near relative led to, and need not be sent again.
+///
+/// Whatever it knows was sent in an earlier round or earlier in this piece, hence earlier in the order of the
+/// search; so leaving a candidate out never changes which one is first.
+struct Recent(Vec<Print>);
+
+impl Recent {
+    #[inline]
+    fn is_known(&mut self, print: Print) -> bool {
+        // The bottom bits; the topmost choose the partition.
+        let mask = self.0.len() - 1;
+        let slot = &mut self.0[print.low as usize & mask];
+        let known = *slot == print;
+        *slot = print;
+        known
+    }
+}
+
+/// Returns the fingerprint of a state or, with symmetry, of its representative.
+#[inline]
+pub(crate) fn print<D: Describe>(model: &D, round: &Round<'_>, state: &D::State) -> Print {
+    print_and_offer(model, round, state, None)
+}
+
+/// Returns the same, and offers the state or its representative to the sample.
+#[inline]
+pub(crate) fn print_and_offer<D: Describe>(
+    model: &D,
+    round: &Round<'_>,
+    state: &D::State,
+    selected: Option<&mut Selected>,
+) -> Print {
+    let representative = if round.symmetry { model.canonical(state) } else { None };
+    let state = representative.as_ref().unwrap_or(state);
+    let print = round.key.refine(round.fingerprinter.print(state), state);
+    if let Some(selected) = selected {
+        selected.offer(print, state);
+    }
+    print
+}
+
+/// Interval between measurements of the memory. Most pieces finish sooner, and little can be allocated in this time.
+const MEASURED_EVERY: Duration = Duration::from_millis(1);
