@@ -4,6 +4,7 @@ mod actors;
 mod boundary;
 mod collisions;
 mod fairness;
+mod imports;
 mod large;
 mod large_states;
 mod simulate;
