@@ -56,7 +56,8 @@ fn line_of(file: &str, sought: &str) -> Option<usize> {
     let first = |is: &dyn Fn(usize) -> bool| {
         // A mutant names the property that kills it, and teaches something; neither states a property.
         let others = ["//", "property:", "lesson:"];
-        (0..lines.len()).find(|&at| is(at) && !others.iter().any(|other| lines[at].starts_with(other)))
+        let is_other = |line: &str| others.iter().any(|other| line.starts_with(other)) || line.contains(".killed_by(");
+        (0..lines.len()).find(|&at| is(at) && !is_other(lines[at]))
     };
     // The first argument of a call, which may stand on a line of its own.
     let called_with = |argument: &str| {
@@ -113,7 +114,7 @@ mod tests {
         let text = "//! No \"lost\" lock.\nalways(\"lost\\tlock\", f)\n[\"lost\", \"late\"]\nalways(\"lost\", g)\n\
                     property: \"lost\"\nstep(\n    \"late\", f)\nlet name = \"told\";\n\
                     fn forbids_deadlock() {}\nstep(FIRST, f)\nconst FIRST: &str = \"first\";\n\
-                    pub const SECOND: &str = \"second\";\n";
+                    pub const SECOND: &str = \"second\";\nmutant.killed_by(\"found\")\n";
         std::fs::write(&path, text).unwrap();
         let file = path.to_str().unwrap();
         let line = |name: &str, kind: &str| Place::of(file, name, kind).line;
