@@ -57,7 +57,9 @@ impl Updates {
             }
         }
         let mut updates = Self { objects, by_object };
-        operations.iter().filter(|it| it.outcome() == Outcome::Ok).for_each(|operation| updates.observe(operation));
+        for operation in operations.iter().filter(|it| it.outcome() == Outcome::Ok) {
+            updates.observe(operation);
+        }
         updates
     }
 
@@ -143,7 +145,8 @@ pub(crate) fn add_losses(mut result: CheckResult, history: &RecordedHistory, obj
         return result;
     }
     let updates = Updates::of(objects, history.operations());
-    let (mut anomaly, mut lost) = (None, HashSet::<_, FixedState>::default());
+    let mut anomaly = None;
+    let mut lost = HashSet::<_, FixedState>::default();
     for (index, read) in reads {
         for loss in updates.losses(read) {
             anomaly.get_or_insert_with(|| explain(Anomaly::new(name), history, index, &loss));
@@ -152,9 +155,11 @@ pub(crate) fn add_losses(mut result: CheckResult, history: &RecordedHistory, obj
             }
         }
     }
-    if let Some(anomaly) = anomaly {
-        let extent = (lost.len() > 1).then(|| format!("The final reads lack {} acknowledged updates.", lost.len()));
-        result.anomalies.insert(0, extent.into_iter().fold(anomaly, |anomaly, text| anomaly.sentence(text, &[])));
+    if let Some(mut anomaly) = anomaly {
+        if lost.len() > 1 {
+            anomaly = anomaly.sentence(format!("The final reads lack {} acknowledged updates.", lost.len()), &[]);
+        }
+        result.anomalies.insert(0, anomaly);
     }
     result
 }
@@ -163,7 +168,8 @@ fn explain(anomaly: Anomaly, history: &RecordedHistory, read: usize, loss: &Loss
     let later = history.label(read);
     match loss {
         Loss::Update(update, object, instead) => {
-            let (value, at) = (update.value.brief(), history.label(update.operation));
+            let value = update.value.brief();
+            let at = history.label(update.operation);
             let key = object.brief();
             let text = match instead {
                 Some(instead) => format!(

@@ -31,13 +31,13 @@ impl Observations {
     }
 
     /// Requires a read and an update. `update` is the word for an update, such as `write`.
-    pub(crate) fn qualify(self, result: CheckResult, history: &RecordedHistory, update: &str) -> CheckResult {
+    pub(crate) fn mark_if_vacuous(self, result: CheckResult, history: &RecordedHistory, update: &str) -> CheckResult {
         let missing = match (self.has_read, self.has_update) {
             (false, _) => Some("No read succeeded".to_owned()),
             (true, false) => Some(format!("No {update} is known to have changed anything")),
             (true, true) => None,
         };
-        let mut result = qualify(result, history, missing);
+        let mut result = mark_if_vacuous(result, history, missing);
         if result.validity() == Validity::Valid && !self.has_read_update {
             result.notes.push(format!("No read saw any {update}, so the history shows little."));
         }
@@ -47,7 +47,11 @@ impl Observations {
 
 /// Makes a valid result vacuous if an observation is missing, and adds a note if few operations succeeded. `missing` is
 /// a clause such as `No read succeeded`.
-pub(crate) fn qualify(mut result: CheckResult, history: &RecordedHistory, missing: Option<String>) -> CheckResult {
+pub(crate) fn mark_if_vacuous(
+    mut result: CheckResult,
+    history: &RecordedHistory,
+    missing: Option<String>,
+) -> CheckResult {
     if result.validity() != Validity::Valid {
         return result;
     }
@@ -70,7 +74,7 @@ pub(crate) fn qualify(mut result: CheckResult, history: &RecordedHistory, missin
     result
 }
 
-/// Few operations have succeeded if less than one in this number has.
+/// A history gets a note if fewer than one in this many operations succeeded.
 const FEW: usize = 10;
 
 #[cfg(test)]

@@ -194,8 +194,8 @@ impl Format {
 /// Pairs invocations with completions.
 struct Events<'a> {
     builder: HistoryBuilder,
-    /// The operation of each process that awaits its completion, with the latest event up to its invocation.
-    open: HashMap<Value, (usize, Option<Stamp>), FixedState>,
+    /// The operation of each process that awaits its completion.
+    open: HashMap<Value, OpenOperation, FixedState>,
     /// The times by which the history is ordered, unless it has the order of its lines.
     timed: Option<Timed>,
     order: Option<Order>,
@@ -203,6 +203,13 @@ struct Events<'a> {
     /// The line on which the current event starts.
     line: usize,
     limits: &'a Limits,
+}
+
+#[derive(Clone, Copy)]
+struct OpenOperation {
+    index: usize,
+    /// The event with the latest time up to the invocation. The completion must not precede it.
+    latest: Option<Stamp>,
 }
 
 impl<'a> Events<'a> {
@@ -219,7 +226,8 @@ impl<'a> Events<'a> {
     }
 
     fn read(reader: &mut dyn Read, limits: &'a Limits, order: Option<Order>) -> (Self, Result<(), End>) {
-        let (mut events, mut source) = (Self::new(limits, order), Source::new(reader, limits));
+        let mut events = Self::new(limits, order);
+        let mut source = Source::new(reader, limits);
         let format = source.beginning(BEGINNING).and_then(|text| {
             let is_empty = text.len() < BEGINNING && text.trim().is_empty();
             if is_empty { Err(End::Empty("The file is empty.".to_owned())) } else { Ok(Format::of(text)) }
@@ -244,7 +252,10 @@ impl<'a> Events<'a> {
                 if let Some(note) = self.inversions.note() {
                     self.builder.note(note);
                 }
-                self.inversions.contradiction().map_or(Ok(self.builder.finish()), |it| Err(HistoryError::new(it)))
+                match self.inversions.contradiction() {
+                    Some(problem) => Err(HistoryError::new(problem)),
+                    None => Ok(self.builder.finish()),
+                }
             }
         }
     }
@@ -263,7 +274,8 @@ impl<'a> Events<'a> {
         if !ignored.is_empty() {
             self.builder.note(format!("These columns were ignored: {}.", ignored.join(", ")));
         }
-        let (timed, mut line) = (self.timed.insert(Timed::default()), String::new());
+        let timed = self.timed.insert(Timed::default());
+        let mut line = String::new();
         while let Some(number) = source.next_line(&mut line)? {
             self.line = number;
             self.limits.advance(1).map_err(End::Stopped)?;
@@ -280,7 +292,7 @@ impl<'a> Events<'a> {
     }
 
     fn read_maps(&mut self, source: &mut Source<'_>) -> Result<(), End> {
-        let close = match self.next(source)? {
+        let close = match self.peek_event(source)? {
             Some(open @ (b'[' | b'(')) => {
                 source.parse(|cursor| Ok(cursor.eat(open)))?;
                 Some(if open == b'[' { b']' } else { b')' })
@@ -288,7 +300,7 @@ impl<'a> Events<'a> {
             _ => None,
         };
         let mut has_rows = None;
-        while self.next(source)? != close {
+        while self.peek_event(source)? != close {
             self.limits.advance(1).map_err(End::Stopped)?;
             #[expect(clippy::redundant_closure_for_method_calls, reason = "the method fits only one lifetime")]
             let record = source.parse(|cursor| cursor.record())?;
@@ -300,7 +312,7 @@ impl<'a> Events<'a> {
         }
         if let Some(close) = close {
             source.parse(|cursor| Ok(cursor.eat(close)))?;
-            if self.next(source)?.is_some() {
+            if self.peek_event(source)?.is_some() {
                 return Err("text follows the list of events".to_owned().into());
             }
         }
@@ -308,7 +320,7 @@ impl<'a> Events<'a> {
     }
 
     /// Moves to the next event, and returns its first byte.
-    fn next(&mut self, source: &mut Source<'_>) -> Result<Option<u8>, End> {
+    fn peek_event(&mut self, source: &mut Source<'_>) -> Result<Option<u8>, End> {
         loop {
             let (byte, is_discarded) = source.parse(|cursor| Ok((cursor.peek(), cursor.rest().starts_with("#_"))))?;
             self.line = source.line();
@@ -321,15 +333,20 @@ impl<'a> Events<'a> {
 
     fn push(&mut self, record: Record) -> Result<(), String> {
         record.refuse_misplaced_value()?;
-        let (is_invocation, outcome, is_final) = (record.is("invoke"), record.outcome(), record.is_final());
+        let is_invocation = record.is("invoke");
+        let outcome = record.outcome();
+        let is_final = record.is_final();
         let Record { process, kind, function, value, key, time, .. } = record;
-        let (function, at) = (name(&function), Place::new(Some(self.line), time.as_int()));
+        let function = name(&function);
+        let at = Place::new(Some(self.line), time.as_int());
         if is_nemesis(&process) {
-            // A fault is only shown, and without a time it has no place.
-            if self.timed.is_some() && time.is_nil() {
-                return Ok(());
+            if let Some(timed) = &mut self.timed {
+                // No checker reads faults, so one that cannot be ordered is dropped.
+                if time.is_nil() {
+                    return Ok(());
+                }
+                timed.push_event(&time, None)?;
             }
-            self.timed.as_mut().map(|timed| timed.push_event(&time, None)).transpose()?;
             self.builder.fault(function, value, at);
             return Ok(());
         }
@@ -346,7 +363,7 @@ impl<'a> Events<'a> {
             if is_final {
                 self.builder.mark_final(operation);
             }
-            self.open.insert(process, (operation, self.inversions.latest()));
+            self.open.insert(process, OpenOperation { index: operation, latest: self.inversions.latest() });
             return Ok(());
         }
         if kind.is_nil() {
@@ -354,31 +371,31 @@ impl<'a> Events<'a> {
         }
         let outcome =
             outcome.ok_or_else(|| format!("`type` must be invoke, ok, fail or info, not {}", kind.brief()))?;
-        let operation = self.open.remove(&process);
-        let (operation, earlier) =
-            operation.ok_or_else(|| format!("process {process} completes an operation without invoking it"))?;
-        let invoked = &self.builder.operations()[operation];
+        let Some(open) = self.open.remove(&process) else {
+            return Err(format!("process {process} completes an operation without invoking it"));
+        };
+        let invoked = &self.builder.operations()[open.index];
         if !(function.is_empty() || function.eq_ignore_ascii_case(invoked.function())) {
             return Err(format!("process {process} completes `{function}`, but has invoked `{invoked}`"));
         }
         if !key.is_nil() && key != *invoked.key() {
             return Err(format!("process {process} completes the key {}, but has invoked `{invoked}`", key.brief()));
         }
-        self.push_time(&time, Some((invoked.invoked(), earlier)))?;
-        self.builder.complete(operation, outcome, value, at);
+        self.push_time(&time, Some(open))?;
+        self.builder.complete(open.index, outcome, value, at);
         if is_final {
-            self.builder.mark_final(operation);
+            self.builder.mark_final(open.index);
         }
         Ok(())
     }
 
-    /// Takes the time of a client's event. A completion comes with the position of its invocation, and with the latest
-    /// event up to there.
-    fn push_time(&mut self, time: &Value, invocation: Option<(usize, Option<Stamp>)>) -> Result<(), String> {
-        match &mut self.timed {
-            Some(timed) => return timed.push_event(time, invocation.map(|(position, _)| position)),
-            None if self.order.is_some() => {}
-            None => self.inversions.push(time, self.line, invocation.and_then(|(_, earlier)| earlier)),
+    /// Records the time of a client's event. `completed` is the operation that it completes, if any.
+    fn push_time(&mut self, time: &Value, completed: Option<OpenOperation>) -> Result<(), String> {
+        if let Some(timed) = &mut self.timed {
+            return timed.push_event(time, completed.map(|open| self.builder.operations()[open.index].invoked()));
+        }
+        if self.order.is_none() {
+            self.inversions.push(time, self.line, completed.and_then(|open| open.latest));
         }
         Ok(())
     }

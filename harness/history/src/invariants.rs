@@ -90,12 +90,13 @@ pub fn check(
             checker.result.undecided = Some(reason);
             break;
         }
-        let (mut reads, mut updates) = (Vec::new(), Vec::new());
+        let mut reads = Vec::new();
+        let mut updates = Vec::new();
         for index in indices {
             let operation = &history.operations()[index];
             match (operation.function(), operation.outcome()) {
-                (name, Outcome::Ok) if name == read => reads.push((index, operation)),
-                (name, Outcome::Ok | Outcome::Info) if name == update => updates.push((index, operation)),
+                (name, Outcome::Ok) if name == read => reads.push(Indexed { index, operation }),
+                (name, Outcome::Ok | Outcome::Info) if name == update => updates.push(Indexed { index, operation }),
                 (name, _) if name == read || name == update => {}
                 _ => {
                     let known = if read == update { format!("`{read}`") } else { format!("`{read}` and `{update}`") };
@@ -108,15 +109,15 @@ pub fn check(
                 let of_key = if key.is_nil() { String::new() } else { format!(" of the key {}", key.brief()) };
                 unread.get_or_insert_with(|| format!("No `{read}`{of_key} succeeded"));
             }
-            Invariant::Set => checker.set(&reads[reads.len() - 1..], &updates)?,
-            Invariant::SetFull => checker.set(&reads, &updates)?,
-            Invariant::Counter => checker.counter(&reads, &updates)?,
-            Invariant::Bank => checker.bank(&reads)?,
-            Invariant::UniqueIds => checker.unique_ids(&reads)?,
-            Invariant::LongFork => checker.long_fork(&reads, &updates)?,
+            Invariant::Set => checker.check_set(&reads[reads.len() - 1..], &updates)?,
+            Invariant::SetFull => checker.check_set(&reads, &updates)?,
+            Invariant::Counter => checker.check_counter(&reads, &updates)?,
+            Invariant::Bank => checker.check_bank(&reads)?,
+            Invariant::UniqueIds => checker.check_unique_ids(&reads)?,
+            Invariant::LongFork => checker.check_long_fork(&reads, &updates)?,
         }
     }
-    let result = observed::qualify(checker.finish(), history, (invariant, options), unread);
+    let result = observed::mark_if_vacuous(checker.finish(), history, invariant, options, unread);
     Ok(match invariant {
         Invariant::Set | Invariant::SetFull => durability::add_losses(result, history, Objects::Sets),
         // If no read has ever seen an update, the client is more likely at fault than the system.
@@ -127,21 +128,24 @@ pub fn check(
     })
 }
 
-/// Operations with their indices, in the order of their invocations.
-type Indexed<'a> = [(usize, &'a Operation)];
+/// An operation with its index in the history. Lists of them are in the order of their invocations.
+#[derive(Clone, Copy)]
+struct Indexed<'a> {
+    index: usize,
+    operation: &'a Operation,
+}
 
 struct Checker<'a> {
     history: &'a RecordedHistory,
     options: &'a Options,
     result: CheckResult,
-    /// For each anomaly, all that has one of its kind.
+    /// For each anomaly, the elements or operations that an anomaly of its kind affects.
     extents: Vec<BTreeSet<Affected>>,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Affected {
-    /// The key of a set, and an element.
-    Element(Value, Value),
+    Element { key: Value, element: Value },
     Operation(usize),
 }
 
@@ -151,33 +155,52 @@ struct Element {
     /// The position of its first `add`.
     invoked: usize,
     adds: usize,
-    /// The position of the first completion that shows it to be in the set, and the operation.
-    known: Option<(usize, usize)>,
+    /// The first completion that shows it to be in the set.
+    known: Option<Witness>,
     /// Number of reads up to the last that has it.
     seen: usize,
     /// The last read that lacks it and is followed by one that has it.
     missed: Option<usize>,
 }
 
+/// The completion of an `add` of an element, or of a `read` that has it.
+#[derive(Clone, Copy)]
+struct Witness {
+    position: usize,
+    index: usize,
+}
+
+impl Element {
+    /// Records an operation that shows the element to be in the set, if it succeeded and is the first to complete.
+    fn add_witness(&mut self, index: usize, operation: &Operation) {
+        if let Some(position) = acknowledged_at(operation)
+            && self.known.is_none_or(|known| position < known.position)
+        {
+            self.known = Some(Witness { position, index });
+        }
+    }
+}
+
 impl Checker<'_> {
-    fn set(&mut self, reads: &Indexed<'_>, adds: &Indexed<'_>) -> Result<(), HistoryError> {
+    fn check_set(&mut self, reads: &[Indexed<'_>], adds: &[Indexed<'_>]) -> Result<(), HistoryError> {
         let mut numbers: HashMap<&Value, usize, FixedState> = HashMap::default();
         let mut elements = Vec::new();
-        let affected = |element: &Value| Affected::Element(reads[0].1.key().clone(), element.clone());
-        for &(index, add) in adds {
+        let affected =
+            |element: &Value| Affected::Element { key: reads[0].operation.key().clone(), element: element.clone() };
+        for &Indexed { index, operation: add } in adds {
             let number = *numbers.entry(add.input()).or_insert(elements.len());
             if number == elements.len() {
                 let value = add.input().clone();
                 elements.push(Element { value, invoked: add.invoked(), adds: 0, known: None, seen: 0, missed: None });
             }
             elements[number].adds += 1;
-            elements[number].known = elements[number].known.into_iter().chain(end(add).map(|at| (at, index))).min();
+            elements[number].add_witness(index, add);
         }
-        for (before, &(index, read)) in reads.iter().enumerate() {
+        for (before, &Indexed { index, operation: read }) in reads.iter().enumerate() {
             let items = read.output().items().ok_or_else(|| self.refuse(index, "a read returns a list or a set"))?;
             for item in items {
                 let element = numbers.get(&item).map(|&number| &mut elements[number]);
-                let Some(element) = element.filter(|element| Some(element.invoked) < end(read)) else {
+                let Some(element) = element.filter(|element| Some(element.invoked) < acknowledged_at(read)) else {
                     self.report_on(affected(&item), "unexpected-element", [index], |[read]| {
                         format!("The read at {read} has {}, which no add can have put there.", item.brief())
                     });
@@ -192,22 +215,24 @@ impl Checker<'_> {
                     element.missed = Some(before - 1);
                 }
                 element.seen = before + 1;
-                element.known = element.known.into_iter().chain(end(read).map(|at| (at, index))).min();
+                element.add_witness(index, read);
             }
         }
-        let (mut stale, mut unread) = (0, 0);
+        let mut stale = 0;
+        let mut unread = 0;
         for element in &elements {
-            let Some((known, witness)) = element.known else { continue };
+            let Some(Witness { position: known, index: witness }) = element.known else { continue };
             let is_absent = element.seen < reads.len();
             let Some(missed) = (if is_absent { Some(reads.len() - 1) } else { element.missed }) else { continue };
-            let (index, read) = reads[missed];
+            let Indexed { index, operation: read } = reads[missed];
             if read.invoked() < known {
                 unread += usize::from(is_absent);
             } else if is_absent || self.options.linearizable {
                 let name = if is_absent { durability::LOST_ELEMENT } else { "stale-read" };
                 let is_add = self.history.operations()[witness].function() == "add";
                 self.report_on(affected(&element.value), name, [witness, index], |[at, read]| {
-                    let (value, verb) = (element.value.brief(), if is_add { "added" } else { "read" });
+                    let value = element.value.brief();
+                    let verb = if is_add { "added" } else { "read" };
                     format!("The element {value} was {verb} at {at}, but the later read at {read} lacks it.")
                 });
             } else {
@@ -224,19 +249,22 @@ impl Checker<'_> {
         Ok(())
     }
 
-    fn counter(&mut self, reads: &Indexed<'_>, adds: &Indexed<'_>) -> Result<(), HistoryError> {
-        let (mut invoked, mut completed) = (Vec::new(), Vec::new());
-        for &(index, add) in adds {
+    fn check_counter(&mut self, reads: &[Indexed<'_>], adds: &[Indexed<'_>]) -> Result<(), HistoryError> {
+        let mut invoked = Vec::new();
+        let mut completed = Vec::new();
+        for &Indexed { index, operation: add } in adds {
             let amount = add.input().as_int().ok_or_else(|| self.refuse(index, "an add takes an integer"))?;
             invoked.push((add.invoked(), amount));
-            completed.extend(end(add).map(|at| (at, amount)));
+            if let Some(position) = acknowledged_at(add) {
+                completed.push((position, amount));
+            }
         }
         completed.sort_unstable();
         let (possible, certain) = (sums_before(&invoked), sums_before(&completed));
-        for &(index, read) in reads {
+        for &Indexed { index, operation: read } in reads {
             let value = read.output().as_int().ok_or_else(|| self.refuse(index, "a read returns an integer"))?;
-            let (possible, certain) = (possible(end(read).unwrap_or(usize::MAX)), certain(read.invoked()));
-            let (low, high) = (certain.0 + possible.1, possible.0 + certain.1);
+            let (possible, certain) = (possible(acknowledged_at(read).unwrap_or(usize::MAX)), certain(read.invoked()));
+            let (low, high) = (certain.positive + possible.negative, possible.positive + certain.negative);
             if !(low..=high).contains(&value.into()) {
                 self.report("counter-out-of-range", [index], |[read]| {
                     format!("The read at {read} returns {value}, but the adds allow only {low} to {high}.")
@@ -246,17 +274,18 @@ impl Checker<'_> {
         Ok(())
     }
 
-    fn bank(&mut self, reads: &Indexed<'_>) -> Result<(), HistoryError> {
+    fn check_bank(&mut self, reads: &[Indexed<'_>]) -> Result<(), HistoryError> {
         if reads.len() == 1 && self.options.total.is_none() {
             self.note("A single read has no total to be compared with. Give the expected total to check it.");
         }
-        let accounts_of = |at: usize| reads[at].1.output().entries().unwrap_or_default().iter().map(|(name, _)| name);
+        let accounts_of =
+            |at: usize| reads[at].operation.output().entries().unwrap_or_default().iter().map(|(name, _)| name);
         if let Some(other) = (1..reads.len()).find(|&at| !accounts_of(at).eq(accounts_of(0))) {
-            let [one, other] = [0, other].map(|at| self.history.label(reads[at].0));
+            let [one, other] = [0, other].map(|at| self.history.label(reads[at].index));
             self.note(&format!("The reads at {one} and {other} have different accounts. A missing one counts as 0."));
         }
         let mut first = None;
-        for &(index, read) in reads {
+        for &Indexed { index, operation: read } in reads {
             let accounts = read.output().entries();
             let accounts = accounts.ok_or_else(|| self.refuse(index, "a read returns a map of balances"))?;
             let mut total = 0;
@@ -289,9 +318,9 @@ impl Checker<'_> {
         Ok(())
     }
 
-    fn unique_ids(&mut self, generated: &Indexed<'_>) -> Result<(), HistoryError> {
+    fn check_unique_ids(&mut self, generated: &[Indexed<'_>]) -> Result<(), HistoryError> {
         let mut seen: HashMap<&Value, usize, FixedState> = HashMap::default();
-        for &(index, operation) in generated {
+        for &Indexed { index, operation } in generated {
             if operation.output().is_nil() {
                 return Err(self.refuse(index, "its completion must have the ID as its value"));
             }
@@ -335,12 +364,12 @@ impl Checker<'_> {
     /// Adds its extent to each anomaly that occurs more than once.
     fn finish(self) -> CheckResult {
         let describe = |affected: &Affected| match affected {
-            Affected::Element(key, element) if key.is_nil() => element.brief(),
-            Affected::Element(key, element) => format!("{} of key {}", element.brief(), key.brief()),
+            Affected::Element { key, element } if key.is_nil() => element.brief(),
+            Affected::Element { key, element } => format!("{} of key {}", element.brief(), key.brief()),
             Affected::Operation(index) => self.history.label(*index),
         };
         let anomalies = self.result.anomalies.into_iter().zip(&self.extents).map(|(anomaly, extent)| {
-            let noun = if matches!(extent.first(), Some(Affected::Element(..))) { "elements" } else { "operations" };
+            let noun = if matches!(extent.first(), Some(Affected::Element { .. })) { "elements" } else { "operations" };
             let shown = extent.iter().take(SHOWN).map(describe).collect::<Vec<_>>().join(", ");
             match extent.len() {
                 1 => anomaly,
@@ -367,16 +396,25 @@ pub(crate) fn whole_number(value: &Value) -> Option<i64> {
 }
 
 /// Returns the position by which an operation has certainly taken effect.
-fn end(operation: &Operation) -> Option<usize> {
+fn acknowledged_at(operation: &Operation) -> Option<usize> {
     operation.completed().filter(|_| operation.outcome() == Outcome::Ok)
 }
 
-/// Takes amounts at ascending positions. Returns the sums of the positive and of the negative ones before a position.
-fn sums_before(amounts: &[(usize, i64)]) -> impl Fn(usize) -> (i128, i128) {
-    let mut sums = vec![(0, 0)];
+/// The sums of the positive and of the negative amounts among some adds.
+#[derive(Clone, Copy, Default)]
+struct Sums {
+    positive: i128,
+    negative: i128,
+}
+
+/// Takes amounts at ascending positions, and returns a function that sums those before a position.
+fn sums_before(amounts: &[(usize, i64)]) -> impl Fn(usize) -> Sums {
+    let mut total = Sums::default();
+    let mut sums = vec![total];
     for &(_, amount) in amounts {
-        let (positive, negative) = sums[sums.len() - 1];
-        sums.push((positive + i128::from(amount.max(0)), negative + i128::from(amount.min(0))));
+        total.positive += i128::from(amount.max(0));
+        total.negative += i128::from(amount.min(0));
+        sums.push(total);
     }
     move |position| sums[amounts.partition_point(|&(at, _)| at < position)]
 }

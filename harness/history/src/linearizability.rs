@@ -293,12 +293,12 @@ pub fn linearize<S: Sequential>(
         }
         open = undecided;
     }
-    Linearizability::Linearizable(merged(orders, &|id| history.operations[id.0].invoked))
+    Linearizability::Linearizable(merge_orders(orders, &|id| history.operations[id.0].invoked))
 }
 
 /// Returns a function that continues a search of the whole history for a number of configurations. It returns `None`
 /// until the search ends, and must not be called after that.
-pub(crate) fn searching<'a, S: Sequential>(
+pub(crate) fn resumable_search<'a, S: Sequential>(
     spec: &'a S,
     history: &'a History<S::Operation, S::Response>,
 ) -> impl FnMut(u64) -> Option<Result<(), Stuck>> {
@@ -310,11 +310,11 @@ pub(crate) fn searching<'a, S: Sequential>(
 /// The operations by the part that they concern, in the order of the first operation of each.
 fn parts<S: Sequential>(spec: &S, history: &History<S::Operation, S::Response>) -> Vec<Vec<usize>> {
     let part_of: Option<Vec<Part>> = history.operations.iter().map(|entry| spec.part(&entry.input)).collect();
-    part_of.map_or_else(|| vec![(0..history.len()).collect()], grouped)
+    part_of.map_or_else(|| vec![(0..history.len()).collect()], group_by_part)
 }
 
 /// Returns the indices of equal parts.
-fn grouped(part_of: Vec<Part>) -> Vec<Vec<usize>> {
+fn group_by_part(part_of: Vec<Part>) -> Vec<Vec<usize>> {
     let mut known: HashMap<Part, usize, FixedState> = HashMap::default();
     let mut parts: Vec<Vec<usize>> = Vec::new();
     for (operation, part) in part_of.into_iter().enumerate() {
@@ -331,17 +331,17 @@ fn grouped(part_of: Vec<Part>) -> Vec<Vec<usize>> {
 ///
 /// Each operation is placed at the latest invocation among itself and its predecessors in its part. That is before its
 /// response, since no predecessor was invoked later. Operations of different parts never share such a time.
-fn merged(mut orders: Vec<Vec<OperationId>>, invoked: &dyn Fn(OperationId) -> usize) -> Vec<OperationId> {
+fn merge_orders(mut orders: Vec<Vec<OperationId>>, invoked: &dyn Fn(OperationId) -> usize) -> Vec<OperationId> {
     if orders.len() == 1 {
         return orders.swap_remove(0);
     }
     let mut placed: Vec<(usize, OperationId)> = Vec::new();
     for order in orders {
         let mut latest = 0;
-        placed.extend(order.into_iter().map(|id| {
+        for id in order {
             latest = latest.max(invoked(id));
-            (latest, id)
-        }));
+            placed.push((latest, id));
+        }
     }
     placed.sort_by_key(|&(at, _)| at);
     placed.into_iter().map(|(_, id)| id).collect()

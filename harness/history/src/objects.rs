@@ -90,12 +90,13 @@ pub fn check(
     options: &Options,
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
-    let (spec, rules) = (Spec::of(model, options), Rules::of(history, model, options));
+    let spec = Spec::of(model, options);
+    let rules = Rules::of(history, model, options);
     validate(history, &|operation| rules.action(operation).map(drop))?;
-    // An action takes more memory than all else that the check of unique values needs, so it is made when it is used.
+    // Actions are made on demand: stored, they would take most of the memory of the check of unique values.
     let action = |index: usize| rules.action(&history.operations()[index]).ok().flatten();
     let has_registers = matches!(model, Model::Register | Model::CasRegister | Model::MultiRegister);
-    let mut result = each_key(history, limits, &|indices| {
+    let mut result = check_each_key(history, limits, &|indices| {
         let finding = unique::check(history, model, &spec.initial, indices, &action);
         if matches!(finding, Some(Finding::Valid)) {
             return Ok(None);
@@ -115,17 +116,23 @@ pub fn check(
     if !result.anomalies.is_empty() {
         result.notes.extend(hints::keys_in_values(history, model));
     }
-    Ok(requiring_evidence(result, history, model, &rules))
+    Ok(require_observations(result, history, model, &rules))
 }
 
 /// Makes a valid result vacuous if the history could not have shown a violation.
-fn requiring_evidence(result: CheckResult, history: &RecordedHistory, model: Model, rules: &Rules<'_>) -> CheckResult {
-    let (operations, options) = (history.operations(), rules.options);
+fn require_observations(
+    result: CheckResult,
+    history: &RecordedHistory,
+    model: Model,
+    rules: &Rules<'_>,
+) -> CheckResult {
+    let operations = history.operations();
+    let options = rules.options;
     if options.nil_reads_anything && operations.iter().all(|it| it.outcome() == Outcome::Fail) {
         let note = "No operation succeeded, so nothing was checked. Knossos does not count that as an error.";
         return CheckResult { notes: vec![note.to_owned()], ..result };
     }
-    let mut answered = operations.iter().filter(|it| it.outcome() != Outcome::Info);
+    let answered = operations.iter().filter(|it| it.outcome() != Outcome::Info);
     let succeeded =
         |function| operations.iter().filter(move |it| it.outcome() == Outcome::Ok && it.function() == function);
     let missing = match model {
@@ -136,38 +143,46 @@ fn requiring_evidence(result: CheckResult, history: &RecordedHistory, model: Mod
         Model::Register | Model::CasRegister | Model::MultiRegister | Model::Kv => {
             let initial = if model == Model::Kv { "".into() } else { options.initial.clone() };
             let mut observations = Observations::default();
-            while let Some(operation) = answered.next().filter(|_| !observations.are_complete()) {
+            for operation in answered {
+                if observations.are_complete() {
+                    break;
+                }
                 if let Ok(Some(action)) = rules.action(operation) {
                     action.observe(&initial, &mut observations);
                 }
             }
-            return observations.qualify(result, history, "write");
+            return observations.mark_if_vacuous(result, history, "write");
         }
     };
-    evidence::qualify(result, history, missing.map(str::to_owned))
+    evidence::mark_if_vacuous(result, history, missing.map(str::to_owned))
 }
 
 /// Returns the error for the first operation that the model does not understand.
 fn validate(history: &RecordedHistory, test: &dyn Fn(&Operation) -> Result<(), String>) -> Result<(), HistoryError> {
-    let mut operations = history.operations().iter().enumerate();
-    operations.try_for_each(|(index, it)| test(it).map_err(|problem| HistoryError::operation(history, index, problem)))
+    for (index, operation) in history.operations().iter().enumerate() {
+        test(operation).map_err(|problem| HistoryError::operation(history, index, problem))?;
+    }
+    Ok(())
 }
 
 /// Calls a function with those of the operations that have an action.
 fn with_steps<A, T>(indices: &[usize], action: impl Fn(usize) -> Option<A>, then: impl FnOnce(&[Step<A>]) -> T) -> T {
     let actions: Vec<_> = indices.iter().map(|&index| action(index)).collect();
     let mut steps = Vec::with_capacity(indices.len());
-    steps.extend(indices.iter().zip(&actions).filter_map(|(&index, action)| Some((index, action.as_ref()?))));
+    steps.extend(
+        indices.iter().zip(&actions).filter_map(|(&index, action)| Some(Step { index, action: action.as_ref()? })),
+    );
     then(&steps)
 }
 
 /// Calls `check_key` with the indices of the operations of each key.
-fn each_key(
+fn check_each_key(
     history: &RecordedHistory,
     limits: &Limits,
     check_key: &(dyn Fn(&[usize]) -> Verdict + Sync),
 ) -> CheckResult {
-    let (keys, next) = (history.by_key(), AtomicUsize::new(0));
+    let keys = history.by_key();
+    let next = AtomicUsize::new(0);
     let work = || {
         let mut results = Vec::new();
         while let Some((_, indices)) = keys.get(next.fetch_add(1, Ordering::Relaxed)) {
@@ -185,13 +200,15 @@ fn each_key(
         }
         results
     });
-    combined(history, results)
+    combine_verdicts(history, results)
 }
 
 /// Combines the verdicts of all keys, each of which is given with its first operation.
-fn combined(history: &RecordedHistory, mut verdicts: Vec<(usize, Verdict)>) -> CheckResult {
+fn combine_verdicts(history: &RecordedHistory, mut verdicts: Vec<(usize, Verdict)>) -> CheckResult {
     verdicts.sort_unstable_by_key(|(first, _)| *first);
-    let (keys, mut total, mut undecided) = (verdicts.len(), CheckResult::valid(), Vec::new());
+    let keys = verdicts.len();
+    let mut total = CheckResult::valid();
+    let mut undecided = Vec::new();
     for (first, verdict) in verdicts {
         match verdict {
             Ok(anomaly) => total.anomalies.extend(anomaly),
@@ -201,14 +218,34 @@ fn combined(history: &RecordedHistory, mut verdicts: Vec<(usize, Verdict)>) -> C
             }
         }
     }
-    if let Some(first) = undecided.first().filter(|_| keys > 1) {
+    if keys > 1
+        && let Some(first) = undecided.first()
+    {
         total.notes.push(format!("Undecided keys: {} of {keys}. The first is {}.", undecided.len(), first.brief()));
     }
     total
 }
 
 /// An operation's index in the history, and its meaning.
-type Step<'a, A> = (usize, &'a A);
+struct Step<'a, A> {
+    index: usize,
+    action: &'a A,
+}
+
+/// The completion by which an operation took effect. Completions are ordered by real time.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Completion {
+    position: usize,
+    /// The index of the operation in the history.
+    index: usize,
+}
+
+impl Completion {
+    /// Returns `None` if the operation is pending.
+    fn of(history: &RecordedHistory, index: usize) -> Option<Self> {
+        Some(Self { position: returned(history, index)?, index })
+    }
+}
 
 /// The anomaly of one key, if it has one. The error is the reason why that is undecided.
 type Verdict = Result<Option<Anomaly>, String>;

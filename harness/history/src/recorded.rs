@@ -149,7 +149,8 @@ impl RecordedHistory {
             if group == groups.len() {
                 groups.push((operation.key.clone(), Vec::new()));
             }
-            groups[group].1.push(index);
+            let (_, indices) = &mut groups[group];
+            indices.push(index);
         }
         groups
     }
@@ -171,7 +172,9 @@ impl RecordedHistory {
             };
             let operation = &mut self.operations[index];
             let key = if operation.key.is_nil() { key } else { Value::list([operation.key.clone(), key]) };
-            (operation.key, operation.input, operation.output) = (key, input, output);
+            operation.key = key;
+            operation.input = input;
+            operation.output = output;
         }
         Ok(self)
     }
@@ -286,11 +289,15 @@ impl Operation {
 impl fmt::Display for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut words = vec![self.function.to_string()];
-        words.extend((!self.key.is_nil()).then(|| format!("{}:", self.key.brief())));
+        if !self.key.is_nil() {
+            words.push(format!("{}:", self.key.brief()));
+        }
         let is_result = self.outcome == Outcome::Ok && matches!(self.function(), "read" | "get" | "dequeue");
         let is_update = matches!(self.function(), "write" | "cas" | "put" | "append" | "enqueue" | "add");
         let value = if !is_result && (is_update || self.value().is_nil()) { &self.input } else { self.value() };
-        words.extend((is_result || is_update || !value.is_nil()).then(|| value.brief()));
+        if is_result || is_update || !value.is_nil() {
+            words.push(value.brief());
+        }
         f.write_str(words.join(" ").trim_start())
     }
 }
@@ -379,12 +386,15 @@ impl HistoryBuilder {
     /// # Panics
     /// If there is no such operation, or it has a completion.
     pub fn complete(&mut self, operation: usize, outcome: Outcome, value: impl Into<Value>, at: Place) {
-        let (position, value) = (self.next_position(), value.into());
+        let position = self.next_position();
+        let value = value.into();
         let operation = &mut self.history.operations[operation];
         assert_eq!(operation.completed, NEVER, "an operation completes once");
         // Most completions repeat the value of their invocation, and can share its memory.
         operation.output = if value == operation.input { operation.input.clone() } else { value };
-        (operation.outcome, operation.completed, operation.places[1]) = (outcome, position, at);
+        operation.outcome = outcome;
+        operation.completed = position;
+        operation.places[1] = at;
     }
 
     /// Appends an event of the nemesis.

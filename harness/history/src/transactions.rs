@@ -101,7 +101,7 @@ pub fn check(
         }
     };
     let objects = if workload == Workload::ListAppend { Objects::Lists } else { Objects::Registers };
-    Ok(input::observations(history).qualify(durability::add_losses(result, history, objects), history, "write"))
+    Ok(input::observations(history).mark_if_vacuous(durability::add_losses(result, history, objects), history, "write"))
 }
 
 impl Workload {

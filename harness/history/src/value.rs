@@ -50,8 +50,8 @@ impl Value {
     pub fn map<K: Into<Self>, V: Into<Self>>(entries: impl IntoIterator<Item = (K, V)>) -> Self {
         let mut entries: Vec<(Self, Self)> =
             entries.into_iter().map(|(key, value)| (key.into(), value.into())).collect();
-        entries.sort_by(|a, b| a.0.cmp(&b.0));
-        entries.dedup_by(|a, b| a.0 == b.0);
+        entries.sort_by(|(key, _), (other, _)| key.cmp(other));
+        entries.dedup_by(|(key, _), (other, _)| key == other);
         Self(Repr::Map(entries.into()))
     }
 

@@ -79,14 +79,18 @@ impl<'a> Client<'a> {
                 }
             }
             self.begin(steps)?;
-            (0..self.steps.len()).try_for_each(|_| self.step())?;
+            for _ in 0..self.steps.len() {
+                self.step()?;
+            }
             self.commit()?;
         }
         Ok(())
     }
 
     fn begin(&mut self, steps: Vec<Step>) -> io::Result<()> {
-        (self.steps, self.results, self.is_aborted) = (steps, Vec::new(), false);
+        self.steps = steps;
+        self.results.clear();
+        self.is_aborted = false;
         self.log("invoke");
         self.require(&format!("BEGIN ISOLATION LEVEL {}", self.level))
     }
@@ -102,8 +106,10 @@ impl<'a> Client<'a> {
                  ON CONFLICT (key) DO UPDATE SET list = old.list || excluded.list"
             ),
         })?;
-        self.is_aborted = result.is_none();
-        self.results.extend(result);
+        match result {
+            Some(output) => self.results.push(output),
+            None => self.is_aborted = true,
+        }
         Ok(())
     }
 

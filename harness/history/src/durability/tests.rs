@@ -81,7 +81,8 @@ fn each_final_read_of_an_invariant_must_be_complete() {
         (Invariant::Bank, vec![transfer("ok"), balances("ok", 5), balances("final", 3)], ""),
         (Invariant::Bank, vec![transfer("info"), balances("ok", 3), balances("final", 5)], ""),
     ] {
-        let (events, options) = (events.join("; "), invariants::Options::default());
+        let events = events.join("; ");
+        let options = invariants::Options::default();
         let [unmarked, marked] = [false, true]
             .map(|mark| invariants::check(&history(&events, mark), invariant, &options, &Limits::default()).unwrap());
         assert_eq!([first_name(&unmarked), first_name(&marked)], ["", name], "{events}");

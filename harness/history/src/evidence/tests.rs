@@ -12,7 +12,8 @@ fn check(model: &str, operations: &str) -> CheckResult {
         let (function, value) = call.split_once(' ').unwrap();
         writeln!(log, "{process} :invoke :{function} {value}\n{process} :{outcome} :{function} {value}").unwrap();
     }
-    let (history, limits) = (RecordedHistory::parse(&log).unwrap(), Limits::default());
+    let history = RecordedHistory::parse(&log).unwrap();
+    let limits = Limits::default();
     let of_objects = Model::ALL.iter().filter(|it| it.name() == model);
     let of_objects = of_objects.map(|&it| objects::check(&history, it, &objects::Options::default(), &limits));
     let of_invariants = Invariant::ALL.into_iter().filter(|it| it.name() == model);

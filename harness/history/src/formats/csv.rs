@@ -74,12 +74,14 @@ impl Header {
 fn cells(reader: &mut Reader, line: &str) -> Result<Vec<String>, String> {
     let mut cells = Vec::new();
     let line = [line.as_bytes(), b"\n"].concat();
-    let (mut rest, mut cell) = (&line[..], vec![0; line.len()]);
+    let mut rest = &line[..];
+    let mut cell = vec![0; line.len()];
     while line.len() > 1 {
         let (ReadFieldResult::Field { record_end }, read, written) = reader.read_field(rest, &mut cell) else {
             return Err("a quoted cell does not end on its line".to_owned());
         };
-        let (raw, text) = (&rest[..read.saturating_sub(1)], String::from_utf8_lossy(&cell[..written]));
+        let raw = &rest[..read.saturating_sub(1)];
+        let text = String::from_utf8_lossy(&cell[..written]);
         let after_quote = raw.len() - raw.trim_ascii_end().len();
         let quoted = text.get(..text.len().saturating_sub(after_quote)).filter(|_| raw.starts_with(b"\""));
         cells.push(quoted.unwrap_or(text.trim()).to_owned());
@@ -99,7 +101,8 @@ fn value(cell: &str, scratch: &mut Scratch) -> Value {
         b"true" | b"false" | [b'[' | b'{' | b'"', ..] | [b'#', b'{', ..] => {
             // Other JSON is also EDN, whose parser keeps decimals as they are written.
             let may_need_json = cell.contains('"') || cell.contains("null");
-            may_need_json.then(|| json::value(cell, scratch)).flatten().or_else(|| edn::value(cell, scratch))
+            let as_json = if may_need_json { json::value(cell, scratch) } else { None };
+            as_json.or_else(|| edn::value(cell, scratch))
         }
         _ => None,
     };

@@ -77,12 +77,12 @@ impl<'a> Cursor<'a> {
             return Err(format!("expected a map, found `{}`", self.value(0)?.brief()));
         }
         let mut record = Record::default();
-        while !self.closes(b'}', 0)? {
+        while !self.eat_close(b'}', 0)? {
             let field = match self.peek() {
                 Some(b':') => record.field(&self.word()[1..]),
                 _ => self.value(1)?.as_text().and_then(|name| record.field(name)),
             };
-            if self.closes(b'}', 0)? {
+            if self.eat_close(b'}', 0)? {
                 return Err(ODD_MAP.to_owned());
             }
             let value = self.value(1)?;
@@ -126,8 +126,9 @@ impl<'a> Cursor<'a> {
     /// Reads the items of the collection that opens here, and counts them.
     fn collection(&mut self, close: u8, depth: usize) -> Result<(Collection, usize), String> {
         self.skip(1);
-        let (collection, mut items) = (self.scratch.open(), 0);
-        while !self.closes(close, depth)? {
+        let collection = self.scratch.open();
+        let mut items = 0;
+        while !self.eat_close(close, depth)? {
             let item = self.value(depth + 1)?;
             self.scratch.push(collection, item);
             items += 1;
@@ -136,7 +137,7 @@ impl<'a> Cursor<'a> {
     }
 
     /// Moves to the next item of a collection, or past its end. Returns whether it has ended.
-    fn closes(&mut self, close: u8, depth: usize) -> Result<bool, String> {
+    fn eat_close(&mut self, close: u8, depth: usize) -> Result<bool, String> {
         self.discard(depth)?;
         Ok(self.eat(close))
     }
@@ -172,7 +173,7 @@ impl<'a> Cursor<'a> {
                     'r' => '\r',
                     'b' => '\u{8}',
                     'f' => '\u{c}',
-                    'u' => escaped(&mut characters)?,
+                    'u' => unicode_escape(&mut characters)?,
                     other => other,
                 },
                 other => other,
@@ -184,7 +185,7 @@ impl<'a> Cursor<'a> {
 }
 
 /// Reads the digits after `\u`, and those of the next escape if the character takes two units of UTF-16.
-fn escaped(characters: &mut Chars<'_>) -> Result<char, &'static str> {
+fn unicode_escape(characters: &mut Chars<'_>) -> Result<char, &'static str> {
     const INVALID: &str = "`\\u` is not followed by the code of a character";
     let mut unit = |prefix: &str| {
         let escape: String =

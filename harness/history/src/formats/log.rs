@@ -8,18 +8,20 @@ use crate::Value;
 
 impl Events<'_> {
     pub(super) fn read_log(&mut self, source: &mut Source<'_>) -> Result<(), End> {
-        let (mut line, mut skipped, mut first_skipped) = (String::new(), 0_u64, None);
-        while let Some(number) = next_text(source, &mut line)? {
+        let mut line = String::new();
+        let mut skipped = 0_u64;
+        let mut first_skipped = None;
+        while let Some(number) = next_nonblank_line(source, &mut line)? {
             self.line = number;
             self.limits.advance(1).map_err(End::Stopped)?;
-            match event(&line).map(|event| record(event, &mut source.scratch)) {
+            match find_event(&line).map(|event| parse_record(event, &mut source.scratch)) {
                 Some(Ok(record)) => {
                     if record.is("ok") && !line.ends_with(['\n', '\t', ' ', ']', ')', '}', '"']) {
                         self.builder.note(format!("Line {number} has no line ending, so its value may be cut off."));
                     }
                     self.push(record)?;
                 }
-                Some(Err(problem)) => return Err(End::of(problem, next_text(source, &mut line)?.is_none())),
+                Some(Err(problem)) => return Err(End::of(problem, next_nonblank_line(source, &mut line)?.is_none())),
                 None if !line.ends_with('\n') && !self.open.is_empty() => return Err(End::CutOff),
                 None => {
                     skipped += 1;
@@ -41,12 +43,12 @@ impl Events<'_> {
 /// Returns whether a text starts with a prefix like `[main]` or `[12:00:01]`, and not with a list of maps.
 pub(super) fn has_prefix_in_brackets(text: &str) -> bool {
     let inside = text.trim_start().strip_prefix('[').unwrap_or_default();
-    let may_have_events = || text.len() >= BEGINNING || text.lines().any(|line| event(line).is_some());
+    let may_have_events = || text.len() >= BEGINNING || text.lines().any(|line| find_event(line).is_some());
     inside.trim_start().starts_with(char::is_alphanumeric) && may_have_events()
 }
 
 /// Copies the next line that is not blank, and returns its number.
-fn next_text(source: &mut Source<'_>, line: &mut String) -> Result<Option<usize>, End> {
+fn next_nonblank_line(source: &mut Source<'_>, line: &mut String) -> Result<Option<usize>, End> {
     loop {
         let number = source.next_line(line)?;
         if number.is_none() || !line.trim().is_empty() {
@@ -56,8 +58,9 @@ fn next_text(source: &mut Source<'_>, line: &mut String) -> Result<Option<usize>
 }
 
 /// Returns the end of a line, from the word before the first type of an event.
-fn event(line: &str) -> Option<&str> {
-    let (mut previous, mut start) = (None::<(usize, &str)>, 0);
+fn find_event(line: &str) -> Option<&str> {
+    let mut previous = None::<(usize, &str)>;
+    let mut start = 0;
     for piece in line.split_inclusive(char::is_whitespace) {
         let word = piece.trim_end();
         if [":invoke", ":ok", ":fail", ":info"].iter().any(|name| name.eq_ignore_ascii_case(word)) {
@@ -75,10 +78,11 @@ fn event(line: &str) -> Option<&str> {
     None
 }
 
-fn record(event: &str, scratch: &mut Scratch) -> Result<Record, String> {
+fn parse_record(event: &str, scratch: &mut Scratch) -> Result<Record, String> {
     let mut cursor = Cursor::new(event, scratch);
     let [process, kind, function] = [cursor.value(0)?, cursor.value(0)?, cursor.value(0)?];
-    let (mut record, rest) = (Record { process, kind, function, ..Record::default() }, cursor.rest());
+    let mut record = Record { process, kind, function, ..Record::default() };
+    let rest = cursor.rest();
     if is_nemesis(&record.process) {
         // The nemesis logs free text.
         record.value = rest.trim().into();

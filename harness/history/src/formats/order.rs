@@ -22,10 +22,10 @@ pub(super) struct Inversions {
     times: Times,
     earliest: Option<Time>,
     latest: Option<Stamp>,
-    /// The two events whose times are furthest out of order, in the order of their lines.
-    largest: Option<[Stamp; 2]>,
-    /// The first operation that ends too early: an earlier line, and the completion.
-    impossible: Option<[Stamp; 2]>,
+    /// The two events whose times are furthest out of order.
+    largest: Option<Inversion>,
+    /// The first completion whose time is before that of an event which precedes its invocation.
+    impossible: Option<Inversion>,
     /// The first line with a time that cannot be read, and the reason.
     unreadable: Option<(usize, String)>,
 }
@@ -35,6 +35,19 @@ pub(super) struct Inversions {
 pub(super) struct Stamp {
     time: Time,
     line: usize,
+}
+
+/// Two events of which the one on the later line has the earlier time.
+#[derive(Clone, Copy)]
+struct Inversion {
+    earlier: Stamp,
+    later: Stamp,
+}
+
+impl Inversion {
+    fn size(self) -> i128 {
+        self.earlier.time.since(self.later.time)
+    }
 }
 
 impl Inversions {
@@ -58,12 +71,13 @@ impl Inversions {
         let stamp = Stamp { time, line };
         self.earliest = Some(self.earliest.map_or(time, |earliest| earliest.min(time)));
         if let Some(earlier) = earlier.filter(|earlier| time < earlier.time) {
-            self.impossible.get_or_insert([earlier, stamp]);
+            self.impossible.get_or_insert(Inversion { earlier, later: stamp });
         }
         match self.latest {
             Some(latest) if time < latest.time => {
-                if self.largest.is_none_or(|largest| size(largest) < size([latest, stamp])) {
-                    self.largest = Some([latest, stamp]);
+                let inversion = Inversion { earlier: latest, later: stamp };
+                if self.largest.is_none_or(|largest| largest.size() < inversion.size()) {
+                    self.largest = Some(inversion);
                 }
             }
             _ => self.latest = Some(stamp),
@@ -79,8 +93,8 @@ impl Inversions {
     /// Returns the error for times that no delay of a recorder explains.
     pub(super) fn contradiction(&self) -> Option<String> {
         let span = self.latest?.time.since(self.earliest?);
-        let large = self.largest.filter(|&largest| size(largest) > span / HARMLESS_SHARE);
-        let [earlier, later] = self.impossible.or(large)?;
+        let large = self.largest.filter(|largest| largest.size() > span / HARMLESS_SHARE);
+        let Inversion { earlier, later } = self.impossible.or(large)?;
         Some(format!(
             "line {}: its `time` is before that of line {}, so the times contradict the order of the lines, as when \
              clients' files are concatenated; if the times come from one clock, use `--order-by time`, and if the \
@@ -88,10 +102,6 @@ impl Inversions {
             later.line, earlier.line
         ))
     }
-}
-
-fn size([earlier, later]: [Stamp; 2]) -> i128 {
-    earlier.time.since(later.time)
 }
 
 /// An inversion is no mere delay if it exceeds the length of the history divided by this.
@@ -105,7 +115,8 @@ mod tests {
 
     /// Reads events that are each a process and a time, and returns the processes in the order of their invocations.
     fn read(events: &[(u8, &str)], order: Option<Order>) -> Result<String, String> {
-        let (mut text, mut is_open) = (String::new(), [false; 3]);
+        let mut text = String::new();
+        let mut is_open = [false; 3];
         for &(process, time) in events {
             let is_open = &mut is_open[usize::from(process)];
             let kind = if std::mem::replace(is_open, !*is_open) { "ok" } else { "invoke" };

@@ -96,6 +96,7 @@ impl Scratch {
         Value::map(std::iter::from_fn(|| items.next().zip(items.next())))
     }
 
+    /// Moves the integers of the innermost collection to `items`.
     #[inline]
     fn spill(&mut self) {
         if !self.ints.is_empty() {

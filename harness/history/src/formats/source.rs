@@ -101,7 +101,8 @@ impl<'a> Source<'a> {
         }
         self.text.drain(..std::mem::take(&mut self.start));
         if self.text.len() > LARGEST_EVENT {
-            let (line, limit) = (self.line, LARGEST_EVENT >> 20);
+            let line = self.line;
+            let limit = LARGEST_EVENT >> 20;
             return Err(End::Unreadable(format!("line {line}: an event does not end within the limit of {limit} MiB")));
         }
         let goal = (2 * self.text.len()).min(LARGEST_EVENT);

@@ -191,18 +191,22 @@ fn independent_keys_are_combined_with_recorded_ones() {
     assert_eq!(*history.split_keys().unwrap().operations()[0].key(), Value::list([1, 2]));
 }
 
-/// A reader that returns at most this number of bytes at a time.
-struct Pieces<'a>(&'a [u8], usize);
+/// A reader that returns at most `size` bytes at a time.
+struct Pieces<'a> {
+    rest: &'a [u8],
+    size: usize,
+}
 
 impl Read for Pieces<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        (&mut self.0).take(self.1 as u64).read(buffer)
+        (&mut self.rest).take(self.size as u64).read(buffer)
     }
 }
 
 /// Returns all that is known of a history, or the error. Nothing is read ahead to recognise the format.
 fn read_in_pieces(text: &str, size: usize) -> Result<String, String> {
-    let (limits, mut reader) = (Limits::default(), Pieces(text.as_bytes(), size));
+    let limits = Limits::default();
+    let mut reader = Pieces { rest: text.as_bytes(), size };
     let mut events = Events::new(&limits, None);
     match events.read_as(Format::of(text), &mut Source::new(&mut reader, &limits)) {
         Ok(()) => Ok(format!("{:?}", events.finish().unwrap())),

@@ -70,14 +70,14 @@ impl Times {
     }
 
     fn parse(&mut self, text: &str) -> Result<(Time, Notation), &'static str> {
-        if text.contains(':') { self.date(text) } else { Ok((number(text)?, Notation::Number)) }
+        if text.contains(':') { self.parse_date(text) } else { Ok((number(text)?, Notation::Number)) }
     }
 
-    fn date(&mut self, text: &str) -> Result<(Time, Notation), &'static str> {
+    fn parse_date(&mut self, text: &str) -> Result<(Time, Notation), &'static str> {
         // Python's logs have a decimal comma, and some locales a narrow space or a comma after the day.
         let text = text.to_ascii_uppercase().replace(", ", " ").replace(',', ".").replace('\u{202f}', " ");
         let (day, rest) = text.split_once(['T', ' ']).ok_or(UNKNOWN_TIME)?;
-        let day = self.day(day)?;
+        let day = self.parse_day(day)?;
         let mut times = ["%I:%M:%S%.f %p", "%H:%M:%S%.f"].into_iter();
         let (time, zone) =
             times.find_map(|form| NaiveTime::parse_and_remainder(rest, form).ok()).ok_or(UNKNOWN_TIME)?;
@@ -92,7 +92,7 @@ impl Times {
         Ok((Time { floor, fraction: u64::from(time.nanosecond()) * 10_u64.pow(PLACES - 9) }, notation))
     }
 
-    fn day(&mut self, text: &str) -> Result<NaiveDate, &'static str> {
+    fn parse_day(&mut self, text: &str) -> Result<NaiveDate, &'static str> {
         let read = |form| NaiveDate::parse_from_str(text, form).ok().filter(|day| day.year() >= 1000);
         let mut days = ["%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y", "%m/%d/%Y", "%d/%m/%Y"].into_iter().filter_map(read);
         let day = days.next().ok_or(UNKNOWN_TIME)?;
@@ -127,7 +127,8 @@ fn number(text: &str) -> Result<Time, &'static str> {
     let float = text.parse::<f64>().ok().filter(|float| float.is_finite()).ok_or(UNKNOWN_TIME)?;
     let decimal = if text.contains(['e', 'E']) { &float.to_string() } else { text };
     let (whole, fraction) = decimal.split_once('.').unwrap_or((decimal, ""));
-    let (places, one) = (PLACES as usize, 10_i128.pow(PLACES));
+    let places = PLACES as usize;
+    let one = 10_i128.pow(PLACES);
     let scaled: i128 = format!("{whole}{fraction:0<places$.places$}").parse().map_err(|_| TOO_LARGE)?;
     let floor = scaled.div_euclid(one).try_into().map_err(|_| TOO_LARGE)?;
     Ok(Time { floor, fraction: scaled.rem_euclid(one) as u64 })

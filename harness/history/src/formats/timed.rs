@@ -8,8 +8,16 @@ use crate::{HistoryBuilder, Outcome, Place, RecordedHistory, Value};
 #[derive(Default)]
 pub(super) struct Timed {
     times: Times,
-    /// The time of each event, whether it is a return, and its position in the builder.
-    events: Vec<(Time, bool, u32)>,
+    events: Vec<Event>,
+}
+
+/// The order of the fields is the order of events: at equal times, calls come first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Event {
+    time: Time,
+    is_return: bool,
+    /// Its position in the builder.
+    position: u32,
 }
 
 impl Timed {
@@ -38,8 +46,9 @@ impl Timed {
 
         let is_final = record.is_final();
         let Record { process, function, value, key, .. } = record;
-        let (function, at) = (name(&function), Place::new(Some(line), None));
-        self.events.push((call, false, self.events.len() as u32));
+        let function = name(&function);
+        let at = Place::new(Some(line), None);
+        self.add_event(call, false);
         if is_nemesis(&process) {
             builder.fault(function, value, at);
             return Ok(());
@@ -50,7 +59,7 @@ impl Timed {
             builder.mark_final(operation);
         }
         if let Some(returned) = returned {
-            self.events.push((returned, true, self.events.len() as u32));
+            self.add_event(returned, true);
             builder.complete(operation, outcome, value, at);
         }
         Ok(())
@@ -63,41 +72,49 @@ impl Timed {
             return Err("the event has no `time` by which it could be ordered".to_owned());
         }
         let time = self.times.read(time, "time")?;
-        if invoked.is_some_and(|position| time < self.events[position].0) {
+        if invoked.is_some_and(|position| time < self.events[position].time) {
             return Err("the operation completes before the `time` of its invocation".to_owned());
         }
-        self.events.push((time, invoked.is_some(), self.events.len() as u32));
+        self.add_event(time, invoked.is_some());
         Ok(())
+    }
+
+    fn add_event(&mut self, time: Time, is_return: bool) {
+        self.events.push(Event { time, is_return, position: self.events.len() as u32 });
     }
 
     /// Puts the events into the order of their times. At equal times calls come first, so the operations overlap.
     pub(super) fn finish(mut self, builder: HistoryBuilder) -> RecordedHistory {
         self.events.sort_unstable();
         let mut positions = vec![0; self.events.len()];
-        for (&(_, _, old), new) in self.events.iter().zip(0..) {
-            positions[old as usize] = new;
+        for (event, new) in self.events.iter().zip(0..) {
+            positions[event.position as usize] = new;
         }
         let clock = self.times.clock();
         let mut history = builder.finish().reordered(clock, &|old| {
             let new = positions[old as usize];
-            (new, self.events[new as usize].0.ticks(clock))
+            (new, self.events[new as usize].time.ticks(clock))
         });
-        for note in self.times.note().map(str::to_owned).into_iter().chain(doubt(&history)) {
+        if let Some(note) = self.times.note() {
+            history.note(note.to_owned());
+        }
+        if let Some(note) = weak_order_note(&history) {
             history.note(note);
         }
         history
     }
 }
 
-/// Returns a sentence if the times order less than their author is likely to expect.
-fn doubt(history: &RecordedHistory) -> Option<String> {
+/// Returns a sentence if the times leave operations concurrent that were probably sequential.
+fn weak_order_note(history: &RecordedHistory) -> Option<String> {
     let operations = history.operations();
     if !operations.is_empty() && operations.iter().all(|operation| operation.completed().is_none()) {
         return Some("No operation has the field `return`.".to_owned());
     }
     let mut busy_until = vec![0; history.processes().len()];
     let mut overlapping = (0..operations.len()).filter(|&index| {
-        let (operation, end) = (&operations[index], &mut busy_until[operations[index].process()]);
+        let operation = &operations[index];
+        let end = &mut busy_until[operations[index].process()];
         let overlaps = operation.invoked() < *end;
         *end = operation.completed().filter(|_| operation.outcome() != Outcome::Info).unwrap_or(0).max(*end);
         overlaps

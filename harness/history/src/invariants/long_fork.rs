@@ -9,25 +9,41 @@ use foldhash::fast::FixedState;
 use std::collections::{HashMap, HashSet};
 
 /// The index of a read, and the keys that it found written.
-type Snapshot = (usize, Vec<Value>);
+struct Snapshot {
+    read: usize,
+    written: Vec<Value>,
+}
+
+/// A key that was read.
+struct KnownKey {
+    group: usize,
+    /// `nil` until a read finds the key written.
+    value: Value,
+}
 
 impl Checker<'_> {
-    pub(super) fn long_fork(&mut self, reads: &Indexed<'_>, writes: &Indexed<'_>) -> Result<(), HistoryError> {
+    pub(super) fn check_long_fork(
+        &mut self,
+        reads: &[Indexed<'_>],
+        writes: &[Indexed<'_>],
+    ) -> Result<(), HistoryError> {
         let mut written: HashSet<Value, FixedState> = HashSet::default();
-        for &(index, write) in writes {
+        for &Indexed { index, operation: write } in writes {
             let steps = steps(write.input(), "w").ok_or_else(|| self.refuse(index, "a write is [[w KEY VALUE]]"))?;
             if !steps.into_iter().all(|(key, _)| written.insert(key)) {
                 return Err(self.refuse(index, "its key was written before; write each key once"));
             }
         }
         for mut snapshots in self.snapshots(reads)? {
-            snapshots.sort_by_key(|(_, keys)| keys.len());
-            for [(one, fewer), (other, more)] in snapshots.array_windows() {
+            snapshots.sort_by_key(|snapshot| snapshot.written.len());
+            for [fewer, more] in snapshots.array_windows() {
                 let only = |keys: &[Value], others: &[Value]| {
                     keys.iter().find(|key| others.binary_search(key).is_err()).map(Value::brief)
                 };
-                if let Some((x, y)) = only(fewer, more).and_then(|x| Some((x, only(more, fewer)?))) {
-                    self.report("long-fork", [*one, *other], |[a, b]| {
+                if let Some(x) = only(&fewer.written, &more.written)
+                    && let Some(y) = only(&more.written, &fewer.written)
+                {
+                    self.report("long-fork", [fewer.read, more.read], |[a, b]| {
                         format!("The read at {a} sees the write of key {x} but not of key {y}, and {b} the reverse.")
                     });
                 }
@@ -37,32 +53,34 @@ impl Checker<'_> {
     }
 
     /// Returns the snapshots of each group of keys.
-    fn snapshots(&self, reads: &Indexed<'_>) -> Result<Vec<Vec<Snapshot>>, HistoryError> {
-        // The group of each key and its value, as far as that was read; and the size of each group.
-        let mut known: HashMap<Value, (usize, Value), FixedState> = HashMap::default();
-        let (mut groups, mut sizes) = (Vec::new(), Vec::new());
-        for &(index, read) in reads {
+    fn snapshots(&self, reads: &[Indexed<'_>]) -> Result<Vec<Vec<Snapshot>>, HistoryError> {
+        let mut known: HashMap<Value, KnownKey, FixedState> = HashMap::default();
+        let mut groups = Vec::new();
+        let mut sizes = Vec::new();
+        for &Indexed { index, operation: read } in reads {
             let refuse = |problem| self.refuse(index, problem);
             let steps = steps(read.output(), "r").ok_or_else(|| refuse("a read is a list of [r KEY VALUE]"))?;
-            let group = known.get(&steps[0].0).map_or(groups.len(), |&(group, _)| group);
+            let (first_key, _) = &steps[0];
+            let group = known.get(first_key).map_or(groups.len(), |key| key.group);
             let is_new = group == groups.len();
             if is_new {
                 groups.push(Vec::new());
                 sizes.push(steps.len());
             }
             for (key, value) in &steps {
-                let is_member = known.get(key).map_or(is_new, |&(other, _)| other == group && !is_new);
+                let is_member = known.get(key).map_or(is_new, |key| key.group == group && !is_new);
                 if !is_member || steps.len() != sizes[group] {
                     return Err(refuse("two reads must have the same keys, or none in common"));
                 }
-                match known.entry(key.clone()).or_insert((group, Value::NIL)) {
-                    (_, seen) if seen.is_nil() => *seen = value.clone(),
-                    (_, seen) if value.is_nil() || value == seen => {}
-                    _ => return Err(refuse("a key had another value before; write each key once")),
+                let seen = &mut known.entry(key.clone()).or_insert(KnownKey { group, value: Value::NIL }).value;
+                if seen.is_nil() {
+                    *seen = value.clone();
+                } else if !value.is_nil() && value != seen {
+                    return Err(refuse("a key had another value before; write each key once"));
                 }
             }
             let written = steps.into_iter().filter(|(_, value)| !value.is_nil()).map(|(key, _)| key);
-            groups[group].push((index, written.collect()));
+            groups[group].push(Snapshot { read: index, written: written.collect() });
         }
         Ok(groups)
     }

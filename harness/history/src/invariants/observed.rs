@@ -5,10 +5,11 @@ use crate::evidence::{self, Observations};
 use crate::{CheckResult, Operation, Outcome, RecordedHistory, Validity, durability};
 
 /// Makes a valid result vacuous if the history lacks an observation. `unread` names a key that no read has seen.
-pub(super) fn qualify(
+pub(super) fn mark_if_vacuous(
     mut result: CheckResult,
     history: &RecordedHistory,
-    (invariant, options): (Invariant, &Options),
+    invariant: Invariant,
+    options: &Options,
     unread: Option<String>,
 ) -> CheckResult {
     let [read, update] = invariant.functions();
@@ -47,10 +48,10 @@ pub(super) fn qualify(
             if succeeded(update).next().is_some() {
                 observations.update();
             }
-            return observations.qualify(result, history, "`add`");
+            return observations.mark_if_vacuous(result, history, "`add`");
         }
     };
-    evidence::qualify(result, history, missing)
+    evidence::mark_if_vacuous(result, history, missing)
 }
 
 /// Returns the reason why the reads of a bank do not show that a transfer keeps the total.

@@ -54,14 +54,14 @@ pub(crate) fn minimise_while<S: Sequential<Operation: Clone, Response: Clone>>(
     let search = &|ops, budget: &mut u64| may_continue().then(|| Search::new(spec, history, ops).run(budget))?;
     let operations = minimal_operations(Checker { search, budget }, &ops);
     let history = history.only(&operations);
-    // What was shown of it was shown without the answers that came after the culprit's: with these, less is possible.
+    // The reduction ignored the responses after the culprit's. They only rule out more orders, so the violation stays.
     match linearize(spec, &history, budget) {
         Linearizability::NotLinearizable { stuck } => Some(Violation { history, operations, stuck }),
         _ => None,
     }
 }
 
-/// Returns the operations that show why the pieces have no order.
+/// Returns the operations that show why `ops` have no valid order.
 fn minimal_operations(mut checker: Checker<'_>, ops: &[SearchOp]) -> Vec<OperationId> {
     match shortest_failing_prefix(&mut checker, ops) {
         Some((ops, culprit)) => {
@@ -78,7 +78,7 @@ struct Checker<'a> {
 }
 
 impl Checker<'_> {
-    /// Whether they have an order, if that becomes known.
+    /// Returns whether the operations have a valid order, or `None` if the search was cut short.
     fn is_linearizable(&mut self, ops: Vec<SearchOp>) -> Option<bool> {
         (self.search)(ops, &mut self.budget)
     }
@@ -92,7 +92,7 @@ fn shortest_failing_prefix(checker: &mut Checker<'_>, ops: &[SearchOp]) -> Optio
     };
     let mut responses: Vec<usize> = ops.iter().filter_map(|op| op.answered).collect();
     responses.sort_unstable();
-    // What cannot be ordered does not become so by what happens later.
+    // Every extension of a non-linearizable prefix is non-linearizable, so a binary search finds the shortest.
     let (mut least, mut most) = (0, responses.len() - 1);
     while least < most {
         let middle = usize::midpoint(least, most);
@@ -117,11 +117,11 @@ impl FailingHistory<'_> {
         let others: Vec<_> = all.filter(|&operation| operation != self.culprit).collect();
         let kept = self.needed(others.clone()).into_iter().chain([self.culprit]).collect();
         if self.explains_response(&kept) == Some(false) {
-            // Whoever did it last is nearest to what came in between.
+            // Prefer the latest source of the response, which is closest to the violation.
             for other in others.into_iter().rev() {
-                let with_it = kept.iter().copied().chain([other]).collect();
-                if self.explains_response(&with_it) == Some(true) && self.is_explained(&with_it) == Some(true) {
-                    return with_it;
+                let with_source = kept.iter().copied().chain([other]).collect();
+                if self.explains_response(&with_source) == Some(true) && self.is_explained(&with_source) == Some(true) {
+                    return with_source;
                 }
             }
         }
@@ -162,7 +162,7 @@ impl FailingHistory<'_> {
         self.checker.is_linearizable(ops.map(changed).collect())
     }
 
-    /// Whether they are linearizable if each other operation may or may not have happened.
+    /// Returns whether the kept operations are linearizable if each other operation may or may not have happened.
     fn is_orderable_with_the_rest(&mut self, kept: &BTreeSet<usize>) -> Option<bool> {
         let is_spare = |op: &SearchOp| op.answered.is_some() && !kept.contains(&op.operation);
         let with_the_rest = |op: &SearchOp| SearchOp { optional: is_spare(op), ..*op };
@@ -177,7 +177,8 @@ impl<O: Clone, R: Clone> History<O, R> {
         for id in operations {
             is_kept[id.0] = true;
         }
-        let (mut only, mut new_ids) = (Self::new(), vec![None; self.len()]);
+        let mut only = Self::new();
+        let mut new_ids = vec![None; self.len()];
         for event in self.events() {
             match event {
                 Event::Invoked(id) if is_kept[id.0] => {

@@ -1,6 +1,6 @@
 //! Records histories of real threads.
 
-use super::{History, OperationId};
+use super::{Answer, History, OperationId};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -47,7 +47,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// let recording = Recording::new();
 /// thread::scope(|scope| {
 ///     for thread in 0..4 {
-///         let (mut client, register) = (recording.client(), &register);
+///         let mut client = recording.client();
+///         let register = &register;
 ///         scope.spawn(move || {
 ///             for value in 0..100 {
 ///                 let access = if value % 2 == 0 { Access::Read } else { Access::Write(1000 * thread + value) };
@@ -73,7 +74,7 @@ pub struct Recording<O, R> {
     buffers: Mutex<Vec<Shared<O, R>>>,
 }
 
-/// Records what one thread asks and is answered. When the recording is over, nothing more is kept.
+/// Records the invocations and responses of one thread, until the recording is finished.
 #[derive(Debug)]
 pub struct Client<O, R> {
     clock: Arc<AtomicUsize>,
@@ -94,10 +95,10 @@ struct Buffer<O, R> {
 struct Call<O, R> {
     operation: O,
     invoked: usize,
-    answer: Option<(usize, R)>,
+    answer: Option<Answer<R>>,
 }
 
-/// An end of a call, to be put in the order of time.
+/// The invocation or the response of a call.
 enum Event<O, R> {
     Invoked { client: usize, operation: O },
     Answered { client: usize, call: usize, response: R },
@@ -119,8 +120,8 @@ impl<O, R> Recording<O, R> {
     /// Ends the recording, and returns the history. A call without a response so far is pending, whether its thread is
     /// blocked, has panicked or is still running. Later events are not recorded.
     pub fn finish(self) -> History<O, R> {
-        // A client takes a number only with its buffer locked. So what has a lower number than this is in its buffer
-        // once that can be locked, and what comes later is left out everywhere.
+        // A client takes a number only while it holds the lock of its buffer. So each event before `end` is in its
+        // buffer once that can be locked. Later events are dropped from all buffers.
         let end = self.clock.fetch_add(1, Ordering::AcqRel);
         let buffers = self.buffers.into_inner().unwrap_or_else(PoisonError::into_inner);
         let mut events = Vec::new();
@@ -130,17 +131,19 @@ impl<O, R> Recording<O, R> {
             for (call, Call { operation, invoked, answer }) in std::mem::take(&mut buffer.calls).into_iter().enumerate()
             {
                 events.push((invoked, Event::Invoked { client, operation }));
-                events.extend(answer.map(|(at, response)| (at, Event::Answered { client, call, response })));
+                if let Some(Answer { response, at }) = answer {
+                    events.push((at, Event::Answered { client, call, response }));
+                }
             }
         }
         events.retain(|&(at, _)| at < end);
         events.sort_unstable_by_key(|&(at, _)| at);
-        in_order(buffers.len(), events)
+        build_history(buffers.len(), events)
     }
 }
 
-/// The history of events that are in the order of time.
-fn in_order<O, R>(clients: usize, events: Vec<(usize, Event<O, R>)>) -> History<O, R> {
+/// Returns the history of events that are sorted by time.
+fn build_history<O, R>(clients: usize, events: Vec<(usize, Event<O, R>)>) -> History<O, R> {
     let mut history = History::new();
     let mut calls: Vec<Vec<OperationId>> = vec![Vec::new(); clients];
     for (_, event) in events {
@@ -182,13 +185,13 @@ impl<O, R> Client<O, R> {
         }
     }
 
-    /// Records the response to the last invocation. Only the first one counts: of a second one, or of one without an
-    /// invocation, nothing is kept, and false returned.
+    /// Records the response to the last invocation. Returns false, and records nothing, for a second response or one
+    /// without an invocation.
     pub fn respond(&mut self, response: R) -> bool {
         let mut buffer = lock(&self.buffer);
         match buffer.calls.last_mut() {
             Some(call) if call.answer.is_none() => {
-                call.answer = Some((self.clock.fetch_add(1, Ordering::AcqRel), response));
+                call.answer = Some(Answer { response, at: self.clock.fetch_add(1, Ordering::AcqRel) });
                 true
             }
             _ => false,

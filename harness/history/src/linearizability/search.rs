@@ -13,19 +13,19 @@ pub(super) struct SearchOp {
     pub(super) invoked: usize,
     /// Time of the response; `None` makes the operation pending.
     pub(super) answered: Option<usize>,
-    /// Whether it may as well never have happened.
+    /// Whether an order may omit it, even if it has a response.
     pub(super) optional: bool,
 }
 
 impl SearchOp {
-    /// An operation of a history as it was.
+    /// Returns an operation with its recorded times.
     pub(super) fn of<O, R>(history: &History<O, R>, operation: usize) -> Self {
         let entry = &history.operations[operation];
         let answered = entry.answer.as_ref().map(|answer| answer.at);
         Self { operation, invoked: entry.invoked, answered, optional: false }
     }
 
-    /// Whether it must be in an order that explains everything.
+    /// Returns whether every linearization must contain it.
     fn is_required(&self) -> bool {
         self.answered.is_some() && !self.optional
     }
@@ -55,9 +55,11 @@ pub(super) struct Search<'a, S: Sequential> {
     candidate: Option<Choice>,
     /// Stack of the searches among pending operations. The last one is current.
     pending_searches: Vec<PendingSearch>,
-    /// The greatest number of completed operations in any order so far, and that order.
-    longest: (usize, Vec<usize>),
-    /// Length of a common prefix of `order` and that order.
+    /// The order with the most completed operations so far.
+    longest: Vec<usize>,
+    /// Number of completed operations in `longest`.
+    most_answered: usize,
+    /// Length of a common prefix of `order` and `longest`.
     common: usize,
 }
 
@@ -97,9 +99,9 @@ enum Reason {
 
 /// A breadth-first search among pending operations, from a configuration in which no completed one leads further.
 struct PendingSearch {
-    /// The length of the order there.
+    /// The length of the order in that configuration.
     base: usize,
-    /// Shorter ones before longer ones.
+    /// The queue of sequences of pending operations that can follow it, shortest first.
     orders: Vec<Vec<usize>>,
     /// Index of the order that is being extended, and the last operation that was tried after it.
     at: usize,
@@ -127,7 +129,7 @@ impl<'a, S: Sequential> Search<'a, S> {
             let entry = &history.operations[op.operation];
             spec.only_reads(&entry.input, entry.response().filter(|_| op.answered.is_some()))
         };
-        // What reads and need not happen makes no difference.
+        // A read that is not required cannot affect the verdict.
         ops.retain(|op| op.is_required() || !only_reads(op));
         sort_by_invocation(&mut ops);
         let reads = ops.iter().map(only_reads).collect();
@@ -145,10 +147,11 @@ impl<'a, S: Sequential> Search<'a, S> {
             order: Vec::new(),
             candidate: None,
             pending_searches: Vec::new(),
-            longest: (0, Vec::new()),
+            longest: Vec::new(),
+            most_answered: 0,
             common: 0,
         };
-        search.read();
+        search.take_reads();
         search.candidate = search.first_of(ANSWERED).map(Choice::takes);
         search
     }
@@ -175,9 +178,9 @@ impl<'a, S: Sequential> Search<'a, S> {
     }
 
     fn try_answered(&mut self, choice: Choice, budget: &mut u64) -> StepResult {
-        let result = self.step(choice, Reason::Tried, budget);
+        let result = self.try_choice(choice, Reason::Tried, budget);
         if result == StepResult::Known {
-            self.candidate = self.following(choice);
+            self.candidate = self.next_choice(choice);
         }
         result
     }
@@ -188,7 +191,7 @@ impl<'a, S: Sequential> Search<'a, S> {
         self.record_longest();
         if !self.is_in_pending_search() {
             if self.order.last().is_some_and(|step| step.why == Reason::Pending) {
-                // It is the end of an order of the last place, whose turn comes when all shorter ones were tried.
+                // The current pending search has queued this order, and extends it after all shorter ones.
                 self.undo();
             } else if self.first_of(PENDING).is_none() {
                 return self.backtrack();
@@ -206,18 +209,19 @@ impl<'a, S: Sequential> Search<'a, S> {
             .tried
             .map_or_else(|| self.first_of(PENDING), |tried| self.candidate(self.remaining.next[tried]));
         let result = if let Some(op) = next {
-            let result = self.step(Choice::takes(op), Reason::Pending, budget);
+            let result = self.try_choice(Choice::takes(op), Reason::Pending, budget);
             if result != StepResult::OutOfBudget {
                 pending_search.tried = next;
             }
-            // Where a read came next there is a place of its own.
+            // Queue the longer order, unless the operation enabled a read: then a new pending search starts there.
             if result == StepResult::New && self.order.last().is_some_and(|step| step.why == Reason::Pending) {
                 pending_search.orders.push([&pending_search.orders[pending_search.at][..], &[op]].concat());
             }
             result
         } else {
             self.undo_to(pending_search.base);
-            (pending_search.at, pending_search.tried) = (pending_search.at + 1, None);
+            pending_search.at += 1;
+            pending_search.tried = None;
             let Some(order) = pending_search.orders.get(pending_search.at) else { return self.backtrack() };
             for &op in order {
                 self.take_again(op, Reason::Pending);
@@ -242,7 +246,7 @@ impl<'a, S: Sequential> Search<'a, S> {
                 Reason::Read => {}
                 Reason::Pending => return StepResult::Known,
                 Reason::Tried => {
-                    self.candidate = self.following(choice);
+                    self.candidate = self.next_choice(choice);
                     return StepResult::Known;
                 }
             }
@@ -251,11 +255,11 @@ impl<'a, S: Sequential> Search<'a, S> {
     }
 
     /// Takes an operation and the reads that it enables, if it is allowed and leads to a new configuration.
-    fn step(&mut self, choice: Choice, why: Reason, budget: &mut u64) -> StepResult {
-        let Some(next) = self.outcome(choice) else { return StepResult::Known };
+    fn try_choice(&mut self, choice: Choice, why: Reason, budget: &mut u64) -> StepResult {
+        let Some(next) = self.state_after_choice(choice) else { return StepResult::Known };
         let length = self.order.len();
         self.take(choice, Some(next), why);
-        self.read();
+        self.take_reads();
         if self.deadline().is_none() {
             return StepResult::Explained;
         }
@@ -284,7 +288,7 @@ impl<'a, S: Sequential> Search<'a, S> {
     /// No completed operation is allowed after a longest prefix, or the search would have found a longer one. So every
     /// allowed operation there is pending.
     pub(super) fn stuck(mut self) -> Stuck {
-        let prefix = std::mem::take(&mut self.longest.1);
+        let prefix = std::mem::take(&mut self.longest);
         self.undo_to(0);
         for &op in &prefix {
             self.take_again(op, Reason::Tried);
@@ -313,19 +317,22 @@ impl<'a, S: Sequential> Search<'a, S> {
     }
 
     /// Returns the state after a choice, or `None` if the choice is not allowed or is useless.
-    fn outcome(&self, Choice { op, skips }: Choice) -> Option<S::State> {
+    fn state_after_choice(&self, Choice { op, skips }: Choice) -> Option<S::State> {
+        if skips {
+            return Some(self.state.clone());
+        }
         // A read that is allowed was taken before.
-        if skips || self.reads[op] {
-            return skips.then(|| self.state.clone());
+        if self.reads[op] {
+            return None;
         }
         let next = self.after(op)?;
-        // What changes nothing and need not happen is left for later.
+        // An operation that is not required is useless here if it leaves the state unchanged.
         (self.ops[op].is_required() || next != self.state).then_some(next)
     }
 
     /// Takes all allowed reads. Reads do not change the state, so one pass suffices, even though it may bring later
     /// ones within reach.
-    fn read(&mut self) {
+    fn take_reads(&mut self) {
         let mut next = self.first_of(ANSWERED);
         while let Some(op) = next {
             let following = self.remaining.next[op];
@@ -338,7 +345,8 @@ impl<'a, S: Sequential> Search<'a, S> {
 
     fn take(&mut self, choice: Choice, next: Option<S::State>, why: Reason) {
         let before = next.map(|next| std::mem::replace(&mut self.state, next));
-        let (explained, flags) = (self.linearized.explained, self.linearized.flags.clone());
+        let explained = self.linearized.explained;
+        let flags = self.linearized.flags.clone();
         self.remaining.unlink(choice.op);
         self.linearized.insert(choice.op, &self.plan);
         self.order.push(Step { choice, why, before, explained, flags });
@@ -358,7 +366,8 @@ impl<'a, S: Sequential> Search<'a, S> {
             self.state = before;
         }
         self.linearized.remove(choice.op, &self.plan);
-        (self.linearized.explained, self.linearized.flags) = (explained, flags);
+        self.linearized.explained = explained;
+        self.linearized.flags = flags;
         self.remaining.link(choice.op);
         Some((choice, why))
     }
@@ -372,12 +381,13 @@ impl<'a, S: Sequential> Search<'a, S> {
     /// Records the current order if it is the longest so far. This is called only at dead ends, and copies only the
     /// steps that have changed. Trailing pending operations explain no response, and are omitted.
     fn record_longest(&mut self) {
-        if self.linearized.answered > self.longest.0 {
+        if self.linearized.answered > self.most_answered {
             let answered = |step: &Step<S::State>| self.ops[step.choice.op].answered.is_some();
             let last = self.order.iter().rposition(answered).unwrap_or_default();
-            self.longest.1.truncate(self.common);
-            self.longest.1.extend(self.order[self.common..=last].iter().map(|step| step.choice.op));
-            (self.longest.0, self.common) = (self.linearized.answered, last + 1);
+            self.longest.truncate(self.common);
+            self.longest.extend(self.order[self.common..=last].iter().map(|step| step.choice.op));
+            self.most_answered = self.linearized.answered;
+            self.common = last + 1;
         }
     }
 
@@ -387,7 +397,7 @@ impl<'a, S: Sequential> Search<'a, S> {
     }
 
     /// Returns the next choice among the completed operations.
-    fn following(&self, Choice { op, skips }: Choice) -> Option<Choice> {
+    fn next_choice(&self, Choice { op, skips }: Choice) -> Option<Choice> {
         if self.ops[op].optional && !skips {
             return Some(Choice { op, skips: true });
         }
@@ -424,7 +434,9 @@ impl Plan {
     fn of(ops: &[SearchOp]) -> Self {
         let mut responders: Vec<usize> = (0..ops.len()).filter(|&op| ops[op].answered.is_some()).collect();
         responders.sort_by_key(|&op| ops[op].answered);
-        let (mut slot, mut slots, mut free) = (vec![None; ops.len()], 0, Vec::new());
+        let mut slot = vec![None; ops.len()];
+        let mut slots = 0;
+        let mut free = Vec::new();
         let mut ended = responders.iter().peekable();
         for (index, op) in ops.iter().enumerate().filter(|(_, op)| op.answered.is_some()) {
             while let Some(&before) = ended.next_if(|&&other| ops[other].answered < Some(op.invoked)) {
@@ -461,7 +473,7 @@ impl Linearized {
         };
         self.answered += 1;
         self.flags.raise(slot);
-        // A flag is of whoever has its slot while this response is awaited.
+        // Pass each response whose operation has taken effect, and clear its flag for the next user of the slot.
         let awaited = |explained: usize| plan.responders.get(explained).and_then(|&next| plan.slot[next]);
         while let Some(slot) = awaited(self.explained)
             && self.flags.lower(slot)

@@ -223,7 +223,7 @@ fn the_update_of_an_aborted_transaction_is_not_lost() {
     history.respond(first, Committed(vec![0]));
     history.respond(second, Aborted);
     let read = history.at_once(transaction("x", &[]), Committed(vec![1]));
-    // An abort is taken as it comes.
+    // An abort only reads, so the search takes it first.
     assert_eq!(linearize(&Store, &history, BUDGET), Linearizability::Linearizable(vec![second, first, read]));
 }
 
@@ -285,7 +285,7 @@ fn nothing_needs_no_budget_and_a_budget_that_is_too_small_is_no_success() {
         history.at_once(Write(value), Written);
     }
     assert_eq!(history.len(), 6);
-    // Reads are taken as they come, and nothing comes after the last write.
+    // Neither the reads nor the last write count as a configuration.
     assert_eq!(linearize(&Register, &history, 1), Linearizability::Unknown);
     assert!(matches!(linearize(&Register, &history, 2), Linearizability::Linearizable(_)));
 }
@@ -293,7 +293,8 @@ fn nothing_needs_no_budget_and_a_budget_that_is_too_small_is_no_success() {
 /// Returns a history of a correct store with this number of concurrent clients. Each transaction takes effect at its
 /// response. One in `never` takes effect but gets no response.
 fn recorded(transactions: usize, clients: usize, never: usize) -> History<Transaction, Outcome> {
-    let (mut history, mut state) = (History::new(), Store.initial());
+    let mut history = History::new();
+    let mut state = Store.initial();
     let mut waiting = Vec::new();
     // Marsaglia's xorshift: any choice would do, as long as it is the same every time.
     let mut random = 0x2545_F491_4F6C_DD1D_u64;
@@ -334,7 +335,7 @@ fn a_thousand_operations_of_few_clients_are_refused() {
     assert!(refused(&Store, &history).prefix.len() == 1_000);
 }
 
-/// Each of twenty pending writes may have taken effect anywhere, but of those that did only the last is of any use.
+/// Each of twenty pending writes may have taken effect anywhere, but a read can see only the last that did.
 #[test]
 fn what_may_have_happened_long_ago_does_not_double_the_search() {
     let mut history = History::new();
@@ -349,7 +350,7 @@ fn what_may_have_happened_long_ago_does_not_double_the_search() {
     assert_eq!(refused(&Register, &history).overdue, read);
 }
 
-/// More than fit into one word overlap.
+/// The flags of the overlapping operations need more than one word.
 #[test]
 fn a_hundred_reads_at_once_are_ordered() {
     let mut history = History::new();
@@ -406,7 +407,7 @@ fn answered<O, R>(history: &History<O, R>, order: &[OperationId]) -> usize {
     order.iter().filter(|&&id| history.response(id).is_some()).count()
 }
 
-/// The search says what the judge says, and what more it says is true.
+/// Checks that the search has the verdict of brute force, and that its order or its evidence is valid.
 fn agrees<S: Sequential>(spec: &S, history: &History<S::Operation, S::Response>) -> Result<(), TestCaseError> {
     let all = (0..history.len()).map(OperationId).collect::<Vec<_>>();
     let most = most_answered(spec, history, &mut Vec::new());
@@ -440,10 +441,14 @@ fn histories<O: Clone + Debug, R: Clone + Debug>(
     let step = (any::<bool>(), any::<prop::sample::Index>());
     (prop::collection::vec(operation, 0..=most), prop::collection::vec(step, 0..most * 10 / 3)).prop_map(
         |(operations, steps)| {
-            let (mut history, mut waiting, mut operations) = (History::new(), Vec::new(), operations.into_iter());
+            let mut history = History::new();
+            let mut waiting = Vec::new();
+            let mut operations = operations.into_iter();
             for (invokes, which) in steps {
                 if invokes {
-                    waiting.extend(operations.next().map(|(asked, answer)| (history.invoke(asked), answer)));
+                    if let Some((asked, answer)) = operations.next() {
+                        waiting.push((history.invoke(asked), answer));
+                    }
                 } else if !waiting.is_empty() {
                     let (id, answer) = waiting.remove(which.index(waiting.len()));
                     assert!(history.respond(id, answer));

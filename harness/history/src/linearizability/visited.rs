@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// that can follow the former can also follow the latter.
 pub(super) struct Visited<T>(HashMap<Configuration<T>, Reached, FixedState>);
 
-/// A configuration but for its pending operations.
+/// A configuration without its pending operations.
 #[derive(PartialEq, Eq, Hash)]
 struct Configuration<T> {
     explained: usize,
@@ -78,7 +78,7 @@ impl Reached {
         Self((!pending.is_empty()).then(|| Box::new(Sets { least: vec![pending.clone()], ..Sets::default() })))
     }
 
-    /// Whether a set, or a part of it, was there before.
+    /// Returns whether this set, or a subset of it, was recorded.
     fn covers(&self, pending: &Arc<[usize]>) -> bool {
         let Some(sets) = &self.0 else { return true };
         sets.least.iter().any(|least| contains(pending, least)) || sets.others.contains(pending)
@@ -129,7 +129,7 @@ impl Flags {
         *self.word(slot) |= 1 << (slot % 64);
     }
 
-    /// Whether it was raised.
+    /// Clears the flag of a slot, and returns whether it was set.
     pub(super) fn lower(&mut self, slot: usize) -> bool {
         let word = self.word(slot);
         let was_raised = *word >> (slot % 64) & 1 == 1;

@@ -1,7 +1,7 @@
 //! Users' own models, which may be non-deterministic.
 
 use super::decide::Key;
-use super::{Step, each_key, validate, with_steps};
+use super::{Step, check_each_key, validate, with_steps};
 use crate::{CheckResult, HistoryError, Limits, Operation, RecordedHistory, Sequential, evidence};
 use std::hash::Hash;
 
@@ -92,8 +92,8 @@ pub fn check_with<S: Specification>(
     validate(history, &|operation| specification.action(operation).map(drop))?;
     let action = |index: usize| specification.action(&history.operations()[index]).ok().flatten();
     let decide = |steps: &[Step<S::Action>]| Key::new(history, steps, limits).check(&Subsets(specification));
-    let result = each_key(history, limits, &|indices| with_steps(indices, action, decide));
-    Ok(evidence::qualify(result, history, None))
+    let result = check_each_key(history, limits, &|indices| with_steps(indices, action, decide));
+    Ok(evidence::mark_if_vacuous(result, history, None))
 }
 
 /// The subset construction: a deterministic model whose state is the sorted set of the possible states.

@@ -3,7 +3,7 @@
 use super::sweep::{Sweeper, Swept};
 use super::usage::{Classes, Pending, Precision};
 use super::{Step, Verdict, explain, returned};
-use crate::linearizability::{minimise_while, searching};
+use crate::linearizability::{minimise_while, resumable_search};
 use crate::{Anomaly, Event, History, Limits, OperationId, RecordedHistory, Sequential, Stuck, Value};
 use foldhash::fast::FixedState;
 use proofmark_shrink::{Attempt, Schedule, shrink};
@@ -19,6 +19,13 @@ pub(super) struct Key<'a, A> {
     /// Number of steps without a response.
     pending: usize,
     limits: &'a Limits,
+}
+
+struct Invocation<'a, A> {
+    step: usize,
+    action: &'a A,
+    /// Whether the operation has a response anywhere in the history.
+    is_answered: bool,
 }
 
 /// A model with finitely many states, however often operations are repeated.
@@ -54,20 +61,24 @@ impl<'a, A: Clone> Key<'a, A> {
         deadline: &dyn Fn(usize) -> Option<usize>,
         limits: &'a Limits,
     ) -> Self {
-        let indices: Vec<_> = steps.iter().map(|step| step.0).collect();
+        let indices: Vec<_> = steps.iter().map(|step| step.index).collect();
+        // The time and the step of each event. Positions are doubled, so that a deadline fits between two of them.
         let mut events = Vec::with_capacity(2 * steps.len());
         for (step, &index) in indices.iter().enumerate() {
             events.push((2 * history.operations()[index].invoked(), step));
             let end = returned(history, index).map(|position| 2 * position).or_else(|| Some(2 * deadline(index)? + 1));
-            events.extend(end.map(|end| (end, step)));
+            if let Some(end) = end {
+                events.push((end, step));
+            }
         }
         events.sort_unstable();
         let pending = 2 * steps.len() - events.len();
-        let (mut searched, mut ids) = (History::new(), Vec::with_capacity(steps.len()));
+        let mut searched = History::new();
+        let mut ids = Vec::with_capacity(steps.len());
         for (_, step) in events {
             match ids.get(step) {
                 Some(&id) => _ = searched.respond(id, ()),
-                None => ids.push(searched.invoke(steps[step].1.clone())),
+                None => ids.push(searched.invoke(steps[step].action.clone())),
             }
         }
         Self { history, indices, searched, pending, limits }
@@ -75,7 +86,7 @@ impl<'a, A: Clone> Key<'a, A> {
 
     /// Decides any model with the depth-first search.
     pub(super) fn check(&self, spec: &impl Sequential<Operation = A, Response = ()>) -> Verdict {
-        let mut search = searching(spec, &self.searched);
+        let mut search = resumable_search(spec, &self.searched);
         let stuck = loop {
             match search(SHORT_SLICE) {
                 Some(Ok(())) => return Ok(None),
@@ -85,13 +96,14 @@ impl<'a, A: Clone> Key<'a, A> {
         };
         let may_continue = || self.limits.advance(1).is_ok();
         let is_short = self.indices.len() <= MINIMISED_OPERATIONS;
-        let small = is_short.then(|| minimise_while(spec, &self.searched, MINIMISING_BUDGET, &may_continue)).flatten();
+        let small =
+            if is_short { minimise_while(spec, &self.searched, MINIMISING_BUDGET, &may_continue) } else { None };
         Ok(Some(match small.filter(|small| small.operations.len() <= SHOWN) {
             Some(small) => {
                 let shown: Vec<_> = small.operations.iter().map(|id| self.indices[id.index()]).collect();
                 explain::reduced(self.history, &shown, shown[small.stuck.overdue.index()])
             }
-            None => self.unreduced(&stuck),
+            None => self.explain_unreduced(&stuck),
         }))
     }
 
@@ -101,8 +113,9 @@ impl<'a, A: Clone> Key<'a, A> {
     where
         A: Eq + Hash,
     {
-        let mut search = searching(pruned, &self.searched);
-        let (mut configurations, mut sweeps) = (2 * self.indices.len() as u64 + 64, None);
+        let mut search = resumable_search(pruned, &self.searched);
+        let mut configurations = 2 * self.indices.len() as u64 + 64;
+        let mut sweeps = None;
         loop {
             let mut stuck = None;
             let turn = if sweeps.is_none() && self.pending > MANY_PENDING {
@@ -120,14 +133,15 @@ impl<'a, A: Clone> Key<'a, A> {
                     None => self.limits.advance(turn.min(SLICE))?,
                 }
             }
-            if let Some(anomaly) = stuck.as_ref().and_then(|stuck| self.lock::<S>(stuck.overdue)) {
+            if let Some(anomaly) = stuck.as_ref().and_then(|stuck| self.explain_lock::<S>(stuck.overdue)) {
                 return Ok(Some(anomaly));
             }
             let events = self.searched.events();
             let (sweeper, precisions) = sweeps.get_or_insert_with(|| self.sweeper(spec, &events));
             let budget = (configurations * STEPS_PER_CONFIGURATION)
                 .max(stuck.as_ref().map_or(0, |_| explaining_budget(&events)));
-            let (mut at, mut share) = (0, budget);
+            let mut at = 0;
+            let mut share = budget;
             while let Some(precision) = precisions.get_mut(at) {
                 match sweeper.sweep(&events, precision, &|_| true, &mut |_, _| (), &mut share) {
                     Swept::Refuted(end) => return Ok(Some(self.explain(sweeper, &events[..=end], precision))),
@@ -142,7 +156,7 @@ impl<'a, A: Clone> Key<'a, A> {
                 share = budget / precisions.len().div_ceil(4) as u64;
             }
             if let Some(stuck) = stuck {
-                return Ok(Some(self.unreduced(&stuck)));
+                return Ok(Some(self.explain_unreduced(&stuck)));
             }
             configurations *= 2;
         }
@@ -161,7 +175,7 @@ impl<'a, A: Clone> Key<'a, A> {
         let mut kinds: HashMap<&A, usize, FixedState> = HashMap::default();
         let mut states: HashMap<&S::State, usize, FixedState> = HashMap::default();
         let mut pending = Vec::new();
-        for (step, action, _) in self.operations(events).filter(|&(_, _, is_answered)| !is_answered) {
+        for Invocation { step, action, .. } in self.invocations(events).filter(|it| !it.is_answered) {
             let kind = *kinds.entry(action).or_insert(step);
             let written = S::written(action).map(|state| *states.entry(state).or_insert(step));
             pending.push(Pending { step, kind, written, is_unconditional: S::needed(action).is_none() });
@@ -182,35 +196,41 @@ impl<'a, A: Clone> Key<'a, A> {
         let mut earlier: Vec<_> = events.iter().rev().filter_map(answered).collect();
         let culprit = earlier.remove(0);
         if let Some(&Event::Answered(id)) = events.last()
-            && let Some(anomaly) = self.lock::<S>(id)
+            && let Some(anomaly) = self.explain_lock::<S>(id)
         {
             return anomaly;
         }
         let last: Vec<_> = earlier.iter().copied().take(3).collect();
         // Operations that are still in progress rarely matter, and are costly to keep.
         let mut is_open = vec![false; self.indices.len()];
-        self.operations(events).for_each(|(step, _, is_answered)| is_open[step] = is_answered);
-        events.iter().filter_map(answered).for_each(|step| is_open[step] = false);
+        for invocation in self.invocations(events) {
+            is_open[invocation.step] = invocation.is_answered;
+        }
+        for step in events.iter().filter_map(answered) {
+            is_open[step] = false;
+        }
         earlier.splice(last.len()..last.len(), (0..is_open.len()).filter(|&step| is_open[step]));
         let mut budget = explaining_budget(events);
-        let kept = fewest(earlier, &mut |kept| {
+        let kept = shrink_steps(earlier, &mut |kept| {
             let mut is_required = vec![false; self.indices.len()];
-            kept.iter().chain([&culprit]).for_each(|&step| is_required[step] = true);
+            for &step in kept.iter().chain([&culprit]) {
+                is_required[step] = true;
+            }
             match sweeper.sweep(events, precision, &|step| is_required[step], &mut |_, _| (), &mut budget) {
                 Swept::Refuted(end) if end + 1 == events.len() => Attempt::Fails(kept),
                 Swept::Unknown => Attempt::Stop,
                 _ => Attempt::Passes,
             }
         });
-        let needed = self.operations(events).find(|&(step, ..)| step == culprit).and_then(|found| S::needed(found.1));
+        let needed = self.invocations(events).find(|it| it.step == culprit).and_then(|it| S::needed(it.action));
         let anomaly = if kept.len() >= SHOWN {
-            self.listing(last.into_iter(), culprit, explain::unreduced)
+            self.explain_steps(last.into_iter(), culprit, explain::unreduced)
         } else {
             // The last operation that wrote what the culprit saw is no part of the proof, but helps the reader.
-            let sources = self.operations(events).filter(|it| needed.is_some() && S::written(it.1) == needed);
+            let sources = self.invocations(events).filter(|it| needed.is_some() && S::written(it.action) == needed);
             let is_counted = !precision.counted.is_empty();
             let explain = if is_counted { explain::exhausted } else { explain::reduced };
-            self.listing(kept.into_iter().chain(sources.last().map(|source| source.0)), culprit, explain)
+            self.explain_steps(kept.into_iter().chain(sources.last().map(|source| source.step)), culprit, explain)
         };
         match needed.and_then(|needed| Self::alternatives(sweeper, events, precision, needed)) {
             Some(values) => explain::alternatives(self.history, anomaly, self.indices[culprit], &values),
@@ -226,11 +246,17 @@ impl<'a, A: Clone> Key<'a, A> {
         precision: &Precision,
         needed: &S::State,
     ) -> Option<Vec<Value>> {
-        let (needed, &Event::Answered(id)) = (sweeper.spec.value(needed)?, events.last()?) else { return None };
-        let (start, mut values) = (events.iter().rposition(|&event| event == Event::Invoked(id))?, Vec::new());
+        let needed = sweeper.spec.value(needed)?;
+        let &Event::Answered(id) = events.last()? else { return None };
+        let start = events.iter().rposition(|&event| event == Event::Invoked(id))?;
+        let mut values = Vec::new();
         let mut observe = |position, state: &S::State| {
-            if position >= start && values.len() <= SHOWN_ALTERNATIVES {
-                values.extend(sweeper.spec.value(state).filter(|value| !values.contains(value)));
+            if position >= start
+                && values.len() <= SHOWN_ALTERNATIVES
+                && let Some(value) = sweeper.spec.value(state)
+                && !values.contains(&value)
+            {
+                values.push(value);
             }
         };
         let swept = sweeper.sweep(events, precision, &|_| true, &mut observe, &mut explaining_budget(events));
@@ -238,30 +264,33 @@ impl<'a, A: Clone> Key<'a, A> {
         (swept != Swept::Unknown && values.len() <= SHOWN_ALTERNATIVES && !values.contains(&needed)).then_some(values)
     }
 
-    /// Returns the step and the action of each invocation, and whether it is ever answered.
-    fn operations(&self, events: &[Event]) -> impl Iterator<Item = (usize, &A, bool)> {
+    /// Returns the invocations among the events.
+    fn invocations(&self, events: &[Event]) -> impl Iterator<Item = Invocation<'_, A>> {
         events.iter().filter_map(|&event| {
             let Event::Invoked(id) = event else { return None };
-            Some((id.index(), self.searched.operation(id)?, self.searched.response(id).is_some()))
+            let is_answered = self.searched.response(id).is_some();
+            Some(Invocation { step: id.index(), action: self.searched.operation(id)?, is_answered })
         })
     }
 
     /// Explains a violation of a lock without a search, if that is possible.
-    fn lock<S: Finite<Operation = A>>(&self, overdue: OperationId) -> Option<Anomaly> {
-        let (history, indices, index) = (self.history, &self.indices, self.indices[overdue.index()]);
-        let token = self.searched.operation(overdue).filter(|action| S::has_token(action));
-        token
-            .and_then(|_| explain::old_token(history, indices, index))
-            .or_else(|| explain::surplus(history, indices, index))
+    fn explain_lock<S: Finite<Operation = A>>(&self, overdue: OperationId) -> Option<Anomaly> {
+        let index = self.indices[overdue.index()];
+        if self.searched.operation(overdue).is_some_and(S::has_token)
+            && let Some(anomaly) = explain::old_token(self.history, &self.indices, index)
+        {
+            return Some(anomaly);
+        }
+        explain::surplus(self.history, &self.indices, index)
     }
 
     /// Shows the end of the longest order, and the operation that cannot follow it.
-    fn unreduced(&self, stuck: &Stuck) -> Anomaly {
+    fn explain_unreduced(&self, stuck: &Stuck) -> Anomaly {
         let last = stuck.prefix.iter().rev().take(3).map(|id| id.index());
-        self.listing(last, stuck.overdue.index(), explain::unreduced)
+        self.explain_steps(last, stuck.overdue.index(), explain::unreduced)
     }
 
-    fn listing(
+    fn explain_steps(
         &self,
         steps: impl Iterator<Item = usize>,
         culprit: usize,
@@ -284,7 +313,7 @@ fn explaining_budget(events: &[Event]) -> u64 {
 }
 
 /// Returns few of the steps for which `test` fails: the fewest from the front, and then a minimal subset of those.
-fn fewest(mut steps: Vec<usize>, test: &mut dyn FnMut(Vec<usize>) -> Attempt<Vec<usize>>) -> Vec<usize> {
+fn shrink_steps(mut steps: Vec<usize>, test: &mut dyn FnMut(Vec<usize>) -> Attempt<Vec<usize>>) -> Vec<usize> {
     let mut lengths = [0, 1, 3, 8, 16, 32, 64].into_iter().filter(|&length| length < steps.len());
     if let Some(length) = lengths.find(|&length| matches!(test(steps[..length].to_vec()), Attempt::Fails(_))) {
         steps.truncate(length);

@@ -1,19 +1,18 @@
 //! Explains violations in sentences.
 
 use super::spec::{Action, token};
-use super::{Step, unique_queue, unique_writes};
+use super::{Completion, Step, unique_queue, unique_writes};
 use crate::{Anomaly, Outcome, RecordedHistory, Value};
 
 /// Explains why a register with unique values is not linearizable.
 pub(super) fn register(
     history: &RecordedHistory,
     steps: &[Step<Action>],
-    conflict: unique_writes::Conflict,
-    shown: &[u32],
+    &unique_writes::Evidence { conflict, ref shown }: &unique_writes::Evidence,
 ) -> Anomaly {
     use unique_writes::Conflict;
-    let label = |step: u32| history.label(steps[step as usize].0);
-    let has_cas = shown.iter().any(|&step| matches!(steps[step as usize].1, Action::Cas(..)));
+    let label = |step: u32| history.label(steps[step as usize].index);
+    let has_cas = shown.iter().any(|&step| matches!(steps[step as usize].action, Action::Cas(..)));
     let conclusion = match conflict {
         Conflict::Unwritten if has_cas => "No write that may have taken effect has the old value of the `cas`.",
         Conflict::Unwritten => "No write that may have taken effect has this value.",
@@ -30,7 +29,7 @@ pub(super) fn register(
         Conflict::Stale { stale, newer, root } => {
             let source = root.map_or("the initial value".to_owned(), |root| format!("the value of {}", label(root)));
             let verb = if has_cas { "depends on" } else { "is" };
-            let is_write = matches!(steps[newer as usize].1, Action::Write(_));
+            let is_write = matches!(steps[newer as usize].action, Action::Write(_));
             let event = if is_write { "had overwritten it" } else { "had seen a later write" };
             let (stale, newer) = (label(stale), label(newer));
             &format!(
@@ -38,7 +37,7 @@ pub(super) fn register(
             )
         }
     };
-    let shown: Vec<_> = shown.iter().map(|&step| steps[step as usize].0).collect();
+    let shown: Vec<_> = shown.iter().map(|&step| steps[step as usize].index).collect();
     let listed = listed(history, &shown);
     let shown = listed.operations.clone();
     listed.sentence(conclusion, &shown)
@@ -52,22 +51,21 @@ pub(super) fn queue(
     conflict: &unique_queue::Conflict,
 ) -> Anomaly {
     use unique_queue::Conflict;
-    let index = |step: u32| steps[step as usize].0;
+    let index = |step: u32| steps[step as usize].index;
     let at = history.label(index(dequeue));
-    let (mut shown, stays, conclusion) = match conflict {
-        Conflict::Unwritten => (vec![], &[][..], "No enqueue that may have taken effect has this value.".to_owned()),
-        Conflict::Early { enqueue } => {
-            (vec![*enqueue], &[][..], "The dequeue completed before the enqueue was invoked.".to_owned())
-        }
-        Conflict::Twice { enqueue, other } => {
-            (vec![*enqueue, *other], &[][..], "The value was enqueued once, but dequeued twice.".to_owned())
-        }
-        Conflict::Overtook { enqueue, stays } => {
-            (vec![*enqueue], &stays[..], format!("The result at {at} overtook an earlier value that was in the queue."))
-        }
-        Conflict::NotEmpty { stays } => {
-            (vec![], &stays[..], format!("The queue had a value at each instant of {at}, which found it empty."))
-        }
+    let (mut shown, stays) = match conflict {
+        Conflict::Unwritten => (vec![], &[][..]),
+        Conflict::Early { enqueue } => (vec![*enqueue], &[][..]),
+        Conflict::Twice { enqueue, other } => (vec![*enqueue, *other], &[][..]),
+        Conflict::Overtook { enqueue, stays } => (vec![*enqueue], &stays[..]),
+        Conflict::NotEmpty { stays } => (vec![], &stays[..]),
+    };
+    let conclusion = match conflict {
+        Conflict::Unwritten => "No enqueue that may have taken effect has this value.",
+        Conflict::Early { .. } => "The dequeue completed before the enqueue was invoked.",
+        Conflict::Twice { .. } => "The value was enqueued once, but dequeued twice.",
+        Conflict::Overtook { .. } => &format!("The result at {at} overtook an earlier value that was in the queue."),
+        Conflict::NotEmpty { .. } => &format!("The queue had a value at each instant of {at}, which found it empty."),
     };
     let last = &stays[stays.len().saturating_sub(SHOWN_VALUES)..];
     shown.extend(last.iter().flat_map(|stay| [Some(stay.enqueue), stay.dequeue]).flatten().chain([dequeue]));
@@ -78,7 +76,8 @@ pub(super) fn queue(
     }
     let leftovers: Vec<_> = stays.iter().filter(|stay| stay.is_leftover).collect();
     if let Some((leftover, earlier)) = leftovers.split_last() {
-        let (enqueue, count) = (index(leftover.enqueue), earlier.len());
+        let enqueue = index(leftover.enqueue);
+        let count = earlier.len();
         let text = match (history.label(enqueue), count) {
             (label, 0) => format!("No dequeue returned the value of {label}, and no unanswered one came in time."),
             (label, _) => format!(
@@ -91,7 +90,7 @@ pub(super) fn queue(
     anomaly.sentence(conclusion, &[index(dequeue)])
 }
 
-/// Explains a violation that `shown` have, whichever other operations took effect.
+/// Explains that the operations in `shown` have no valid order, whichever others took effect.
 pub(super) fn reduced(history: &RecordedHistory, shown: &[usize], culprit: usize) -> Anomaly {
     let label = history.label(culprit);
     let text = format!("No order explains the result at {label}, whichever of the other operations took effect.");
@@ -113,7 +112,8 @@ pub(super) fn alternatives(history: &RecordedHistory, anomaly: Anomaly, culprit:
 
 /// Adds that an unanswered write took effect, since `reader` saw a value that only it has.
 pub(super) fn witnessed(history: &RecordedHistory, anomaly: Anomaly, write: usize, reader: usize) -> Anomaly {
-    let ([at, seen], operation) = ([write, reader].map(|index| history.label(index)), &history.operations()[write]);
+    let [at, seen] = [write, reader].map(|index| history.label(index));
+    let operation = &history.operations()[write];
     let text = format!("At {at}, `{operation}` was unanswered, but had taken effect when {seen} read its value.");
     anomaly.sentence(text, &[write, reader])
 }
@@ -164,11 +164,19 @@ pub(super) fn moved(history: &RecordedHistory, gets: [usize; 2], append: usize) 
     listed(history, &[gets[0], gets[1], append]).sentence(format!("{place}, but it was appended only once."), &gets)
 }
 
-/// Explains that two appends extend the same string. Each is given with a get that shows it.
-pub(super) fn forked(history: &RecordedHistory, [(first, seen), (second, also)]: [(usize, usize); 2]) -> Anomaly {
-    let [a, b, c, d] = [seen, also, first, second].map(|index| history.label(index));
+/// An append, and a get that shows which string it extended. Both are indices in the history.
+#[derive(Clone, Copy)]
+pub(super) struct SeenAppend {
+    pub(super) append: usize,
+    pub(super) get: usize,
+}
+
+/// Explains that two appends extend the same string.
+pub(super) fn forked(history: &RecordedHistory, one: SeenAppend, other: SeenAppend) -> Anomaly {
+    let shown = [one.get, other.get, one.append, other.append];
+    let [a, b, c, d] = shown.map(|index| history.label(index));
     let text = format!("The results at {a} and {b} show that {c} and {d} both extended the same string.");
-    listed(history, &[first, seen, second, also]).sentence(text, &[seen, also])
+    listed(history, &shown).sentence(text, &[one.get, other.get])
 }
 
 /// Explains that the token of `overdue` does not exceed an earlier one, if that is so.
@@ -198,19 +206,22 @@ pub(super) fn surplus(history: &RecordedHistory, indices: &[usize], overdue: usi
     };
     let end = super::returned(history, overdue)?;
     let all = |name| indices.iter().copied().filter(move |&index| operations[index].function() == name);
-    let mut same: Vec<_> = all(function).filter_map(|index| Some((super::returned(history, index)?, index))).collect();
-    same.retain(|&(position, _)| position <= end);
+    let mut same: Vec<_> = all(function).filter_map(|index| Completion::of(history, index)).collect();
+    same.retain(|completion| completion.position <= end);
     same.sort_unstable();
     let others: Vec<_> = all(opposite).filter(|&index| operations[index].invoked() < end).collect();
-    (same.len() > others.len() + allowed).then(|| {
-        let shown: Vec<_> = same.iter().rev().take(3).map(|last| last.1).chain(others.last().copied()).collect();
-        let (label, succeeded, possible) = (history.label(overdue), same.len(), others.len());
-        let text = format!(
-            "Up to {label}, the count of successful `{function}` is {succeeded}, and that of `{opposite}` is at most \
+    if same.len() <= others.len() + allowed {
+        return None;
+    }
+    let shown: Vec<_> = same.iter().rev().take(3).map(|last| last.index).chain(others.last().copied()).collect();
+    let label = history.label(overdue);
+    let succeeded = same.len();
+    let possible = others.len();
+    let text = format!(
+        "Up to {label}, the count of successful `{function}` is {succeeded}, and that of `{opposite}` is at most \
              {possible}. {rule}"
-        );
-        listed(history, &shown).sentence(text, &[overdue])
-    })
+    );
+    Some(listed(history, &shown).sentence(text, &[overdue]))
 }
 
 /// Returns an anomaly with a sentence for each operation, in the order of their invocations.
@@ -218,20 +229,23 @@ fn listed(history: &RecordedHistory, shown: &[usize]) -> Anomaly {
     let mut shown = shown.to_vec();
     shown.sort_unstable();
     shown.dedup();
-    shown.iter().fold(Anomaly::new("not-linearizable"), |anomaly, &index| {
+    let mut anomaly = Anomaly::new("not-linearizable");
+    for &index in &shown {
         let operation = &history.operations()[index];
         let outcome = match operation.outcome() {
             Outcome::Ok => "completed",
             Outcome::Fail => "failed",
             Outcome::Info => "may have taken effect",
         };
-        let earlier = shown.iter().filter_map(|&other| Some((super::returned(history, other)?, other)));
-        let after = earlier.filter(|&(position, _)| position < operation.invoked()).max();
-        let after = after.map(|(_, other)| format!(" It was invoked after {} completed.", history.label(other)));
-        let (label, process) = (history.label(index), history.processes()[operation.process()].brief());
+        let earlier = shown.iter().filter_map(|&other| Completion::of(history, other));
+        let after = earlier.filter(|other| other.position < operation.invoked()).max();
+        let after = after.map(|other| format!(" It was invoked after {} completed.", history.label(other.index)));
+        let label = history.label(index);
+        let process = history.processes()[operation.process()].brief();
         let text = format!("At {label}, `{operation}` of process {process} {outcome}.{}", after.unwrap_or_default());
-        anomaly.sentence(text, &[index])
-    })
+        anomaly = anomaly.sentence(text, &[index]);
+    }
+    anomaly
 }
 
 /// Largest number of values that an explanation shows in a queue.

@@ -1,7 +1,7 @@
 //! Adds likely causes to the explanation of a violation. They are no part of its proof.
 
-use super::spec::{Action, transaction};
-use super::{Model, Step, returned};
+use super::spec::{Action, Cell, transaction};
+use super::{Completion, Model, Step, returned};
 use crate::{Anomaly, Operation, Outcome, RecordedHistory, Value};
 
 /// The operations of one key, if the model has registers.
@@ -13,13 +13,19 @@ pub(super) struct Hints<'a> {
     pub(super) initial: &'a Value,
 }
 
+/// A sentence, and the operation that it names.
+struct Hint {
+    text: String,
+    about: usize,
+}
+
 impl Hints<'_> {
     /// Adds the hints about the values that the operations of an anomaly have read.
     pub(super) fn add_to(&self, mut anomaly: Anomaly) -> Anomaly {
         let shown = anomaly.operations.clone();
-        for &(index, action) in self.steps.iter().filter(|step| shown.binary_search(&step.0).is_ok()) {
-            let mut reads = action.reads().into_iter().map(|(register, value)| self.about(index, register, value));
-            for (text, about) in reads.find(|hints| !hints.is_empty()).unwrap_or_default() {
+        for &Step { index, action } in self.steps.iter().filter(|step| shown.binary_search(&step.index).is_ok()) {
+            let mut reads = action.reads().into_iter().map(|cell| self.about_read(index, cell));
+            for Hint { text, about } in reads.find(|hints| !hints.is_empty()).unwrap_or_default() {
                 if about == index || !anomaly.operations.contains(&about) {
                     anomaly = anomaly.sentence(text, &[about]);
                 }
@@ -28,38 +34,48 @@ impl Hints<'_> {
         anomaly
     }
 
-    /// Returns sentences about a value that an operation read, each with the operation that it names.
-    fn about(&self, reader: usize, register: Option<&Value>, value: &Value) -> Vec<(String, usize)> {
-        let (history, operations) = (self.history, self.history.operations());
+    /// Returns the hints about a value that an operation read.
+    fn about_read(&self, reader: usize, cell: Cell<'_>) -> Vec<Hint> {
+        let Cell { register, value } = cell;
+        let history = self.history;
+        let operations = self.history.operations();
         let Some(end) = returned(history, reader) else { return Vec::new() };
-        // Whether the value can have been written, and the last write that completed before the read was invoked.
-        let (mut has_source, mut last) = (value == self.initial, None);
-        for &(index, action) in self.steps.iter().take_while(|step| operations[step.0].invoked() < end) {
-            let completion = returned(history, index).filter(|&position| position < operations[reader].invoked());
-            for (_, new) in action.writes().into_iter().filter(|&(written, _)| written == register) {
-                has_source |= new == value;
-                last = last.max(completion.map(|position| (position, index, new != value)));
+        let mut has_source = value == self.initial;
+        // The last write that completed before the read was invoked, and whether it wrote another value.
+        let mut last = None;
+        for &Step { index, action } in self.steps.iter().take_while(|step| operations[step.index].invoked() < end) {
+            let completion = Completion::of(history, index).filter(|it| it.position < operations[reader].invoked());
+            for written in action.writes().into_iter().filter(|written| written.register == register) {
+                has_source |= written.value == value;
+                last = last.max(completion.map(|completion| (completion, written.value != value)));
             }
         }
         let mut hints = Vec::new();
-        let mut name = |index, text: &str| {
-            hints.push((format!("At {}, `{}` {text}.", history.label(index), operations[index]), index));
+        let mut add_hint = |index, text: &str| {
+            let text = format!("At {}, `{}` {text}.", history.label(index), operations[index]);
+            hints.push(Hint { text, about: index });
         };
         let has_failed =
-            |&index: &usize| operations[index].invoked() < end && failed_to_write(&operations[index], register, value);
-        let failed = (!has_source).then(|| self.indices.iter().copied().rfind(has_failed)).flatten();
+            |&index: &usize| operations[index].invoked() < end && failed_to_write(&operations[index], cell);
+        let failed = if has_source { None } else { self.indices.iter().copied().rfind(has_failed) };
         if let Some(failed) = failed {
-            name(failed, "failed, so it must have no effect");
+            add_hint(failed, "failed, so it must have no effect");
         }
-        if let (Some(register), Some((_, writer, true))) = (register, last) {
-            name(writer, &format!("was the last to write {} before {}", register.brief(), history.label(reader)));
+        if let Some(register) = register
+            && let Some((write, differs)) = last
+            && differs
+        {
+            add_hint(
+                write.index,
+                &format!("was the last to write {} before {}", register.brief(), history.label(reader)),
+            );
         }
         if !has_source && last.is_none() && failed.is_none() {
-            let (initial, value, at) = (self.initial.brief(), value.brief(), history.label(reader));
-            hints.push((
-                format!("The initial value is {initial}. If it should be {value}, as at {at}, use `--initial`."),
-                reader,
-            ));
+            let initial = self.initial.brief();
+            let value = value.brief();
+            let at = history.label(reader);
+            let text = format!("The initial value is {initial}. If it should be {value}, as at {at}, use `--initial`.");
+            hints.push(Hint { text, about: reader });
         }
         hints
     }
@@ -76,13 +92,13 @@ pub(super) fn keys_in_values(history: &RecordedHistory, model: Model) -> Option<
         .then(|| "All values are pairs. If they have the form [key value], use `--independent`.".to_owned())
 }
 
-fn failed_to_write(operation: &Operation, register: Option<&Value>, value: &Value) -> bool {
+fn failed_to_write(operation: &Operation, cell: Cell<'_>) -> bool {
     operation.outcome() == Outcome::Fail
         && match operation.function() {
-            _ if register.is_some() => {
-                transaction(operation.input(), &|_| None).is_ok_and(|it| it.writes().contains(&(register, value)))
+            _ if cell.register.is_some() => {
+                transaction(operation.input(), &|_| None).is_ok_and(|it| it.writes().contains(&cell))
             }
-            "cas" => operation.input().as_tuple().is_some_and(|[_, new]| new == *value),
-            function => function == "write" && operation.input() == value,
+            "cas" => operation.input().as_tuple().is_some_and(|[_, new]| new == *cell.value),
+            function => function == "write" && operation.input() == cell.value,
         }
 }

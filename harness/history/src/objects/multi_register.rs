@@ -6,7 +6,7 @@
 
 use super::decide::Key;
 use super::spec::{Action, Cell, Spec};
-use super::{Step, Verdict, explain, precedes, returned};
+use super::{Completion, Step, Verdict, explain, precedes, returned};
 use crate::{Limits, RecordedHistory, Value};
 use foldhash::fast::FixedState;
 use std::collections::{BTreeMap, HashMap};
@@ -20,8 +20,9 @@ pub(super) fn check(
     limits: &Limits,
 ) -> Verdict {
     let read = values_read(history, initial, steps);
-    let (mut needed, mut witnesses) = (Vec::with_capacity(steps.len()), BTreeMap::new());
-    for &(index, action) in steps {
+    let mut needed = Vec::with_capacity(steps.len());
+    let mut witnesses = BTreeMap::new();
+    for &Step { index, action } in steps {
         if returned(history, index).is_none() {
             let values: Vec<_> = action.writes().iter().filter_map(|written| read.get(written)).collect();
             if values.is_empty() {
@@ -29,23 +30,27 @@ pub(super) fn check(
             }
             let first = values.iter().filter(|value| value.sources == 1).map(|value| value.first_read).min();
             // A read that completed even earlier is a violation, which the search finds.
-            witnesses.extend(first.filter(|&(_, reader)| !precedes(history, reader, index)).map(|it| (index, it)));
+            if let Some(first) = first
+                && !precedes(history, first.index, index)
+            {
+                witnesses.insert(index, first);
+            }
         }
-        needed.push((index, action));
+        needed.push(Step { index, action });
     }
-    let deadline = |index| witnesses.get(&index).map(|&(position, _)| position);
+    let deadline = |index| witnesses.get(&index).map(|witness| witness.position);
     let key = Key::with_deadlines(history, &needed, &deadline, limits);
     let Some(mut anomaly) = key.check_finite(spec, spec)? else { return Ok(None) };
 
     // The proof may rely on the deadline of a transaction that it shows, or whose value one of those has read.
     let shown = anomaly.operations.clone();
     let is_shown = |index: usize| shown.binary_search(&index).is_ok();
-    let seen: Vec<_> = needed.iter().filter(|step| is_shown(step.0)).flat_map(|step| step.1.reads()).collect();
-    for &(index, action) in &needed {
-        if let Some(&(_, witness)) = witnesses.get(&index)
+    let seen: Vec<_> = needed.iter().filter(|step| is_shown(step.index)).flat_map(|step| step.action.reads()).collect();
+    for &Step { index, action } in &needed {
+        if let Some(witness) = witnesses.get(&index)
             && (is_shown(index) || action.writes().iter().any(|written| seen.contains(written)))
         {
-            anomaly = explain::witnessed(history, anomaly, index, witness);
+            anomaly = explain::witnessed(history, anomaly, index, witness.index);
         }
     }
     Ok(Some(anomaly))
@@ -53,8 +58,8 @@ pub(super) fn check(
 
 /// A value that was read from a register.
 struct ValueRead {
-    /// The position at which its first read completed, and the index of that read.
-    first_read: (usize, usize),
+    /// The earliest completion among its reads.
+    first_read: Completion,
     /// Number of its writes, plus one if it is the initial value.
     sources: usize,
 }
@@ -65,15 +70,15 @@ fn values_read<'a>(
     steps: &[Step<'a, Action>],
 ) -> HashMap<Cell<'a>, ValueRead, FixedState> {
     let mut read: HashMap<_, _, FixedState> = HashMap::default();
-    for &(index, action) in steps {
-        let Some(position) = returned(history, index) else { continue };
+    for &Step { index, action } in steps {
+        let Some(first_read) = Completion::of(history, index) else { continue };
         for cell in action.reads() {
-            let (first_read, sources) = ((position, index), usize::from(cell.1 == initial));
+            let sources = usize::from(cell.value == initial);
             let value = read.entry(cell).or_insert(ValueRead { first_read, sources });
             value.first_read = value.first_read.min(first_read);
         }
     }
-    for cell in steps.iter().flat_map(|step| step.1.writes()) {
+    for cell in steps.iter().flat_map(|step| step.action.writes()) {
         read.entry(cell).and_modify(|value| value.sources += 1);
     }
     read

@@ -24,8 +24,13 @@ pub(super) enum Action {
     Dequeue(Value),
 }
 
-/// The key of a register, if it is one of a multi-register, and a value.
-pub(super) type Cell<'a> = (Option<&'a Value>, &'a Value);
+/// A value of a register.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Cell<'a> {
+    /// The key of the register, if it is one of a multi-register.
+    pub(super) register: Option<&'a Value>,
+    pub(super) value: &'a Value,
+}
 
 impl Action {
     /// Returns the values that it reads from registers.
@@ -46,15 +51,21 @@ impl Action {
         match self {
             Self::Differs(expected) => observations.read(expected != initial),
             Self::Write(value) | Self::Cas(_, value) | Self::Append(value) if value != initial => observations.update(),
-            Self::Transaction(parts) => parts.iter().for_each(|(_, part)| part.observe(initial, observations)),
+            Self::Transaction(parts) => {
+                for (_, part) in parts {
+                    part.observe(initial, observations);
+                }
+            }
             _ => {}
         }
     }
 
     fn cells(&self, value: fn(&Self) -> Option<&Value>) -> Vec<Cell<'_>> {
         match self {
-            Self::Transaction(parts) => parts.iter().filter_map(|(key, it)| Some((Some(key), value(it)?))).collect(),
-            _ => value(self).map(|value| (None, value)).into_iter().collect(),
+            Self::Transaction(parts) => {
+                parts.iter().filter_map(|(key, it)| Some(Cell { register: Some(key), value: value(it)? })).collect()
+            }
+            _ => value(self).map(|value| Cell { register: None, value }).into_iter().collect(),
         }
     }
 }
@@ -77,7 +88,9 @@ impl<'a> Rules<'a> {
     /// model expects.
     pub(super) fn action(&self, operation: &Operation) -> Result<Option<Action>, String> {
         let Self { model, options, .. } = *self;
-        let (input, output, is_ok) = (operation.input(), operation.output(), operation.outcome() == Outcome::Ok);
+        let input = operation.input();
+        let output = operation.output();
+        let is_ok = operation.outcome() == Outcome::Ok;
         let has_failed = operation.outcome() == Outcome::Fail;
         let read = |seen: &Value| {
             (is_ok && !(seen.is_nil() && options.nil_reads_anything)).then(|| Action::Read(seen.clone()))
@@ -164,7 +177,11 @@ pub(super) fn transaction(value: &Value, read: &dyn Fn(&Value) -> Option<Action>
     for part in value.items().ok_or(expected)? {
         let [function, key, value] = part.as_tuple().ok_or(expected)?;
         match function.as_text() {
-            Some("read" | "r") => parts.extend(read(&value).map(|read| (key, read))),
+            Some("read" | "r") => {
+                if let Some(read) = read(&value) {
+                    parts.push((key, read));
+                }
+            }
             Some("write" | "w") => parts.push((key, Action::Write(value))),
             _ => return Err(expected),
         }
@@ -243,7 +260,7 @@ impl Sequential for Spec {
             Action::Transaction(parts) => {
                 let mut registers = Cow::Borrowed(state.entries()?);
                 for (key, part) in parts {
-                    let found = registers.binary_search_by(|entry| entry.0.cmp(key));
+                    let found = registers.binary_search_by(|(register, _)| register.cmp(key));
                     let old = found.map_or(&self.unwritten, |at| &registers[at].1);
                     let new = self.after(old, part, response)?;
                     match found {

@@ -4,8 +4,9 @@
 //! took effect before it, and in which order. That refutes most wrong histories at once, and guides the search.
 
 use super::decide::{Finite, Key};
+use super::explain::SeenAppend;
 use super::spec::Action;
-use super::{Step, Verdict, explain, precedes, returned};
+use super::{Completion, Step, Verdict, explain, precedes, returned};
 use crate::{Anomaly, Limits, RecordedHistory, Sequential};
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
@@ -26,13 +27,13 @@ pub(super) fn with_key(
         Ok(shown) => shown,
         Err(anomaly) => return Ok(Some(anomaly)),
     };
-    let gets = steps.iter().filter(|step| matches!(step.1, Action::Read(_)));
-    let mut observed: Vec<_> = gets.map(|step| text(step.1)).chain([&[][..]]).collect();
+    let gets = steps.iter().filter(|step| matches!(step.action, Action::Read(_)));
+    let mut observed: Vec<_> = gets.map(|step| text(step.action)).chain([&[][..]]).collect();
     observed.sort_unstable();
     observed.dedup();
     let spec = Strings { observed: &observed, prunes: false };
     let edits: Vec<_> = (steps.iter().zip(&extended))
-        .map(|(&(_, action), extended)| match action {
+        .map(|(&Step { action, .. }, extended)| match action {
             Action::Read(_) => Edit::Get(spec.locate(text(action))),
             Action::Write(_) => Edit::Put(spec.locate(text(action))),
             _ => Edit::Append(text(action), extended.map(|extended| spec.locate(extended.string))),
@@ -40,10 +41,13 @@ pub(super) fn with_key(
         .collect();
     // No order needs an unanswered operation whose text is in no result.
     let is_needed = |&piece: &usize| {
-        let (index, action) = steps[piece];
+        let Step { index, action } = steps[piece];
         !is_whole || returned(history, index).is_some() || extended[piece].is_some() || text(action).is_empty()
     };
-    let steps: Vec<_> = (0..steps.len()).filter(is_needed).map(|piece| (steps[piece].0, &edits[piece])).collect();
+    let steps: Vec<_> = (0..steps.len())
+        .filter(is_needed)
+        .map(|piece| Step { index: steps[piece].index, action: &edits[piece] })
+        .collect();
     decide(&Key::new(history, &steps, limits), spec)
 }
 
@@ -58,12 +62,25 @@ struct Writers<'a> {
     steps: &'a [Step<'a, Action>],
     /// The pieces whose text is not empty, in ascending order.
     visible: Vec<usize>,
-    /// The first piece with each text that is not empty, and the position at which the second is invoked.
-    by_text: HashMap<&'a [u8], (usize, Option<usize>), FixedState>,
+    /// The pieces with each text that is not empty.
+    by_text: HashMap<&'a [u8], SameText, FixedState>,
     /// The lengths of these texts, in ascending order.
     lengths: Vec<usize>,
     /// Whether a put writes the empty string.
     clears: bool,
+}
+
+/// The pieces that have one text.
+struct SameText {
+    first: usize,
+    /// The position at which the second is invoked, if there is one.
+    second_invoked: Option<usize>,
+}
+
+/// A get whose whole result consists of known pieces.
+struct WholeResult {
+    get: usize,
+    last_piece: Option<usize>,
 }
 
 /// The pieces that the results of gets show.
@@ -86,16 +103,19 @@ struct Extended<'a> {
 impl<'a> Writers<'a> {
     fn of(history: &'a RecordedHistory, steps: &'a [Step<'a, Action>]) -> Self {
         let mut by_text = HashMap::with_capacity_and_hasher(steps.len(), FixedState::default());
-        let (mut clears, mut visible) = (false, Vec::new());
-        for (piece, &(index, action)) in steps.iter().enumerate().filter(|(_, step)| !matches!(step.1, Action::Read(_)))
-        {
+        let mut clears = false;
+        let mut visible = Vec::new();
+        for (piece, &Step { index, action }) in steps.iter().enumerate() {
+            if matches!(action, Action::Read(_)) {
+                continue;
+            }
             if text(action).is_empty() {
                 clears |= matches!(action, Action::Write(_));
             } else {
                 visible.push(piece);
-                let (first, second) = by_text.entry(text(action)).or_insert((piece, None));
-                if *first != piece {
-                    second.get_or_insert(history.operations()[index].invoked());
+                let same = by_text.entry(text(action)).or_insert(SameText { first: piece, second_invoked: None });
+                if same.first != piece {
+                    same.second_invoked.get_or_insert(history.operations()[index].invoked());
                 }
             }
         }
@@ -108,8 +128,12 @@ impl<'a> Writers<'a> {
     /// Returns the string that each piece extended, as far as gets show it, or an anomaly that they show.
     fn shown(&self, limits: &Limits) -> Result<Result<Shown<'a>, Anomaly>, String> {
         let mut are_whole = true;
-        let (mut extended, mut pieces, mut ends) = (vec![None; self.steps.len()], Vec::new(), Vec::new());
-        for (count, &(get, action)) in self.steps.iter().filter(|step| matches!(step.1, Action::Read(_))).enumerate() {
+        let mut extended = vec![None; self.steps.len()];
+        let mut pieces = Vec::new();
+        let mut results = Vec::new();
+        for (count, &Step { index: get, action }) in
+            self.steps.iter().filter(|step| matches!(step.action, Action::Read(_))).enumerate()
+        {
             if count % 256 == 255 {
                 limits.advance(256)?;
             }
@@ -117,26 +141,29 @@ impl<'a> Writers<'a> {
             if let Some(anomaly) = self.contradiction(get, &pieces, is_whole) {
                 return Ok(Err(anomaly));
             }
-            let (mut previous, mut length) = (None, 0);
+            let mut previous = None;
+            let mut length = 0;
             for &piece in &pieces {
                 let known = extended[piece].get_or_insert(Extended { string: &text(action)[..length], previous, get });
                 if known.previous != previous {
-                    return Ok(Err(explain::moved(self.history, [known.get, get], self.steps[piece].0)));
+                    return Ok(Err(explain::moved(self.history, [known.get, get], self.steps[piece].index)));
                 }
                 if returned(self.history, get) < returned(self.history, known.get) {
                     known.get = get;
                 }
-                (previous, length) = (Some(piece), length + text(self.steps[piece].1).len());
+                previous = Some(piece);
+                length += text(self.steps[piece].action).len();
             }
             are_whole &= is_whole;
-            ends.extend(is_whole.then_some((get, previous)));
+            if is_whole {
+                results.push(WholeResult { get, last_piece: previous });
+            }
         }
-        Ok(self.conflict(&extended, &ends).map_or(Ok(Shown { extended, is_whole: are_whole }), Err))
+        Ok(self.conflict(&extended, &results).map_or(Ok(Shown { extended, is_whole: are_whole }), Err))
     }
 
     /// Returns an anomaly if two appends extend the same string, or a get returned a string that had been extended.
-    /// `ends` has the gets that consist of known pieces, each with its last one.
-    fn conflict(&self, extended: &[Option<Extended>], ends: &[(usize, Option<usize>)]) -> Option<Anomaly> {
+    fn conflict(&self, extended: &[Option<Extended>], results: &[WholeResult]) -> Option<Anomaly> {
         // The key has the string that ends with a piece only once. It can have the empty one again if a put clears it.
         let slot = |last: Option<usize>| last.or((!self.clears).then_some(self.steps.len()));
         // The append that extended each such string, and the get that shows this.
@@ -144,13 +171,15 @@ impl<'a> Writers<'a> {
         for (piece, extended) in extended.iter().enumerate().filter(|&(piece, _)| !self.is_put(piece)) {
             if let Some(Extended { previous, get, .. }) = *extended
                 && let Some(slot) = slot(previous)
-                && let Some(other) = next[slot].replace((self.steps[piece].0, get))
             {
-                return Some(explain::forked(self.history, [other, (self.steps[piece].0, get)]));
+                let seen = SeenAppend { append: self.steps[piece].index, get };
+                if let Some(other) = next[slot].replace(seen) {
+                    return Some(explain::forked(self.history, other, seen));
+                }
             }
         }
-        ends.iter().find_map(|&(get, last)| {
-            let (append, witness) = next[slot(last)?]?;
+        results.iter().find_map(|&WholeResult { get, last_piece }| {
+            let SeenAppend { append, get: witness } = next[slot(last_piece)?]?;
             let is_stale = precedes(self.history, append, get) || precedes(self.history, witness, get);
             is_stale.then(|| explain::shortened(self.history, get, witness, append))
         })
@@ -162,25 +191,27 @@ impl<'a> Writers<'a> {
         while !rest.is_empty() {
             let texts = self.lengths.iter().map_while(|&length| rest.get(..length));
             let mut matches = texts.filter_map(|text| self.by_text.get(text));
-            let (Some(&(piece, second)), None) = (matches.next(), matches.next()) else { return false };
-            if second.is_some() && second < returned(self.history, get) || !pieces.is_empty() && self.is_put(piece) {
+            let Some(&SameText { first: piece, second_invoked }) = matches.next() else { return false };
+            let is_ambiguous =
+                matches.next().is_some() || second_invoked.is_some() && second_invoked < returned(self.history, get);
+            if is_ambiguous || !pieces.is_empty() && self.is_put(piece) {
                 return false;
             }
             pieces.push(piece);
-            rest = &rest[text(self.steps[piece].1).len()..];
+            rest = &rest[text(self.steps[piece].action).len()..];
         }
         true
     }
 
     fn is_put(&self, piece: usize) -> bool {
-        matches!(self.steps[piece].1, Action::Write(_))
+        matches!(self.steps[piece].action, Action::Write(_))
     }
 
     /// Returns an anomaly if the pieces of a get contradict real time.
     fn contradiction(&self, get: usize, pieces: &[usize], is_whole: bool) -> Option<Anomaly> {
         let history = self.history;
         let invoked = |index: usize| history.operations()[index].invoked();
-        let indices = || pieces.iter().map(|&piece| self.steps[piece].0);
+        let indices = || pieces.iter().map(|&piece| self.steps[piece].index);
         let mut latest = None;
         for index in indices().chain([get]) {
             if let Some(latest) = latest.filter(|&latest| precedes(history, index, latest)) {
@@ -193,22 +224,36 @@ impl<'a> Writers<'a> {
         }
         // Every put or append that began after a piece completed, and completed before the get began, must be a piece.
         let is_initial = !self.clears && !pieces.first().is_some_and(|&piece| self.is_put(piece));
-        let first = indices().filter_map(|index| Some((returned(history, index)?, index))).min();
-        let (since, first) = if is_initial { (0, None) } else { first.map(|(at, index)| (at, Some(index)))? };
-        let start = self.visible.partition_point(|&piece| invoked(self.steps[piece].0) < since);
+        let first =
+            if is_initial { None } else { Some(indices().filter_map(|index| Completion::of(history, index)).min()?) };
+        let since = first.map_or(0, |first| first.position);
+        let start = self.visible.partition_point(|&piece| invoked(self.steps[piece].index) < since);
         let mut sorted = pieces.to_vec();
         sorted.sort_unstable();
-        let later = self.visible[start..].iter().map(|&piece| (self.steps[piece].0, piece));
+        let later = self.visible[start..].iter().map(|&piece| (self.steps[piece].index, piece));
         let mut between = later.take_while(|&(index, _)| index < get);
         let missing =
             between.find(|&(index, piece)| precedes(history, index, get) && sorted.binary_search(&piece).is_err());
-        missing.map(|(index, _)| explain::missing(history, get, index, first))
+        missing.map(|(index, _)| explain::missing(history, get, index, first.map(|first| first.index)))
     }
 }
 
-/// A string, as the index of the first observed string that begins with it, and its length. All other strings are
-/// `None`: whatever is appended to them, no get is allowed before the next put.
-type Prefix = Option<(u32, u32)>;
+/// The string of a key. It is `None` unless an observed string begins with it: whatever is appended then, no get is
+/// allowed before the next put.
+type Prefix = Option<ObservedPrefix>;
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct ObservedPrefix {
+    /// The index of the first observed string that begins with it.
+    first: u32,
+    length: u32,
+}
+
+impl ObservedPrefix {
+    fn new(first: usize, length: usize) -> Self {
+        Self { first: first as u32, length: length as u32 }
+    }
+}
 
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) enum Edit<'a> {
@@ -229,18 +274,18 @@ pub(super) struct Strings<'a> {
 impl Strings<'_> {
     fn locate(&self, text: &[u8]) -> Prefix {
         let at = self.observed.partition_point(|seen| *seen < text);
-        self.observed.get(at)?.starts_with(text).then_some((at as u32, text.len() as u32))
+        self.observed.get(at)?.starts_with(text).then_some(ObservedPrefix::new(at, text.len()))
     }
 
     fn append(&self, state: Prefix, suffix: &[u8]) -> Prefix {
-        let (first, length) = state.map(|(first, length)| (first as usize, length as usize))?;
+        let (first, length) = state.map(|prefix| (prefix.first as usize, prefix.length as usize))?;
         if self.observed[first][length..].starts_with(suffix) {
-            return Some((first as u32, (length + suffix.len()) as u32));
+            return Some(ObservedPrefix::new(first, length + suffix.len()));
         }
         let extends = |seen: &[u8]| seen.starts_with(&self.observed[first][..length]);
         let at = first + self.observed[first..].partition_point(|seen| extends(seen) && seen[length..] < *suffix);
         let is_observed = self.observed.get(at).is_some_and(|seen| extends(seen) && seen[length..].starts_with(suffix));
-        is_observed.then_some((at as u32, (length + suffix.len()) as u32))
+        is_observed.then_some(ObservedPrefix::new(at, length + suffix.len()))
     }
 }
 
@@ -250,7 +295,7 @@ impl<'a> Sequential for Strings<'a> {
     type Response = ();
 
     fn initial(&self) -> Prefix {
-        Some((0, 0))
+        Some(ObservedPrefix::new(0, 0))
     }
 
     fn after(&self, state: &Prefix, edit: &Edit, _: Option<&()>) -> Option<Prefix> {

@@ -45,8 +45,16 @@ impl<S: Sequential<Response = ()>> Sweeper<'_, S> {
     ) -> Swept {
         let ledger = Ledger::new(&self.classes, precision);
         let groups = vec![Group { state: self.spec.initial(), done: 0, usages: vec![ledger.unused()] }];
-        let (active, index, queue) = Default::default();
-        let mut sweep = Sweep { shared: self, active, slots: 0, groups, index, queue, ledger, budget };
+        let mut sweep = Sweep {
+            shared: self,
+            active: Vec::new(),
+            slots: 0,
+            groups,
+            index: HashMap::default(),
+            queue: VecDeque::new(),
+            ledger,
+            budget,
+        };
         let is_inexact = |ledger: &Ledger, overflow| ledger.has_overflowed && precision.overflow == overflow;
         for (position, &event) in events.iter().enumerate() {
             let awaited = match event {
@@ -77,7 +85,7 @@ struct Sweep<'a, S: Sequential> {
     /// The bits of the active operations.
     slots: u64,
     groups: Vec<Group<S::State>>,
-    /// The index of each group, during a response.
+    /// The index of each group by its `state` and `done`, during a response.
     index: HashMap<(S::State, u64), usize, FixedState>,
     /// The groups in which operations remain to be tried, during a response.
     queue: VecDeque<usize>,
@@ -107,19 +115,31 @@ struct Group<T> {
     usages: Vec<Usage>,
 }
 
+impl<T> Group<T> {
+    /// Lets every active operation be tried again in these configurations.
+    fn forget_tries(&mut self) {
+        for usage in &mut self.usages {
+            usage.tried = 0;
+        }
+    }
+}
+
 impl<S: Sequential<Response = ()>> Sweep<'_, S> {
     /// Makes an operation active. Returns `None` if too many are.
     fn invoke(&mut self, position: usize, id: OperationId, is_required: bool) -> Option<()> {
         let Sweeper { spec, history, ref classes, .. } = *self.shared;
         let operation = history.operation(id).expect("the events are those of the history");
-        let (response, class) = (history.response(id), classes.of_step[id.index()]);
+        let response = history.response(id);
+        let class = classes.of_step[id.index()];
         let only_reads = spec.only_reads(operation, response);
         let bit = if is_required && class.is_none() { 1_u64.checked_shl(self.slots.trailing_ones())? } else { 0 };
         let counted = class.and_then(|class| self.ledger.invoke(class as usize));
         self.slots |= bit;
         let is_equal = |other: &&mut Active<_>| class.is_some() && classes.of_step[other.id.index()] == class;
         if let Some(first) = self.active.iter_mut().find(is_equal) {
-            first.since = if counted.is_some() { position } else { first.since };
+            if counted.is_some() {
+                first.since = position;
+            }
         } else if bit != 0 || !only_reads {
             self.active.push(Active { id, operation, response, since: position, bit, counted, only_reads });
         }
@@ -127,7 +147,7 @@ impl<S: Sequential<Response = ()>> Sweep<'_, S> {
             for group in self.groups.iter_mut().filter(|it| spec.after(&it.state, operation, response).is_some()) {
                 group.done |= bit;
                 // The other operations may also follow the read.
-                group.usages.iter_mut().for_each(|usage| usage.tried = 0);
+                group.forget_tries();
             }
         }
         Some(())
@@ -139,7 +159,9 @@ impl<S: Sequential<Response = ()>> Sweep<'_, S> {
         let Some(at) = self.active.iter().position(|active| active.id == id) else { return Some(0) };
         let awaited = self.active[at].bit;
         if self.ledger.set_ceiling(self.groups.iter().flat_map(|group| &group.usages)) {
-            self.groups.iter_mut().flat_map(|group| &mut group.usages).for_each(|usage| usage.tried = 0);
+            for group in &mut self.groups {
+                group.forget_tries();
+            }
         }
         self.index.clear();
         self.index.extend(self.groups.iter().enumerate().map(|(at, group)| ((group.state.clone(), group.done), at)));
@@ -148,7 +170,7 @@ impl<S: Sequential<Response = ()>> Sweep<'_, S> {
             if self.groups[group].done & awaited == 0 {
                 self.expand(group, position);
             }
-            self.spend()?;
+            self.charge_work()?;
         }
         self.active.remove(at);
         self.slots ^= awaited;
@@ -175,7 +197,8 @@ impl<S: Sequential<Response = ()>> Sweep<'_, S> {
             self.ledger.work += 1;
             let next = self.shared.spec.after(state, operation, response);
             let Some(next) = next.filter(|next| bit != 0 || next != state) else { continue };
-            let (to, mut has_changed) = (self.group(next, done | bit), false);
+            let to = self.find_or_add_group(next, done | bit);
+            let mut has_changed = false;
             for usage in &usages {
                 has_changed |=
                     is_new(&self.ledger, usage) && self.ledger.add(&mut self.groups[to].usages, usage, counted);
@@ -187,7 +210,7 @@ impl<S: Sequential<Response = ()>> Sweep<'_, S> {
     }
 
     /// Returns the index of a group, after taking all reads that its state allows.
-    fn group(&mut self, state: S::State, mut done: u64) -> usize {
+    fn find_or_add_group(&mut self, state: S::State, mut done: u64) -> usize {
         for read in self.active.iter().filter(|active| active.only_reads) {
             if done & read.bit == 0 && self.shared.spec.after(&state, read.operation, read.response).is_some() {
                 done |= read.bit;
@@ -199,7 +222,8 @@ impl<S: Sequential<Response = ()>> Sweep<'_, S> {
         })
     }
 
-    fn spend(&mut self) -> Option<()> {
+    /// Subtracts the recent work from the budget. Returns `None` if that is spent, or a limit is reached.
+    fn charge_work(&mut self) -> Option<()> {
         let before = *self.budget;
         *self.budget = before.saturating_sub(1 + std::mem::take(&mut self.ledger.work));
         if before / SLICE != *self.budget / SLICE {

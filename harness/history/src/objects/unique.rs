@@ -9,10 +9,8 @@ use std::collections::HashMap;
 /// The result for a key with unique values. The numbers are indices of steps.
 pub(super) enum Finding {
     Valid,
-    /// A conflict, and the steps that show it.
-    Register(unique_writes::Conflict, Vec<u32>),
-    /// A dequeue, and its conflict.
-    Queue(u32, unique_queue::Conflict),
+    Register(unique_writes::Evidence),
+    Queue { dequeue: u32, conflict: unique_queue::Conflict },
 }
 
 /// A step that reads a value, writes one, does both or, if it does not name a value, neither. An enqueue writes, and a
@@ -41,7 +39,7 @@ pub(super) fn check(
         Model::Register | Model::CasRegister | Model::Kv => {
             let (accesses, values) = accesses(history, initial, indices, action)?;
             match unique_writes::conflict(&accesses, values) {
-                Some((conflict, shown)) => Some(Finding::Register(conflict, shown)),
+                Some(evidence) => Some(Finding::Register(evidence)),
                 // A failed `cas` does not tell which value it saw, so only a search can place it.
                 None => accesses.iter().all(Access::has_value).then_some(Finding::Valid),
             }
@@ -49,7 +47,7 @@ pub(super) fn check(
         Model::Queue => {
             let (accesses, values) = accesses(history, &Value::NIL, indices, action)?;
             let found = unique_queue::conflict(&accesses, values);
-            Some(found.map_or(Finding::Valid, |(dequeue, conflict)| Finding::Queue(dequeue, conflict)))
+            Some(found.map_or(Finding::Valid, |(dequeue, conflict)| Finding::Queue { dequeue, conflict }))
         }
         Model::MultiRegister | Model::Mutex | Model::FencedLock => None,
     }
@@ -59,8 +57,8 @@ impl Finding {
     pub(super) fn anomaly(&self, history: &RecordedHistory, steps: &[Step<Action>]) -> Option<Anomaly> {
         match self {
             Self::Valid => None,
-            Self::Register(conflict, shown) => Some(explain::register(history, steps, *conflict, shown)),
-            Self::Queue(dequeue, conflict) => Some(explain::queue(history, steps, *dequeue, conflict)),
+            Self::Register(evidence) => Some(explain::register(history, steps, evidence)),
+            Self::Queue { dequeue, conflict } => Some(explain::queue(history, steps, *dequeue, conflict)),
         }
     }
 }

@@ -9,6 +9,7 @@
 //! be gone by another. So it is best for all of them if the earliest dequeue removes the earliest leftover, and so on.
 
 use super::unique::{Access, NEVER};
+use std::ops::Range;
 
 /// The reason why the result of a dequeue is impossible. The numbers are indices of accesses.
 #[derive(Debug, PartialEq, Eq)]
@@ -25,7 +26,8 @@ pub(super) enum Conflict {
     NotEmpty { stays: Vec<Stay> },
 }
 
-/// The time in which a value was certainly in the queue. A conflict has a leftover with all earlier ones.
+/// The time in which a value was certainly in the queue. A conflict that lists a leftover also lists all
+/// earlier leftovers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Stay {
     pub(super) enqueue: u32,
@@ -73,7 +75,7 @@ struct Stays {
     /// For each stay, the index of the one that ends last among it and the earlier ones.
     longest: Vec<u32>,
     /// The maximal intervals in which the queue was certainly not empty.
-    occupied: Vec<(u32, u32)>,
+    occupied: Vec<Range<u32>>,
 }
 
 impl Stays {
@@ -91,16 +93,18 @@ impl Stays {
             }
         }
         all.sort_unstable_by_key(|stay| stay.from);
-        let mut unanswered = accesses.iter().zip(0..).filter(|(access, _)| !access.has_value());
-        let (mut longest, mut occupied) = (Vec::<u32>::with_capacity(all.len()), Vec::new());
+        let mut unanswered = accesses.iter().zip(0..).filter(|(access, _)| !access.has_value()).map(|(_, index)| index);
+        let mut longest: Vec<u32> = Vec::with_capacity(all.len());
+        let mut occupied: Vec<Range<u32>> = Vec::new();
         for index in 0..all.len() {
             let stay = &mut all[index];
-            stay.dequeue = stay.dequeue.or_else(|| Some(unanswered.next()?.1));
+            stay.dequeue = stay.dequeue.or_else(|| unanswered.next());
             stay.until = stay.dequeue.map_or(NEVER, |dequeue| accesses[dequeue as usize].call);
             let Stay { from, until, .. } = *stay;
             match occupied.last_mut() {
-                Some((_, end)) if from < *end => *end = until.max(*end),
-                _ => occupied.extend((from < until).then_some((from, until))),
+                Some(last) if from < last.end => last.end = until.max(last.end),
+                _ if from < until => occupied.push(from..until),
+                _ => {}
             }
             let longer = longest.last().copied().filter(|&other| all[other as usize].until >= until);
             longest.push(longer.unwrap_or(index as u32));
@@ -118,8 +122,8 @@ impl Stays {
 
     /// Returns stays that together last from `start` to `end`, if there are any.
     fn covering(&self, start: u32, end: u32) -> Option<Vec<Stay>> {
-        let earlier = &self.occupied[..self.occupied.partition_point(|&(from, _)| from < start)];
-        earlier.last().filter(|&&(_, until)| end < until)?;
+        let earlier = &self.occupied[..self.occupied.partition_point(|interval| interval.start < start)];
+        earlier.last().filter(|interval| end < interval.end)?;
         self.throughout(start, end).or_else(|| {
             let next = |&last: &usize| self.longest_at(Some(self.all[last].until).filter(|&until| until < end)?);
             Some(self.evidence(&std::iter::successors(self.longest_at(start), next).collect::<Vec<_>>()))

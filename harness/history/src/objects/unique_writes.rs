@@ -30,13 +30,16 @@ pub(super) enum Conflict {
 }
 
 /// A conflict, with the indices of the few accesses that show it.
-type Evidence = (Conflict, Vec<u32>);
+pub(super) struct Evidence {
+    pub(super) conflict: Conflict,
+    pub(super) shown: Vec<u32>,
+}
 
 /// Returns a conflict if the accesses are not linearizable.
 pub(super) fn conflict(accesses: &[Access], values: usize) -> Option<Evidence> {
     let mut register = Register { accesses, values: vec![Uses::default(); values] };
     register.find_witnesses();
-    register.link().and_then(|()| register.chains()).and_then(|chains| register.order(chains)).err()
+    register.record_uses().and_then(|()| register.follow_chains()).and_then(|chains| register.check_order(chains)).err()
 }
 
 struct Register<'a> {
@@ -57,12 +60,20 @@ struct Uses {
     is_in_chain: bool,
 }
 
-/// The first value of a chain, and the time and the access of its extreme events.
+/// The first value of a chain, and its extreme events.
 #[derive(Clone, Copy)]
 struct Chain {
     root: u32,
-    first_return: (u32, Option<u32>),
-    last_call: (u32, Option<u32>),
+    first_return: Event,
+    last_call: Event,
+}
+
+/// The call or the return of an access. Events are ordered by time.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Event {
+    time: u32,
+    /// `None` if the time is only a bound, such as the start of the history.
+    access: Option<u32>,
 }
 
 impl Register<'_> {
@@ -85,7 +96,7 @@ impl Register<'_> {
     }
 
     /// Records the reads and the successor of each value.
-    fn link(&mut self) -> Result<(), Evidence> {
+    fn record_uses(&mut self) -> Result<(), Evidence> {
         for (access, index) in self.accesses.iter().zip(0..) {
             let Some(value) = access.read.filter(|_| self.witness(index).is_some()) else { continue };
             let uses = &mut self.values[value as usize];
@@ -104,11 +115,11 @@ impl Register<'_> {
         Ok(())
     }
 
-    fn chains(&mut self) -> Result<Vec<Chain>, Evidence> {
+    fn follow_chains(&mut self) -> Result<Vec<Chain>, Evidence> {
         let writes = self.accesses.iter().filter(|access| access.read.is_none()).filter_map(|access| access.written);
         let mut chains = Vec::with_capacity(self.values.len());
         for root in [0].into_iter().chain(writes) {
-            chains.push(self.chain(root)?);
+            chains.push(self.follow_chain(root)?);
         }
         match self.values.iter().find(|uses| uses.witness.is_some() && !uses.is_in_chain) {
             Some(uses) => Err(self.evidence(Conflict::Circular, &[uses.witness])),
@@ -117,16 +128,17 @@ impl Register<'_> {
     }
 
     /// Follows a chain, and compares its order with real time.
-    fn chain(&mut self, root: u32) -> Result<Chain, Evidence> {
+    fn follow_chain(&mut self, root: u32) -> Result<Chain, Evidence> {
         // The initial value was written before everything else.
-        let mut chain = Chain { root, first_return: (if root == 0 { 0 } else { NEVER }, None), last_call: (0, None) };
+        let first_return = Event { time: if root == 0 { 0 } else { NEVER }, access: None };
+        let mut chain = Chain { root, first_return, last_call: Event { time: 0, access: None } };
         let mut next = Some(root);
         while let Some(value) = next {
             self.values[value as usize].is_in_chain = true;
             let Uses { writer, reads, successor, .. } = self.values[value as usize];
             for [first, last] in [writer.map(|writer| [writer; 2]), reads].into_iter().flatten() {
                 let returned = self.access(first).returned;
-                if let (call, Some(earlier)) = chain.last_call
+                if let Event { time: call, access: Some(earlier) } = chain.last_call
                     && returned < call
                 {
                     let is_early = Some(earlier) == writer;
@@ -134,8 +146,8 @@ impl Register<'_> {
                         if is_early { Conflict::Early } else { Conflict::Reversed { earlier, later: first } };
                     return Err(self.evidence(conflict, &[Some(earlier), Some(first)]));
                 }
-                chain.first_return = chain.first_return.min((returned, Some(first)));
-                chain.last_call = chain.last_call.max((self.access(last).call, Some(last)));
+                chain.first_return = chain.first_return.min(Event { time: returned, access: Some(first) });
+                chain.last_call = chain.last_call.max(Event { time: self.access(last).call, access: Some(last) });
             }
             next = successor.and_then(|successor| self.access(successor).written);
         }
@@ -143,15 +155,16 @@ impl Register<'_> {
     }
 
     /// Looks for two chains that must precede each other.
-    fn order(&self, mut chains: Vec<Chain>) -> Result<(), Evidence> {
-        chains.sort_unstable_by_key(|chain| chain.first_return.0);
-        // Those of the chains so far that have a later call than all before them, and one after the current return.
+    fn check_order(&self, mut chains: Vec<Chain>) -> Result<(), Evidence> {
+        chains.sort_unstable_by_key(|chain| chain.first_return.time);
+        // The earlier chains whose last call follows this chain's first return, in ascending order of their last calls.
+        // A chain is left out if an earlier one has a later call.
         let mut open: VecDeque<&Chain> = VecDeque::new();
         for chain in &chains {
-            while open.pop_front_if(|other| other.last_call.0 < chain.first_return.0).is_some() {}
+            while open.pop_front_if(|other| other.last_call.time < chain.first_return.time).is_some() {}
             // This chain must precede all of them. If the first need not precede it, no other must.
-            if let Some(other) = open.front().filter(|other| other.first_return.0 < chain.last_call.0) {
-                return Err(self.stale(other, chain));
+            if let Some(other) = open.front().filter(|other| other.first_return.time < chain.last_call.time) {
+                return Err(self.stale_evidence(other, chain));
             }
             if open.back().is_none_or(|other| other.last_call < chain.last_call) {
                 open.push_back(chain);
@@ -161,15 +174,16 @@ impl Register<'_> {
     }
 
     /// Shows that each of two chains must precede the other, with their writes where these suffice.
-    fn stale(&self, old: &Chain, new: &Chain) -> Evidence {
+    fn stale_evidence(&self, old: &Chain, new: &Chain) -> Evidence {
         let [root, new_root] = [old, new].map(|chain| self.values[chain.root as usize].writer);
         let precedes = |first: u32, second: u32| self.access(first).returned < self.access(second).call;
-        let stale = old.last_call.1.expect("the new chain has a return before it");
-        let newer = [new_root, new.first_return.1].into_iter().flatten().find(|&newer| precedes(newer, stale));
+        let stale = old.last_call.access.expect("the new chain has a return before it");
+        let newer = [new_root, new.first_return.access].into_iter().flatten().find(|&newer| precedes(newer, stale));
         let mut shown = vec![root, new_root, Some(stale), newer];
         // The initial value precedes all others.
         if root.is_some() {
-            let pairs = [new_root, newer, new.last_call.1].map(|second| [[root, second], [old.first_return.1, second]]);
+            let pairs = [new_root, newer, new.last_call.access]
+                .map(|second| [[root, second], [old.first_return.access, second]]);
             let is_ordered = |pair: &&[Option<u32>; 2]| pair[0].zip(pair[1]).is_some_and(|(a, b)| precedes(a, b));
             shown.extend(pairs.as_flattened().iter().find(is_ordered).expect("the last pair is ordered"));
         }
@@ -192,7 +206,7 @@ impl Register<'_> {
                 shown.extend([self.values[value as usize].writer, self.witness(index)].into_iter().flatten());
             }
         }
-        (conflict, shown)
+        Evidence { conflict, shown }
     }
 
     fn access(&self, index: u32) -> &Access {

@@ -16,7 +16,7 @@ pub(super) struct Classes {
     families: Vec<Range<usize>>,
 }
 
-/// How exactly a sweep counts.
+/// The exactness with which a sweep counts pending operations.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Precision {
     /// Whole families. Pending operations of other classes may take effect any number of times.
@@ -26,7 +26,7 @@ pub(super) struct Precision {
     pub(super) overflow: Overflow,
 }
 
-/// What happens to a usage beyond the width.
+/// The treatment of a usage beyond the width.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Overflow {
     /// The costliest one is dropped, and so is any that is more than `width` operations above the cheapest of all
@@ -79,7 +79,9 @@ impl Classes {
             if classes.is_last.last() == Some(&false) {
                 classes.is_last.push(true);
             }
-            classes.families.extend(family[0].written.map(|_| start..classes.is_last.len()));
+            if family[0].written.is_some() {
+                classes.families.push(start..classes.is_last.len());
+            }
         }
         classes
     }
@@ -87,13 +89,14 @@ impl Classes {
     /// Returns the precisions that sweeps start with. They count no classes, all, and single families.
     pub(super) fn precisions(&self) -> Vec<Precision> {
         let all = 0..self.is_last.len();
-        let mut kinds = vec![(0..0, Overflow::Merge)];
+        let narrowest = |counted, overflow| Precision { counted, width: 1, overflow };
+        let mut precisions = vec![narrowest(0..0, Overflow::Merge)];
         if !all.is_empty() {
-            kinds.extend([(all.clone(), Overflow::Drop), (all.clone(), Overflow::Merge)]);
+            precisions.extend([narrowest(all.clone(), Overflow::Drop), narrowest(all.clone(), Overflow::Merge)]);
         }
         let families = self.families.iter().filter(|&family| *family != all).take(COUNTED_FAMILIES);
-        kinds.extend(families.map(|family| (family.clone(), Overflow::Merge)));
-        kinds.into_iter().map(|(counted, overflow)| Precision { counted, width: 1, overflow }).collect()
+        precisions.extend(families.map(|family| narrowest(family.clone(), Overflow::Merge)));
+        precisions
     }
 }
 

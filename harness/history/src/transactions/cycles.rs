@@ -29,7 +29,7 @@ pub(super) fn find(
 
     let mut found = BTreeMap::new();
     for real_time in [false, true] {
-        for cycle in [Cycle::G0, Cycle::G1c, Cycle::GSingle, Cycle::GNonadjacent, Cycle::G2Item] {
+        for cycle in CYCLES {
             let wanted = Anomaly::Cycle { cycle, real_time };
             let is_implied = real_time && found.contains_key(&Anomaly::Cycle { cycle, real_time: false });
             if level.forbids(wanted) && !is_implied && !must_stop() {
@@ -37,13 +37,12 @@ pub(super) fn find(
             }
         }
     }
-    found.retain({
-        let plain: Vec<Anomaly> = found.keys().copied().collect();
-        move |anomaly, _| match *anomaly {
-            Anomaly::Cycle { cycle, real_time: true } => !plain.contains(&Anomaly::Cycle { cycle, real_time: false }),
-            _ => true,
+    // A cycle with real-time edges adds nothing if one of its kind needs none.
+    for cycle in CYCLES {
+        if found.contains_key(&Anomaly::Cycle { cycle, real_time: false }) {
+            found.remove(&Anomaly::Cycle { cycle, real_time: true });
         }
-    });
+    }
     Some(found)
 }
 
@@ -83,7 +82,7 @@ fn search(
         let links = |vertex| graph.links(vertex).iter();
         if paths.search(edges, to, shortest - 2, links, may_enter, |vertex| vertex == from).is_some() {
             let path = paths.path_to(from).into_iter().map(|index| edges[index as usize]);
-            let closed = simple(join([*edge].into_iter().chain(path)));
+            let closed = first_loop(join([*edge].into_iter().chain(path)));
             let best = found.entry(Anomaly::of_cycle(&closed)).or_default();
             if best.is_empty() || closed.len() < best.len() {
                 *best = closed;
@@ -94,11 +93,13 @@ fn search(
 
 /// Returns the first loop of a closed path. In the split graph, a path can pass the commit of a transaction and later
 /// its start. The part between them is a forbidden cycle itself.
-fn simple(path: Vec<Edge>) -> Vec<Edge> {
+fn first_loop(path: Vec<Edge>) -> Vec<Edge> {
     let mut arrivals = BTreeMap::new();
     let repeated = path.iter().enumerate().find_map(|(index, edge)| Some(arrivals.insert(edge.to, index)? + 1..=index));
     repeated.map(|range| path[range].to_vec()).unwrap_or(path)
 }
+
+const CYCLES: [Cycle; 5] = [Cycle::G0, Cycle::G1c, Cycle::GSingle, Cycle::GNonadjacent, Cycle::G2Item];
 
 /// Number of links that each search may examine beyond its linear share. It lets small histories be searched in full.
 const SPARE_WORK: usize = 1_000_000;

@@ -16,6 +16,23 @@ pub(super) struct Dependencies {
     pub(super) unordered: Vec<Vec<Id>>,
 }
 
+/// One end of an edge: a node, and the version that it wrote or read.
+#[derive(Clone, Copy)]
+struct End {
+    node: Id,
+    version: Id,
+}
+
+impl End {
+    fn writer_of(version: Id, versions: &Versions) -> Self {
+        Self { node: versions.get(version).writer, version }
+    }
+
+    fn without_version(node: Id) -> Self {
+        Self { node, version: NONE }
+    }
+}
+
 impl Dependencies {
     pub(super) fn of(table: &Table, versions: &Versions, workload: Workload, level: Consistency) -> Self {
         let completions = table.transactions.iter().map(|transaction| match transaction.status {
@@ -29,7 +46,7 @@ impl Dependencies {
             unordered: unordered(table, versions, workload),
         };
         for read in &versions.reads {
-            graph.add(Kind::WriteRead, (versions.get(read.version).writer, read.version), (read.reader, NONE));
+            graph.add(Kind::WriteRead, End::writer_of(read.version, versions), End::without_version(read.reader));
         }
         if workload == Workload::ListAppend {
             graph.add_write_dependencies(versions);
@@ -43,10 +60,10 @@ impl Dependencies {
         graph
     }
 
-    /// Adds an edge between two nodes, each with its version.
-    fn add(&mut self, kind: Kind, (from, earlier): (Id, Id), (to, later): (Id, Id)) {
-        if from != NONE && from != to {
-            self.edges.push(Edge { from, to, kind, earlier, later });
+    /// Adds an edge, unless it is a loop or starts at an initial version, which has no writer.
+    fn add(&mut self, kind: Kind, from: End, to: End) {
+        if from.node != NONE && from.node != to.node {
+            self.edges.push(Edge { from: from.node, to: to.node, kind, earlier: from.version, later: to.version });
         }
     }
 
@@ -56,39 +73,42 @@ impl Dependencies {
     }
 
     /// Adds an edge to the writer of each chain of a key whose position is unknown.
-    fn add_to_unordered(&mut self, kind: Kind, from: (Id, Id), key: Id, versions: &Versions) {
+    fn add_to_unordered(&mut self, kind: Kind, from: End, key: Id, versions: &Versions) {
         for index in 0..self.unordered[key as usize].len() {
             let later = self.unordered[key as usize][index];
-            self.add(kind, from, (versions.get(later).writer, later));
+            self.add(kind, from, End::writer_of(later, versions));
         }
     }
 
     fn add_write_dependencies(&mut self, versions: &Versions) {
         for (&Version { key, writer, next, .. }, id) in versions.all.iter().zip(0..) {
+            let from = End { node: writer, version: id };
             match versions.last_known[key as usize] {
                 NONE => {}
-                last if last == id => self.add_to_unordered(Kind::WriteWrite, (writer, id), key, versions),
-                _ if next != NONE => self.add(Kind::WriteWrite, (writer, id), (versions.get(next).writer, next)),
+                last if last == id => self.add_to_unordered(Kind::WriteWrite, from, key, versions),
+                _ if next != NONE => self.add(Kind::WriteWrite, from, End::writer_of(next, versions)),
                 _ => {}
             }
         }
     }
 
     fn add_anti_dependencies(&mut self, versions: &Versions) {
+        // For each key, the auxiliary node that precedes the writers of all its unordered chains.
         let mut hubs = vec![NONE; self.unordered.len()];
         for read in &versions.reads {
             let Version { key, next, update, .. } = *versions.get(read.version);
-            let (from, last) = ((read.reader, read.version), versions.last_known[key as usize]);
+            let from = End { node: read.reader, version: read.version };
+            let last = versions.last_known[key as usize];
             if last != NONE && next != NONE {
-                self.add(Kind::ReadWrite, from, (versions.get(next).writer, next));
+                self.add(Kind::ReadWrite, from, End::writer_of(next, versions));
             } else if last != read.version || self.unordered[key as usize].is_empty() {
                 // No later version is known.
             } else if !read.updates {
                 if hubs[key as usize] == NONE {
                     hubs[key as usize] = self.add_node();
-                    self.add_to_unordered(Kind::ToWriter, (hubs[key as usize], NONE), key, versions);
+                    self.add_to_unordered(Kind::ToWriter, End::without_version(hubs[key as usize]), key, versions);
                 }
-                self.add(Kind::ReadWrite, from, (hubs[key as usize], NONE));
+                self.add(Kind::ReadWrite, from, End::without_version(hubs[key as usize]));
             } else if versions.get(update).writer == read.reader {
                 // The hub would lead back to the reader. Any other reader that writes is a lost update already.
                 self.add_to_unordered(Kind::ReadWrite, from, key, versions);
@@ -103,18 +123,19 @@ impl Dependencies {
         let mut completed: Vec<_> = table.committed().map(|id| (self.completions[id as usize], id)).collect();
         invoked.sort_unstable();
         completed.sort_unstable();
-        let (mut completed, mut instant) = (completed.as_slice(), NONE);
+        let mut completed = completed.as_slice();
+        let mut instant = NONE;
         for (time, transaction) in invoked {
             let (before, rest) = completed.split_at(completed.iter().take_while(|(end, _)| *end < time).count());
             completed = rest;
             if !before.is_empty() {
                 let previous = std::mem::replace(&mut instant, self.add_node());
-                self.add(Kind::ToLater, (previous, NONE), (instant, NONE));
+                self.add(Kind::ToLater, End::without_version(previous), End::without_version(instant));
                 for &(_, earlier) in before {
-                    self.add(Kind::RealTime, (earlier, NONE), (instant, NONE));
+                    self.add(Kind::RealTime, End::without_version(earlier), End::without_version(instant));
                 }
             }
-            self.add(Kind::ToLater, (instant, NONE), (transaction, NONE));
+            self.add(Kind::ToLater, End::without_version(instant), End::without_version(transaction));
         }
     }
 }

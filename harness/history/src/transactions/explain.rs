@@ -25,24 +25,29 @@ impl Explainer<'_> {
                 (read, NONE, format!("{} was appended only once", self.table.value(value)))
             }
             Flaw::Aborted { read, version } => {
-                let (name, value) = (self.name(writer(version)), self.value(version));
+                let name = self.name(writer(version));
+                let value = self.value(version);
                 (read, writer(version), format!("{name}, which wrote {value}, failed"))
             }
             Flaw::Intermediate { read, version } => {
-                let (name, value) = (self.name(writer(version)), self.value(version));
+                let name = self.name(writer(version));
+                let value = self.value(version);
                 let next = self.value(self.versions.get(version).own_next);
                 (read, writer(version), format!("that is an intermediate state: {name} wrote {value} and then {next}"))
             }
             Flaw::MissesOwnWrite { read, version } => {
-                (read, NONE, format!("it had itself {} before", self.write(version)))
+                (read, NONE, format!("it had itself {} before", self.describe_write(version)))
             }
-            Flaw::SeesOwnFuture { read, version } => (read, NONE, format!("it {} only later", self.write(version))),
+            Flaw::SeesOwnFuture { read, version } => {
+                (read, NONE, format!("it {} only later", self.describe_write(version)))
+            }
             Flaw::NotRepeatable { read, first } => {
                 (read, NONE, format!("it had read {} before, and its own writes do not explain that", self.seen(first)))
             }
             Flaw::NoPrefix { read, longest } => (read, longest.reader, self.divergence(read, longest)),
             Flaw::OutOfOrder { read, version } => {
-                let (name, value) = (self.name(writer(version)), self.value(version));
+                let name = self.name(writer(version));
+                let value = self.value(version);
                 let previous = self.value(self.versions.get(version).own_previous);
                 (read, writer(version), format!("{name} appended {previous} before {value}"))
             }
@@ -58,14 +63,16 @@ impl Explainer<'_> {
         let pairs = self.table.values_read(read.step).iter().zip(self.table.values_read(longest.step));
         let position = pairs.take_while(|(one, other)| one == other).count();
         let [one, other] = [read, longest].map(|read| self.table.value(self.table.values_read(read.step)[position]));
-        let (name, list) = (self.name(longest.reader), self.seen(longest));
+        let name = self.name(longest.reader);
+        let list = self.seen(longest);
         format!("{name} read it as {list}: element {} is {one} in one and {other} in the other", position + 1)
     }
 
     fn lost_update(&self, read: Id, updates: [Id; 2]) -> crate::Anomaly {
         let writers = updates.map(|version| self.versions.get(version).writer);
-        let ([one, other], [first, second]) = (writers.map(|id| self.name(id)), updates.map(|id| self.value(id)));
-        let read = self.read(read);
+        let [one, other] = writers.map(|id| self.name(id));
+        let [first, second] = updates.map(|id| self.value(id));
+        let read = self.describe_read(read);
         let summary = format!("{one} and {other} both {read}, then wrote {first} and {second} to it, and committed.");
         finding(Anomaly::LostUpdate, summary, writers.into(), Vec::new())
     }
@@ -86,7 +93,8 @@ impl Explainer<'_> {
         let Some(mut cycles) = cycles else {
             let names: Vec<_> = transactions.iter().take(MOST_NAMES).map(|&id| self.name(id)).collect();
             let more = if transactions.len() > MOST_NAMES { ", ..." } else { "" };
-            let (count, names) = (transactions.len(), names.join(", "));
+            let count = transactions.len();
+            let names = names.join(", ");
             let summary = format!(
                 "Every order of the writes closes a forbidden cycle among these {count} transactions: {names}{more}."
             );
@@ -117,10 +125,12 @@ impl Explainer<'_> {
     fn reason(&self, edge: &Edge) -> String {
         let (from, to) = (self.name(edge.from), self.name(edge.to));
         match edge.kind {
-            Kind::WriteRead => format!("{from} {}, and {to} read that", self.write(edge.earlier)),
-            Kind::WriteWrite => format!("{from} {}, and {to} {}", self.write(edge.earlier), self.later_write(edge)),
+            Kind::WriteRead => format!("{from} {}, and {to} read that", self.describe_write(edge.earlier)),
+            Kind::WriteWrite => {
+                format!("{from} {}, and {to} {}", self.describe_write(edge.earlier), self.later_write(edge))
+            }
             Kind::ReadWrite | Kind::ToWriter => {
-                format!("{from} {}, and {to} {}", self.read(edge.earlier), self.later_write(edge))
+                format!("{from} {}, and {to} {}", self.describe_read(edge.earlier), self.later_write(edge))
             }
             Kind::RealTime | Kind::ToLater => format!("{from} completed before {to} was invoked"),
         }
@@ -128,7 +138,8 @@ impl Explainer<'_> {
 
     /// Describes the later write of an edge, with the read that shows it to be later.
     fn later_write(&self, edge: &Edge) -> String {
-        let (earlier, value) = (self.versions.get(edge.earlier), self.value(edge.later));
+        let earlier = self.versions.get(edge.earlier);
+        let value = self.value(edge.later);
         let is_next = earlier.next == edge.later;
         if self.workload == Workload::RwRegister {
             return if is_next {
@@ -161,12 +172,12 @@ impl Explainer<'_> {
         self.name(edges[0].from) + &hops.collect::<Vec<_>>().concat()
     }
 
-    fn write(&self, version: Id) -> String {
+    fn describe_write(&self, version: Id) -> String {
         let verb = if self.workload == Workload::ListAppend { "appended" } else { "wrote" };
         format!("{verb} {} to key {}", self.value(version), self.table.key(self.versions.get(version).key))
     }
 
-    fn read(&self, version: Id) -> String {
+    fn describe_read(&self, version: Id) -> String {
         let Version { key, writer, .. } = *self.versions.get(version);
         let key = self.table.key(key);
         match (self.workload, writer) {
@@ -203,15 +214,18 @@ impl Explainer<'_> {
 fn finding(kind: Anomaly, summary: String, transactions: Vec<Id>, cycle: Vec<(Edge, String)>) -> crate::Anomaly {
     let mut operations: Vec<usize> = transactions.into_iter().map(|id| id as usize).collect();
     operations.dedup();
-    let anomaly = crate::Anomaly::new(kind.name()).sentence(summary, &operations);
-    cycle.into_iter().fold(anomaly, |anomaly, (edge, reason)| {
-        anomaly.edge(edge.from as usize, edge.to as usize, edge.kind.abbreviation(), reason)
-    })
+    let mut anomaly = crate::Anomaly::new(kind.name()).sentence(summary, &operations);
+    for (edge, reason) in cycle {
+        anomaly = anomaly.edge(edge.from as usize, edge.to as usize, edge.kind.abbreviation(), reason);
+    }
+    anomaly
 }
 
 /// Says why a history with a repeated write cannot be checked.
 pub(super) fn ambiguity(table: &Table, Ambiguity([first, second]): &Ambiguity) -> RepeatedWrite {
-    let (value, key, number) = (table.value(second.value), table.key(second.key), table.number(first.writer));
+    let value = table.value(second.value);
+    let key = table.key(second.key);
+    let number = table.number(first.writer);
     let message = format!("{value} was already written to key {key} by T{number}; give each write its own value");
     RepeatedWrite { transaction: second.writer as usize, message }
 }

@@ -97,19 +97,23 @@ impl Graph {
     /// Builds the graph of the edges whose kind is included.
     pub(super) fn new(nodes: Id, edges: &[Edge], shape: Shape, includes: impl Fn(Kind) -> bool) -> Self {
         let split = if shape == Shape::Split { 0..nodes } else { 0..0 };
-        let inner = split.map(|node| ((shape.start(node), shape.commit(node)), NONE));
+        let inner = split.map(|node| (shape.start(node), Link { to: shape.commit(node), edge: NONE }));
         let outer = edges.iter().zip(0..).filter(|(edge, _)| includes(edge.kind));
-        let all = inner.chain(outer.map(|(edge, index)| (shape.ends(edge), index)));
+        let all = inner.chain(outer.map(|(edge, index)| {
+            let (from, to) = shape.ends(edge);
+            (from, Link { to, edge: index })
+        }));
 
+        // `for_each` runs each half of the chain as a loop of its own, which `for` does not.
         let mut offsets = vec![0; shape.start(nodes) as usize + 2];
-        all.clone().for_each(|((from, _), _)| offsets[from as usize + 2] += 1);
+        all.clone().for_each(|(from, _)| offsets[from as usize + 2] += 1);
         for vertex in 1..offsets.len() {
             offsets[vertex] += offsets[vertex - 1];
         }
         let mut links = vec![Link::default(); offsets[offsets.len() - 1] as usize];
-        all.for_each(|((from, to), edge)| {
+        all.for_each(|(from, link)| {
             let free = &mut offsets[from as usize + 1];
-            links[*free as usize] = Link { to, edge };
+            links[*free as usize] = link;
             *free += 1;
         });
         offsets.pop();
@@ -128,17 +132,18 @@ impl Graph {
     pub(super) fn components(&self) -> Components {
         let mut found = Components { of: vec![NONE; self.vertices()], finished: Vec::new(), count: 0 };
         let mut low = vec![NONE; self.vertices()];
-        let (mut open, mut calls) = (Vec::new(), Vec::new());
+        let mut open = Vec::new();
+        let mut calls = Vec::new();
         // Most edges lead to later transactions, so starting with the last keeps the stacks small.
         for root in (0..self.vertices() as Id).rev() {
             let mut entering = (low[root as usize] == NONE).then_some(root);
             loop {
                 if let Some(vertex) = entering.take() {
                     low[vertex as usize] = open.len() as Id;
-                    calls.push((vertex as usize, open.len(), self.links(vertex)));
+                    calls.push(Call { vertex: vertex as usize, height: open.len(), links: self.links(vertex) });
                     open.push(vertex);
                 }
-                let Some((vertex, height, links)) = calls.last_mut() else { break };
+                let Some(Call { vertex, height, links }) = calls.last_mut() else { break };
                 if let Some((link, rest)) = links.split_first() {
                     if low[link.to as usize] == NONE {
                         entering = Some(link.to);
@@ -182,6 +187,15 @@ impl Graph {
     }
 }
 
+/// A frame of the depth-first search in Tarjan's algorithm.
+struct Call<'a> {
+    vertex: usize,
+    /// The position of the vertex on the stack of vertices that have no component yet.
+    height: usize,
+    /// The links that remain to be followed.
+    links: &'a [Link],
+}
+
 /// Strongly connected components. No edge leads to a component with a higher number.
 pub(super) struct Components {
     /// The component of each vertex.
@@ -210,6 +224,7 @@ pub(super) struct Paths {
     visits: Vec<Visit>,
     /// The vertices that the last search reached.
     pub(super) reached: Vec<Id>,
+    /// The vertices to expand, each with its distance.
     queue: VecDeque<(Id, Id)>,
     /// Number of links that all searches have examined.
     pub(super) work: usize,
@@ -257,7 +272,8 @@ impl Paths {
                     continue;
                 }
                 let is_free = link.edge == NONE || edges[link.edge as usize].kind.is_continuation();
-                let (distance, visit) = (distance + Id::from(!is_free), &mut self.visits[link.to as usize]);
+                let distance = distance + Id::from(!is_free);
+                let visit = &mut self.visits[link.to as usize];
                 if distance > longest || distance >= visit.distance {
                     continue;
                 }
@@ -287,7 +303,9 @@ impl Paths {
         while let Visit { parent, edge, .. } = self.visits[vertex as usize]
             && parent != NONE
         {
-            path.extend((edge != NONE).then_some(edge));
+            if edge != NONE {
+                path.push(edge);
+            }
             vertex = parent;
         }
         path.reverse();

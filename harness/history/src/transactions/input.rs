@@ -32,8 +32,8 @@ impl Numbering {
 
     /// Returns a sentence that says how transactions are named, with one of them as the example.
     pub(super) fn explain(self, history: &RecordedHistory, index: usize) -> String {
-        let (number, rule) =
-            (self.number(history, index), "Transactions are named after the lines of their invocations.");
+        let number = self.number(history, index);
+        let rule = "Transactions are named after the lines of their invocations.";
         match (self, history.operations()[index].completion().line()) {
             (Self::Order, _) => "Transactions are numbered in the order of their invocations, from T1.".to_owned(),
             (Self::Lines, Some(line)) if line != number => format!("{rule} T{number} completes at line {line}."),
@@ -78,7 +78,8 @@ pub(super) fn transactions(
 pub(super) fn observations(history: &RecordedHistory) -> Observations {
     let mut observations = Observations::default();
     let committed = history.operations().iter().filter(|operation| operation.outcome() == Outcome::Ok);
-    for (function, _, value) in committed.flat_map(|it| steps_of(it.output()).unwrap_or_default()).filter_map(parts) {
+    let steps = committed.flat_map(|operation| steps_of(operation.output()).unwrap_or_default());
+    for Step { function, value, .. } in steps.filter_map(Step::parse) {
         if is_read(function) {
             observations.read(value.is_nil() || value.as_ints().is_some_and(<[_]>::is_empty));
         } else {
@@ -93,7 +94,7 @@ pub(super) fn observations(history: &RecordedHistory) -> Observations {
 
 fn add_steps(operation: &Operation, workload: Workload, steps: &mut Steps) -> Option<()> {
     for step in steps_of(operation.value())? {
-        let (function, key, value) = parts(step)?;
+        let Step { function, key, value } = Step::parse(step)?;
         let pair = (!operation.key().is_nil()).then(|| Value::list([operation.key().clone(), key.clone()]));
         let key = pair.as_ref().unwrap_or(key);
         let is = |name: &str| function.eq_ignore_ascii_case(name);
@@ -113,8 +114,8 @@ fn add_steps(operation: &Operation, workload: Workload, steps: &mut Steps) -> Op
 /// Returns whether a commit has the writes of its invocation, as far as that lists any with their keys and values.
 fn has_invoked_writes(operation: &Operation) -> bool {
     fn writes(value: &Value) -> impl Iterator<Item = (&Value, &Value)> {
-        let steps = steps_of(value).unwrap_or_default().iter().filter_map(parts);
-        steps.filter(|(function, _, _)| !is_read(function)).map(|(_, key, value)| (key, value))
+        let steps = steps_of(value).unwrap_or_default().iter().filter_map(Step::parse);
+        steps.filter(|step| !is_read(step.function)).map(|step| (step.key, step.value))
     }
     let invoked = || writes(operation.input()).filter(|(key, value)| !key.is_nil() && !value.is_nil());
     let committed = || writes(operation.value());
@@ -130,10 +131,18 @@ fn steps_of(value: &Value) -> Option<&[Value]> {
     value.as_mixed_list().or(value.as_ints().filter(|ints| ints.is_empty()).map(|_| [].as_slice()))
 }
 
-/// Returns the function, the key and the value of a step.
-fn parts(step: &Value) -> Option<(&str, &Value, &Value)> {
-    let [function, key, value] = step.as_mixed_list()? else { return None };
-    Some((function.as_text()?, key, value))
+/// A step as it was recorded, such as `[:append 1 8]`.
+struct Step<'a> {
+    function: &'a str,
+    key: &'a Value,
+    value: &'a Value,
+}
+
+impl<'a> Step<'a> {
+    fn parse(step: &'a Value) -> Option<Self> {
+        let [function, key, value] = step.as_mixed_list()? else { return None };
+        Some(Self { function: function.as_text()?, key, value })
+    }
 }
 
 fn is_read(function: &str) -> bool {

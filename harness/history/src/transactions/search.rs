@@ -62,7 +62,8 @@ pub(super) fn order_versions(
     let mut search = Search::new(dependencies, versions, shape);
     for chain in keys.iter_mut().flatten() {
         let before = |version: Id| search.reads.partition_point(|read| read.version < version) as Id;
-        chain.readers = (before(chain.last), before(chain.last + 1));
+        chain.reads_start = before(chain.last);
+        chain.reads_end = before(chain.last + 1);
     }
     loop {
         let overlaps = search.overlaps(&mut keys);
@@ -74,7 +75,7 @@ pub(super) fn order_versions(
                 if must_stop() {
                     return Outcome::Stopped;
                 }
-                if let Err(refutation) = search.settle(order) {
+                if let Err(refutation) = search.order_pair(order) {
                     return Outcome::Refuted(refutation);
                 }
             }
@@ -87,7 +88,8 @@ struct Chain {
     first: Id,
     last: Id,
     /// The range of `Search::reads` that read the last version.
-    readers: (Id, Id),
+    reads_start: Id,
+    reads_end: Id,
 }
 
 impl Chain {
@@ -96,17 +98,20 @@ impl Chain {
         while versions.get(last).next != NONE {
             last = versions.get(last).next;
         }
-        Self { first, last, readers: (0, 0) }
+        Self { first, last, reads_start: 0, reads_end: 0 }
     }
 }
 
 /// The statement that one chain precedes another.
 #[derive(Clone, Copy)]
-struct Order(Chain, Chain);
+struct Order {
+    before: Chain,
+    after: Chain,
+}
 
 impl Order {
     fn reversed(self) -> Self {
-        Self(self.1, self.0)
+        Self { before: self.after, after: self.before }
     }
 }
 
@@ -126,9 +131,23 @@ struct Choice {
 struct Proof {
     /// The choices that it rests on.
     premises: Vec<Id>,
-    /// The cycle that the order closes, with the choice that added each edge. It is empty if the proof has cases.
-    cycle: Vec<(Edge, Id)>,
+    /// The cycle that the order closes. It is empty if the proof has cases.
+    cycle: Vec<ProofEdge>,
     transactions: Vec<Id>,
+}
+
+struct ProofEdge {
+    edge: Edge,
+    /// The choice that added the edge. It is `NONE` if the reads show the edge, or if the edge closes the cycle.
+    choice: Id,
+}
+
+/// Edges that point backwards in the topological order. They all lead to one vertex.
+struct BackwardEdges {
+    edges: Vec<Edge>,
+    /// The vertex at which each edge starts, in ascending order.
+    sources: Vec<Id>,
+    target: Id,
 }
 
 struct Search<'a> {
@@ -158,7 +177,8 @@ impl<'a> Search<'a> {
         }
         let mut reads = versions.reads.clone();
         reads.sort_by_key(|read| read.version);
-        let (added, paths) = (vec![Vec::new(); graph.vertices()], Paths::new(graph.vertices()));
+        let added = vec![Vec::new(); graph.vertices()];
+        let paths = Paths::new(graph.vertices());
         let edges = dependencies.edges;
         Self { versions, reads, shape, graph, edges, added, choices: Vec::new(), sorted, positions, paths }
     }
@@ -172,17 +192,22 @@ impl<'a> Search<'a> {
         let mut overlaps = Vec::new();
         for chains in keys {
             chains.sort_by_key(|&chain| self.position(chain));
-            overlaps.extend(chains.windows(2).map(|pair| Order(pair[0], pair[1])).filter(|&order| !self.holds(order)));
+            overlaps.extend(
+                chains
+                    .windows(2)
+                    .map(|pair| Order { before: pair[0], after: pair[1] })
+                    .filter(|&order| !self.holds(order)),
+            );
         }
-        overlaps.sort_by_key(|order| self.position(order.1));
+        overlaps.sort_by_key(|order| self.position(order.after));
         overlaps
     }
 
     /// Returns the edges that follow from an order: a write dependency, and then the anti-dependencies.
-    fn edges_of(&self, Order(before, after): Order) -> impl Iterator<Item = Edge> {
+    fn edges_of(&self, Order { before, after }: Order) -> impl Iterator<Item = Edge> {
         let (earlier, later) = (before.last, after.first);
         let to = self.versions.get(later).writer;
-        let readers = self.reads[before.readers.0 as usize..before.readers.1 as usize].iter();
+        let readers = self.reads[before.reads_start as usize..before.reads_end as usize].iter();
         let sources = [(self.versions.get(earlier).writer, Kind::WriteWrite)].into_iter();
         let sources = sources.chain(readers.map(|read| (read.reader, Kind::ReadWrite)));
         sources.map(move |(from, kind)| Edge { from, to, kind, earlier, later })
@@ -195,7 +220,7 @@ impl<'a> Search<'a> {
     }
 
     /// Orders a pair of chains, or reverses a guess that prevents it.
-    fn settle(&mut self, order: Order) -> Result<(), Refutation> {
+    fn order_pair(&mut self, order: Order) -> Result<(), Refutation> {
         match (self.disprove(order), self.disprove(order.reversed())) {
             (None, proof) => self.choose(order, proof),
             (proof, None) => self.choose(order.reversed(), proof),
@@ -205,7 +230,7 @@ impl<'a> Search<'a> {
     }
 
     /// Searches from a vertex for any of the goals, which are sorted, among the vertices up to the last of them.
-    fn reach(&mut self, from: Id, goals: &[Id]) -> Option<Id> {
+    fn find_goal(&mut self, from: Id, goals: &[Id]) -> Option<Id> {
         let Self { graph, added, positions, .. } = self;
         let bound = goals.iter().map(|&goal| positions[goal as usize]).max()?;
         let links = |vertex| graph.links(vertex).iter().chain(&added[vertex as usize]);
@@ -213,29 +238,30 @@ impl<'a> Search<'a> {
         self.paths.search(&self.edges, from, NONE, links, may_enter, |vertex| goals.binary_search(&vertex).is_ok())
     }
 
-    /// Returns the edges of an order that have this kind and point backwards, with their target and sorted sources.
-    fn backward(&self, order: Order, kind: Kind) -> Option<(Vec<Edge>, Id, Vec<Id>)> {
+    /// Returns the edges of an order that have this kind and point backwards, if there are any.
+    fn backward_edges(&self, order: Order, kind: Kind) -> Option<BackwardEdges> {
         let points_back = |edge: &Edge| {
             let (from, to) = self.shape.ends(edge);
             edge.kind == kind && self.positions[from as usize] > self.positions[to as usize]
         };
         let edges: Vec<Edge> = self.edges_of(order).filter(points_back).collect();
-        let target = self.shape.ends(edges.first()?).1;
-        let sources = edges.iter().map(|edge| self.shape.ends(edge).0).collect();
-        Some((edges, target, sources))
+        let (_, target) = self.shape.ends(edges.first()?);
+        let sources = edges.iter().map(|edge| self.shape.ends(edge)).map(|(from, _)| from).collect();
+        Some(BackwardEdges { edges, sources, target })
     }
 
     /// Returns a cycle that an order would close.
     fn disprove(&mut self, order: Order) -> Option<Proof> {
         [Kind::WriteWrite, Kind::ReadWrite].into_iter().find_map(|kind| {
-            let (edges, target, sources) = self.backward(order, kind)?;
-            let source = self.reach(target, &sources)?;
-            let mut cycle = vec![(edges[sources.partition_point(|&other| other < source)], NONE)];
-            let path = self.paths.path_to(source).into_iter();
-            cycle.extend(path.map(|index| (self.edges[index as usize], self.choice_of(index as usize))));
-            let premises = cycle.iter().map(|&(_, choice)| choice).filter(|&choice| choice != NONE).collect();
+            let BackwardEdges { edges, sources, target } = self.backward_edges(order, kind)?;
+            let source = self.find_goal(target, &sources)?;
+            let closing = edges[sources.partition_point(|&other| other < source)];
+            let mut cycle = vec![ProofEdge { edge: closing, choice: NONE }];
+            let path = self.paths.path_to(source).into_iter().map(|index| index as usize);
+            cycle.extend(path.map(|index| ProofEdge { edge: self.edges[index], choice: self.choice_of(index) }));
+            let premises = cycle.iter().map(|step| step.choice).filter(|&choice| choice != NONE).collect();
             let mut transactions: Vec<Id> = edges_of(&cycle).iter().map(|edge| edge.from).collect();
-            transactions.extend(self.edges_of(order).take(1).map(|edge| edge.from));
+            transactions.push(self.versions.get(order.before.last).writer);
             Some(Proof { premises, cycle, transactions })
         })
     }
@@ -248,11 +274,12 @@ impl<'a> Search<'a> {
     /// Adds the edges of an order that closes no cycle.
     fn choose(&mut self, order: Order, proof: Option<Proof>) {
         for kind in [Kind::WriteWrite, Kind::ReadWrite] {
-            if let Some((_, target, sources)) = self.backward(order, kind) {
+            if let Some(BackwardEdges { sources, target, .. }) = self.backward_edges(order, kind) {
                 self.postpone(target, &sources);
             }
         }
-        let (id, start) = (self.choices.len() as Id, self.edges.len());
+        let id = self.choices.len() as Id;
+        let start = self.edges.len();
         for edge in self.edges_of(order).collect::<Vec<_>>() {
             let (from, to) = self.shape.ends(&edge);
             self.added[from as usize].push(Link { to, edge: self.edges.len() as Id });
@@ -267,7 +294,7 @@ impl<'a> Search<'a> {
 
     /// Moves a vertex, and what it reaches, behind all of the sources.
     fn postpone(&mut self, vertex: Id, sources: &[Id]) {
-        assert!(self.reach(vertex, sources).is_none(), "an order that closes a cycle was chosen");
+        assert!(self.find_goal(vertex, sources).is_none(), "an order that closes a cycle was chosen");
         let start = self.positions[vertex as usize];
         let end = sources.iter().map(|&source| self.positions[source as usize]).fold(start, Id::max);
         let window = &mut self.sorted[start as usize..=end as usize];
@@ -335,9 +362,9 @@ impl<'a> Search<'a> {
     }
 
     fn steps(&self, proof: &Proof) -> Vec<Step> {
-        let choices = proof.cycle.iter().filter(|(edge, _)| !edge.kind.is_continuation());
+        let choices = proof.cycle.iter().filter(|step| !step.edge.kind.is_continuation());
         let bases =
-            choices.map(|&(_, id)| match self.choices.get(id as usize).and_then(|choice| choice.proof.as_ref()) {
+            choices.map(|step| match self.choices.get(step.choice as usize).and_then(|choice| choice.proof.as_ref()) {
                 None => Basis::Observed,
                 Some(proof) if proof.cycle.is_empty() => Basis::Cases,
                 Some(proof) => Basis::Cycle(edges_of(&proof.cycle)),
@@ -346,6 +373,6 @@ impl<'a> Search<'a> {
     }
 }
 
-fn edges_of(cycle: &[(Edge, Id)]) -> Vec<Edge> {
-    join(cycle.iter().map(|&(edge, _)| edge))
+fn edges_of(cycle: &[ProofEdge]) -> Vec<Edge> {
+    join(cycle.iter().map(|step| step.edge))
 }

@@ -1,4 +1,4 @@
-//! Stores transactions in flat arrays, with an ID for each key and value. Those of keys are dense.
+//! Stores transactions in flat arrays, with an ID for each key and value. Keys are numbered from 0.
 
 use super::{Consistency, Id, RepeatedWrite, Verdict, Workload};
 use crate::Value;
@@ -35,7 +35,8 @@ impl Transactions {
     /// Adds a transaction with the times of its invocation and completion. Explanations call it `T` and its number.
     pub(super) fn add(&mut self, number: usize, status: Status, times: RangeInclusive<u64>) -> Steps<'_> {
         let (invoked, completed) = times.into_inner();
-        let (completed, first_step) = (completed.max(invoked), self.table.steps.len() as Id);
+        let completed = completed.max(invoked);
+        let first_step = self.table.steps.len() as Id;
         self.table.transactions.push(Transaction { number, status, invoked, completed, first_step });
         Steps(&mut self.table)
     }

@@ -174,16 +174,22 @@ fn a_check_that_is_stopped_at_any_point_is_never_valid() {
 fn agrees_with_brute_force() {
     let bugs = [None, Some(Bug::ReadsAnyVersion), Some(Bug::SkipsConflictCheck), Some(Bug::LosesWrites)];
     let bugs = [&bugs[..], &bugs, &[Some(Bug::PublishesEachWrite), Some(Bug::HidesOwnWrites), Some(Bug::WritesTwice)]];
-    let (bugs, mut seen) = (bugs.concat(), BTreeSet::new());
+    let bugs = bugs.concat();
+    let mut seen = BTreeSet::new();
     for seed in 0..if proofmark_test_support::is_deep() { 300_000 } else { 2_000 } {
-        let (workload, level) = ([ListAppend, RwRegister][seed % 2], Consistency::ALL[seed / 2 % 4]);
-        let (bug, transactions, keys) = (bugs[seed % bugs.len()], 3 + seed / 8 % 4, 1 + seed % 3);
+        let workload = [ListAppend, RwRegister][seed % 2];
+        let level = Consistency::ALL[seed / 2 % 4];
+        let bug = bugs[seed % bugs.len()];
+        let transactions = 3 + seed / 8 % 4;
+        let keys = 1 + seed % 3;
         let history = database::run(Setup { workload, level, bug, transactions, clients: 3, keys }, seed as u64);
         for level in Consistency::ALL {
             let found = check_run(&history, workload, level);
             let expected = brute_force::is_valid(&history, workload, level);
             assert_eq!(found.is_empty(), expected, "seed {seed}, {level:?}: {found:#?} {history:?}");
-            found.iter().for_each(assert_is_simple_cycle);
+            for finding in &found {
+                assert_is_simple_cycle(finding);
+            }
             seen.extend(names(&found));
         }
     }
@@ -203,7 +209,9 @@ fn assert_is_simple_cycle(finding: &Finding) {
 /// if all its literals are false.
 #[test]
 fn decides_histories_that_encode_formulas() {
-    let (variables, mut random, mut satisfiable) = (6, database::Random(1), 0);
+    let variables = 6;
+    let mut random = database::Random(1);
+    let mut satisfiable = 0;
     for _ in 0..30 {
         let mut clause = || {
             let first = random.below(variables);
@@ -232,7 +240,8 @@ fn encode(variables: usize, clauses: &[[usize; 3]]) -> Vec<Transaction> {
     impl Encoder {
         /// Adds a register with two writers, and returns the edge that exists if the first, or the second, comes first.
         fn choice(&mut self) -> [(usize, usize); 2] {
-            let (key, id) = (self.keys, self.transactions.len());
+            let key = self.keys;
+            let id = self.transactions.len();
             self.keys += 1;
             let steps = [Step::Write(key, 0), Step::Write(key, 1), Step::Read(key, vec![0]), Step::Read(key, vec![1])];
             self.transactions.extend(steps.map(|step| vec![step]));

@@ -159,12 +159,18 @@ struct Inference<'a> {
 #[derive(Clone, Copy)]
 struct View {
     transaction: Id,
-    /// The first read, and the version of another transaction that it shows.
-    snapshot: Option<(Observation, Id)>,
+    snapshot: Option<Snapshot>,
     /// Index of the first read in `Versions::reads`.
     read: Id,
     last_write: Id,
     writes: usize,
+}
+
+/// A read, and the version of another transaction that it shows.
+#[derive(Clone, Copy)]
+struct Snapshot {
+    read: Observation,
+    version: Id,
 }
 
 impl View {
@@ -175,7 +181,8 @@ impl View {
 
 impl Inference<'_> {
     fn index_writes(&mut self) -> Result<(), Ambiguity> {
-        let (table, all) = (self.table, &mut self.versions.all);
+        let table = self.table;
+        let all = &mut self.versions.all;
         let has_failed = |version: &Version| table.status(version.writer) == Status::Failed;
         let mut latest: Vec<Id> = (0..table.keys).collect();
         let mut writes = vec![0; table.keys as usize];
@@ -187,7 +194,8 @@ impl Inference<'_> {
         for writer in 0..table.transactions.len() as Id {
             for (index, step) in table.steps_of(writer) {
                 let Access::Write(value) = step.access else { continue };
-                let (id, mut version) = (all.len() as Id, Version::new(step.key, value, writer));
+                let id = all.len() as Id;
+                let mut version = Version::new(step.key, value, writer);
                 let previous = std::mem::replace(&mut latest[step.key as usize], id);
                 if all[previous as usize].writer == writer {
                     (version.own_previous, all[previous as usize].own_next) = (previous, id);
@@ -270,15 +278,16 @@ impl Inference<'_> {
             }
             let read = Observation { reader: transaction, step: index };
             match (step.access, self.workload) {
-                (Access::Write(_), _) => self.write(self.of_step[index as usize], view),
-                (Access::Read { .. }, Workload::ListAppend) => self.read_list(read, step.key, view),
-                (Access::Read { .. }, Workload::RwRegister) => self.read_register(read, step.key, view),
+                (Access::Write(_), _) => self.replay_write(self.of_step[index as usize], view),
+                (Access::Read { .. }, Workload::ListAppend) => self.replay_list_read(read, step.key, view),
+                (Access::Read { .. }, Workload::RwRegister) => self.replay_register_read(read, step.key, view),
             }
         }
     }
 
-    fn write(&mut self, mut version: Id, view: &mut View) {
-        (view.last_write, view.writes) = (version, view.writes + 1);
+    fn replay_write(&mut self, mut version: Id, view: &mut View) {
+        view.last_write = version;
+        view.writes += 1;
         if view.writes > 1 || view.read == NONE || !self.has_snapshots {
             return;
         }
@@ -298,18 +307,19 @@ impl Inference<'_> {
         }
     }
 
-    fn read_register(&mut self, read: Observation, key: Id, view: &mut View) {
+    fn replay_register_read(&mut self, read: Observation, key: Id, view: &mut View) {
         let value = self.table.values_read(read.step).first();
         let Some(version) = value.map_or(Some(key), |&value| self.resolve_value(read, value)) else { return };
         if view.writes == 0 {
-            self.observe(read, version, view);
+            self.record_read(read, version, view);
         } else if version != view.last_write {
             self.versions.report(Flaw::MissesOwnWrite { read, version: view.last_write });
         }
     }
 
-    fn read_list(&mut self, read: Observation, key: Id, view: &mut View) {
-        let (values, longest) = (self.table.values_read(read.step), self.versions.longest[key as usize]);
+    fn replay_list_read(&mut self, read: Observation, key: Id, view: &mut View) {
+        let values = self.table.values_read(read.step);
+        let longest = self.versions.longest[key as usize];
         let resolved;
         let order = if values.is_empty() || self.table.values_read(longest.step).starts_with(values) {
             &self.orders[key as usize]
@@ -329,11 +339,11 @@ impl Inference<'_> {
             own = self.versions.get(own).own_previous;
         }
         let version = rest.next().copied().unwrap_or(key);
-        self.observe(read, version, view);
+        self.record_read(read, version, view);
     }
 
     /// Records that a read shows this version, apart from the reader's earlier writes.
-    fn observe(&mut self, read: Observation, version: Id, view: &mut View) {
+    fn record_read(&mut self, read: Observation, version: Id, view: &mut View) {
         let Version { writer, own_next, .. } = *self.versions.get(version);
         if writer == read.reader {
             return self.versions.report(Flaw::SeesOwnFuture { read, version });
@@ -342,9 +352,11 @@ impl Inference<'_> {
             return self.versions.report(Flaw::Intermediate { read, version });
         }
         match view.snapshot {
-            Some((_, seen)) if seen == version => return,
-            Some((first, _)) if self.has_snapshots => return self.versions.report(Flaw::NotRepeatable { read, first }),
-            _ => view.snapshot = Some((read, version)),
+            Some(earlier) if earlier.version == version => return,
+            Some(Snapshot { read: first, .. }) if self.has_snapshots => {
+                return self.versions.report(Flaw::NotRepeatable { read, first });
+            }
+            _ => view.snapshot = Some(Snapshot { read, version }),
         }
         if view.writes == 0 {
             view.read = self.versions.reads.len() as Id;

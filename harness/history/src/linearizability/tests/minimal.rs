@@ -45,10 +45,10 @@ fn all_but_the_culprit_is_explained() {
     let violation = minimise(&Register, &history, BUDGET).unwrap();
 
     assert_eq!(violation.operations, [write, new, old], "one of the reads is enough");
-    assert!(violation.history.response(OperationId(0)).is_some(), "its later answer is told");
+    assert!(violation.history.response(OperationId(0)).is_some(), "its later response is kept");
 }
 
-/// The second write of the value is followed by a write too: without it, that one would explain the read.
+/// The last write of the value and the write that replaces it are kept. The earlier pair would prove nothing.
 #[test]
 fn what_is_left_out_would_be_no_help() {
     let mut history = History::new();

@@ -23,7 +23,7 @@ impl Sequential for Registers {
         let value = Register.after(&state.get(key).copied().unwrap_or(0), access, reply)?;
         let mut state = state.clone();
         state.insert(*key, value);
-        // What nobody has written is no difference.
+        // A register that holds 0 has no entry, so equal states compare equal.
         state.retain(|_, value| *value != 0);
         Some(state)
     }
@@ -114,7 +114,7 @@ fn the_part_to_blame_is_named_in_operations_of_the_whole() {
     assert_eq!(refused(&Registers, &history), stuck);
 }
 
-/// A part that takes long is no excuse for another, and nothing is known while one is unknown.
+/// A slow part does not hide the violation in another. Without a violation, it leaves the verdict unknown.
 #[test]
 fn no_part_uses_up_what_the_others_need() {
     let mut history = History::new();
@@ -122,7 +122,7 @@ fn no_part_uses_up_what_the_others_need() {
     for write in writes {
         history.respond(write, Written);
     }
-    // No write explains it, which takes all subsets of the writes to know.
+    // No write explains this read, but the search must try all subsets of the writes to find that out.
     history.at_once(('a', Read), Value(99));
     history.at_once(('b', Write(1)), Written);
     history.at_once(('b', Read), Value(1));
@@ -174,15 +174,8 @@ fn an_upgrade_waits_for_those_who_share() {
     history.at_once(Release(2, 'a'), Done);
     history.respond(upgrade, Done);
     assert!(matches!(linearize(&Locks, &history, BUDGET), Linearizability::Linearizable(_)));
-    assert_eq!(
-        refused(&Locks, &{
-            history.at_once(Acquire(2, 'a', Shared), Done);
-            history
-        })
-        .prefix
-        .len(),
-        4
-    );
+    history.at_once(Acquire(2, 'a', Shared), Done);
+    assert_eq!(refused(&Locks, &history).prefix.len(), 4);
 }
 
 fn accesses_by_key() -> impl Strategy<Value = ((char, Access), Reply)> {

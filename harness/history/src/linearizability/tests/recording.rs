@@ -31,11 +31,12 @@ impl Shared {
 }
 
 /// Runs four threads until `stop` is set or they reach the limit `most`.
-fn work(register: &Shared, recording: &Recording<Access, Reply>, stop: &AtomicBool, most: usize) {
+fn run_threads(register: &Shared, recording: &Recording<Access, Reply>, stop: &AtomicBool, most: usize) {
     let at_once = Barrier::new(4);
     thread::scope(|scope| {
         for thread in 0..4_u8 {
-            let (mut client, at_once) = (recording.client(), &at_once);
+            let mut client = recording.client();
+            let at_once = &at_once;
             scope.spawn(move || {
                 let mut own = None;
                 at_once.wait();
@@ -53,8 +54,9 @@ fn work(register: &Shared, recording: &Recording<Access, Reply>, stop: &AtomicBo
 
 #[test]
 fn a_register_behind_a_mutex_is_linearizable() {
-    let (register, recording) = (Shared::new(false), Recording::new());
-    work(&register, &recording, &AtomicBool::new(false), 2_000);
+    let register = Shared::new(false);
+    let recording = Recording::new();
+    run_threads(&register, &recording, &AtomicBool::new(false), 2_000);
     let history = recording.finish();
     let clients: std::collections::BTreeSet<_> = (0..history.len()).map(|id| history.client(OperationId(id))).collect();
     assert_eq!((history.len(), clients.len()), (8_000, 4));
@@ -65,11 +67,14 @@ fn a_register_behind_a_mutex_is_linearizable() {
 /// Each thread writes, and only then each reads: at most one of them has written last.
 #[test]
 fn a_register_with_stale_reads_is_not() {
-    let (register, recording) = (Shared::new(true), Recording::new());
+    let register = Shared::new(true);
+    let recording = Recording::new();
     let written = Barrier::new(4);
     thread::scope(|scope| {
         for thread in 1..=4 {
-            let (mut client, register, written) = (recording.client(), &register, &written);
+            let mut client = recording.client();
+            let register = &register;
+            let written = &written;
             scope.spawn(move || {
                 let mut own = None;
                 client.call(Write(thread), || register.apply(Write(thread), &mut own));
@@ -80,18 +85,23 @@ fn a_register_with_stale_reads_is_not() {
     });
     let history = recording.finish();
     refused(&Register, &history);
-    // A write, one over it and the read of the first; or, where the writes overlapped, a read of each.
+    // Two writes remain, with the stale read of the first or, if they overlapped, with a read of each.
     assert!(matches!(minimise(&Register, &history, BUDGET).unwrap().history.len(), 3 | 4));
 }
 
 /// A recording that ends while threads still run is well-formed: it has no effect without its invocation.
 #[test]
 fn a_recording_can_end_while_threads_go_on() {
-    let (register, recording) = (Shared::new(false), Recording::new());
-    let (stop, begun) = (AtomicBool::new(false), Barrier::new(5));
+    let register = Shared::new(false);
+    let recording = Recording::new();
+    let stop = AtomicBool::new(false);
+    let begun = Barrier::new(5);
     thread::scope(|scope| {
         for thread in 0..4_u8 {
-            let (mut client, register, stop, begun) = (recording.client(), &register, &stop, &begun);
+            let mut client = recording.client();
+            let register = &register;
+            let stop = &stop;
+            let begun = &begun;
             scope.spawn(move || {
                 begun.wait();
                 for turn in 0_usize.. {
@@ -114,14 +124,16 @@ fn a_recording_can_end_while_threads_go_on() {
 #[test]
 fn who_waits_for_ever_or_panics_or_gives_up_is_pending() {
     let recording = Recording::new();
-    let (mut waits, mut panics, mut gives_up) = (recording.client(), recording.client(), recording.client());
+    let mut waits = recording.client();
+    let mut panics = recording.client();
+    let mut gives_up = recording.client();
     let (let_go, granted) = mpsc::channel::<()>();
     let (asked, has_asked) = mpsc::channel();
     let waiter = thread::spawn(move || {
         waits.invoke(Read);
         asked.send(()).unwrap();
         granted.recv().unwrap();
-        // Nobody records any more.
+        // The recording has finished by now.
         waits.respond(Value(7))
     });
     has_asked.recv().unwrap();

@@ -54,7 +54,8 @@ impl Object {
 
     /// Returns the object after a recorded operation, if its result is possible.
     fn after(&self, case: &Case, operation: &Operation) -> Option<Self> {
-        let (mut next, output) = (self.clone(), operation.output());
+        let mut next = self.clone();
+        let output = operation.output();
         let result = next.run(case, operation.process(), operation.function(), operation.input());
         let reads = |seen: &Value, real: &Value| seen == real || seen.is_nil() && case.options.nil_reads_anything;
         let is_possible = match (operation.outcome(), operation.function()) {
@@ -110,7 +111,9 @@ impl Case {
 
     /// Records clients of an object that sometimes falls back to an earlier state, or runs an operation twice.
     fn history(&mut self, operations: i64) -> RecordedHistory {
-        let (mut builder, mut object, mut past) = (HistoryBuilder::new(), Object::default(), vec![Object::default()]);
+        let mut builder = HistoryBuilder::new();
+        let mut object = Object::default();
+        let mut past = vec![Object::default()];
         let mut clients = vec![None; self.random.usize(1..5)];
         let mut serial = 0;
         for _ in 0..3 * operations {
@@ -127,7 +130,8 @@ impl Case {
                 }
                 Some((id, None)) => {
                     let operation = &builder.operations()[id];
-                    let (fault, earlier) = (self.random.u8(..self.reliability), self.random.usize(..past.len()));
+                    let fault = self.random.u8(..self.reliability);
+                    let earlier = self.random.usize(..past.len());
                     let run =
                         |it: &mut Object| it.run(self, operation.process(), operation.function(), operation.input());
                     match fault {
@@ -173,7 +177,10 @@ impl Case {
                 rest.iter().all(|&(other, is_required)| !is_required || !precedes(other, next))
                     && object.after(self, next).is_some_and(|object| {
                         let is_left = |other: &Operation| other.invoked() != next.invoked() && !precedes(other, next);
-                        self.has_order(&object, &rest.iter().copied().filter(|it| is_left(it.0)).collect::<Vec<_>>())
+                        self.has_order(
+                            &object,
+                            &rest.iter().copied().filter(|(other, _)| is_left(other)).collect::<Vec<_>>(),
+                        )
                     })
             })
     }
@@ -211,7 +218,8 @@ fn longer_cases(model: Model, operations: u8, count: u64) -> impl Iterator<Item 
         let mut random = fastrand::Rng::with_seed(seed);
         let initial = random.bool().then_some(0).into();
         let options = Options { initial, nil_reads_anything: random.bool(), failed_cas_compares: random.bool() };
-        let (is_unique, patience) = (random.bool(), if random.bool() { 5 } else { 16 });
+        let is_unique = random.bool();
+        let patience = if random.bool() { 5 } else { 16 };
         let mut case = Case { model, options, is_unique, patience, reliability: 2 * operations, random };
         let history = case.history(operations.into());
         (case, history)
@@ -220,7 +228,8 @@ fn longer_cases(model: Model, operations: u8, count: u64) -> impl Iterator<Item 
 
 /// Calls a function with the specification and all steps of a history that has one key.
 fn with_all_steps(case: &Case, history: &RecordedHistory, test: impl FnOnce(&Spec, &[Step<Action>])) {
-    let (rules, operations) = (Rules::of(history, case.model, &case.options), history.operations());
+    let rules = Rules::of(history, case.model, &case.options);
+    let operations = history.operations();
     let indices: Vec<_> = (0..operations.len()).collect();
     let action = |index: usize| rules.action(&operations[index]).unwrap();
     with_steps(&indices, action, |steps| test(&Spec::of(case.model, &case.options), steps));
@@ -269,8 +278,8 @@ fn checks_of_unique_values_agree_with_the_search() {
         let mut verdicts = [0, 0];
         for (case, history) in longer_cases(model, 24, 1_000).filter(|(case, _)| case.is_unique) {
             with_all_steps(&case, &history, |spec, steps| {
-                let indices: Vec<_> = steps.iter().map(|step| step.0).collect();
-                let action = |index| Some(steps[indices.binary_search(&index).ok()?].1.clone());
+                let indices: Vec<_> = steps.iter().map(|step| step.index).collect();
+                let action = |index| Some(steps[indices.binary_search(&index).ok()?].action.clone());
                 let Some(finding) = unique::check(&history, model, &spec.initial, &indices, &action) else {
                     return assert!(model == Model::CasRegister && case.options.failed_cas_compares, "{history:?}");
                 };
@@ -306,7 +315,9 @@ fn checks_of_transactions_and_strings_agree_with_the_search() {
 /// The search decides short histories before a sweep has its turn, so they are called directly.
 #[test]
 fn sweeps_of_each_precision_agree_with_the_search() {
-    let (limits, mut verdicts, mut too_narrow) = (Limits::default(), [0, 0], 0);
+    let limits = Limits::default();
+    let mut verdicts = [0, 0];
+    let mut too_narrow = 0;
     for model in [Model::CasRegister, Model::MultiRegister, Model::Kv, Model::Mutex, Model::FencedLock] {
         for (case, history) in longer_cases(model, 20, if model == Model::CasRegister { 1_000 } else { 150 }) {
             with_all_steps(&case, &history, |spec, steps| {
@@ -330,7 +341,8 @@ fn sweeps_of_each_precision_agree_with_the_search() {
 
 /// Asserts that no sweep contradicts the verdict, and returns how many were too narrow.
 fn compare_sweeps<S: Finite>(spec: &S, key: &Key<S::Operation>, is_valid: bool, history: &RecordedHistory) -> usize {
-    let (events, mut too_narrow) = (key.searched().events(), 0);
+    let events = key.searched().events();
+    let mut too_narrow = 0;
     let (sweeper, precisions) = key.sweeper(spec, &events);
     for precision in precisions {
         let counts_all = precision.counted.len() == sweeper.classes.is_last.len();
@@ -371,8 +383,10 @@ fn the_values_that_an_explanation_names_include_all_possible_ones() {
 /// Returns the events up to the completion of an operation, which becomes a read of `value`. Operations that fail later
 /// are left out.
 fn ending_with_read(history: &RecordedHistory, last: usize, value: &Value) -> RecordedHistory {
-    let (mut builder, operations) = (HistoryBuilder::new(), history.operations());
-    let (end, mut ids) = (operations[last].completed().unwrap(), BTreeMap::new());
+    let mut builder = HistoryBuilder::new();
+    let operations = history.operations();
+    let end = operations[last].completed().unwrap();
+    let mut ids = BTreeMap::new();
     for position in 0..=end {
         for (index, it) in operations.iter().enumerate() {
             let (function, output) = if index == last { ("read", value) } else { (it.function(), it.output()) };
@@ -402,7 +416,8 @@ fn a_non_deterministic_model_agrees_with_brute_force() {
 
 #[test]
 fn a_wrong_register_with_many_unanswered_writes_takes_few_steps() {
-    let (mut builder, mut random) = (HistoryBuilder::new(), fastrand::Rng::with_seed(1));
+    let mut builder = HistoryBuilder::new();
+    let mut random = fastrand::Rng::with_seed(1);
     let mut record = |function, value: Value, outcome| {
         let id = builder.invoke(0, function, value.clone(), Place::UNKNOWN);
         builder.complete(id, outcome, value, Place::UNKNOWN);
@@ -416,7 +431,8 @@ fn a_wrong_register_with_many_unanswered_writes_takes_few_steps() {
         record("write", random.i64(0..5).into(), Outcome::Ok);
     }
     record("read", 5.into(), Outcome::Ok);
-    let (history, limits) = (builder.finish(), Limits::default());
+    let history = builder.finish();
+    let limits = Limits::default();
     let result = check(&history, Model::CasRegister, &Options::default(), &limits).unwrap();
     assert_eq!(result.anomalies[0].operations, [history.operations().len() - 1]);
     assert!(limits.steps() < 1_000_000, "{}", limits.steps());

@@ -37,7 +37,8 @@ impl Judge {
     }
 
     fn may_commit(&self, transaction: &Transaction, states: &[State]) -> bool {
-        let (steps, latest) = (&transaction.steps, &states[states.len() - 1]);
+        let steps = &transaction.steps;
+        let latest = &states[states.len() - 1];
         let explains = |state: &State, index: usize| match &steps[index] {
             Step::Read(key, seen) => self.after(&steps[..index], state).get(key).unwrap_or(&Vec::new()) == seen,
             Step::Write(..) => true,

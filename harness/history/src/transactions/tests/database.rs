@@ -43,9 +43,14 @@ pub(super) struct Setup {
 
 /// Returns the history of a run. A tenth of the transactions abort, and a tenth get no answer.
 pub(super) fn run(setup: Setup, seed: u64) -> Vec<Transaction> {
-    let mut database =
-        Database { setup, random: Random(seed), time: 0, versions: vec![vec![(0, Vec::new())]; setup.keys] };
-    let (mut clients, mut history): (Vec<Client>, _) = (Vec::new(), Vec::new());
+    let mut database = Database {
+        setup,
+        random: Random(seed),
+        time: 0,
+        versions: vec![vec![Version { time: 0, values: Vec::new() }]; setup.keys],
+    };
+    let mut clients: Vec<Client> = Vec::new();
+    let mut history = Vec::new();
     while history.len() < setup.transactions {
         database.time += 1;
         let index = database.random.below(setup.clients);
@@ -69,8 +74,14 @@ struct Database {
     setup: Setup,
     random: Random,
     time: usize,
-    /// For each key, the times and values of its versions.
-    versions: Vec<Vec<(usize, Vec<usize>)>>,
+    /// For each key, its versions in the order of time.
+    versions: Vec<Vec<Version>>,
+}
+
+#[derive(Clone)]
+struct Version {
+    time: usize,
+    values: Vec<usize>,
 }
 
 struct Client {
@@ -88,7 +99,8 @@ impl Database {
 
     fn begin(&mut self) -> Client {
         let lag = if self.setup.level == Consistency::StrictSerializable { 0 } else { self.random.below(20) };
-        let (snapshot, length) = (self.time.saturating_sub(lag), 1 + self.random.below(4));
+        let snapshot = self.time.saturating_sub(lag);
+        let length = 1 + self.random.below(4);
         Client { invoked: self.time, snapshot, length, steps: Vec::new(), outcome: None }
     }
 
@@ -105,7 +117,7 @@ impl Database {
         if self.has(Bug::ReadsAnyVersion) {
             time = self.random.below(self.time);
         }
-        let mut values = self.versions[key].iter().rfind(|version| version.0 <= time).unwrap().1.clone();
+        let mut values = self.versions[key].iter().rfind(|version| version.time <= time).unwrap().values.clone();
         for step in &client.steps {
             match *step {
                 Step::Write(written, value) if written == key && !self.has(Bug::HidesOwnWrites) => {
@@ -140,7 +152,7 @@ impl Database {
     /// Whether the level requires an abort because a key has changed since the snapshot.
     fn conflicts(&self, client: &Client) -> bool {
         let Setup { level, workload, .. } = self.setup;
-        let has_changed = |key: usize| self.versions[key].last().unwrap().0 > client.snapshot;
+        let has_changed = |key: usize| self.versions[key].last().unwrap().time > client.snapshot;
         let writes = client.steps.iter().any(|step| matches!(step, Step::Write(..)));
         client.steps.iter().any(|step| match *step {
             // This takes the place of a lock on the list, so that a transaction can read its own appends.
@@ -156,9 +168,9 @@ impl Database {
     }
 
     fn install(&mut self, key: usize, value: usize) {
-        let mut values = self.versions[key].last().unwrap().1.clone();
+        let mut values = self.versions[key].last().unwrap().values.clone();
         apply(self.setup.workload, &mut values, value);
-        self.versions[key].push((self.time, values));
+        self.versions[key].push(Version { time: self.time, values });
     }
 }
 
