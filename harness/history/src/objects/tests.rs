@@ -21,20 +21,35 @@ fn is_reduced(anomaly: &Anomaly) -> bool {
 
 #[test]
 fn each_model_refuses_the_last_operation() {
-    let (int, nil) = (|number: i64| Value::from(number), || Value::NIL);
+    let int = |number: i64| Value::from(number);
+    let nil = || Value::NIL;
     let txn = |function: &str, value| ("txn", Value::list([Value::list([function.into(), "x".into(), int(value)])]));
     let cases = [
-        (Model::Register, vec![("write", int(1)), ("write", int(2)), ("read", int(1))]),
+        (Model::Register, vec![("write", int(1)), ("read", int(1)), ("write", int(2)), ("read", int(1))]),
         (Model::CasRegister, vec![("write", int(1)), ("cas", Value::list([1, 2])), ("cas", Value::list([1, 3]))]),
         (Model::MultiRegister, vec![txn("write", 1), txn("read", 1), txn("read", 2)]),
         (Model::Kv, vec![("put", "a".into()), ("append", "b".into()), ("get", "ab".into()), ("get", "a".into())]),
         (Model::Mutex, vec![("acquire", nil()), ("release", nil()), ("acquire", nil()), ("acquire", nil())]),
-        (Model::FencedLock, vec![("acquire", int(2)), ("release", nil()), ("acquire", int(2))]),
-        (Model::Queue, vec![("dequeue", nil()), ("enqueue", int(1)), ("enqueue", int(2)), ("dequeue", int(2))]),
+        (
+            Model::FencedLock,
+            vec![("acquire", int(1)), ("release", nil()), ("acquire", int(2)), ("release", nil()), ("acquire", int(2))],
+        ),
+        (
+            Model::Queue,
+            vec![
+                ("dequeue", nil()),
+                ("enqueue", int(1)),
+                ("enqueue", int(2)),
+                ("enqueue", int(3)),
+                ("dequeue", int(1)),
+                ("dequeue", int(3)),
+            ],
+        ),
     ];
     for (model, calls) in cases {
-        let (last, limits) = (calls.len() - 1, Limits::default());
-        assert_eq!(run(model, &calls[..last], &limits).unwrap().anomalies, [], "{model:?}");
+        let last = calls.len() - 1;
+        let limits = Limits::default();
+        assert_eq!(run(model, &calls[..last], &limits), Ok(CheckResult::valid()), "{model:?}");
         assert!(run(model, &calls, &limits).unwrap().anomalies[0].operations.contains(&last), "{model:?}");
         assert!(run(model, &[("frob", nil())], &limits).unwrap_err().to_string().starts_with("line 1: "));
         limits.stop("Stopped.");
@@ -77,18 +92,22 @@ fn integers_are_strings_in_a_key_value_store() {
 
 #[test]
 fn the_search_of_a_short_queue_polls_the_limits() {
-    let (calls, limits) = (vec![("enqueue", Value::from(1)); 200], Limits::default());
+    let calls = vec![("enqueue", Value::from(1)); 200];
+    let limits = Limits::default();
     assert!(run(Model::Queue, &calls, &limits).unwrap().is_vacuous());
     assert!(limits.steps() > 300, "{}", limits.steps());
 }
 
-/// Returns the last sentences of the explanation of a history in Jepsen's log format, whose events end with `;`.
-fn conclusion(model: Model, events: &str, sentences: usize) -> String {
+/// Checks a history in Jepsen's log format, whose events end with `;`.
+fn check_events(model: Model, events: &str) -> CheckResult {
     let history = RecordedHistory::parse(&events.replace("; ", "\n")).unwrap();
-    let result = check(&history, model, &Options::default(), &Limits::default()).unwrap();
-    let Some(anomaly) = result.anomalies.first() else {
-        return if result.is_vacuous() { "valid" } else { result.validity().name() }.to_owned();
-    };
+    check(&history, model, &Options::default(), &Limits::default()).unwrap()
+}
+
+/// Returns the last sentences of the explanation of a violation.
+fn conclusion(model: Model, events: &str, sentences: usize) -> String {
+    let result = check_events(model, events);
+    let anomaly = result.anomalies.first().unwrap_or_else(|| panic!("no anomaly in {events}: {result:?}"));
     let texts: Vec<_> = anomaly.sentences.iter().map(|sentence| sentence.text.as_str()).collect();
     texts[texts.len() - sentences..].join(" ")
 }
@@ -164,7 +183,8 @@ fn a_limit_that_is_reached_during_the_search_leaves_the_verdict_undecided() {
         (Model::Kv, writes("append") + &sequential("get 99999")),
         (Model::Queue, writes("enqueue") + &sequential("dequeue 99")),
     ] {
-        let (history, limits) = (RecordedHistory::parse(&events.replace("; ", "\n")).unwrap(), Limits::default());
+        let history = RecordedHistory::parse(&events.replace("; ", "\n")).unwrap();
+        let limits = Limits::default();
         let result = std::thread::scope(|scope| {
             let checker = scope.spawn(|| check(&history, model, &Options::default(), &limits));
             while limits.steps() < 20_000 && !checker.is_finished() {
@@ -188,8 +208,7 @@ fn a_violation_has_a_note_if_values_may_have_keys() {
         (Model::Queue, "enqueue [x 1], enqueue [y 2], dequeue [y 2]", true),
         (Model::MultiRegister, "txn [[r x 1] [r y 1]]", false),
     ] {
-        let history = RecordedHistory::parse(&sequential(operations).replace("; ", "\n")).unwrap();
-        let result = check(&history, model, &Options::default(), &Limits::default()).unwrap();
+        let result = check_events(model, &sequential(operations));
         assert_eq!(result.notes.iter().any(|note| note.contains("--independent")), has_note, "{operations}");
     }
 }
@@ -216,19 +235,26 @@ fn a_fenced_lock_belongs_to_the_client_that_is_named() {
     let ok = |process, function, client, fence| {
         format!("{process} :invoke :{function} uid; {process} :ok :{function} {{:client {client}, :fence {fence}}}; ")
     };
-    let (known, lost) =
-        (ok(0, "acquire", "a", 1) + &ok(0, "release", "a", 0), "0 :invoke :acquire uid; 0 :info :acquire uid; ");
-    for (events, is_valid) in [
-        (ok(0, "acquire", "a", 1) + &ok(5, "release", "a", 0), true),
-        (ok(0, "acquire", "a", 1) + &ok(1, "release", "b", 0), false),
-        (known.clone() + &ok(1, "acquire", "b", 1), false),
-        (known.clone() + lost + &ok(5, "release", "a", 0), true),
-        (known + lost + &ok(1, "release", "b", 0), false),
+    let known = ok(0, "acquire", "a", 1) + &ok(0, "release", "a", 0);
+    let lost = "0 :invoke :acquire uid; 0 :info :acquire uid; ";
+    // A history is valid only with two successful acquisitions, so these follow each case.
+    let later = ok(8, "acquire", "c", 8) + &ok(8, "release", "c", 0) + &ok(9, "acquire", "d", 9);
+    for (events, expected) in [
+        (ok(0, "acquire", "a", 1) + &ok(5, "release", "a", 0), Validity::Valid),
+        (ok(0, "acquire", "a", 1) + &ok(1, "release", "b", 0), Validity::Violated),
+        (known.clone() + &ok(1, "acquire", "b", 1) + &ok(1, "release", "b", 0), Validity::Violated),
+        (known.clone() + lost + &ok(5, "release", "a", 0), Validity::Valid),
+        (known + lost + &ok(1, "release", "b", 0), Validity::Violated),
         // The history does not show the client of process 0, so it may be any.
-        (lost.to_owned() + &ok(1, "release", "b", 0), true),
-        (lost.to_owned() + "1 :invoke :release nil; 1 :ok :release nil; ", false),
+        (lost.to_owned() + &ok(1, "release", "b", 0), Validity::Valid),
     ] {
-        assert_eq!(conclusion(Model::FencedLock, &events, 1) == "valid", is_valid, "{events}");
+        assert_eq!(check_events(Model::FencedLock, &(events.clone() + &later)).validity(), expected, "{events}");
+    }
+    // If no operation names a client, each process is one.
+    for (releaser, expected) in [(0, Validity::Valid), (1, Validity::Violated)] {
+        let release = format!("{releaser} :invoke :release nil; {releaser} :ok :release nil; ");
+        let events = lost.to_owned() + &release + &sequential("acquire 8, release nil, acquire 9");
+        assert_eq!(check_events(Model::FencedLock, &events).validity(), expected, "{events}");
     }
 }
 
