@@ -1,12 +1,10 @@
 //! Runs a test: once, several times, or to shrink its plan. Saves the files of a run.
 
-use crate::client::to_json;
 use crate::verdict::seconds;
 use crate::{Error, Report, Test};
-use proofmark_history::{Limits, Place, Value};
+use proofmark_history::Limits;
 use proofmark_scenario::Plan;
-use serde_json::json;
-use std::collections::BTreeMap;
+use proofmark_scenario::run::history_lines;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -74,12 +72,10 @@ impl Run {
                 return false;
             }
             tried.push(candidate.clone());
-            let mut runs = (0..attempts).take_while(|_| !watch.is_interrupted()).filter_map(|number| {
-                let (faults, length) = (candidate.faults.len(), seconds(Duration::from_millis(candidate.duration_ms)));
-                let (before, number) = (self.plan.faults.len(), number + 1);
-                watch.progress(&format!(
-                    "shrinking: {faults} of {before} faults in {length}, run {number} of {attempts}"
-                ));
+            let mut runs = (1..=attempts).take_while(|_| !watch.is_interrupted()).filter_map(|number| {
+                let size = format!("{} of {} faults", candidate.faults.len(), self.plan.faults.len());
+                let length = seconds(Duration::from_millis(candidate.duration_ms));
+                watch.progress(&format!("shrinking: {size} in {length}, run {number} of {attempts}"));
                 // A candidate with which a user's command fails does not show the violation.
                 let run = run(candidate).ok();
                 let result = run.as_ref().map_or("error", |it| it.report.rule().unwrap_or(it.report.verdict().name()));
@@ -99,7 +95,8 @@ impl Run {
     /// If a file cannot be written.
     pub fn save(&self, parent: &Path, name: &str) -> io::Result<PathBuf> {
         fs::create_dir_all(parent)?;
-        let (mut directory, mut number) = (parent.join(name), 1);
+        let mut directory = parent.join(name);
+        let mut number = 1;
         while let Err(error) = fs::create_dir(&directory) {
             if error.kind() != ErrorKind::AlreadyExists {
                 return Err(error);
@@ -108,43 +105,10 @@ impl Run {
             directory = parent.join(format!("{name}.{number}"));
         }
         fs::write(directory.join("plan.json"), self.plan.to_json())?;
-        fs::write(directory.join("history.jsonl"), self.history_lines())?;
+        fs::write(directory.join("history.jsonl"), history_lines(self.report.history(), &self.report.record.errors))?;
         for (trace, number) in self.traces.iter().zip(1..).filter(|(trace, _)| trace.is_file()) {
             fs::copy(trace, directory.join(format!("trace-{number}.jsonl")))?;
         }
         Ok(directory)
-    }
-
-    /// Returns the history in the format that `proofmark history` reads, with the numbers that the report uses.
-    fn history_lines(&self) -> String {
-        let (history, mut events) = (self.report.history(), BTreeMap::new());
-        for (index, operation) in history.operations().iter().enumerate() {
-            let event = |kind: &str, value: &Value, place: Place| {
-                json!({
-                    "operation": index + 1,
-                    "process": to_json(&history.processes()[operation.process()]),
-                    "type": kind,
-                    "f": operation.function(),
-                    "key": to_json(operation.key()),
-                    "value": to_json(value),
-                    "time": place.time(),
-                })
-            };
-            events.insert(
-                operation.invoked(),
-                format!("{}\n", event("invoke", operation.input(), operation.invocation())),
-            );
-            if let Some(position) = operation.completed() {
-                let mut event = event(operation.outcome().name(), operation.value(), operation.completion());
-                if let Some(error) = self.report.record.errors.get(&index) {
-                    event["error"] = error.as_str().into();
-                }
-                if operation.is_final() {
-                    event["final"] = true.into();
-                }
-                events.insert(position, format!("{event}\n"));
-            }
-        }
-        events.into_values().collect()
     }
 }

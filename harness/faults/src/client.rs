@@ -1,8 +1,10 @@
 //! A client's process, and the JSON lines that it reads and writes.
 
 use crate::process::{Launch, Process};
+use crate::verdict::OUTCOMES;
 use proofmark_history::{Outcome, Value};
 use proofmark_scenario::Request;
+use proofmark_scenario::run::{Answer, Returns, returns, to_json};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{ioctl_fionbio, ioctl_fionread};
 use serde_json::{Value as Json, json};
@@ -27,13 +29,6 @@ pub(crate) enum Received {
     Nothing,
     /// The client has closed its output.
     End,
-}
-
-#[derive(Debug, PartialEq)]
-pub(crate) struct Answer {
-    pub(crate) outcome: Outcome,
-    pub(crate) value: Value,
-    pub(crate) error: Option<String>,
 }
 
 impl Connection {
@@ -93,49 +88,40 @@ impl Connection {
     }
 }
 
-impl Answer {
-    /// Returns the answer for a request that the client has not answered.
-    pub(crate) fn missing(outcome: Outcome, request: &Request, reason: &str) -> Self {
-        Self { outcome, value: request.value.clone(), error: Some(reason.to_owned()) }
+/// Reads a client's line. The error says why it is no answer to the request.
+pub(crate) fn parse_answer(line: &str, request: &Request) -> Result<Answer, String> {
+    let Ok(Json::Object(fields)) = serde_json::from_str(line) else {
+        return Err("it is no JSON object in UTF-8; write other output to standard error".to_owned());
+    };
+    if let Some(name) = fields.keys().find(|name| !["type", "value", "error", "f", "key"].contains(&name.as_str())) {
+        return Err(format!("it has the field `{name}`; an answer has only `type`, `value` and `error`"));
     }
-
-    /// Reads a client's line. The error says why it is no answer to the request.
-    pub(crate) fn parse(line: &str, request: &Request) -> Result<Self, String> {
-        let Ok(Json::Object(fields)) = serde_json::from_str(line) else {
-            return Err("it is no JSON object in UTF-8; write other output to standard error".to_owned());
-        };
-        if let Some(name) = fields.keys().find(|name| !["type", "value", "error", "f", "key"].contains(&name.as_str()))
-        {
-            return Err(format!("it has the field `{name}`; an answer has only `type`, `value` and `error`"));
-        }
-        if fields.get("f").is_some_and(|function| function != request.function) {
-            return Err("its `f` is not that of the request".to_owned());
-        }
-        let name = fields.get("type").and_then(Json::as_str).unwrap_or_default();
-        let outcome =
-            [Outcome::Ok, Outcome::Fail, Outcome::Info].into_iter().find(|it| it.name().eq_ignore_ascii_case(name));
-        let outcome = outcome.ok_or(r#"its `type` must be "ok", "fail" or "info""#)?;
-        let has_integers = matches!(request.function, "read" | "dequeue" | "txn");
-        let has_result = has_integers || matches!(request.function, "get" | "generate");
-        let value = match fields.get("value") {
-            _ if outcome != Outcome::Ok => request.value.clone(),
-            Some(value) if has_integers => {
-                // The checker would blame the system for a value that nobody has written.
-                if let Some(number) = disguised_integer(value) {
-                    return Err(format!("{number} must be an integer, without quotes or a decimal point"));
-                }
-                from_json(value)
-            }
-            Some(value) if has_result || !value.is_null() => from_json(value),
-            None if has_result => {
-                return Err(format!("a `{}` that is ok needs a `value`, which may be null", request.function));
-            }
-            _ => request.value.clone(),
-        };
-        let text = |error: &Json| brief(&error.as_str().map_or_else(|| error.to_string(), str::to_owned));
-        let error = fields.get("error").filter(|error| !error.is_null()).map(text);
-        Ok(Self { outcome, value, error: error.filter(|error| !error.is_empty()) })
+    if fields.get("f").is_some_and(|function| function != request.function) {
+        return Err("its `f` is not that of the request".to_owned());
     }
+    let name = fields.get("type").and_then(Json::as_str).unwrap_or_default();
+    let outcome = OUTCOMES.into_iter().find(|it| it.name().eq_ignore_ascii_case(name));
+    let outcome = outcome.ok_or(r#"its `type` must be "ok", "fail" or "info""#)?;
+    let result = returns(request.function);
+    let has_result = result != Returns::Nothing;
+    let value = match fields.get("value") {
+        _ if outcome != Outcome::Ok => request.value.clone(),
+        Some(value) if result == Returns::Integers => {
+            // The checker would blame the system for a value that nobody has written.
+            if let Some(number) = disguised_integer(value) {
+                return Err(format!("{number} must be an integer, without quotes or a decimal point"));
+            }
+            from_json(value)
+        }
+        Some(value) if has_result || !value.is_null() => from_json(value),
+        None if has_result => {
+            return Err(format!("a `{}` that is ok needs a `value`, which may be null", request.function));
+        }
+        _ => request.value.clone(),
+    };
+    let text = |error: &Json| brief(&error.as_str().map_or_else(|| error.to_string(), str::to_owned));
+    let error = fields.get("error").filter(|error| !error.is_null()).map(text);
+    Ok(Answer { outcome, value, error: error.filter(|error| !error.is_empty()) })
 }
 
 /// Returns a part of a value that is an integer in another form, such as `"7"` or `7.0`.
@@ -153,18 +139,6 @@ fn disguised_integer(json: &Json) -> Option<&Json> {
 pub(crate) fn brief(text: &str) -> String {
     let end = text.floor_char_boundary(LONGEST_ERROR);
     format!("{}{}", &text[..end], if end < text.len() { "…" } else { "" })
-}
-
-pub(crate) fn to_json(value: &Value) -> Json {
-    if let Some(items) = value.items() {
-        return items.map(|item| to_json(&item)).collect();
-    }
-    if let Some(entries) = value.entries() {
-        let name = |key: &Value| key.as_text().map_or_else(|| key.to_string(), str::to_owned);
-        return entries.iter().map(|(key, value)| (name(key), to_json(value))).collect();
-    }
-    // EDN writes numbers and Booleans as JSON does, and `nil` is no JSON.
-    value.as_text().map_or_else(|| serde_json::from_str(&value.to_string()).unwrap_or(Json::Null), Json::from)
 }
 
 fn from_json(json: &Json) -> Value {
@@ -195,15 +169,15 @@ mod tests {
     #[test]
     fn empty_fields_are_absent_and_a_corrupt_value_is_left_to_the_checker() {
         let (cas, read) = (Request::new("cas", 1, Value::list([1, 2])), Request::new("read", 1, Value::NIL));
-        let answer = Answer::parse(r#"{"type":"ok","value":null,"error":""}"#, &cas).unwrap();
+        let answer = parse_answer(r#"{"type":"ok","value":null,"error":""}"#, &cas).unwrap();
         assert_eq!((answer.value, answer.error), (cas.value, None));
-        assert_eq!(Answer::parse(r#"{"type":"ok","value":"3x"}"#, &read).unwrap().value, "3x".into());
+        assert_eq!(parse_answer(r#"{"type":"ok","value":"3x"}"#, &read).unwrap().value, "3x".into());
     }
 
     #[test]
     fn a_line_that_could_be_misunderstood_is_refused() {
         let read = Request::new("read", 1, Value::NIL);
-        assert_eq!(Answer::parse(r#"{"f":"read","type":"OK","value":3}"#, &read).unwrap().value, 3.into());
+        assert_eq!(parse_answer(r#"{"f":"read","type":"OK","value":3}"#, &read).unwrap().value, 3.into());
         for (line, cause) in [
             ("connected", "no JSON object"),
             (r#"{"type":"ok"}"#, "needs a `value`"),
@@ -213,7 +187,7 @@ mod tests {
             (r#"{"type":"error"}"#, "its `type` must be"),
             (r#"{"type":"ok","f":"write","value":3}"#, "not that of the request"),
         ] {
-            let error = Answer::parse(line, &read).unwrap_err();
+            let error = parse_answer(line, &read).unwrap_err();
             assert!(error.contains(cause), "{error}");
         }
     }

@@ -1,12 +1,12 @@
 //! The clients of a run, each with a thread, and the history that they share.
 
-use crate::client::{Answer, Connection, Received, brief};
+use crate::client::{Connection, Received, brief, parse_answer};
 use crate::site::Site;
 use crate::{Error, lock};
-use proofmark_history::{Outcome, Place};
-use proofmark_scenario::run::{Phase, Session};
+use proofmark_history::Outcome;
+use proofmark_scenario::run::{Answer, Phase, Session};
 use proofmark_scenario::{Fault, Request, Rng, Workload};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -15,16 +15,21 @@ use std::time::{Duration, Instant};
 /// before its request is sent and a completion after its answer has arrived. So their order is that of real time.
 pub(crate) struct Clients {
     pub(crate) session: Session<dyn Workload + Send>,
-    pub(crate) errors: BTreeMap<usize, String>,
     /// The first reason why the test cannot go on.
     pub(crate) failure: Option<Error>,
     /// The clients that have completed an operation, whatever its outcome.
     pub(crate) tried: BTreeSet<usize>,
     /// Pauses of clients that have not begun.
     pub(crate) waiting_pauses: Vec<Fault>,
-    /// Pauses that have begun, with their starts and ends.
-    pub(crate) pauses: Vec<(Fault, Duration, Option<Duration>)>,
+    pub(crate) pauses: Vec<Pause>,
     answered_bytes: usize,
+}
+
+/// A pause of a client that has begun.
+pub(crate) struct Pause {
+    pub(crate) fault: Fault,
+    pub(crate) start: Duration,
+    pub(crate) end: Option<Duration>,
 }
 
 /// The thread of one client.
@@ -43,7 +48,6 @@ impl Clients {
     pub(crate) fn new(workload: Box<dyn Workload + Send>, count: usize) -> Self {
         Self {
             session: Session::new(workload, count),
-            errors: BTreeMap::new(),
             failure: None,
             tried: BTreeSet::new(),
             waiting_pauses: Vec::new(),
@@ -66,7 +70,8 @@ impl Clients {
 
     /// Returns a clause with the latest error of an operation.
     pub(crate) fn latest_error(&self) -> String {
-        self.errors.last_key_value().map(|(_, error)| format!("; the latest error is: {error}")).unwrap_or_default()
+        let latest = self.session.errors().last_key_value();
+        latest.map(|(_, error)| format!("; the latest error is: {error}")).unwrap_or_default()
     }
 }
 
@@ -88,16 +93,17 @@ impl<'a> Worker<'a> {
                 self.connection = Some(Connection::open(&self.site.of_client(self.index))?);
             }
             let mut shared = self.shared();
-            let (is_final, has_room) = (shared.session.phase() == Phase::Final, shared.overflow().is_none());
+            let is_final = shared.session.phase() == Phase::Final;
+            let has_room = shared.overflow().is_none();
             let invoked = has_room.then(|| shared.session.invoke(self.index, &mut requests, self.now())).flatten();
             drop(shared);
-            let Some((operation, request)) = invoked else {
+            let Some((_, request)) = invoked else {
                 sleep(TICK);
                 continue;
             };
             let Some((answer, has_answered)) = self.exchange(&request)? else { break };
             let outcome = answer.outcome;
-            self.complete(operation, answer, has_answered);
+            self.complete(answer, has_answered);
             if is_final && !has_answered {
                 // To read everything can take much longer than any request before.
                 self.timeout = self.timeout.saturating_mul(2).min(self.site.test.recovery.max(self.timeout));
@@ -113,10 +119,10 @@ impl<'a> Worker<'a> {
     }
 
     /// Records an answer, and replaces the client's process if it cannot be trusted any more.
-    fn complete(&mut self, operation: usize, Answer { outcome, value, error }: Answer, has_answered: bool) {
+    fn complete(&mut self, answer: Answer, has_answered: bool) {
+        let outcome = answer.outcome;
         let mut shared = self.shared();
-        shared.session.complete(self.index, (outcome, value), error.as_deref(), self.now());
-        shared.errors.extend(error.map(|error| (operation, error)));
+        shared.session.complete(self.index, answer, self.now());
         shared.tried.insert(self.index);
         // A client may cling to a dead connection. But to be refused a lock is normal, as long as others get it.
         let is_wrong = outcome != Outcome::Ok && (!shared.has_locks() || shared.session.phase() == Phase::Recovery);
@@ -146,7 +152,8 @@ impl<'a> Worker<'a> {
             return Err(refuse(format!("has written `{}` without a request; {rule}", brief(&line))));
         }
         connection.send(request);
-        let (mut deadline, mut is_unread) = (Instant::now() + site.test.nodes.startup, true);
+        let mut deadline = Instant::now() + site.test.nodes.startup;
+        let mut is_unread = true;
         while !self.is_over() {
             deadline += self.pause_if_due(false);
             let Some(connection) = &mut self.connection else { break };
@@ -155,7 +162,7 @@ impl<'a> Worker<'a> {
             }
             let reason = match connection.receive(TICK).map_err(refuse)? {
                 Received::Line(line) => {
-                    let answer = Answer::parse(&line, request);
+                    let answer = parse_answer(&line, request);
                     let answer = answer.map_err(|why| refuse(format!("has written `{}`, but {why}", brief(&line))))?;
                     self.shared().answered_bytes += line.len();
                     return Ok(Some((answer, true)));
@@ -171,7 +178,8 @@ impl<'a> Worker<'a> {
             } else {
                 (Outcome::Info, "")
             };
-            return Ok(Some((Answer::missing(outcome, request, &format!("{reason}{more}")), false)));
+            let answer = Answer { outcome, value: request.value.clone(), error: Some(format!("{reason}{more}")) };
+            return Ok(Some((answer, false)));
         }
         Ok(None)
     }
@@ -193,7 +201,8 @@ impl<'a> Worker<'a> {
     ///
     /// The holder of a lock is paused between two operations, so that its next one begins after the pause.
     fn pause_if_due(&self, is_resting: bool) -> Duration {
-        let (name, mut shared) = (&self.site.test.nemesis.clients[self.index], self.shared());
+        let name = &self.site.test.nemesis.clients[self.index];
+        let mut shared = self.shared();
         let holds_lock = shared.session.workload().holds_lock(self.index);
         let is_due = |fault: &Fault| holds_lock.map_or_else(|| fault.hosts.contains(name), |holds| holds && is_resting);
         let (Some(connection), Some(at)) = (&self.connection, shared.waiting_pauses.iter().position(is_due)) else {
@@ -201,8 +210,9 @@ impl<'a> Worker<'a> {
         };
         let mut fault = shared.waiting_pauses.remove(at);
         fault.hosts = vec![name.clone()];
-        let (length, number) = (Duration::from_millis(fault.end_ms - fault.start_ms), shared.pauses.len());
-        shared.pauses.push((fault, self.site.started.elapsed(), None));
+        let length = Duration::from_millis(fault.end_ms - fault.start_ms);
+        let number = shared.pauses.len();
+        shared.pauses.push(Pause { fault, start: self.now(), end: None });
         drop(shared);
         let start = Instant::now();
         connection.process.pause();
@@ -211,7 +221,7 @@ impl<'a> Worker<'a> {
             sleep(TICK);
         }
         connection.process.resume();
-        self.shared().pauses[number].2 = Some(self.site.started.elapsed());
+        self.shared().pauses[number].end = Some(self.now());
         start.elapsed()
     }
 
@@ -223,8 +233,8 @@ impl<'a> Worker<'a> {
         lock(self.shared)
     }
 
-    fn now(&self) -> Place {
-        Place::new(None, self.site.started.elapsed().as_nanos().try_into().ok())
+    fn now(&self) -> Duration {
+        self.site.started.elapsed()
     }
 }
 

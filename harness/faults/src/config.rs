@@ -7,6 +7,7 @@ use crate::template::{Argument, List, Names, Template};
 use item::{Item, Table};
 use proofmark_input::excerpt::Wrong;
 use proofmark_input::names::InputError;
+use proofmark_scenario::run::{client_name, kind_name};
 use proofmark_scenario::workload::Selection;
 use proofmark_scenario::{FaultKind, Nemesis, Plan};
 use std::path::{Component, Path, PathBuf};
@@ -23,7 +24,6 @@ pub struct Test {
     pub(crate) nodes: Nodes,
     pub(crate) client: Client,
     pub(crate) workload: Selection,
-    pub(crate) workload_name: &'static str,
     /// The generator of plans, which also has the names of the nodes and the clients.
     pub(crate) nemesis: Nemesis,
     fixed_plan: Option<Plan>,
@@ -161,14 +161,12 @@ impl Test {
 
     pub(crate) fn validate(&self, plan: &Plan) -> Result<(), Error> {
         plan.validate(&self.nemesis.servers, &self.nemesis.clients).map_err(Error::new)?;
+        plan.validate_kinds(&[&KINDS[..], &[FaultKind::Command]].concat()).map_err(Error::new)?;
         for (fault, number) in plan.faults.iter().zip(1..) {
-            let problem = match fault.kind {
-                FaultKind::Command if self.own_faults.iter().any(|own| own.name == fault.name) => continue,
-                FaultKind::Command => format!("needs a table [fault.{}] in the test", fault.name),
-                kind if KINDS.iter().any(|&(_, known)| known == kind) => continue,
-                _ => "has a kind that only simulators can inject".to_owned(),
-            };
-            return Err(Error::new(format!("fault {number} of the plan ({fault}) {problem}")));
+            if fault.kind == FaultKind::Command && self.own_faults.iter().all(|own| own.name != fault.name) {
+                let problem = format!("needs a table [fault.{}] in the test", fault.name);
+                return Err(Error::new(format!("fault {number} of the plan ({fault}) {problem}")));
+            }
         }
         Ok(())
     }
@@ -177,7 +175,7 @@ impl Test {
         let nodes = Nodes::read(root, &mut names)?;
         let names = &names;
         let (client, clients) = Client::read(root, names)?;
-        let (workload_name, workload) = read_workload(root, names)?;
+        let workload = read_workload(root, names)?;
         let trace = |item: &Item<'_>| {
             let table = item.table(&["model", "file"])?;
             let model = table.require("model", r#"model = "raft""#)?.text(names)?;
@@ -193,7 +191,6 @@ impl Test {
             nodes,
             client,
             workload,
-            workload_name,
             nemesis: Nemesis::new(&names.nodes, &clients),
             fixed_plan: None,
             own_faults: Vec::new(),
@@ -202,19 +199,22 @@ impl Test {
             accepts_left_out: false,
             trace: root.read("trace", trace)?,
         };
-        test.nemesis.kinds = KINDS.map(|(_, kind)| kind).into();
+        test.nemesis.kinds = KINDS.into();
         for item in root.entries("fault")? {
             test.add_own_fault(&item, names)?;
         }
-        test.nemesis.kinds.extend((!test.own_faults.is_empty()).then_some(FaultKind::Command));
+        if !test.own_faults.is_empty() {
+            test.nemesis.kinds.push(FaultKind::Command);
+        }
         test.nemesis.duration_ms = test.nemesis.round_ms();
         root.read("faults", |item| test.read_faults(item, names))?;
         Ok(test)
     }
 
     fn add_own_fault(&mut self, item: &Item<'_>, names: &Names) -> Result<(), Wrong> {
-        let (name, table) = (item.key_name()?, item.table(&["nodes", "begin", "end"])?);
-        if KINDS.iter().any(|&(kind, _)| kind == name) {
+        let name = item.key_name()?;
+        let table = item.table(&["nodes", "begin", "end"])?;
+        if KINDS.map(kind_name).contains(&name) {
             return Err(item.wrong_key(format!("the kind of fault `{name}` exists already"), "choose another name"));
         }
         let node = |item: &Item<'_>| Ok(names.nodes[item.choice(names, "node", &names.nodes)?].clone());
@@ -233,8 +233,8 @@ impl Test {
         let table = item.table(&["kinds", "timeout", "duration", "plan", "recovery", "quiet"])?;
         let time = |key, least| table.read(key, |item| item.time(names, least));
         if let Some(item) = table.get("kinds") {
-            let known = KINDS.map(|(name, _)| name);
-            let kind = |item: &Item<'_>| Ok(KINDS[item.choice(names, "kind of fault", &known)?].1);
+            let known = KINDS.map(kind_name);
+            let kind = |item: &Item<'_>| Ok(KINDS[item.choice(names, "kind of fault", &known)?]);
             let wanted: Vec<_> =
                 item.list(r#"a list, such as ["kill"]"#)?.iter().map(kind).collect::<Result<_, _>>()?;
             self.nemesis.kinds.retain(|kind| *kind == FaultKind::Command || wanted.contains(kind));
@@ -336,11 +336,11 @@ impl Client {
             interval: time("interval", Duration::ZERO)?.unwrap_or(Duration::from_millis(20)),
         };
         let count = table.read("count", |item| item.number(names, 1..=MOST_CLIENTS))?.unwrap_or(5);
-        Ok((client, (0..count).map(|index| format!("client-{index}")).collect()))
+        Ok((client, (0..count).map(client_name).collect()))
     }
 }
 
-fn read_workload(root: &Table<'_>, names: &Names) -> Result<(&'static str, Selection), Wrong> {
+fn read_workload(root: &Table<'_>, names: &Names) -> Result<Selection, Wrong> {
     let item = root.require("workload", "a table [workload]")?;
     let entries = item.entries()?;
     let table = item.table(&entries.iter().map(|entry| entry.key).collect::<Vec<_>>())?;
@@ -352,7 +352,7 @@ fn read_workload(root: &Table<'_>, names: &Names) -> Result<(&'static str, Selec
         let refuse = |reason| entry.wrong(format!("`{}` cannot have this value", entry.key), reason);
         selection.set(entry.key, &entry.text(names)?).map_err(refuse)?;
     }
-    Ok((name, selection))
+    Ok(selection)
 }
 
 fn read_variables(root: &Table<'_>) -> Result<Names, Wrong> {
@@ -409,14 +409,15 @@ pub(crate) const CONTROL: &str = "commands";
 
 const SECTIONS: &[&str] = &["nodes", "node", "lists", "client", "workload", "faults", "fault", "trace", "variables"];
 const NODE_KEYS: &[&str] = &["start", "setup", "env", "files", "ready"];
-const KINDS: [(&str, FaultKind); 7] = [
-    ("kill", FaultKind::Kill),
-    ("pause", FaultKind::Pause),
-    ("pause-client", FaultKind::PauseClient),
-    ("partition", FaultKind::Partition),
-    ("one-way-partition", FaultKind::OneWayPartition),
-    ("delay", FaultKind::Delay),
-    ("reset", FaultKind::Reset),
+/// The kinds of fault that this tool injects, besides the user's own.
+const KINDS: [FaultKind; 7] = [
+    FaultKind::Kill,
+    FaultKind::Pause,
+    FaultKind::PauseClient,
+    FaultKind::Partition,
+    FaultKind::OneWayPartition,
+    FaultKind::Delay,
+    FaultKind::Reset,
 ];
 const SHORTEST_DURATION: Duration = Duration::from_millis(100);
 const MOST_NODES: usize = 16;

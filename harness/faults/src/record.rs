@@ -2,8 +2,7 @@
 
 use proofmark_history::{CheckResult, HistoryError, RecordedHistory};
 use proofmark_scenario::Fault;
-use proofmark_scenario::run::Failure;
-use std::collections::BTreeMap;
+use proofmark_scenario::run::{Ending, Errors, Failure, client_of};
 use std::time::Duration;
 
 /// Everything that the verdict, the report and the page need.
@@ -19,8 +18,7 @@ pub(crate) struct Record {
     pub(crate) history: RecordedHistory,
     /// The result of the workload's checker.
     pub(crate) checked: Result<CheckResult, HistoryError>,
-    /// The error of each operation that has one, by its index in the history.
-    pub(crate) errors: BTreeMap<usize, String>,
+    pub(crate) errors: Errors,
     /// The faults that began, in that order.
     pub(crate) faults: Vec<InjectedFault>,
     /// The end of the phase with faults.
@@ -45,16 +43,20 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    /// Returns whether the run has ended before the end of its final requests.
-    pub(crate) fn has_ended_early(&self) -> bool {
-        self.is_interrupted || self.truncated.is_some() || self.unrecovered.is_some() || !self.deaths.is_empty()
+    /// Returns how the run has ended. Ctrl-C can also end nodes, so a failed recovery does not count after it.
+    pub(crate) fn ending(&self) -> Ending {
+        match &self.unrecovered {
+            Some(failure) if !self.is_interrupted => Ending::Stalled(failure.clone()),
+            _ if self.is_interrupted || self.truncated.is_some() || !self.deaths.is_empty() => Ending::Early,
+            _ => Ending::Complete,
+        }
     }
 
     /// Returns the client of an operation, and its node if it has one.
     pub(crate) fn client(&self, operation: usize) -> (&str, Option<&str>) {
         let process = &self.history.processes()[self.history.operations()[operation].process()];
         let number = process.as_int().unwrap_or_default().unsigned_abs() as usize;
-        let (client, node) = &self.clients[number % self.clients.len()];
+        let (client, node) = &self.clients[client_of(number, self.clients.len())];
         (client, node.as_deref())
     }
 }

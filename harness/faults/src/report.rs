@@ -7,7 +7,8 @@ use crate::page;
 use crate::record::{InjectedFault, Record};
 use crate::verdict::{self, Availability, Finding, LONG_OUTAGE, SLOW, Verdict, seconds, span};
 use proofmark_history::{RecordedHistory, Validity};
-use proofmark_scenario::{Fault, FaultKind};
+pub(crate) use proofmark_scenario::run::describe;
+use proofmark_scenario::run::{Counts, ReportText};
 use serde_json::json;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,7 +28,8 @@ pub struct Report {
 
 impl Report {
     pub(crate) fn new(record: Record) -> Self {
-        let (findings, availability) = (verdict::findings(&record), Availability::of(&record));
+        let findings = verdict::findings(&record);
+        let availability = Availability::of(&record);
         Self { record, findings, availability, repeat: None, trace: None }
     }
 
@@ -54,7 +56,7 @@ impl Report {
     /// Adds the result of checking the nodes' trace against a model.
     pub fn add_trace(&mut self, validity: Validity, explanation: &str) {
         self.trace = Some(validity);
-        self.findings.extend(Finding::of_trace(validity, explanation));
+        self.findings.extend(Finding::of_trace(&self.record, validity, explanation));
         self.findings.sort_by_key(|finding| finding.verdict);
     }
 
@@ -82,8 +84,6 @@ impl Report {
                 "recovery_ms": availability.recovery(it.end).map(ms),
             })
         });
-        let counts = verdict::counts(record).into_iter();
-        let functions = counts.map(|(name, [ok, fail, info])| (name, json!({"ok": ok, "fail": fail, "info": info})));
         let errors = self.errors().into_iter().take(LISTED_ERRORS);
         let anomalies = self.findings.iter().filter(|it| !it.operations.is_empty());
         json!({
@@ -92,7 +92,7 @@ impl Report {
             "findings": findings.collect::<Vec<_>>(),
             "anomalies": anomalies.map(|it| json!({"name": it.rule()})).collect::<Vec<_>>(),
             "operations": record.history.operations().len(),
-            "functions": functions.collect::<BTreeMap<_, _>>(),
+            "functions": Counts::by_function(&record.history),
             "errors": errors.map(|(error, count)| json!({"error": error, "count": count})).collect::<Vec<_>>(),
             "faults": faults.collect::<Vec<_>>(),
             "recovery_ms": self.recovery().map(ms), "longest_outage_ms": self.longest_outage().map(ms),
@@ -148,7 +148,9 @@ impl Report {
         })
     }
 
-    fn write_events(&self, f: &mut Formatter<'_>, finding: &Finding, at: Duration) -> fmt::Result {
+    /// Returns a line for each of the last faults before a finding, and for each of its operations.
+    fn events(&self, finding: &Finding) -> Vec<String> {
+        let Some(at) = finding.at else { return Vec::new() };
         let before: Vec<_> = self.record.faults.iter().filter(|it| it.had_effect && it.start <= at).collect();
         let faults = before.iter().rev().take(SHOWN_EVENTS).map(|it| {
             let until =
@@ -159,17 +161,14 @@ impl Report {
         let operations = operations.map(|&index| (span(&self.history().operations()[index]).0, self.operation(index)));
         let mut events: Vec<_> = faults.chain(operations).collect();
         events.sort();
-        if !events.is_empty() {
-            f.write_str("\nThe main events before it:")?;
-        }
-        write_lines(f, events.iter().map(|(at, text)| format!("{:>9}  {text}", seconds(*at))))
+        events.iter().map(|(at, text)| format!("{:>9}  {text}", seconds(*at))).collect()
     }
 
     fn summary(&self) -> Vec<String> {
         let Record { history, faults, .. } = &self.record;
-        let counts = verdict::counts(&self.record);
-        let [ok, fail, info] = [0, 1, 2].map(|outcome| counts.values().map(|it| it[outcome]).sum::<usize>());
-        let mut lines = vec![format!("operations: {} ({ok} ok, {fail} fail, {info} info)", history.operations().len())];
+        let mut counts = Counts::default();
+        counts.add(history.operations());
+        let mut lines = vec![counts.to_string()];
         let errors = self.errors().into_iter().take(SHOWN_ERRORS);
         lines.extend(errors.map(|(error, count)| format!("error ({count}): {error}")));
         let effective = faults.iter().filter(|it| it.had_effect).count();
@@ -186,48 +185,36 @@ impl Report {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let (Record { name, workload, seed, .. }, verdict) = (&self.record, self.verdict().name());
-        let rule = self.rule().map(|rule| format!("{rule}, in ")).unwrap_or_default();
-        write!(f, "{verdict}: {rule}{} with the workload {workload} and the seed {seed}", printable(name))?;
-        // This belongs in the first line, which may be the only one that is shown.
-        if !self.record.left_out.is_empty() {
-            write!(f, ", but without {}", self.record.left_out.join(", "))?;
-        }
-        for (number, finding) in self.findings.iter().take(SHOWN_FINDINGS).enumerate() {
-            if number > 0 {
-                write!(f, "\nAlso {}:", finding.rule().unwrap_or(finding.verdict.name()))?;
-            }
-            write_lines(f, &finding.sentences)?;
-            finding.at.filter(|_| number == 0).map_or(Ok(()), |at| self.write_events(f, finding, at))?;
+        let Record { name, workload, seed, left_out, .. } = &self.record;
+        // The kinds that were left out belong in the first line, which may be the only one that is shown.
+        let without =
+            if left_out.is_empty() { String::new() } else { format!(", but without {}", left_out.join(", ")) };
+        let subject = format!("{} with the workload {workload} and the seed {seed}{without}", printable(name));
+        let mut text = ReportText::new(self.verdict().name(), self.rule(), &subject);
+        let Some((worst, further)) = self.findings.split_first() else {
+            text.add_lines(printable_lines(&self.summary()));
+            return text.fmt(f);
+        };
+        text.add_lines(printable_lines(&worst.sentences));
+        text.add_events(printable_lines(&self.events(worst)));
+        for finding in further.iter().take(SHOWN_FINDINGS - 1) {
+            text.add_finding(finding.rule().unwrap_or(finding.verdict.name()), printable_lines(&finding.sentences));
         }
         if self.findings.len() > SHOWN_FINDINGS {
-            write!(f, "\nFurther findings, which the JSON has: {}", self.findings.len() - SHOWN_FINDINGS)?;
+            text.add_heading(&format!(
+                "Further findings, which the JSON has: {}",
+                self.findings.len() - SHOWN_FINDINGS
+            ));
         }
-        if !self.findings.is_empty() {
-            f.write_str("\nThe run:")?;
-        }
-        write_lines(f, self.summary())?;
-        if let Some(command) = self.repeat.as_ref().filter(|_| !self.findings.is_empty()) {
-            write!(f, "\nThis repeats the plan, but not the timing, so it may take several tries:\n  {command}")?;
-        }
-        Ok(())
+        text.add_section("The run:", printable_lines(&self.summary()));
+        text.add_section("This repeats the plan, but not the timing, so it may take several tries:", &self.repeat);
+        text.fmt(f)
     }
 }
 
 impl fmt::Debug for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)
-    }
-}
-
-/// Returns a phrase such as `partition between n1 and {n2, n3}`.
-pub(crate) fn describe(fault: &Fault) -> String {
-    let group = |hosts: &[String]| if let [host] = hosts { host.clone() } else { format!("{{{}}}", hosts.join(", ")) };
-    let (kind, hosts, peers) = (verdict::kind(fault), group(&fault.hosts), group(&fault.peers));
-    match fault.kind {
-        FaultKind::OneWayPartition => format!("{kind} from {hosts} to {peers}"),
-        _ if fault.kind.is_of_network() => format!("{kind} between {hosts} and {peers}"),
-        _ => format!("{kind} of {hosts}"),
     }
 }
 
@@ -238,8 +225,8 @@ pub(crate) fn printable(text: &str) -> String {
     if characters.next().is_some() { line + "…" } else { line }
 }
 
-fn write_lines(f: &mut Formatter<'_>, lines: impl IntoIterator<Item = impl AsRef<str>>) -> fmt::Result {
-    lines.into_iter().try_for_each(|line| write!(f, "\n  {}", printable(line.as_ref())))
+fn printable_lines(lines: &[String]) -> impl Iterator<Item = String> {
+    lines.iter().map(|line| printable(line))
 }
 
 pub(crate) const LISTED_ERRORS: usize = 20;

@@ -1,16 +1,15 @@
 //! One run of a test: the start, the faults, the recovery and the final requests.
 
-use crate::clients::{self, Clients, TICK};
+use crate::clients::{self, Clients, Pause, TICK};
 use crate::config::{CONTROL, Test};
 use crate::network::LinkFault;
 use crate::process::Launch;
 use crate::record::{Death, HostLog, InjectedFault, Record};
-use crate::report::describe;
 use crate::site::Site;
 use crate::verdict::{kind, seconds};
 use crate::{ActiveFault, Cluster, Error, Report, Run, Schedule, Step, Watch, lock};
 use proofmark_history::Limits;
-use proofmark_scenario::run::{Failure, Phase, Settings};
+use proofmark_scenario::run::{Failure, Phase, Settings, describe};
 use proofmark_scenario::{Fault, FaultKind, Plan};
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitStatus;
@@ -25,12 +24,20 @@ struct Runner<'a> {
     clients: &'a Mutex<Clients>,
     cluster: Cluster,
     faults: Vec<InjectedFault>,
-    /// The faults that have not ended, by their indices in the plan, each with its index in `faults`.
-    active: BTreeMap<usize, (usize, Option<ActiveFault>)>,
+    /// The faults that have not ended, by their indices in the plan.
+    active: BTreeMap<usize, Active>,
     faults_end: Option<Duration>,
     has_started: bool,
     bypasses_links: bool,
     deaths: Vec<Death>,
+}
+
+/// A fault that has begun and not ended.
+struct Active {
+    /// Its index in `Runner::faults`.
+    number: usize,
+    /// `None` for one of the user's own faults.
+    in_cluster: Option<ActiveFault>,
 }
 
 /// The reason why a run ends early.
@@ -44,7 +51,7 @@ enum Stop {
 }
 
 /// Ends the clients' threads when it is dropped, also by a panic.
-struct Ending<'a>(&'a Mutex<Clients>);
+struct ClientsGuard<'a>(&'a Mutex<Clients>);
 
 pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
     let site = Site::new(test)?;
@@ -66,7 +73,8 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
     site.explain_absence(&left_out).iter().for_each(|sentence| watch.progress(sentence));
     let ended = runner.start().and_then(|()| {
         thread::scope(|scope| {
-            let (_ending, site, clients) = (Ending(&clients), &site, &clients);
+            let _guard = ClientsGuard(&clients);
+            let (site, clients) = (&site, &clients);
             for index in 0..test.nemesis.clients.len() {
                 scope.spawn(move || clients::work(site, clients, index, plan.seed));
             }
@@ -98,7 +106,7 @@ impl Runner<'_> {
         for (index, node) in nodes.each.iter().enumerate() {
             let name = site.name(index);
             if let Some(command) = &node.ready {
-                self.repeat(&site.of_node(index, command), &format!("the command `ready` of {name}"), name)?;
+                self.run_until_success(&site.of_node(index, command), &format!("the command `ready` of {name}"), name)?;
             } else if !self.wait(nodes.startup, |_| site.network.is_listening(name, node.ready_port))? {
                 let (address, limit) = (site.network.listen_address(name, node.ready_port), nodes.startup);
                 let text =
@@ -107,7 +115,7 @@ impl Runner<'_> {
             }
         }
         nodes.init.iter().zip(1..).try_for_each(|(command, number)| {
-            self.repeat(&site.of_user(0, command), &format!("command {number} of `init`"), CONTROL)
+            self.run_until_success(&site.of_user(0, command), &format!("command {number} of `init`"), CONTROL)
         })
     }
 
@@ -130,14 +138,17 @@ impl Runner<'_> {
     fn conclude(&mut self) -> Result<(), Stop> {
         self.watch.progress("waiting for the recovery");
         let has_final_requests = !lock(self.clients).session.workload().final_requests().is_empty();
-        let (recovery, quiet) = (self.test.recovery, if has_final_requests { self.test.quiet } else { Duration::ZERO });
+        let recovery = self.test.recovery;
+        let quiet = if has_final_requests { self.test.quiet } else { Duration::ZERO };
         let allows_starvation = lock(self.clients).has_locks();
         lock(self.clients).session.end_faults(Settings { recovery, quiet, allows_starvation, ..Settings::default() });
-        let (mut has_told, mut last) = (false, Instant::now());
+        let mut has_told = false;
+        let mut last = Instant::now();
         loop {
             self.supervise()?;
             let mut clients = lock(self.clients);
-            let (begun, is_lagging) = (clients.session.next_phase(), clients.session.is_lagging());
+            let begun = clients.session.next_phase();
+            let is_lagging = clients.session.is_lagging();
             drop(clients);
             match begun.map_err(Stop::Unrecovered)? {
                 Some(Phase::Over) => return Ok(()),
@@ -159,7 +170,8 @@ impl Runner<'_> {
         let has_succeeded = |clients: &Mutex<Clients>| lock(clients).session.has_worked();
         let failure = |this: &Self, time: Duration| {
             let clients = lock(this.clients);
-            let hint = if clients.errors.values().any(|error| error.contains("in time")) { FLUSH } else { "" };
+            let has_timed_out = clients.session.errors().values().any(|error| error.contains("in time"));
+            let hint = if has_timed_out { FLUSH } else { "" };
             let text =
                 format!("no operation has succeeded after {time:?} without faults{}{hint}", clients.latest_error());
             this.site.error(text, &[&names[0], this.site.name(0)])
@@ -193,20 +205,21 @@ impl Runner<'_> {
             start += before.elapsed();
         }
         self.drop_waiting_pauses();
-        self.wait(Duration::MAX, |clients| lock(clients).pauses.iter().all(|(.., end)| end.is_some()))?;
+        self.wait(Duration::MAX, |clients| lock(clients).pauses.iter().all(|pause| pause.end.is_some()))?;
         self.faults_end = Some(self.site.started.elapsed());
         Ok(())
     }
 
     fn begin(&mut self, plan: &Plan, index: usize) -> Result<(), Stop> {
-        let (fault, start) = (&plan.faults[index], self.site.started.elapsed());
+        let fault = &plan.faults[index];
+        let start = self.site.started.elapsed();
         if self.is_left_out(fault) {
             return Ok(());
         }
         let is_of_holder = fault.kind == FaultKind::PauseClient && lock(self.clients).has_locks();
         let is_stop = matches!(fault.kind, FaultKind::Kill | FaultKind::Pause);
         let had_effect = is_stop && !is_covered(plan, index);
-        let what = if is_of_holder { "pause-client of the lock's next holder".to_owned() } else { describe(fault) };
+        let what = if is_of_holder { "client pause of the lock's next holder".to_owned() } else { describe(fault) };
         let length = match Duration::from_millis(fault.end_ms - fault.start_ms) {
             _ if is_stop && !had_effect => " (no effect: earlier faults cover it)".to_owned(),
             Duration::ZERO => String::new(),
@@ -227,7 +240,7 @@ impl Runner<'_> {
         self.faults.push(InjectedFault { fault: fault.clone(), start, end: start, had_effect });
         match fault.kind {
             FaultKind::Command => {
-                self.active.insert(index, (number, None));
+                self.active.insert(index, Active { number, in_cluster: None });
                 self.run_own(fault, true)?;
                 self.faults[number].had_effect = true;
             }
@@ -239,34 +252,37 @@ impl Runner<'_> {
                 let now = self.site.started.elapsed();
                 self.faults[number] = InjectedFault { fault: fault.clone(), start: now, end: now, had_effect };
             }
-            _ => drop(self.active.insert(index, (number, Some(self.cluster.begin(fault).map_err(Error::from)?)))),
+            _ => {
+                let in_cluster = Some(self.cluster.begin(fault).map_err(Error::from)?);
+                self.active.insert(index, Active { number, in_cluster });
+            }
         }
         Ok(())
     }
 
     fn end(&mut self, index: usize) -> Result<(), Stop> {
-        let Some((number, active)) = self.active.remove(&index) else { return Ok(()) };
+        let Some(Active { number, in_cluster }) = self.active.remove(&index) else { return Ok(()) };
         self.faults[number].end = self.site.started.elapsed();
-        if let Some(active) = active {
+        if let Some(active) = in_cluster {
             self.faults[number].had_effect |= !self.cluster.end(active).map_err(Error::from)?.traffic.is_empty();
             return Ok(());
         }
         // If the run ends during these commands, they must still be run.
         self.run_own(&self.faults[number].fault.clone(), false).inspect_err(|_| {
-            self.active.insert(index, (number, None));
+            self.active.insert(index, Active { number, in_cluster: None });
         })
     }
 
     fn run_own(&mut self, fault: &Fault, is_begin: bool) -> Result<(), Stop> {
         let what = format!("a command of the fault `{}`", fault.name);
-        self.site.of_fault(fault, is_begin).iter().try_for_each(|launch| self.repeat(launch, &what, CONTROL))
+        self.site.of_fault(fault, is_begin).iter().try_for_each(|launch| self.run_until_success(launch, &what, CONTROL))
     }
 
     /// Undoes the user's faults that a run leaves when it ends early. Returns a sentence for each command that fails.
     fn abandon_own_faults(&self) -> Vec<String> {
         let mut failures = Vec::new();
-        for (number, _) in self.active.values().rev().filter(|(_, active)| active.is_none()) {
-            let fault = &self.faults[*number].fault;
+        for active in self.active.values().rev().filter(|active| active.in_cluster.is_none()) {
+            let fault = &self.faults[active.number].fault;
             for launch in self.site.of_fault(fault, false) {
                 self.watch.progress(&format!("ending the fault `{}`", fault.name));
                 let problem = launch.run(LONGEST_UNDOING).map_or_else(|it| Some(format!("fails ({it})")), problem_of);
@@ -279,8 +295,10 @@ impl Runner<'_> {
     }
 
     /// Runs a command until it succeeds, within the time limit of a start.
-    fn repeat(&mut self, launch: &Launch, what: &str, host: &str) -> Result<(), Stop> {
-        let (start, limit, mut has_told) = (Instant::now(), self.test.nodes.startup, false);
+    fn run_until_success(&mut self, launch: &Launch, what: &str, host: &str) -> Result<(), Stop> {
+        let start = Instant::now();
+        let limit = self.test.nodes.startup;
+        let mut has_told = false;
         while let Some(problem) = problem_of(self.execute(launch, start + limit)?) {
             let error = |time: Duration| self.site.error(format!("after {time:?}, {what} still {problem}"), &[host]);
             if start.elapsed() + RETRY >= limit {
@@ -365,18 +383,14 @@ impl Runner<'_> {
         }
         // Retired nodes are not restarted at the end of their faults.
         self.test.nemesis.servers.iter().for_each(|name| self.cluster.retire(name));
-        for (number, active) in std::mem::take(&mut self.active).into_values() {
-            let impact = active.and_then(|active| self.cluster.end(active).ok());
+        for Active { number, in_cluster } in std::mem::take(&mut self.active).into_values() {
+            let impact = in_cluster.and_then(|active| self.cluster.end(active).ok());
             self.faults[number].had_effect |= impact.is_some_and(|impact| !impact.traffic.is_empty());
             self.faults[number].end = now;
         }
         let mut clients = lock(self.clients);
-        let paused = |(fault, start, end): (_, _, Option<_>)| InjectedFault {
-            fault,
-            start,
-            end: end.unwrap_or(now),
-            had_effect: true,
-        };
+        let paused =
+            |Pause { fault, start, end }| InjectedFault { fault, start, end: end.unwrap_or(now), had_effect: true };
         self.faults.extend(clients.pauses.drain(..).map(paused));
         self.faults.sort_by_key(|fault| fault.start);
         let history = clients.session.take_history();
@@ -396,12 +410,12 @@ impl Runner<'_> {
         notes.extend(site.explain_absence(&left_out));
         Ok(Record {
             name: self.test.name.clone(),
-            workload: self.test.workload_name.to_owned(),
+            workload: self.test.workload.name().to_owned(),
             seed: plan.seed,
             clients: site.clients(),
             history,
             checked,
-            errors: std::mem::take(&mut clients.errors),
+            errors: clients.session.take_errors(),
             notes,
             left_out,
             accepts_left_out: self.test.accepts_left_out,
@@ -455,7 +469,7 @@ impl From<Error> for Stop {
     }
 }
 
-impl Drop for Ending<'_> {
+impl Drop for ClientsGuard<'_> {
     fn drop(&mut self) {
         lock(self.0).session.stop();
     }

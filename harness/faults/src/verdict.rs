@@ -1,11 +1,9 @@
 //! Decides the verdict on a run, and measures how long its faults kept the system from working.
 
 use crate::record::Record;
-use proofmark_history::durability::LOST_ELEMENT;
-use proofmark_history::{Anomaly, Operation, Outcome, Place, Validity, Value};
-use proofmark_scenario::run::{Failure, Rule};
+use proofmark_history::{CheckResult, Operation, Outcome, Place, Validity};
+use proofmark_scenario::run::{self, Counts, Evidence, Failure, Rule, is_update, kind_name};
 use proofmark_scenario::{Fault, FaultKind};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The verdict on a run. Of several, the first in this order counts.
@@ -55,7 +53,7 @@ impl Verdict {
     }
 }
 
-/// A reason why a run is not ok.
+/// A reason why a run is not ok, with its verdict and its time.
 pub(crate) struct Finding {
     pub(crate) verdict: Verdict,
     /// The broken rule, if there is one.
@@ -76,28 +74,32 @@ impl Finding {
         Self { verdict, rule: Some(rule), sentences: explanation, operations, at }
     }
 
-    pub(crate) fn of_trace(validity: Validity, explanation: &str) -> Option<Self> {
-        match validity {
-            Validity::Valid => None,
-            Validity::Violated => {
-                let explanation = explanation.lines().map(str::to_owned).collect();
-                let failure = Failure { rule: Rule::Trace, explanation, operations: Vec::new() };
-                Some(Self::broken(Verdict::Diverged, failure, None))
+    fn of(record: &Record, finding: run::Finding) -> Self {
+        match finding {
+            run::Finding::Broken(failure) => {
+                let spans = failure.operations.iter().map(|&index| span(&record.history.operations()[index]));
+                let last_end = spans.map(|(start, end)| end.unwrap_or(start)).max();
+                match failure.rule {
+                    Rule::Recovery { .. } => Self::broken(Verdict::NotRecovered, failure, Some(record.faults_end)),
+                    Rule::Trace => Self::broken(Verdict::Diverged, failure, None),
+                    _ => Self::broken(Verdict::Violated, failure, last_end),
+                }
             }
-            Validity::Undecided => {
-                Some(Self::new(Verdict::Incomplete, format!("The trace is undecided. {explanation}")))
-            }
+            run::Finding::Incomplete(reason) => Self::new(Verdict::Incomplete, reason),
+            run::Finding::Vacuous(reason) => Self::new(Verdict::Vacuous, reason),
         }
     }
 
-    fn of_anomaly(record: &Record, anomaly: &Anomaly) -> Self {
-        let operations = || anomaly.operations.iter().map(|&index| &record.history.operations()[index]);
-        // A set's checker takes the last read for a final one, but that may be stale if the run has ended early.
-        if record.has_ended_early() && anomaly.name == LOST_ELEMENT && !operations().any(Operation::is_final) {
-            return Self::new(Verdict::Incomplete, "The last read lacks elements, but it may only be stale.");
-        }
-        let at = operations().map(span).map(|(start, end)| end.unwrap_or(start)).max();
-        Self::broken(Verdict::Violated, anomaly.into(), at)
+    pub(crate) fn of_trace(record: &Record, validity: Validity, explanation: &str) -> Option<Self> {
+        let finding = match validity {
+            Validity::Valid => return None,
+            Validity::Violated => {
+                let explanation = explanation.lines().map(str::to_owned).collect();
+                run::Finding::Broken(Failure { rule: Rule::Trace, explanation, operations: Vec::new() })
+            }
+            Validity::Undecided => run::Finding::undecided("trace", explanation),
+        };
+        Some(Self::of(record, finding))
     }
 
     /// Returns the name of the broken rule.
@@ -108,20 +110,13 @@ impl Finding {
 
 /// Returns all findings, the worst first.
 pub(crate) fn findings(record: &Record) -> Vec<Finding> {
-    let mut findings = Vec::new();
-    match &record.checked {
-        Ok(checked) => {
-            findings.extend(checked.anomalies.iter().map(|anomaly| Finding::of_anomaly(record, anomaly)));
-            findings.extend(checked.undecided.iter().map(|reason| {
-                if checked.is_vacuous() {
-                    Finding::new(Verdict::Vacuous, reason)
-                } else {
-                    Finding::new(Verdict::Incomplete, format!("The history is undecided. {reason}"))
-                }
-            }));
-        }
-        Err(error) => findings.push(Finding::new(Verdict::Incomplete, format!("The history has an error: {error}"))),
-    }
+    let checked = match &record.checked {
+        Ok(checked) => checked,
+        Err(error) => &CheckResult::undecided(format!("It has an error: {error}")),
+    };
+    let evidence =
+        Evidence { history: &record.history, checked, clients: record.clients.len(), ending: record.ending() };
+    let mut findings: Vec<_> = evidence.findings().into_iter().map(|finding| Finding::of(record, finding)).collect();
     // Ctrl-C in a terminal also ends the nodes that get it.
     for death in record.deaths.iter().filter(|_| !record.is_interrupted) {
         let mut sentences = vec![format!("{} ended by itself at {}: {}.", death.node, seconds(death.at), death.status)];
@@ -131,18 +126,15 @@ pub(crate) fn findings(record: &Record) -> Vec<Finding> {
         let failure = Failure { rule: Rule::Exit, explanation: sentences, operations: Vec::new() };
         findings.push(Finding::broken(Verdict::Violated, failure, Some(death.at)));
     }
-    findings.extend(record.unrecovered.clone().filter(|_| !record.is_interrupted).map(|failure| match failure.rule {
-        Rule::Recovery { has_worked: false } => {
-            Finding::new(Verdict::Vacuous, format!("A function never succeeded. {}", failure.explanation[0]))
-        }
-        _ => Finding::broken(Verdict::NotRecovered, failure, Some(record.faults_end)),
-    }));
     if !record.left_out.is_empty() && !record.accepts_left_out {
         findings.push(Finding::new(Verdict::Incomplete, MISSING_FAULTS));
     }
-    findings.extend(record.is_interrupted.then(|| Finding::new(Verdict::Interrupted, "The run was interrupted.")));
-    findings.extend(record.truncated.iter().map(|sentence| Finding::new(Verdict::Incomplete, sentence)));
-    if !record.is_interrupted {
+    if let Some(sentence) = &record.truncated {
+        findings.push(Finding::new(Verdict::Incomplete, sentence));
+    }
+    if record.is_interrupted {
+        findings.push(Finding::new(Verdict::Interrupted, "The run was interrupted."));
+    } else {
         let reasons = [too_few_successes(record), idle_faults(record)];
         findings.extend(reasons.into_iter().flatten().map(|sentence| Finding::new(Verdict::Vacuous, sentence)));
     }
@@ -167,8 +159,9 @@ fn too_few_successes(record: &Record) -> Option<String> {
     {
         return Some(format!("Too few operations succeeded between the faults: {during_faults}. {SLOW}"));
     }
-    let (function, counts) = counts(record).into_iter().find(|(_, it)| it[0] == 0 && it[1] + it[2] >= FAIR_TRIES)?;
-    Some(format!("None of {} `{function}` succeeded.", counts[1] + counts[2]))
+    let mut functions = Counts::by_function(&record.history).into_iter();
+    let (function, counts) = functions.find(|(_, counts)| counts.ok == 0 && counts.total() >= FAIR_TRIES)?;
+    Some(format!("None of {} `{function}` succeeded.", counts.total()))
 }
 
 /// Returns the reason why the faults tested nothing. One fault may well meet an idle link or a dead node, and so may
@@ -193,21 +186,12 @@ fn idle_faults(record: &Record) -> Option<String> {
     Some(reason.to_owned())
 }
 
-/// Returns the numbers of `ok`, `fail` and `info` for each function.
-pub(crate) fn counts(record: &Record) -> BTreeMap<&str, [usize; 3]> {
-    let mut counts = BTreeMap::<_, [usize; 3]>::new();
-    for operation in record.history.operations() {
-        counts.entry(operation.function()).or_default()[outcome_index(operation)] += 1;
-    }
-    counts
-}
-
 /// Returns the position of an operation's outcome in [`OUTCOMES`].
 pub(crate) fn outcome_index(operation: &Operation) -> usize {
     OUTCOMES.iter().position(|&outcome| outcome == operation.outcome()).unwrap_or_default()
 }
 
-/// The successful updates of a run. A read or a `hold` can succeed while the system is down, so it proves little.
+/// The successful updates of a run.
 pub(crate) struct Availability {
     /// The times of each update's invocation and completion, in the order of the completions.
     updates: Vec<(Duration, Duration)>,
@@ -217,7 +201,7 @@ pub(crate) struct Availability {
 
 impl Availability {
     pub(crate) fn of(record: &Record) -> Self {
-        let attempts = || record.history.operations().iter().filter(|it| is_update(it));
+        let attempts = || record.history.operations().iter().filter(|it| is_update(it.function(), it.input()));
         let succeeded = attempts().filter(|it| it.outcome() == Outcome::Ok).map(span);
         let mut updates: Vec<_> = succeeded.filter_map(|(start, end)| Some((start, end?))).collect();
         updates.sort_unstable_by_key(|&(_, end)| end);
@@ -239,12 +223,6 @@ impl Availability {
     }
 }
 
-fn is_update(operation: &Operation) -> bool {
-    let is_read = |step: &Value| step.as_tuple().is_some_and(|[function, _, _]| function.as_text() == Some("r"));
-    !matches!(operation.function(), "read" | "get" | "hold" | "release")
-        && !operation.input().as_mixed_list().is_some_and(|steps| steps.iter().all(is_read))
-}
-
 /// Returns the times of an operation's invocation and completion.
 pub(crate) fn span(operation: &Operation) -> (Duration, Option<Duration>) {
     let time = |place: Place| Some(Duration::from_nanos(place.time()?.try_into().ok()?));
@@ -253,10 +231,7 @@ pub(crate) fn span(operation: &Operation) -> (Duration, Option<Duration>) {
 
 /// Returns the name of a fault's kind, as the file has it.
 pub(crate) fn kind(fault: &Fault) -> String {
-    if fault.kind == FaultKind::Command {
-        return fault.name.clone();
-    }
-    serde_json::json!(fault.kind).as_str().unwrap_or_default().to_owned()
+    if fault.kind == FaultKind::Command { fault.name.clone() } else { kind_name(fault.kind) }
 }
 
 pub(crate) fn seconds(time: Duration) -> String {

@@ -171,7 +171,7 @@ fn a_fault_of_the_user_is_undone_when_the_run_ends_early() {
     let text = fs::read_to_string(FILE).unwrap().replace(r#""{undo}","#, &format!("'touch', '{}',", undone.display()));
     let touching = Test::parse(&text, Path::new(FILE), &[]).unwrap();
     for (observer, verdict) in
-        [(Observer::default(), Verdict::Violated), (Observer::interrupting_at("poison of"), Verdict::Interrupted)]
+        [(Observer::default(), Verdict::Violated), (Observer::interrupting_at("`poison` of"), Verdict::Interrupted)]
     {
         assert_eq!(touching.run(&endless(FaultKind::Command), &observer).unwrap().report.verdict(), verdict);
         fs::remove_file(&undone).unwrap();

@@ -1,5 +1,6 @@
 //! Generates faults that follow the steps of a program.
 
+use crate::kind::Target;
 use crate::{Fault, FaultKind, Nemesis, Rng};
 use std::collections::BTreeMap;
 
@@ -30,23 +31,25 @@ impl Aim {
         let Self { nemesis, seed, counts, steps } = self;
         *steps += 1;
         let key = step.bytes().fold(0, |key, byte| Rng::of(key, &[byte.into()]).next_u64());
-        let (mut of_step, mut rng) = (Rng::of(*seed, &[AIM, key]), Rng::of(*seed, &[AIM, key, *steps]));
+        let mut of_step = Rng::of(*seed, &[AIM, key]);
+        let mut rng = Rng::of(*seed, &[AIM, key, *steps]);
         if Rng::of(*seed, &[AIM]).one_in(2) || of_step.one_in(3) {
             return None;
         }
         // A rare step needs a fault each time, and a frequent one would use up its faults at the start of the run.
-        let (rarity, count) = (*of_step.pick(&[1, 1, 2, 8, 64])?, counts.entry(key).or_default());
+        let rarity = *of_step.pick(&[1, 1, 2, 8, 64])?;
+        let count = counts.entry(key).or_default();
         if *count == MOST_OF_A_STEP || !rng.one_in(rarity) {
             return None;
         }
-        let kind = kind(nemesis, host, &mut of_step)?;
+        let kind = draw_kind(nemesis, host, &mut of_step)?;
         // The fault hits before the messages of the step arrive, just after that, or when they have had an effect.
         let delays = [0, rng.below(8), nemesis.length(&mut rng) / 8];
         let start_ms = now_ms.saturating_add(1).saturating_add(*of_step.pick(&delays)?);
         let mut fault = (start_ms < nemesis.duration_ms)
             .then(|| nemesis.fault_at(kind, start_ms, |_| Some(vec![host.to_owned()]), &mut rng))??;
         // A process that is back at once meets the rest of the exchange that it has forgotten.
-        if matches!(kind, FaultKind::Crash | FaultKind::Kill) && of_step.one_in(2) {
+        if kind.traits().restarts && of_step.one_in(2) {
             fault.end_ms = fault.end_ms.min(start_ms.saturating_add(1 + rng.below(4)));
         }
         *count += 1;
@@ -54,13 +57,16 @@ impl Aim {
     }
 }
 
-/// Draws a kind that can affect a host. Crashes and partitions end most roles, so half of the draws are among them.
-fn kind(nemesis: &Nemesis, host: &str, rng: &mut Rng) -> Option<FaultKind> {
+/// Draws a kind that can affect a host. Half of the draws are among the severe kinds.
+fn draw_kind(nemesis: &Nemesis, host: &str, rng: &mut Rng) -> Option<FaultKind> {
     let is_server = nemesis.servers.iter().any(|name| name == host);
     let mut kinds = nemesis.kinds.clone();
-    kinds.retain(|kind| !matches!(kind, FaultKind::TornWrite | FaultKind::PauseClient | FaultKind::Command));
-    kinds.retain(|kind| is_server || kind.is_of_network());
-    let is_severe = |kind: &FaultKind| matches!(kind, FaultKind::Crash | FaultKind::Partition);
+    kinds.retain(|kind| match kind.traits().target {
+        Target::Servers => is_server && !kind.lasts_whole_run(),
+        Target::Links | Target::OneWayLinks => true,
+        Target::Clients | Target::UserDefined => false,
+    });
+    let is_severe = |kind: &FaultKind| kind.traits().is_severe;
     if rng.one_in(2) && kinds.iter().any(is_severe) {
         kinds.retain(is_severe);
     }

@@ -15,6 +15,7 @@
 
 mod aim;
 mod fault;
+mod kind;
 mod nemesis;
 mod plan;
 mod rng;
@@ -26,7 +27,8 @@ mod shrink;
 pub mod workload;
 
 pub use aim::Aim;
-pub use fault::{Fault, FaultKind};
+pub use fault::Fault;
+pub use kind::FaultKind;
 pub use nemesis::Nemesis;
 pub use plan::{Plan, PlanError};
 pub use rng::Rng;

@@ -1,5 +1,6 @@
 //! Generates fault plans.
 
+use crate::kind::Target;
 use crate::{Fault, FaultKind, Plan, Rng};
 
 /// A generator of fault plans.
@@ -46,7 +47,7 @@ impl Nemesis {
         }
         let mut faults = Vec::new();
         for kind in kinds {
-            if kind == FaultKind::TornWrite {
+            if kind.lasts_whole_run() {
                 faults.push(Fault::new(kind, 0, 0));
                 continue;
             }
@@ -67,11 +68,13 @@ impl Nemesis {
             _ => rng.below(self.duration_ms),
         };
         let start_ms = start_ms.min(self.duration_ms.checked_sub(1)?);
-        match kind {
-            FaultKind::PauseClient => self.fault_at(kind, start_ms, |rng| one_of(&self.clients, rng), rng),
+        match kind.traits().target {
+            Target::Clients => self.fault_at(kind, start_ms, |rng| one_of(&self.clients, rng), rng),
             // A command may need the other hosts, so it overlaps with no other fault.
-            FaultKind::Command => None,
-            _ => self.fault_at(kind, start_ms, |rng| self.victims(rng), rng),
+            Target::UserDefined => None,
+            Target::Servers | Target::Links | Target::OneWayLinks => {
+                self.fault_at(kind, start_ms, |rng| self.victims(rng), rng)
+            }
         }
     }
 
@@ -85,10 +88,11 @@ impl Nemesis {
     ) -> Option<Fault> {
         let length = if kind.has_duration() { self.length(rng) } else { 0 };
         let amount_ms = if kind.has_amount() { self.length(rng) } else { 0 };
-        let (mut hosts, mut peers) = (victims(rng)?, Vec::new());
+        let mut hosts = victims(rng)?;
+        let mut peers = Vec::new();
         if kind.is_of_network() {
             peers = self.peers(&hosts, rng)?;
-            if kind == FaultKind::OneWayPartition && rng.one_in(2) {
+            if kind.traits().target == Target::OneWayLinks && rng.one_in(2) {
                 (hosts, peers) = (peers, hosts);
             }
         }

@@ -1,5 +1,6 @@
 //! Fault plans and their files.
 
+use crate::kind::{Target, kind_name};
 use crate::{Fault, FaultKind};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -74,32 +75,36 @@ impl Plan {
     /// # Errors
     /// If it has another kind.
     pub fn validate_kinds(&self, supported: &[FaultKind]) -> Result<(), PlanError> {
-        match self.faults.iter().zip(1..).find(|(fault, _)| !supported.contains(&fault.kind)) {
-            Some((fault, number)) => Err(PlanError(format!(
-                "fault {number} of the plan ({fault}) is of a kind that this tool cannot inject"
-            ))),
-            None => Ok(()),
-        }
+        let Some((fault, number)) = self.faults.iter().zip(1..).find(|(fault, _)| !supported.contains(&fault.kind))
+        else {
+            return Ok(());
+        };
+        let name = kind_name(fault.kind);
+        Err(PlanError(format!(
+            "fault {number} of the plan ({fault}) is of a kind that this tool cannot inject: `{name}`"
+        )))
     }
 
     fn problem(&self, fault: &Fault, servers: &[String], clients: &[String]) -> Option<String> {
         let Fault { kind, name, start_ms, end_ms, hosts, peers, amount_ms } = fault;
-        let (what, known) = match kind {
-            FaultKind::PauseClient => ("client", [clients, &[]]),
-            _ if kind.is_of_network() => ("host", [servers, clients]),
-            _ => ("server", [servers, &[]]),
+        let target = kind.traits().target;
+        let (what, known) = match target {
+            Target::Clients => ("client", [clients, &[]]),
+            Target::Links | Target::OneWayLinks => ("host", [servers, clients]),
+            Target::Servers | Target::UserDefined => ("server", [servers, &[]]),
         };
         let is_known = |name: &String| known.iter().any(|names| names.contains(name));
         if let Some(name) = hosts.iter().chain(peers).find(|name| !is_known(name)) {
             return Some(format!("names `{name}`, but the test has no such {what}"));
         }
-        let problem = match kind {
-            FaultKind::Command if name.is_empty() => "must have a name",
-            _ if *kind != FaultKind::Command && !name.is_empty() => "must have no name",
-            FaultKind::TornWrite if hosts.is_empty() && peers.is_empty() && (*start_ms, *end_ms) == (0, 0) => {
-                return None;
+        let is_unplaced = hosts.is_empty() && peers.is_empty() && (*start_ms, *end_ms) == (0, 0);
+        let problem = match target {
+            Target::UserDefined if name.is_empty() => "must have a name",
+            _ if target != Target::UserDefined && !name.is_empty() => "must have no name",
+            _ if kind.lasts_whole_run() && is_unplaced => return None,
+            _ if kind.lasts_whole_run() => {
+                "holds for all hosts and the whole run, so it must have no hosts and the times 0"
             }
-            FaultKind::TornWrite => "holds for all hosts and the whole run, so it must have no hosts and the times 0",
             _ if hosts.is_empty() => "must have hosts",
             _ if kind.is_of_network() && peers.is_empty() => "must have peers",
             _ if !kind.is_of_network() && !peers.is_empty() => "must have no peers",

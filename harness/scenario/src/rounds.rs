@@ -1,19 +1,23 @@
 //! Generates plans for runs that are too slow to be repeated with hundreds of seeds.
 
+use crate::kind::Target;
 use crate::nemesis::one_of;
 use crate::{Fault, FaultKind, Nemesis, Plan, Rng};
+use std::collections::BTreeSet;
 
 impl Nemesis {
     /// Returns a plan of the seed that has every kind of fault and every command.
     ///
     /// A round first has each of them once, alone and in random order. Such a fault lasts 1.5 to 2.25 timeouts, and a
     /// fault of the network lies between one server and all others. A [`plan`](Self::plan) of five timeouts follows,
-    /// whose faults overlap and include no commands. Rounds repeat until the duration is used up. If it is too short for each fault to occur
-    /// alone, these faults become shorter.
+    /// whose faults overlap and include no commands. Rounds repeat until the duration is used up. If it is too short
+    /// for each fault to occur alone, these faults become shorter.
     pub fn rounds(&self, seed: u64) -> Plan {
         let timeout_ms = self.timeout_ms.min(self.duration_ms / self.timeouts_alone().max(1)).max(1);
         let overlapping = Self { duration_ms: self.timeout_ms.max(1).saturating_mul(OVERLAPPING), ..self.clone() };
-        let (mut rng, mut faults, mut now_ms) = (Rng::of(seed, &[ROUNDS]), Vec::new(), 0_u64);
+        let mut rng = Rng::of(seed, &[ROUNDS]);
+        let mut faults = Vec::new();
+        let mut now_ms = 0_u64;
         while now_ms < self.duration_ms {
             let mut turns = self.turns();
             turns.sort_by_cached_key(|_| rng.next_u64());
@@ -30,13 +34,12 @@ impl Nemesis {
             }
             now_ms = now_ms.saturating_add(overlapping.duration_ms);
         }
-        faults.retain(|fault| fault.start_ms < self.duration_ms && fault.kind != FaultKind::TornWrite);
+        faults.retain(|fault| fault.start_ms < self.duration_ms && !fault.kind.lasts_whole_run());
         for fault in &mut faults {
             fault.end_ms = fault.end_ms.min(self.duration_ms);
         }
-        if self.kinds.contains(&FaultKind::TornWrite) {
-            faults.insert(0, Fault::new(FaultKind::TornWrite, 0, 0));
-        }
+        let permanent: BTreeSet<_> = self.kinds.iter().filter(|kind| kind.lasts_whole_run()).collect();
+        faults.splice(..0, permanent.into_iter().map(|&kind| Fault::new(kind, 0, 0)));
         Plan::new(seed, self.duration_ms, faults)
     }
 
@@ -51,14 +54,15 @@ impl Nemesis {
 
     fn turns(&self) -> Vec<Turn<'_>> {
         let mut turns = Vec::new();
-        for &kind in &self.kinds {
-            match kind {
-                FaultKind::TornWrite => {}
-                FaultKind::Command => {
+        for &kind in self.kinds.iter().filter(|kind| !kind.lasts_whole_run()) {
+            match kind.traits().target {
+                Target::UserDefined => {
                     turns.extend(self.commands.iter().map(|(name, hosts)| Turn { kind, name, hosts }));
                 }
-                FaultKind::PauseClient => turns.push(Turn { kind, name: "", hosts: &self.clients }),
-                _ => turns.push(Turn { kind, name: "", hosts: &self.servers }),
+                Target::Clients => turns.push(Turn { kind, name: "", hosts: &self.clients }),
+                Target::Servers | Target::Links | Target::OneWayLinks => {
+                    turns.push(Turn { kind, name: "", hosts: &self.servers });
+                }
             }
         }
         turns
@@ -73,19 +77,17 @@ impl Nemesis {
             Fault::new(kind, end_ms - 1, end_ms - 1)
         };
         name.clone_into(&mut fault.name);
-        let is_crash = matches!(kind, FaultKind::Crash | FaultKind::Kill);
-        fault.hosts = if is_crash { self.victims(rng)? } else { one_of(hosts, rng)? };
+        fault.hosts = if kind.traits().restarts { self.victims(rng)? } else { one_of(hosts, rng)? };
         if kind.has_amount() {
             fault.amount_ms = (timeout_ms / 8 + rng.below(timeout_ms / 2)).max(1);
         }
         if kind.is_of_network() {
-            // A client that still reaches an isolated server can see its stale state. Short of that, a fault should
-            // cover all links, since the generator does not know which of them are in use.
-            let spares_clients = kind == FaultKind::Partition && self.servers.len() > 1;
+            // By default a fault covers all links, since the generator does not know which of them are in use.
+            let spares_clients = kind.traits().spares_clients && self.servers.len() > 1;
             let servers = self.servers.iter().filter(|name| !fault.hosts.contains(name));
             let clients = self.clients.iter().filter(|_| !spares_clients || rng.one_in(2));
             fault.peers = servers.chain(clients).cloned().collect();
-            if kind == FaultKind::OneWayPartition && rng.one_in(2) {
+            if kind.traits().target == Target::OneWayLinks && rng.one_in(2) {
                 (fault.hosts, fault.peers) = (fault.peers, fault.hosts);
             }
         }

@@ -1,14 +1,24 @@
-//! The clients' side of one run: its phases, its requests and its history. It has no I/O and no clock.
+//! The parts of a run that all tools share. They have no I/O and no clock.
 //!
 //! A tool injects the faults and calls [`Session::end_faults`]. It then calls [`Session::next_phase`] and
 //! [`Session::pass`] in turn, until the run is over. All the while, each client calls [`Session::invoke`] and
-//! [`Session::complete`].
+//! [`Session::complete`]. In the end, [`Evidence`] turns the checked history into findings, and [`ReportText`] lays
+//! them out.
 
 mod failure;
+mod findings;
+mod recording;
+mod report;
 #[cfg(test)]
 mod tests;
 
+pub use crate::fault::describe;
+pub use crate::kind::kind_name;
+pub use crate::workload::selection::{Returns, is_update, returns};
 pub use failure::{Failure, Rule};
+pub use findings::{Ending, Evidence, Finding};
+pub use recording::{Answer, Counts, Errors, client_name, client_of, history_lines, to_json};
+pub use report::ReportText;
 
 use crate::{Request, Rng, Workload};
 use proofmark_history::durability::{Objects, Updates};
@@ -20,6 +30,7 @@ use std::time::Duration;
 pub struct Session<W: ?Sized> {
     workload: Box<W>,
     history: HistoryBuilder,
+    errors: Errors,
     phase: Phase,
     /// The time since the start of the phase.
     elapsed: Duration,
@@ -118,6 +129,7 @@ impl<W: Workload + ?Sized> Session<W> {
         Self {
             workload,
             history: HistoryBuilder::new(),
+            errors: Errors::new(),
             phase: Phase::Faults,
             elapsed: Duration::ZERO,
             settings: Settings::default(),
@@ -142,6 +154,11 @@ impl<W: Workload + ?Sized> Session<W> {
         self.history.operations()
     }
 
+    /// Returns the errors so far.
+    pub fn errors(&self) -> &Errors {
+        &self.errors
+    }
+
     /// Returns whether any operation has succeeded.
     pub fn has_worked(&self) -> bool {
         self.clients.iter().any(|client| client.progress.has_ever_succeeded)
@@ -153,8 +170,8 @@ impl<W: Workload + ?Sized> Session<W> {
     }
 
     /// Records the next operation of an idle client, and returns it with its request. Returns `None` if the client has
-    /// nothing to do now.
-    pub fn invoke(&mut self, index: usize, rng: &mut Rng, at: Place) -> Option<(usize, Request)> {
+    /// nothing to do now. `at` is the time since the start of the run.
+    pub fn invoke(&mut self, index: usize, rng: &mut Rng, at: Duration) -> Option<(usize, Request)> {
         let client = &mut self.clients[index];
         let request = match self.phase {
             Phase::Faults | Phase::Recovery => self.workload.generate(index, rng),
@@ -162,7 +179,7 @@ impl<W: Workload + ?Sized> Session<W> {
             Phase::Draining | Phase::Quiet | Phase::Final | Phase::Over => return None,
         };
         let process = (client.process as u64).cast_signed();
-        let operation = self.history.invoke(process, request.function, request.value.clone(), at);
+        let operation = self.history.invoke(process, request.function, request.value.clone(), place(at));
         self.history.set_key(operation, request.key.clone());
         let function = Function::of(&request);
         self.functions.entry(function).or_default();
@@ -174,12 +191,12 @@ impl<W: Workload + ?Sized> Session<W> {
     ///
     /// # Panics
     /// If the client has none.
-    pub fn complete(&mut self, index: usize, (outcome, value): (Outcome, Value), error: Option<&str>, at: Place) {
+    pub fn complete(&mut self, index: usize, Answer { outcome, value, error }: Answer, at: Duration) {
         let count = self.clients.len();
         let client = &mut self.clients[index];
         let open = client.open.take().expect("a client completes the operation that it has invoked");
         self.workload.observe(index, outcome, &value);
-        self.history.complete(open.operation, outcome, value, at);
+        self.history.complete(open.operation, outcome, value, place(at));
         if outcome == Outcome::Info {
             client.process += count;
         }
@@ -188,8 +205,11 @@ impl<W: Workload + ?Sized> Session<W> {
             match (open.phase, outcome) {
                 (Phase::Faults, _) => {}
                 (_, Outcome::Ok) => progress.has_recovered = true,
-                _ => progress.last_error = Some(error.unwrap_or(outcome.name()).to_owned()),
+                _ => progress.last_error = Some(error.as_deref().unwrap_or(outcome.name()).to_owned()),
             }
+        }
+        if let Some(error) = error {
+            self.errors.insert(open.operation, error);
         }
         if open.phase == Phase::Final && outcome == Outcome::Ok {
             self.accept_or_repeat(index, open);
@@ -244,11 +264,19 @@ impl<W: Workload + ?Sized> Session<W> {
         std::mem::take(&mut self.history).finish()
     }
 
+    /// Returns the errors of a run that has ended.
+    pub fn take_errors(&mut self) -> Errors {
+        std::mem::take(&mut self.errors)
+    }
+
     fn enter(&mut self, phase: Phase) {
-        (self.phase, self.elapsed) = (phase, Duration::ZERO);
+        self.phase = phase;
+        self.elapsed = Duration::ZERO;
         if phase == Phase::Final {
             let requests = VecDeque::from(self.workload.final_requests());
-            self.clients.iter_mut().for_each(|client| client.final_requests.clone_from(&requests));
+            for client in &mut self.clients {
+                client.final_requests.clone_from(&requests);
+            }
             if let FinalReads::Lagging(objects) = self.workload.final_reads() {
                 self.updates = Some(Updates::of(objects, self.operations()));
             }
@@ -257,7 +285,8 @@ impl<W: Workload + ?Sized> Session<W> {
 
     /// Marks a successful final request, unless it lacks an update that a lagging replica may still receive.
     fn accept_or_repeat(&mut self, index: usize, open: Open) {
-        let (limit, read) = (self.settings.recovery, &self.history.operations()[open.operation]);
+        let limit = self.settings.recovery;
+        let read = &self.history.operations()[open.operation];
         let client = &mut self.clients[index];
         client.answered_at = self.elapsed;
         if let Some(updates) = &mut self.updates {
@@ -289,7 +318,7 @@ impl<W: Workload + ?Sized> Session<W> {
             return Ok(client.is_none() && functions.next().is_none());
         }
         if let Some((index, progress)) = client {
-            return Err(self.overdue(&format!("Each request of client-{index}"), progress, self.has_worked()));
+            return Err(self.overdue(&format!("Each request of {}", client_name(index)), progress, self.has_worked()));
         }
         match functions.find(|(_, progress)| progress.last_error.is_some()) {
             Some((Function { name, is_writing_transaction }, progress)) => {
@@ -304,7 +333,7 @@ impl<W: Workload + ?Sized> Session<W> {
         for (index, client) in self.clients.iter().enumerate() {
             let is_late = self.elapsed >= client.answered_at.max(client.repeats_at) + self.settings.recovery;
             if let Some(request) = client.final_requests.front().filter(|_| is_late) {
-                let what = format!("The final `{}` of client-{index}", request.function);
+                let what = format!("The final `{}` of {}", request.function, client_name(index));
                 return Err(self.overdue(&what, &client.progress, true));
             }
         }
@@ -323,11 +352,13 @@ impl<W: Workload + ?Sized> Session<W> {
 }
 
 impl Function {
-    fn of(request: &Request) -> Self {
-        let writes = |step: &Value| step.as_tuple().is_some_and(|[function, _, _]| function.as_text() != Some("r"));
-        let has_write = request.value.as_mixed_list().is_some_and(|steps| steps.iter().any(writes));
-        Self { name: request.function, is_writing_transaction: request.function == "txn" && has_write }
+    fn of(Request { function, value, .. }: &Request) -> Self {
+        Self { name: function, is_writing_transaction: *function == "txn" && is_update(function, value) }
     }
+}
+
+fn place(time: Duration) -> Place {
+    Place::new(None, time.as_nanos().try_into().ok())
 }
 
 /// The time between two attempts of a final read lies between the limit of the recovery divided by these numbers.

@@ -1,6 +1,6 @@
 //! Shrinks a failing plan.
 
-use crate::{Fault, FaultKind, Plan};
+use crate::{Fault, Plan};
 use proofmark_shrink::{Attempt, Schedule};
 
 impl Plan {
@@ -123,7 +123,7 @@ fn shifted(plan: &Plan, shift: impl Fn(u64) -> u64) -> Plan {
 }
 
 fn is_timed(fault: &Fault) -> bool {
-    fault.kind != FaultKind::TornWrite
+    !fault.kind.lasts_whole_run()
 }
 
 /// Returns plans in which one fault has fewer hosts, less time or a smaller amount.

@@ -3,7 +3,7 @@
 //! The functions and values are those of Jepsen, except for locks. docs/reference/workloads.md lists them.
 
 mod lock;
-mod selection;
+pub(crate) mod selection;
 mod simple;
 #[cfg(test)]
 mod tests;

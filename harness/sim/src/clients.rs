@@ -1,9 +1,9 @@
 //! Runs the clients, which take their requests from the shared [`Session`].
 
 use crate::event::EventKind;
-use crate::{Cluster, Error, Reply, Request, Rng, Simulation, Value, Workload, world};
-use proofmark_history::{Outcome, Place};
-use proofmark_scenario::run::{Phase, Session};
+use crate::{Cluster, Error, Reply, Request, Rng, Simulation, Value, Workload, now, world};
+use proofmark_history::Outcome;
+use proofmark_scenario::run::{Answer, Phase, Session};
 use std::cell::RefCell;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -30,7 +30,7 @@ pub(crate) async fn drive<C>(
         sleep(clients.pause(index)).await;
         let connection = match &mut kept {
             Some(connection) => connection,
-            None => match clients.patiently(connect(index)).await {
+            None => match clients.within_timeout(connect(index)).await {
                 Ok(connection) => kept.insert(connection),
                 Err(error) => {
                     clients.note_refusal(index, &error);
@@ -39,7 +39,7 @@ pub(crate) async fn drive<C>(
             },
         };
         let Some((operation, request)) = clients.invoke(index) else { continue };
-        let reply = clients.patiently(invoke(connection, &request)).await;
+        let reply = clients.within_timeout(invoke(connection, &request)).await;
         if reply.is_err() {
             kept = None;
         }
@@ -49,14 +49,14 @@ pub(crate) async fn drive<C>(
 
 impl Clients {
     pub(crate) fn new(workload: Box<dyn Workload>, cluster: &Cluster, simulation: &Simulation) -> Self {
-        let (seed, count, timeout_ms) = (cluster.seed(), cluster.client_names.len(), simulation.timeout_ms);
+        let timeout_ms = simulation.timeout_ms;
         // Busy clients find races. With idle ones, timers expire and values stay until a fault meets them.
-        let longest_pause_ms = [4, 20, timeout_ms / 4][Rng::of(seed, &[u64::MAX]).below(3) as usize];
+        let longest_pause_ms = [4, 20, timeout_ms / 4][Rng::of(cluster.seed(), &[u64::MAX]).below(3) as usize];
         Self {
             first_host: cluster.server_names.len(),
             patience: Duration::from_millis(simulation.operation_timeout_ms.unwrap_or(2 * timeout_ms)),
             longest_pause_ms,
-            session: RefCell::new(Session::new(workload, count)),
+            session: RefCell::new(Session::new(workload, cluster.client_names.len())),
         }
     }
 
@@ -69,7 +69,7 @@ impl Clients {
         Duration::from_millis(1 + self.rng(index).below(longest_ms))
     }
 
-    async fn patiently<T>(&self, call: impl Future<Output = Result<T, Error>>) -> Result<T, String> {
+    async fn within_timeout<T>(&self, call: impl Future<Output = Result<T, Error>>) -> Result<T, String> {
         match timeout(self.patience, call).await {
             Ok(result) => result.map_err(|error| error.to_string()),
             Err(_) => Err(format!("no answer within {} ms", self.patience.as_millis())),
@@ -99,12 +99,8 @@ impl Clients {
             Ok(Reply(Err(reason))) => (Outcome::Fail, Err(reason)),
             Err(error) => (Outcome::Info, Err(error)),
         };
-        let (value, error) = (result.clone().unwrap_or(Value::NIL), result.as_ref().err().map(String::as_str));
-        self.session.borrow_mut().complete(index, (outcome, value), error, now());
+        let answer = Answer { outcome, value: result.clone().unwrap_or(Value::NIL), error: result.clone().err() };
+        self.session.borrow_mut().complete(index, answer, now());
         world::with(|world| world.record(self.first_host + index, EventKind::Complete { operation, outcome, result }));
     }
-}
-
-fn now() -> Place {
-    Place::new(None, Some(world::with(|world| world.now_ms * 1_000_000).cast_signed()))
 }

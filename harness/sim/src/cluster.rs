@@ -4,6 +4,7 @@ use crate::clients::{self, Clients};
 use crate::event::Event;
 use crate::run::{CheckedTrace, Failure};
 use crate::{Request, Value, Workload};
+use proofmark_scenario::run::client_name;
 use std::fmt::Display;
 use std::pin::Pin;
 use std::rc::Rc;
@@ -109,7 +110,7 @@ impl Cluster {
             let functions = Rc::clone(&functions);
             Box::pin(async move { clients::drive(index, &clients, &functions.0, &functions.1).await })
         });
-        self.client_names = (0..count).map(|index| format!("client-{index}")).collect();
+        self.client_names = (0..count).map(client_name).collect();
         self.clients = Some((Box::new(workload), client));
     }
 

@@ -2,8 +2,7 @@
 
 use crate::run::{Failure, Run};
 use crate::{FaultKind, Plan, page};
-use proofmark_history::Outcome;
-use proofmark_scenario::run::Rule;
+use proofmark_scenario::run::{Counts, Finding, ReportText, Rule, history_lines};
 use std::backtrace::BacktraceStatus;
 use std::collections::BTreeMap;
 use std::fmt::{self, Formatter};
@@ -14,7 +13,7 @@ use std::{fs, io};
 #[must_use = "check its verdict"]
 pub struct Report {
     tally: Tally,
-    finding: Option<Finding>,
+    shown: Option<ShownRun>,
 }
 
 /// The verdict on a simulation.
@@ -34,7 +33,7 @@ pub enum Verdict {
 }
 
 /// The run that a report shows.
-pub(crate) struct Finding {
+pub(crate) struct ShownRun {
     pub(crate) run: Run,
     /// A different run of the same plan.
     pub(crate) other: Option<Run>,
@@ -49,29 +48,35 @@ pub(crate) struct Tally {
     vacuous: u64,
     /// The seeds of the pinned plans whose runs were vacuous.
     pub(crate) vacuous_pins: Vec<u64>,
-    operations: usize,
-    succeeded: usize,
+    operations: Counts,
     /// The number of faults of each enabled kind that changed their run.
     fired: BTreeMap<FaultKind, u64>,
     /// The number of faults that were aimed at each step.
     aimed: BTreeMap<&'static str, u64>,
-    /// The lowest seed whose history or trace is undecided, which of them it is, and the reason.
-    undecided: Option<(u64, &'static str, String)>,
-    /// The lowest seed whose history could not have shown a violation, and the reason.
-    unobserved: Option<(u64, String)>,
+    /// The lowest seed whose history or trace is undecided.
+    undecided: Option<Reservation>,
+    /// The lowest seed whose history could not have shown a violation.
+    unobserved: Option<Reservation>,
+}
+
+/// A reason why the run of a seed proves little.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Reservation {
+    seed: u64,
+    reason: String,
 }
 
 impl Report {
-    pub(crate) fn new(tally: Tally, finding: Option<Finding>) -> Self {
-        Self { tally, finding }
+    pub(crate) fn new(tally: Tally, shown: Option<ShownRun>) -> Self {
+        Self { tally, shown }
     }
 
     /// Returns the verdict.
     pub fn verdict(&self) -> Verdict {
-        match &self.finding {
-            Some(finding) if finding.never_works() => Verdict::Vacuous,
-            Some(finding) if finding.run.failure.is_some() => Verdict::Violated,
-            Some(finding) if finding.other.is_some() => Verdict::Nondeterministic,
+        match &self.shown {
+            Some(shown) if shown.never_works() => Verdict::Vacuous,
+            Some(shown) if shown.run.failure.is_some() => Verdict::Violated,
+            Some(shown) if shown.other.is_some() => Verdict::Nondeterministic,
             _ if self.tally.undecided.is_some() => Verdict::Incomplete,
             _ if self.tally.vacuous == self.tally.runs => Verdict::Vacuous,
             _ => Verdict::Ok,
@@ -85,12 +90,12 @@ impl Report {
     }
 
     pub(crate) fn broken_rule(&self) -> Option<&Rule> {
-        self.finding.as_ref()?.run.failure.as_ref().map(|failure| &failure.rule)
+        self.shown.as_ref()?.run.failure.as_ref().map(|failure| &failure.rule)
     }
 
     /// Returns the plan that failed or was replayed.
     pub fn plan(&self) -> Option<&Plan> {
-        self.finding.as_ref().map(|finding| &finding.run.plan)
+        self.shown.as_ref().map(|shown| &shown.run.plan)
     }
 
     /// Returns the number of faults of a kind that changed their run. A partition that held no message does not count.
@@ -98,17 +103,20 @@ impl Report {
         self.tally.fired.get(&kind).copied().unwrap_or(0)
     }
 
-    /// Writes the [plan](Self::plan) to a file. Next to it, writes the timeline with the extension `html`, and the page
-    /// of the clients' history with `history.html`. A recorded trace has `trace.jsonl`, and its page `trace.html`.
+    /// Writes the [plan](Self::plan) to a file. Next to it, writes the timeline with the extension `html`, the clients'
+    /// history with `history.jsonl`, and its page with `history.html`. A recorded trace has `trace.jsonl`, and its page
+    /// `trace.html`.
     ///
     /// # Errors
     /// If the report has no plan, or a file cannot be written.
     pub fn save(&self, file: impl AsRef<Path>) -> io::Result<()> {
-        let run = &self.finding.as_ref().ok_or_else(|| io::Error::other("no run has failed or was replayed"))?.run;
-        let (file, title) = (file.as_ref(), format!("the clients' history in the run of seed {}", run.plan.seed));
+        let run = &self.shown.as_ref().ok_or_else(|| io::Error::other("no run has failed or was replayed"))?.run;
+        let file = file.as_ref();
+        let title = format!("the clients' history in the run of seed {}", run.plan.seed);
         let history = file.with_extension("history.html");
         file.parent().map_or(Ok(()), fs::create_dir_all)?;
         fs::write(file, run.plan.to_json())?;
+        fs::write(file.with_extension("history.jsonl"), history_lines(&run.history, &run.errors))?;
         fs::write(&history, proofmark_history::page::html(&title, &run.history, &run.checked))?;
         run.trace.files.iter().try_for_each(|(extension, text)| fs::write(file.with_extension(extension), text))?;
         let link = history.file_name().unwrap_or_default().to_string_lossy();
@@ -118,22 +126,9 @@ impl Report {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        match &self.finding {
-            Some(Finding { run, other, shrunk_from }) if run.failure.is_some() || other.is_some() => {
-                match &run.failure {
-                    Some(failure) if self.verdict() == Verdict::Vacuous => {
-                        write!(
-                            f,
-                            "vacuous: these operations never succeed, even without faults\n  {}",
-                            failure.explanation[0]
-                        )?;
-                    }
-                    Some(failure) => write_failure(f, run, failure, *shrunk_from)?,
-                    None => write!(f, "nondeterministic: two runs of seed {} differ", run.plan.seed)?,
-                }
-                other.as_ref().map_or(Ok(()), |other| write_difference(f, run, other))
-            }
-            _ => self.tally.write(f, self.verdict()),
+        match &self.shown {
+            Some(shown) if shown.run.failure.is_some() || shown.other.is_some() => shown.text().fmt(f),
+            _ => self.tally.text(self.verdict()).fmt(f),
         }
     }
 }
@@ -144,12 +139,55 @@ impl fmt::Debug for Report {
     }
 }
 
-impl Finding {
+impl ShownRun {
     /// Returns whether the clients or a function never succeed, even without faults. That is more likely a mistake in
     /// the test than a bug.
     fn never_works(&self) -> bool {
         let Run { plan, failure, .. } = &self.run;
-        plan.faults.is_empty() && failure.as_ref().is_some_and(|it| it.rule == Rule::Recovery { has_worked: false })
+        plan.faults.is_empty() && failure.as_ref().is_some_and(|it| it.rule.has_never_worked())
+    }
+
+    fn text(&self) -> ReportText {
+        let run = &self.run;
+        let mut text = match &run.failure {
+            Some(failure) if self.never_works() => {
+                let mut text = ReportText::new("vacuous", None, "these operations never succeed, even without faults");
+                text.add_lines(&failure.explanation);
+                text
+            }
+            Some(failure) => self.text_of_failure(failure),
+            None => ReportText::new("nondeterministic", None, &format!("two runs of seed {} differ", run.plan.seed)),
+        };
+        if let Some(other) = &self.other {
+            add_difference(&mut text, run, other);
+        }
+        text
+    }
+
+    fn text_of_failure(&self, failure: &Failure) -> ReportText {
+        let run = &self.run;
+        let subject = format!("the run of seed {}", run.plan.seed);
+        let mut text = ReportText::new("violated", Some(failure.rule.name()), &subject);
+        text.add_lines(&failure.explanation);
+        let heading = match self.shrunk_from {
+            Some(count) => format!("The faults, shrunk from {count} to {}:", run.plan.faults.len()),
+            None => "The faults:".to_owned(),
+        };
+        text.add_section(&heading, run.plan.to_string().lines());
+        if let Some(focus) = run.focus() {
+            // The last messages before a wrong answer rarely explain it, but those before a panic do.
+            let recent = if failure.operations.is_empty() { SHOWN_EVENTS } else { 0 };
+            let events = run.events[..=focus].iter().rev().enumerate();
+            let shown = events.filter(|(age, event)| *age < recent || event.is_notable(run)).take(2 * SHOWN_EVENTS);
+            text.add_events(shown.map(|(_, event)| event.line(run)).collect::<Vec<_>>().iter().rev());
+        }
+        for further in &run.further_failures {
+            text.add_finding(further.rule.name(), &further.explanation);
+        }
+        if let Some(backtrace) = failure.backtrace.as_ref().filter(|it| it.status() == BacktraceStatus::Captured) {
+            text.add_section("The backtrace:", backtrace.to_string().lines());
+        }
+        text
     }
 }
 
@@ -158,104 +196,88 @@ impl Tally {
         Self { fired: kinds.iter().map(|&kind| (kind, 0)).collect(), ..Self::default() }
     }
 
+    pub(crate) fn of(run: &Run, is_saved: bool) -> Self {
+        let mut tally = Self::default();
+        tally.add(run, is_saved);
+        tally
+    }
+
     pub(crate) fn add(&mut self, run: &Run, is_saved: bool) {
         self.runs += 1;
         self.vacuous += u64::from(run.is_vacuous(is_saved));
-        self.operations += run.history.operations().len();
-        self.succeeded += run.history.operations().iter().filter(|it| it.outcome() == Outcome::Ok).count();
+        self.operations.add(run.history.operations());
         for (fault, &has_fired) in run.plan.faults.iter().zip(&run.fired) {
             *self.fired.entry(fault.kind).or_default() += u64::from(has_fired);
         }
         for step in &run.aimed {
             *self.aimed.entry(step).or_default() += 1;
         }
-        let mut of_history = run.checked.undecided.clone();
-        let unobserved = of_history.take_if(|_| run.checked.is_vacuous()).map(|reason| (run.plan.seed, reason));
-        self.unobserved = self.unobserved.take().into_iter().chain(unobserved).min();
-        let undecided = [("history", of_history), ("trace", run.trace.undecided.clone())].into_iter();
-        let undecided = undecided.filter_map(|(what, reason)| Some((run.plan.seed, what, reason?)));
-        self.undecided = self.undecided.take().into_iter().chain(undecided).min();
+        for finding in &run.findings {
+            let (lowest, reason) = match finding {
+                Finding::Broken(_) => continue,
+                Finding::Incomplete(reason) => (&mut self.undecided, reason),
+                Finding::Vacuous(reason) => (&mut self.unobserved, reason),
+            };
+            let reservation = Reservation { seed: run.plan.seed, reason: reason.clone() };
+            if lowest.as_ref().is_none_or(|lowest| reservation < *lowest) {
+                *lowest = Some(reservation);
+            }
+        }
     }
 
-    fn write(&self, f: &mut Formatter<'_>, verdict: Verdict) -> fmt::Result {
-        let Self { runs, vacuous, operations, succeeded, .. } = self;
-        match (verdict, &self.undecided) {
-            (_, Some((seed, what, reason))) => {
-                write!(f, "incomplete: the {what} of seed {seed} is undecided. {reason}")?;
+    fn text(&self, verdict: Verdict) -> ReportText {
+        let mut lines = Vec::new();
+        let mut text = match &self.undecided {
+            Some(Reservation { seed, reason }) => {
+                lines.push(reason.clone());
+                ReportText::new("incomplete", None, &format!("the run of seed {seed}"))
             }
-            (Verdict::Vacuous, _) => {
-                f.write_str("vacuous: no run had both a fault that fired and operations that could show a violation")?;
-            }
-            _ => f.write_str("ok: no run broke a rule")?,
+            None if verdict == Verdict::Vacuous => ReportText::new("vacuous", None, NOTHING_TESTED),
+            None => ReportText::new("ok", None, "no run broke a rule"),
+        };
+        lines.push(format!("runs: {}, of which {} vacuous", self.runs, self.vacuous));
+        if let Some(Reservation { seed, reason }) = &self.unobserved {
+            lines.push(format!("the history of seed {seed}: {reason}"));
         }
-        write!(f, "\n  runs: {runs}, of which {vacuous} vacuous")?;
-        if let Some((seed, reason)) = &self.unobserved {
-            write!(f, "\n  the history of seed {seed}: {reason}")?;
-        }
-        write!(f, "\n  operations: {operations}, of which {succeeded} succeeded")?;
+        lines.push(self.operations.to_string());
         let (fired, idle): (Vec<_>, Vec<_>) = self.fired.iter().partition(|(_, count)| **count > 0);
         let fired: Vec<_> = fired.iter().map(|(kind, count)| format!("{kind} {count}")).collect();
         let idle: Vec<_> = idle.iter().map(|(kind, _)| kind.to_string()).collect();
         let aimed: Vec<_> = self.aimed.iter().map(|(step, count)| format!("`{step}` {count}")).collect();
         for (label, items) in [("faults that fired", fired), ("never fired", idle), ("faults aimed at steps", aimed)] {
             if !items.is_empty() {
-                write!(f, "\n  {label}: {}", items.join(", "))?;
+                lines.push(format!("{label}: {}", items.join(", ")));
             }
         }
         for seed in &self.vacuous_pins {
-            write!(f, "\n  note: the pinned plan of seed {seed} is vacuous, so it no longer tests anything.")?;
+            lines.push(format!("note: the pinned plan of seed {seed} is vacuous, so it no longer tests anything."));
         }
-        if cfg!(tokio_unstable) { Ok(()) } else { write!(f, "\n  note: {MISSING_FLAG}") }
+        if !cfg!(tokio_unstable) {
+            lines.push(format!("note: {MISSING_FLAG}"));
+        }
+        text.add_lines(lines);
+        text
     }
 }
 
-fn write_failure(f: &mut Formatter<'_>, run: &Run, failure: &Failure, shrunk_from: Option<usize>) -> fmt::Result {
-    write!(f, "violated: {}, in the run of seed {}", failure.rule.name(), run.plan.seed)?;
-    write_lines(f, &failure.explanation)?;
-    match shrunk_from {
-        Some(count) => write!(f, "\nThe faults, shrunk from {count} to {}:", run.plan.faults.len())?,
-        None => f.write_str("\nThe faults:")?,
-    }
-    write_lines(f, run.plan.to_string().lines())?;
-    if let Some(focus) = run.focus() {
-        // The last messages before a wrong answer rarely explain it, but those before a panic do.
-        let recent = if failure.operations.is_empty() { SHOWN_EVENTS } else { 0 };
-        let events = run.events[..=focus].iter().rev().enumerate();
-        let shown = events.filter(|(age, event)| *age < recent || event.is_notable(run)).take(2 * SHOWN_EVENTS);
-        f.write_str("\nThe main events before it:")?;
-        write_lines(f, shown.map(|(_, event)| event.line(run)).collect::<Vec<_>>().iter().rev())?;
-    }
-    match &failure.backtrace {
-        Some(backtrace) if backtrace.status() == BacktraceStatus::Captured => {
-            write!(f, "\nThe backtrace:\n{backtrace}")
-        }
-        _ => Ok(()),
-    }
-}
-
-fn write_difference(f: &mut Formatter<'_>, run: &Run, other: &Run) -> fmt::Result {
+fn add_difference(text: &mut ReportText, run: &Run, other: &Run) {
     if run.failure.is_some() {
-        f.write_str("\nA second run of this plan differs, so a replay may pass.")?;
+        text.add_heading("A second run of this plan differs, so a replay may pass.");
     }
     if run.events == other.events {
-        f.write_str("\nThe events are equal, but only one run fails. A check depends on something else.")?;
+        text.add_heading("The events are equal, but only one run fails. A check depends on something else.");
     } else {
         let common = run.events.iter().zip(&other.events).take_while(|(one, other)| one == other).count();
         let line = |run: &Run| run.events.get(common).map_or("the run ends".to_owned(), |event| event.line(run));
-        write!(f, "\nThe first event that differs:\n  one run:  {}\n  another:  {}", line(run), line(other))?;
-        if common > 0 {
-            f.write_str("\nThe last events that both have:")?;
-            write_lines(f, run.events[common.saturating_sub(SHOWN_EVENTS)..common].iter().map(|it| it.line(run)))?;
-        }
+        let lines = [format!("one run:  {}", line(run)), format!("another:  {}", line(other))];
+        text.add_section("The first event that differs:", lines);
+        let last = &run.events[common.saturating_sub(SHOWN_EVENTS)..common];
+        text.add_section("The last events that both have:", last.iter().map(|event| event.line(run)));
     }
-    f.write_str("\nThe usual causes:")?;
-    write_lines(f, (!cfg!(tokio_unstable)).then_some(&MISSING_FLAG).into_iter().chain(CAUSES))
+    text.add_section("The usual causes:", (!cfg!(tokio_unstable)).then_some(&MISSING_FLAG).into_iter().chain(CAUSES));
 }
 
-fn write_lines(f: &mut Formatter<'_>, lines: impl IntoIterator<Item = impl fmt::Display>) -> fmt::Result {
-    lines.into_iter().try_for_each(|line| write!(f, "\n  {line}"))
-}
-
+const NOTHING_TESTED: &str = "no run had both a fault that fired and operations that could show a violation";
 const SHOWN_EVENTS: usize = 10;
 const MISSING_FLAG: &str = "`tokio_unstable` is not set, so the seed does not decide `select!` and `watch`. Build with \
                             RUSTFLAGS='--cfg tokio_unstable'.";

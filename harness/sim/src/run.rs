@@ -10,7 +10,7 @@ use crate::servers::Process;
 use crate::world::{self, World};
 use crate::{FaultKind, Plan, Simulation, net};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory};
-use proofmark_scenario::run::{self, Phase, Rule, Settings};
+use proofmark_scenario::run::{self, Ending, Errors, Evidence, Finding, Phase, Rule, Settings};
 use proofmark_scenario::{Aim, Nemesis};
 use std::backtrace::Backtrace;
 use std::mem::take;
@@ -27,8 +27,13 @@ pub(crate) struct Run {
     pub(crate) hosts: Vec<String>,
     pub(crate) events: Vec<Event>,
     pub(crate) history: RecordedHistory,
+    pub(crate) errors: Errors,
     pub(crate) checked: CheckResult,
+    /// The findings of the history, and the reason why the trace is undecided.
+    pub(crate) findings: Vec<Finding>,
+    /// The likeliest cause among the rules that the run breaks.
     pub(crate) failure: Option<Failure>,
+    pub(crate) further_failures: Vec<Failure>,
     /// Whether each fault of the plan has changed the run.
     pub(crate) fired: Vec<bool>,
     /// The step of each fault that this run has added to its plan.
@@ -80,7 +85,8 @@ impl Run {
     }
 
     fn watch(simulation: &Simulation, plan: Plan, aim: Option<Aim>) -> Self {
-        let (copy, latest) = (simulation.clone(), Arc::new(Mutex::new(plan.clone())));
+        let copy = simulation.clone();
+        let latest = Arc::new(Mutex::new(plan.clone()));
         let aiming = aim.map(|aim| Aiming { aim, plan: Arc::clone(&latest) });
         let execute = move |heartbeat: &Heartbeat| Self::execute(&copy, plan, aiming, heartbeat);
         guard::watch(simulation.watchdog, execute).unwrap_or_else(|now_ms| {
@@ -94,14 +100,16 @@ impl Run {
     }
 
     fn empty(plan: Plan, hosts: Vec<String>) -> Self {
-        let (history, checked) = (RecordedHistory::default(), CheckResult::valid());
         Self {
             plan,
             hosts,
             events: Vec::new(),
-            history,
-            checked,
+            history: RecordedHistory::default(),
+            errors: Errors::new(),
+            checked: CheckResult::valid(),
+            findings: Vec::new(),
             failure: None,
+            further_failures: Vec::new(),
             fired: Vec::new(),
             aimed: Vec::new(),
             trace: CheckedTrace::default(),
@@ -122,37 +130,38 @@ impl Run {
         // A panic or an exit may have followed a reported violation in the same millisecond.
         let ended = check_all(&mut []).and(ended);
         world::with(|world| {
-            (run.events, run.aimed) = (take(&mut world.events), take(&mut world.aimed));
+            run.events = take(&mut world.events);
+            run.aimed = take(&mut world.aimed);
             run.plan.clone_from(&world.plan);
             run.fired = world.faults.iter().map(|fault| fault.has_fired).collect();
         });
         heartbeat.start_checks();
         run.history = clients.session.borrow_mut().take_history();
-        run.failure = run.check(ended, &mut cluster, &clients);
+        run.errors = clients.session.borrow_mut().take_errors();
+        let mut failures = run.check(ended, &mut cluster, &clients).into_iter().flatten();
+        run.failure = failures.next();
+        run.further_failures = failures.collect();
         heartbeat.beat(world::with(|world| world.now_ms));
         world::drop_tasks(|| drop((driver, client, cluster)));
         run
     }
 
-    /// Runs the checks that follow the run, and returns the likeliest cause among all failures.
-    fn check(&mut self, ended: Result<(), Failure>, cluster: &mut Cluster, clients: &Clients) -> Option<Failure> {
+    /// Runs the checks that follow the run, and returns their failures, the likeliest cause first.
+    fn check(&mut self, ended: Result<(), Failure>, cluster: &mut Cluster, clients: &Clients) -> [Option<Failure>; 4] {
         let trace = cluster
             .trace
             .take()
             .and_then(|check| guard::catch(&self.hosts, || check(&self.events, &mut self.trace)).err());
-        let anomaly = self.check_history(clients, &cluster.client_names);
-        let failures = match ended {
-            Err(failure) if failure.is_out_of_ports() => {
-                let anomalies = take(&mut self.checked.anomalies);
-                self.checked = CheckResult::undecided(OUT_OF_PORTS);
-                self.checked.anomalies = anomalies;
-                [trace, anomaly, None, None]
-            }
+        let anomaly = self.check_history(clients, cluster.client_names.len(), ended.as_ref().err());
+        if let Some(reason) = &self.trace.undecided {
+            self.findings.push(Finding::undecided("trace", reason));
+        }
+        match ended {
+            Err(failure) if failure.is_out_of_ports() => [trace, anomaly, None, None],
             // Final checks may assume that the faults have ended, so they do not run here.
             Err(failure) if !matches!(failure.rule, Rule::Recovery { .. }) => [trace, Some(failure), anomaly, None],
             recovery => [trace, self.check_finally(&mut cluster.final_checks), anomaly, recovery.err()],
-        };
-        failures.into_iter().flatten().reduce(Failure::followed_by)
+        }
     }
 
     fn check_finally(&self, checks: &mut [Check]) -> Option<Failure> {
@@ -163,15 +172,24 @@ impl Run {
         })
     }
 
-    fn check_history(&mut self, clients: &Clients, names: &[String]) -> Option<Failure> {
+    /// Checks the history, and returns its first anomaly. `stop` is the failure that has ended the run early.
+    fn check_history(&mut self, clients: &Clients, count: usize, stop: Option<&Failure>) -> Option<Failure> {
         let limits = Limits::default().with_threads(NonZero::<usize>::MIN).with_timeout(LONGEST_CHECK);
         match clients.session.borrow().workload().check(&self.history, &limits) {
             Ok(checked) => self.checked = checked,
             Err(error) => return Some(Failure::new(Rule::Workload, error.to_string())),
         }
-        let mut failure = Failure::from(run::Failure::from(self.checked.anomalies.first()?));
-        let explanation = failure.explanation.iter().chain(&self.checked.notes);
-        failure.explanation = explanation.map(|text| with_clients(text, names)).collect();
+        if stop.is_some_and(Failure::is_out_of_ports) {
+            let anomalies = take(&mut self.checked.anomalies);
+            self.checked = CheckResult::undecided(OUT_OF_PORTS);
+            self.checked.anomalies = anomalies;
+        }
+        // A stall stays a failure even if its function has never worked. Shrinking shows whether faults are to blame.
+        let ending = if stop.is_some() { Ending::Early } else { Ending::Complete };
+        self.findings = Evidence { history: &self.history, checked: &self.checked, clients: count, ending }.findings();
+        let Some(Finding::Broken(anomaly)) = self.findings.first() else { return None };
+        let mut failure = Failure::from(anomaly.clone());
+        failure.explanation.extend_from_slice(&self.checked.notes);
         Some(failure)
     }
 
@@ -224,11 +242,6 @@ impl Failure {
         let is_about_ports =
             ["ports exhausted", "is already connected"].iter().any(|it| self.explanation[0].contains(it));
         self.origin.contains("turmoil") && is_about_ports
-    }
-
-    fn followed_by(mut self, Self { rule, explanation, .. }: Self) -> Self {
-        self.explanation.push(format!("The run also violates {}: {}", rule.name(), explanation.join(" ")));
-        self
     }
 }
 
@@ -329,30 +342,6 @@ fn check_all(checks: &mut [Check]) -> Result<(), Failure> {
     world::with(|world| world.violation.take()).map_or(Ok(()), Err)
 }
 
-/// Adds its client to each process in a text that does not have the client's number. A client becomes a new process
-/// after each unknown outcome.
-fn with_clients(text: &str, names: &[String]) -> String {
-    let with_client = |part: &str| {
-        let (digits, rest) = part.split_at(part.find(|it: char| !it.is_ascii_digit()).unwrap_or(part.len()));
-        match digits.parse::<usize>() {
-            Ok(process) if process >= names.len() => format!("{digits} ({}){rest}", names[process % names.len()]),
-            _ => part.to_owned(),
-        }
-    };
-    let mut parts = text.split(" process ");
-    let first = parts.next().map(str::to_owned);
-    first.into_iter().chain(parts.map(with_client)).collect::<Vec<_>>().join(" process ")
-}
-
 const LONGEST_CHECK: Duration = Duration::from_mins(1);
 const OUT_OF_PORTS: &str = "A host has used all its ports, since turmoil never frees those of refused and cancelled \
                             connections. Shorten the run, or connect less often.";
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn a_later_process_is_shown_with_its_client() {
-        let text = super::with_clients("of process 1, of process 35 and a process", &["c0".into(), "c1".into()]);
-        assert_eq!(text, "of process 1, of process 35 (c1) and a process");
-    }
-}

@@ -1,6 +1,6 @@
 //! Runs many seeds, and shrinks the first failure.
 
-use crate::report::{Finding, Report, Tally};
+use crate::report::{Report, ShownRun, Tally};
 use crate::run::Run;
 use crate::{Cluster, FaultKind, Plan, PlanError, Verdict};
 use proofmark_scenario::Nemesis;
@@ -190,12 +190,16 @@ impl Simulation {
         for plan in &self.pinned {
             let run = Run::of(self, plan);
             tally.add(&run, true);
-            tally.vacuous_pins.extend(run.is_vacuous(true).then_some(plan.seed));
-            if let Some(finding) = self.examine(run, true) {
-                return Report::new(tally, Some(finding));
+            if run.is_vacuous(true) {
+                tally.vacuous_pins.push(plan.seed);
+            }
+            if let Some(shown) = self.examine(run, true) {
+                return Report::new(tally, Some(shown));
             }
         }
-        let (tally, next, lowest) = (Mutex::new(tally), AtomicU64::new(0), AtomicU64::new(self.seeds));
+        let tally = Mutex::new(tally);
+        let next = AtomicU64::new(0);
+        let lowest = AtomicU64::new(self.seeds);
         let work = || loop {
             let seed = next.fetch_add(1, Ordering::Relaxed);
             if seed >= lowest.load(Ordering::Relaxed) {
@@ -207,16 +211,16 @@ impl Simulation {
             }
             let run = self.run_seed(seed);
             tally.lock().unwrap_or_else(PoisonError::into_inner).add(&run, false);
-            if let Some(finding) = self.examine(run, seed < 3 || seed.is_multiple_of(32)) {
+            if let Some(shown) = self.examine(run, seed < 3 || seed.is_multiple_of(32)) {
                 lowest.fetch_min(seed, Ordering::Relaxed);
-                return Some(finding);
+                return Some(shown);
             }
         };
         let first = thread::scope(|scope| {
             let threads = thread::available_parallelism().map_or(1, NonZero::get);
             let threads: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
-            let findings = threads.into_iter().map(|it| it.join().unwrap_or_else(|panic| panic::resume_unwind(panic)));
-            findings.flatten().min_by_key(|finding| finding.run.plan.seed)
+            let failed = threads.into_iter().map(|it| it.join().unwrap_or_else(|panic| panic::resume_unwind(panic)));
+            failed.flatten().min_by_key(|shown| shown.run.plan.seed)
         });
         Report::new(tally.into_inner().unwrap_or_else(PoisonError::into_inner), first.map(|it| self.shrink(it)))
     }
@@ -227,9 +231,8 @@ impl Simulation {
     /// If the plan does not fit the cluster.
     pub fn replay(&self, plan: &Plan) -> Result<Report, PlanError> {
         self.validate(plan)?;
-        let (run, mut tally) = (Run::of(self, plan), Tally::new(&[]));
-        tally.add(&run, true);
-        Ok(Report::new(tally, Some(self.repeat(run))))
+        let run = Run::of(self, plan);
+        Ok(Report::new(Tally::of(&run, true), Some(self.run_again(run))))
     }
 
     pub(crate) fn recovery_ms(&self) -> u64 {
@@ -261,9 +264,8 @@ impl Simulation {
             if !self.pinned.is_empty() {
                 _ = writeln!(io::stderr(), "proofmark-sim: PROOFMARK_SEED is set, so the pinned plans do not run");
             }
-            let (run, mut tally) = (self.run_seed(seed), Tally::new(&[]));
-            tally.add(&run, false);
-            return Ok(Report::new(tally, Some(self.shrink(self.repeat(run)))));
+            let run = self.run_seed(seed);
+            return Ok(Report::new(Tally::of(&run, false), Some(self.shrink(self.run_again(run)))));
         }
         let seeds = number("PROOFMARK_SEEDS")?;
         if seeds == Some(0) && self.pinned.is_empty() {
@@ -282,37 +284,39 @@ impl Simulation {
         let cluster = Cluster::new(seed, &*self.setup);
         let mut nemesis = Nemesis::new(&cluster.server_names, &cluster.client_names);
         nemesis.kinds.clone_from(&self.kinds);
-        (nemesis.timeout_ms, nemesis.duration_ms) = (self.timeout_ms, self.duration_ms.unwrap_or(10 * self.timeout_ms));
+        nemesis.timeout_ms = self.timeout_ms;
+        nemesis.duration_ms = self.duration_ms.unwrap_or(10 * self.timeout_ms);
         Run::of_seed(self, &nemesis, seed)
     }
 
-    /// Returns a finding if the run has failed, or if it is to be repeated and differs then.
-    fn examine(&self, run: Run, repeats: bool) -> Option<Finding> {
-        let finding = (repeats || run.failure.is_some()).then(|| self.repeat(run))?;
-        (finding.run.failure.is_some() || finding.other.is_some()).then_some(finding)
+    /// Returns the run if it has failed, or if it is to be repeated and differs then.
+    fn examine(&self, run: Run, repeats: bool) -> Option<ShownRun> {
+        let shown = (repeats || run.failure.is_some()).then(|| self.run_again(run))?;
+        (shown.run.failure.is_some() || shown.other.is_some()).then_some(shown)
     }
 
-    fn repeat(&self, run: Run) -> Finding {
+    fn run_again(&self, run: Run) -> ShownRun {
         let other = (!run.has_hung()).then(|| Run::of(self, &run.plan));
         match other {
-            Some(other) if other.has_hung() => Finding { run: other, other: None, shrunk_from: None },
+            Some(other) if other.has_hung() => ShownRun { run: other, other: None, shrunk_from: None },
             Some(other) if other.failure.is_some() && run.failure.is_none() => {
-                Finding { run: other, other: Some(run), shrunk_from: None }
+                ShownRun { run: other, other: Some(run), shrunk_from: None }
             }
             other => {
                 let differs =
                     |other: &Run| other.events != run.events || other.failure.is_some() != run.failure.is_some();
-                Finding { other: other.filter(differs), run, shrunk_from: None }
+                ShownRun { other: other.filter(differs), run, shrunk_from: None }
             }
         }
     }
 
     /// Shrinks a failure that can be repeated. Each hang leaves a thread behind, so the first one ends this.
-    fn shrink(&self, finding: Finding) -> Finding {
-        if !self.shrinks || finding.run.failure.is_none() || finding.other.is_some() || finding.run.has_hung() {
-            return finding;
+    fn shrink(&self, shown: ShownRun) -> ShownRun {
+        if !self.shrinks || shown.run.failure.is_none() || shown.other.is_some() || shown.run.has_hung() {
+            return shown;
         }
-        let (mut smallest, mut has_hung) = (finding.run, false);
+        let mut smallest = shown.run;
+        let mut has_hung = false;
         let shrunk_from = Some(smallest.plan.faults.len());
         smallest.plan.clone().shrink(|candidate| {
             let Some(run) = (!has_hung).then(|| Run::of(self, candidate)) else { return false };
@@ -323,7 +327,7 @@ impl Simulation {
             }
             fails
         });
-        Finding { shrunk_from, ..self.repeat(smallest) }
+        ShownRun { shrunk_from, ..self.run_again(smallest) }
     }
 }
 

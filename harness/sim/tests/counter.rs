@@ -2,8 +2,9 @@
 
 use crate::TIMEOUT;
 use proofmark_sim::fs::{self, File};
+use proofmark_sim::history::{Limits, RecordedHistory};
 use proofmark_sim::net::{TcpListener, TcpStream};
-use proofmark_sim::{FaultKind, Plan, Reply, Simulation, Verdict, workload};
+use proofmark_sim::{FaultKind, Plan, Reply, Simulation, Verdict, Workload, workload};
 use std::process::Command;
 use std::{env, io};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -139,6 +140,10 @@ fn a_saved_failure_can_be_replayed_and_pinned() {
     assert_eq!(faulty.replay(&Plan::from_json(&json).unwrap()).unwrap().rule(), report.rule());
     assert_eq!(faulty.seeds(0).pin(&json).run().rule(), report.rule());
     assert_eq!(simulation(None).seeds(0).pin(&json).run().verdict(), Verdict::Ok);
+    let lines = std::fs::read(file.with_extension("history.jsonl")).unwrap();
+    let (history, _) = RecordedHistory::read(&lines[..], &Limits::default()).unwrap();
+    let checked = workload::counter().check(&history, &Limits::default()).unwrap();
+    assert_eq!(Some(checked.anomalies[0].name.as_str()), report.rule());
 
     let page = std::fs::read_to_string(file.with_extension("html")).unwrap();
     for part in

@@ -72,7 +72,8 @@ fn a_trace_that_the_model_does_not_allow_is_shrunk_and_saved() {
 #[test]
 fn a_trace_that_cannot_be_checked_is_neither_ok_nor_a_violation() {
     let empty = simulation(async |_| crate::forever().await).run();
-    assert!(empty.to_string().starts_with("incomplete: the trace of seed 0 is undecided. The program has recorded no"));
+    let start = "incomplete: the run of seed 0\n  The trace is undecided. The program has recorded nothing.";
+    assert!(empty.to_string().starts_with(start), "{empty}");
     let misspelt = simulation(async |recorder| {
         recorder.event("a").set("lust", 1).record();
         crate::forever().await

@@ -1,10 +1,10 @@
 //! Each verdict and each built-in rule.
 
 use crate::{Reads, TIMEOUT, add_idle_client, forever, plan, sleep};
-use proofmark_sim::history::CheckResult;
 use proofmark_sim::history::transactions::Consistency;
+use proofmark_sim::history::{CheckResult, HistoryError, Limits, RecordedHistory};
 use proofmark_sim::net::TcpStream;
-use proofmark_sim::{Cluster, FaultKind, Reply, Report, Simulation, Value, Verdict, workload};
+use proofmark_sim::{Cluster, FaultKind, Reply, Report, Request, Rng, Simulation, Value, Verdict, Workload, workload};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::io;
@@ -45,9 +45,9 @@ fn an_invariant_stops_the_run_before_the_final_checks() {
     assert!(report.to_string().contains("ms  a restarts"));
 }
 
-#[test]
-fn replicas_have_time_to_converge_before_the_final_reads() {
-    let simulation = simulation(|cluster| {
+/// Returns a simulation of a set whose elements become visible within 30 ms.
+fn gossip<W: Workload + 'static>(workload: fn() -> W) -> Simulation {
+    simulation(move |cluster| {
         let sets: Rc<RefCell<[Vec<Value>; 2]>> = Rc::default();
         let shared = Rc::clone(&sets);
         cluster.server("gossip", async move || {
@@ -60,15 +60,56 @@ fn replicas_have_time_to_converge_before_the_final_reads() {
             io::Result::Ok(())
         });
         let connect = async |_| Ok(());
-        cluster.clients(1, workload::set(), connect, async move |(), request| {
+        cluster.clients(1, workload(), connect, async move |(), request| {
             let [added, visible] = &mut *sets.borrow_mut();
             added.extend(Some(request.value.clone()).filter(|value| !value.is_nil()));
             Ok(Reply::ok(Value::list(visible.clone())))
         });
+    })
+    .shrinking(false)
+}
+
+/// A workload of a user, whose final reads are not repeated.
+struct ReadsOnce<W>(W);
+
+impl<W: Workload> Workload for ReadsOnce<W> {
+    fn generate(&mut self, client: usize, rng: &mut Rng) -> Request {
+        self.0.generate(client, rng)
+    }
+
+    fn final_requests(&self) -> Vec<Request> {
+        self.0.final_requests()
+    }
+
+    fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
+        self.0.check(history, limits)
+    }
+}
+
+#[test]
+fn replicas_have_time_to_converge_before_the_final_reads() {
+    let with_quiet_time = |ms| gossip(|| ReadsOnce(workload::set())).quiet_time(Duration::from_millis(ms)).run();
+    assert_starts(&with_quiet_time(0), Verdict::Violated, "violated: lost-element");
+    assert_starts(&with_quiet_time(35), Verdict::Ok, "ok: ");
+    assert_starts(&gossip(|| ReadsOnce(workload::set())).run(), Verdict::Ok, "ok: ");
+}
+
+#[test]
+fn a_final_read_is_repeated_until_the_replicas_have_converged() {
+    assert_starts(&gossip(workload::set).quiet_time(Duration::ZERO).run(), Verdict::Ok, "ok: ");
+}
+
+#[test]
+fn a_stale_read_is_no_loss_if_the_run_ends_early() {
+    let simulation = simulation(|cluster| {
+        let starts = count_starts(cluster);
+        let answer = async move |(): &mut (), _: &Request| {
+            Ok(if starts.get() > 1 { Reply::fail("down") } else { Reply::ok(Value::list([0; 0])) })
+        };
+        cluster.clients(1, workload::set(), async |_| Ok(()), answer);
     });
-    assert_starts(&simulation.run(), Verdict::Ok, "ok: ");
-    let hasty = simulation.quiet_time(Duration::ZERO).shrinking(false);
-    assert_starts(&hasty.run(), Verdict::Ok, "ok: ");
+    let report = simulation.replay(&plan(0, &[("kill", 150, 160, r#""hosts":["a"]"#)])).unwrap();
+    assert!(report.rule() == Some("recovery") && !report.to_string().contains("lost-element"), "{report}");
 }
 
 #[test]
@@ -267,7 +308,8 @@ fn a_history_that_cannot_be_checked_is_not_ok() {
             async |(), _| Ok(Reply::ok(0)),
         );
     });
-    assert_starts(&undecided.run(), Verdict::Incomplete, "incomplete: the history of seed 0 is undecided. Too long.");
+    let text = "incomplete: the run of seed 0\n  The history is undecided. Too long.";
+    assert_starts(&undecided.run(), Verdict::Incomplete, text);
 
     let mistyped = simulation(|cluster| {
         cluster.server("a", forever);
@@ -287,7 +329,7 @@ fn a_plan_of_another_cluster_cannot_be_pinned() {
 }
 
 #[test]
-#[should_panic(expected = "is of a kind that this tool cannot inject")]
+#[should_panic(expected = "is of a kind that this tool cannot inject: `pause`")]
 fn a_plan_with_a_pause_cannot_be_pinned() {
     let simulation = simulation(|cluster| {
         cluster.server("a", forever);

@@ -53,6 +53,11 @@ impl From<&Anomaly> for Failure {
 }
 
 impl Rule {
+    /// Returns whether this is the recovery of a client or a function that has never succeeded.
+    pub fn has_never_worked(&self) -> bool {
+        *self == Self::Recovery { has_worked: false }
+    }
+
     /// Returns the name in reports.
     pub fn name(&self) -> &str {
         match self {

@@ -1,7 +1,7 @@
-use super::{Failure, Phase, Rule, Session, Settings};
+use super::{Answer, Failure, Phase, Rule, Session, Settings};
 use crate::{Request, Rng, Workload, workload};
 use proofmark_history::transactions::Consistency;
-use proofmark_history::{Limits, Operation, Outcome, Place, RecordedHistory, Value};
+use proofmark_history::{Limits, Operation, Outcome, RecordedHistory, Value};
 use std::time::Duration;
 
 /// Runs a workload with two clients, and 50 ms of faults. `answer` takes the phase, the time in it, the client, its
@@ -10,17 +10,20 @@ fn run(
     workload: impl Workload,
     mut answer: impl FnMut(Phase, u64, usize, &Request, &[Value]) -> Option<Value>,
 ) -> (Option<Failure>, RecordedHistory) {
-    let (mut session, mut rng, mut added) = (Session::new(Box::new(workload), 2), Rng::of(1, &[]), Vec::new());
+    let mut session = Session::new(Box::new(workload), 2);
+    let mut rng = Rng::of(1, &[]);
+    let mut added = Vec::new();
     for now in 0.. {
         if now == 50 {
             session.end_faults(Settings { recovery: Duration::from_secs(1), ..Settings::default() });
         }
         for client in 0..2 {
-            let Some((_, request)) = session.invoke(client, &mut rng, Place::UNKNOWN) else { continue };
+            let Some((_, request)) = session.invoke(client, &mut rng, Duration::from_millis(now)) else { continue };
             let value = answer(session.phase(), session.elapsed.as_millis() as u64, client, &request, &added);
             added.extend((value.is_some() && request.function == "add").then_some(request.value));
             let outcome = if value.is_some() { Outcome::Ok } else { Outcome::Fail };
-            session.complete(client, (outcome, value.into()), Some("refused"), Place::UNKNOWN);
+            let error = Some("refused".to_owned());
+            session.complete(client, Answer { outcome, value: value.into(), error }, Duration::from_millis(now));
         }
         session.pass(Duration::from_millis(1));
         match session.next_phase() {

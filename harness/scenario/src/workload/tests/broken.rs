@@ -3,11 +3,11 @@
 //! The expected verdicts are the table in the manual, which also explains each pair that passes.
 
 use super::database::{Database, is_update};
-use crate::run::{Phase, Rule, Session, Settings};
+use crate::run::{Answer, Ending, Evidence, Failure, Finding, Phase, Rule, Session, Settings};
 use crate::workload::Selection;
 use crate::{Request, Rng};
 use proofmark_history::transactions::Consistency;
-use proofmark_history::{Limits, Outcome, Place, Validity, Value};
+use proofmark_history::{Limits, Outcome, Value};
 use std::collections::VecDeque;
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -81,10 +81,10 @@ fn verdict(selection: &Selection, flaw: Flaw, seed: u64) -> &'static str {
             session.end_faults(Settings { recovery: Duration::from_millis(8 * LAG), ..Settings::default() });
         }
         let client = now as usize % CLIENTS;
-        if let Some((_, request)) = session.invoke(client, &mut rng, Place::UNKNOWN) {
-            let answer =
-                system.execute(now, &request).map_or((Outcome::Fail, Value::NIL), |value| (Outcome::Ok, value));
-            session.complete(client, answer, None, Place::UNKNOWN);
+        if let Some((_, request)) = session.invoke(client, &mut rng, Duration::from_millis(now)) {
+            let result = system.execute(now, &request);
+            let outcome = if result.is_some() { Outcome::Ok } else { Outcome::Fail };
+            session.complete(client, Answer { outcome, value: result.into(), error: None }, Duration::from_millis(now));
         }
         session.pass(Duration::from_millis(1));
         stalled = session.next_phase().err();
@@ -93,14 +93,15 @@ fn verdict(selection: &Selection, flaw: Flaw, seed: u64) -> &'static str {
         }
     }
     let history = session.take_history();
-    match (session.workload().check(&history, &Limits::default()), stalled.map(|failure| failure.rule)) {
-        (Err(_), _) => "error",
-        (Ok(result), _) if result.validity() == Validity::Violated => "violated",
-        (_, Some(Rule::Recovery { has_worked: false })) => "vacuous",
-        (_, Some(_)) => "stuck",
-        (Ok(result), None) if result.is_vacuous() => "vacuous",
-        (Ok(result), None) if result.validity() == Validity::Undecided => "incomplete",
-        (Ok(_), None) => "**ok**",
+    let Ok(checked) = session.workload().check(&history, &Limits::default()) else { return "error" };
+    let ending = stalled.map_or(Ending::Complete, Ending::Stalled);
+    let findings = Evidence { history: &history, checked: &checked, clients: CLIENTS, ending }.findings();
+    match findings.first() {
+        Some(Finding::Broken(Failure { rule: Rule::Recovery { .. }, .. })) => "stuck",
+        Some(Finding::Broken(_)) => "violated",
+        Some(Finding::Incomplete(_)) => "incomplete",
+        Some(Finding::Vacuous(_)) => "vacuous",
+        None => "**ok**",
     }
 }
 

@@ -1,0 +1,187 @@
+//! The kinds of fault, and the table of their traits.
+//!
+//! A new kind is a variant and a row in `FaultKind::traits`. The rest of this crate names, draws, validates, describes
+//! and shrinks a fault by its row alone. A tool lists the kinds that it can inject, and refuses the others.
+
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// A kind of fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum FaultKind {
+    /// Hosts lose power and their unsynced writes, and restart at the end. Their peers are not told.
+    Crash,
+    /// Processes are killed, and restart at the end. Their connections close, and their unsynced writes stay readable.
+    Kill,
+    /// At each crash of the run, any prefix of each unsynced write may survive. It has neither hosts nor a duration.
+    TornWrite,
+    /// Nothing passes between the hosts and their peers. Datagrams are lost, and TCP segments wait for the end.
+    Partition,
+    /// Like a partition, but only from the hosts to their peers.
+    OneWayPartition,
+    /// Messages take longer.
+    Delay,
+    /// One datagram in three is lost.
+    Loss,
+    /// TCP connections are reset. It has no duration.
+    Reset,
+    /// A write to a TCP connection takes only a part of its buffer, so messages arrive in pieces.
+    ShortWrite,
+    /// Syncs take longer.
+    SlowDisk,
+    /// Half of all reads, writes and syncs fail.
+    FailingDisk,
+    /// Writes fail for lack of space, some after they have written a part.
+    FullDisk,
+    /// Clocks jump forward, so timers fire early. It has no duration.
+    ClockJump,
+    /// Clocks run 1 % fast.
+    ClockDrift,
+    /// Processes take no steps, while their clocks run on. It is not among [`ALL`](Self::ALL).
+    Pause,
+    /// One datagram in three arrives twice. It is not among [`ALL`](Self::ALL).
+    Duplication,
+    /// Like a pause, but of clients. It is not among [`ALL`](Self::ALL).
+    PauseClient,
+    /// A fault that the user has defined and named. It is not among [`ALL`](Self::ALL).
+    Command,
+}
+
+/// The properties of a kind of fault that do not depend on the tool that injects it.
+pub(crate) struct Traits {
+    /// The noun in reports. The name in files is that of the variant.
+    noun: &'static str,
+    pub(crate) target: Target,
+    pub(crate) timing: Timing,
+    pub(crate) amount: Amount,
+    /// Whether processes are down during the fault. Such a fault may also hit several servers when it occurs alone, and
+    /// may be very short when it is aimed.
+    pub(crate) restarts: bool,
+    /// Whether it ends most roles, such as that of a leader. Aimed faults prefer these kinds.
+    pub(crate) is_severe: bool,
+    /// Whether some clients are spared when the fault occurs alone, so that they can see an isolated server's state.
+    pub(crate) spares_clients: bool,
+}
+
+/// The part of a system that a fault affects.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Target {
+    Servers,
+    Clients,
+    /// The links between the hosts and their peers, in both directions.
+    Links,
+    /// The links from the hosts to their peers.
+    OneWayLinks,
+    /// The servers that the user has listed for a fault of this name.
+    UserDefined,
+}
+
+/// The time for which a fault is active.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Timing {
+    Interval,
+    Instant,
+    /// The fault changes the effect of others, and has neither times nor hosts. The text is its whole description.
+    WholeRun(&'static str),
+}
+
+/// The meaning of a fault's `amount_ms`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Amount {
+    Unused,
+    UpperBound,
+    Exact,
+}
+
+impl FaultKind {
+    /// All kinds that the simulator for tokio programs can inject.
+    pub const ALL: &[Self] = &[
+        Self::Crash,
+        Self::Kill,
+        Self::TornWrite,
+        Self::Partition,
+        Self::OneWayPartition,
+        Self::Delay,
+        Self::Loss,
+        Self::Reset,
+        Self::ShortWrite,
+        Self::SlowDisk,
+        Self::FailingDisk,
+        Self::FullDisk,
+        Self::ClockJump,
+        Self::ClockDrift,
+    ];
+
+    pub(crate) fn traits(self) -> Traits {
+        use Target::{Clients, Links, OneWayLinks, Servers, UserDefined};
+        let of = Traits::new;
+        match self {
+            Self::Crash => Traits { restarts: true, is_severe: true, ..of("crash", Servers) },
+            Self::Kill => Traits { restarts: true, ..of("kill", Servers) },
+            Self::TornWrite => Traits { timing: TORN_WRITES, ..of("torn write", Servers) },
+            Self::Partition => Traits { is_severe: true, spares_clients: true, ..of("partition", Links) },
+            Self::OneWayPartition => of("one-way partition", OneWayLinks),
+            Self::Delay => Traits { amount: Amount::UpperBound, ..of("message delay", Links) },
+            Self::Loss => of("datagram loss", Links),
+            Self::Reset => Traits { timing: Timing::Instant, ..of("connection reset", Links) },
+            Self::ShortWrite => of("short write", Links),
+            Self::SlowDisk => Traits { amount: Amount::UpperBound, ..of("slow disk", Servers) },
+            Self::FailingDisk => of("failing disk", Servers),
+            Self::FullDisk => of("full disk", Servers),
+            Self::ClockJump => Traits { timing: Timing::Instant, amount: Amount::Exact, ..of("clock jump", Servers) },
+            Self::ClockDrift => of("clock drift", Servers),
+            Self::Pause => of("pause", Servers),
+            Self::Duplication => of("datagram duplication", Links),
+            Self::PauseClient => of("client pause", Clients),
+            Self::Command => of("command", UserDefined),
+        }
+    }
+
+    /// Returns whether a fault of this kind lies between hosts and their peers. The others have only hosts.
+    pub fn is_of_network(self) -> bool {
+        matches!(self.traits().target, Target::Links | Target::OneWayLinks)
+    }
+
+    /// Returns whether a fault of this kind lasts for some time.
+    pub fn has_duration(self) -> bool {
+        self.traits().timing == Timing::Interval
+    }
+
+    pub(crate) fn has_amount(self) -> bool {
+        self.traits().amount != Amount::Unused
+    }
+
+    pub(crate) fn lasts_whole_run(self) -> bool {
+        matches!(self.traits().timing, Timing::WholeRun(_))
+    }
+}
+
+impl fmt::Display for FaultKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.traits().noun)
+    }
+}
+
+impl Traits {
+    /// Returns the traits of a fault that lasts for an interval and has no amount.
+    fn new(noun: &'static str, target: Target) -> Self {
+        Self {
+            noun,
+            target,
+            timing: Timing::Interval,
+            amount: Amount::Unused,
+            restarts: false,
+            is_severe: false,
+            spares_clients: false,
+        }
+    }
+}
+
+/// Returns the name of a kind in plans and test files, such as `one-way-partition`.
+pub fn kind_name(kind: FaultKind) -> String {
+    serde_json::json!(kind).as_str().unwrap_or_default().to_owned()
+}
+
+const TORN_WRITES: Timing = Timing::WholeRun("torn writes at each crash");
