@@ -205,9 +205,10 @@ fn a_client_that_clings_to_a_dead_connection_is_replaced() {
 #[test]
 fn a_final_read_may_be_long_and_slower_than_the_timeout() {
     needs_python!();
-    let report = run(&[("flaw", "dawdles"), ("timeout", "1s")], &[]).unwrap().report;
+    let report = run(&[("flaw", "dawdles"), ("timeout", "1s"), ("quiet", "500ms")], &[]).unwrap().report;
     assert_eq!(report.rule(), None, "{report}");
-    assert_eq!(report.json()["functions"]["read"]["ok"], 2, "{report}");
+    let reads = &report.json()["functions"]["read"];
+    assert!(reads["ok"].as_u64() >= Some(2) && reads["info"].as_u64() >= Some(2), "{report}");
 }
 
 #[test]

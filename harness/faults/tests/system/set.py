@@ -19,6 +19,9 @@ class Handler(socketserver.StreamRequestHandler):
                 os.write(log, b"%d\n" % request["value"])
                 answer = {"type": "ok"}
             else:
+                # Only reads after the quiet time are slow. If all were, no read would succeed in the recovery.
+                if flaw == "dawdles" and time.time() - os.path.getmtime(path) > 0.4:
+                    time.sleep(1.2)
                 with open(path) as file:
                     answer = {"type": "ok", "value": [int(line) for line in file if line.endswith("\n")]}
             if is_restart and flaw == "read-only" and request["f"] == "add":
@@ -55,6 +58,5 @@ for line in sys.stdin:
         seen = elements
         answer = json.dumps({"type": "ok", "value": elements if elements == previous else elements[:-1]}) + "\n"
     if flaw == "dawdles" and "value" in json.loads(answer):
-        time.sleep(1.2)
         answer = " " * 2_000_000 + answer
     print({"chatters": "connected\n", "floods": "x" * 40_000_000}.get(flaw, ""), answer, sep="", end="", flush=True)
