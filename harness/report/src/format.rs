@@ -24,22 +24,25 @@ pub const fn verdict(verdict: Verdict) -> &'static str {
 
 /// Returns the reservations about the properties that hold in a check, each as a clause.
 pub fn reservations(judgement: &Judgement) -> Vec<String> {
-    let mut reservations = Vec::new();
-    if judgement.left_boundary > 0 {
-        let steps = plural(judgement.left_boundary as usize, "step leaves", "steps leave");
-        reservations.push(format!("{steps} the model's boundary; nothing beyond it was checked"));
-    }
-    for property in judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Holds) {
-        if let Some((pending, left)) = property.witnessed.get(PENDING).zip(property.witnessed.get(LEFT)) {
-            reservations.push(format!(
-                "{}: partly tested; {} of the {} in which it is pending lead out of the boundary",
-                label(&property.name),
-                count(*left),
-                plural(*pending as usize, "state", "states")
-            ));
-        }
-    }
-    reservations
+    boundary_reservation(judgement).into_iter().chain(partly_tested(judgement)).collect()
+}
+
+fn boundary_reservation(judgement: &Judgement) -> Option<String> {
+    let steps = plural(judgement.left_boundary as usize, "step leaves", "steps leave");
+    (judgement.left_boundary > 0).then(|| format!("{steps} the model's boundary; nothing beyond it was checked"))
+}
+
+/// Returns the reservations about single properties, without the one about the boundary, which a bound implies.
+#[doc(hidden)]
+pub fn partly_tested(judgement: &Judgement) -> Vec<String> {
+    let holding = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Holds);
+    let clauses = holding.filter_map(|property| {
+        let left = count(*property.witnessed.get(LEFT)?);
+        let pending = plural(*property.witnessed.get(PENDING)? as usize, "state", "states");
+        let name = label(&property.name);
+        Some(format!("{name}: partly tested; {left} of the {pending} in which it is pending lead out of the boundary"))
+    });
+    clauses.collect()
 }
 
 /// Returns the reservations about a link that conforms, each as a clause. A single run or a short profile need not show

@@ -7,6 +7,7 @@ use proofmark_check::judgement::{JudgedProperty, Judgement, KeptCounterexample, 
 use proofmark_check::{Comparison, Undecided};
 use proofmark_registry::Case;
 use proofmark_registry::labels::{self, label};
+pub(crate) use proofmark_report::format::partly_tested;
 use proofmark_report::format::{
     bytes, changes, count, duration, plural, probability, rate, reason_and_state, reservations,
 };
@@ -134,11 +135,6 @@ pub(super) fn quiet(out: &mut Output, judgement: &Judgement, extra: &Extra) {
     if judgement.verdict == Verdict::Ok {
         extra.reservations(judgement).iter().for_each(|clause| out.line(format_args!("  {}", plain(clause))));
     }
-}
-
-/// Returns the reservations about single properties. They follow the one about the boundary, which a bound implies.
-pub(crate) fn partly_tested(judgement: &Judgement) -> Vec<String> {
-    reservations(judgement).into_iter().skip(1).collect()
 }
 
 /// Returns the model, its bound and its planted bug.
