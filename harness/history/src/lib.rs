@@ -16,6 +16,9 @@ pub mod objects;
 pub mod page;
 mod recorded;
 mod result;
+// Shared with the crates that write pages, and no part of the public API.
+#[doc(hidden)]
+pub mod timeline;
 pub mod transactions;
 mod value;
 

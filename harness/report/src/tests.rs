@@ -14,17 +14,24 @@ use snapbox::{assert_data_eq, file};
 
 #[test]
 fn the_page_of_a_sound_run() {
-    assert_data_eq!(html::page(&sound()), file!["samples/sound.html"].raw());
+    assert_data_eq!(without_styles(&html::page(&sound())), file!["samples/sound.html"].raw());
 }
 
 #[test]
 fn the_page_of_a_run_with_everything_that_can_go_wrong() {
-    assert_data_eq!(html::page(&mixed()), file!["samples/mixed.html"].raw());
+    assert_data_eq!(without_styles(&html::page(&mixed())), file!["samples/mixed.html"].raw());
 }
 
 #[test]
 fn the_index_of_a_run_with_several_models() {
-    assert_data_eq!(&html::pages(&mixed(), MODELS, &html::Diagrams::new())[0].1, file!["samples/index.html"].raw());
+    let (_, index) = &html::pages(&mixed(), MODELS, &html::Diagrams::new())[0];
+    assert_data_eq!(without_styles(index), file!["samples/index.html"].raw());
+}
+
+/// Removes the style sheets, which each sample would only repeat.
+fn without_styles(page: &str) -> String {
+    assert!(page.contains(include_str!("../templates/page.css")));
+    page.split("<style>").map(|part| part.split_once("</style>\n").map_or(part, |(_, rest)| rest)).collect()
 }
 
 const MODELS: &[(&str, &str)] = &[("two-phase-commit", "two-phase-commit")];

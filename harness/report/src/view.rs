@@ -9,7 +9,6 @@ mod matrix;
 
 pub(super) use behaviour::BehaviourView;
 pub(super) use code::{LinkView, SystemView};
-pub(super) use diagram::DiagramView;
 pub(super) use divergence::drawings;
 pub(super) use index::Part;
 pub(super) use matrix::{expectation, outcome};

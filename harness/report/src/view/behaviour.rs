@@ -1,6 +1,6 @@
 //! Counterexamples, step by step: each action and what it changed.
 
-use super::{DiagramView, Entry};
+use super::Entry;
 use crate::{Checked, Report, format};
 use proofmark_check::judgement::{JudgedProperty, PropertyVerdict};
 use proofmark_check::{Counterexample, Step, state_text};
@@ -16,7 +16,8 @@ pub(crate) struct BehaviourView {
     pub(crate) title: String,
     pub(crate) explanation: String,
     pub(crate) steps: Vec<StepView>,
-    pub(crate) diagram: Option<DiagramView>,
+    /// The space-time diagram, as SVG.
+    pub(crate) diagram: Option<String>,
     /// Continuation after the last step; empty for a finite behaviour.
     pub(crate) ending: String,
     /// Place in the source where the property is stated; empty if unknown.

@@ -3,39 +3,16 @@
 use super::PageView;
 use super::behaviour::StepView;
 use crate::html::{Diagram, Diagrams};
+use proofmark_conform::history::timeline::{Arrow, Axis, Delivery, Mark, Moment, Step, Style, Timeline, shortened};
 use proofmark_vocabulary::{Fault, Message, Scene};
 use std::collections::BTreeMap;
 
-/// A diagram, in pixels.
-pub(crate) struct DiagramView {
-    pub(crate) width: usize,
-    pub(crate) height: usize,
-    pub(crate) shapes: Vec<Shape>,
-    pub(crate) labels: Vec<Label>,
-}
-
-/// An SVG path.
-pub(crate) struct Shape {
-    pub(crate) class: &'static str,
-    pub(crate) path: String,
-    /// Tooltip.
-    pub(crate) title: String,
-}
-
-/// The name of a lane, or the action of a row.
-pub(crate) struct Label {
-    pub(crate) class: &'static str,
-    pub(crate) x: usize,
-    pub(crate) y: usize,
-    pub(crate) text: String,
-}
-
-/// A message from the row of its sending to the row of its receipt or loss.
-struct Arrow<'a> {
-    message: &'a Message,
-    rows: (usize, usize),
-    /// `received`, `again` for a further copy, `lost` or `in-flight`.
-    class: &'static str,
+/// The sendings of equal messages.
+#[derive(Default)]
+struct Sendings {
+    rows: Vec<Moment>,
+    /// Number of leading rows that are paired with a receipt or a loss.
+    paired: usize,
 }
 
 impl PageView {
@@ -43,130 +20,69 @@ impl PageView {
     pub(crate) fn with_diagrams(mut self, diagrams: &Diagrams) -> Self {
         let checks = self.models.iter_mut().flat_map(|model| &mut model.checks);
         for behaviour in checks.flat_map(|check| &mut check.behaviours) {
-            behaviour.diagram = diagrams.get(&behaviour.id).map(|diagram| DiagramView::new(diagram, &behaviour.steps));
+            let timeline = diagrams.get(&behaviour.id).map(|diagram| timeline(diagram, &behaviour.steps));
+            behaviour.diagram = timeline.map(|timeline| timeline.inline(&format!("{}-diagram", behaviour.anchor)));
         }
         self
     }
 }
 
-impl DiagramView {
-    fn new(Diagram { processes, initial_messages, scenes }: &Diagram, steps: &[StepView]) -> Self {
-        let (mut shapes, mut labels) = (Vec::new(), Vec::new());
-        let (left, height) = (processes.len() * LANE + 8, y(scenes.len()) + ROW);
-        for (lane, name) in processes.iter().enumerate() {
-            let path = format!("M{} {}V{}", x(lane), y(0) - 8, height - 8);
-            shapes.push(Shape { class: "lane", path, title: name.clone() });
-            labels.push(Label { class: "name", x: x(lane), y: 16, text: shortened(name, LANE / LETTER) });
-        }
-        shapes.extend(arrows(initial_messages, scenes).iter().map(|arrow| arrow.shape(processes.len())));
-        for (row, step) in steps.iter().enumerate() {
-            let text = format!(
-                "{row}. {}{}",
-                shortened(&step.words, WORDS),
-                if step.loops { " (loop starts here)" } else { "" }
-            );
-            labels.push(Label { class: "action", x: left, y: y(row) + 4, text });
-        }
-        for ((row, scene), step) in (1..).zip(scenes).zip(steps.iter().skip(1)) {
-            let Some(lane) = scene.process else { continue };
-            let (class, outline) = match scene.fault {
-                Some(Fault::Crash) => ("crash", CROSS),
-                Some(Fault::Restart) => ("step", SQUARE),
-                _ => ("step", DOT),
-            };
-            shapes.push(Shape { class, path: format!("M{} {}{outline}", x(lane), y(row)), title: step.words.clone() });
-        }
-        let letters = labels.iter().map(|label| label.text.chars().count()).max().unwrap_or(0);
-        Self { width: left + letters * LETTER, height, shapes, labels }
-    }
+fn timeline(Diagram { processes, initial_messages, scenes }: &Diagram, steps: &[StepView]) -> Timeline {
+    let steps = steps.iter().enumerate().map(|(row, step)| {
+        // The initial state has no scene.
+        let scene = row.checked_sub(1).and_then(|index| scenes.get(index));
+        let (mark, style) = match scene.and_then(|scene| scene.fault) {
+            Some(Fault::Crash) => (Mark::Crash, Style::Fault),
+            Some(Fault::Restart) => (Mark::Restart, Style::Fault),
+            _ => (Mark::Step, Style::Plain),
+        };
+        let text = shortened(&step.words, LONGEST_ACTION) + if step.loops { " (loop starts here)" } else { "" };
+        Step { time: format!("{row}."), lane: scene.and_then(|scene| scene.process), mark, style, text }
+    });
+    let axis = Axis::Steps { first: 0, steps: steps.collect(), arrows: arrows(initial_messages, scenes) };
+    Timeline { lanes: processes.clone(), ..Timeline::new("Diagram of the steps listed below", axis) }
 }
 
-/// Pairs each receipt and loss with the earliest unpaired sending of an equal message, or else with the latest one. Row 0
-/// sends the initial messages, and those that no step sends.
-fn arrows<'a>(initial: &'a [Message], scenes: &'a [Scene]) -> Vec<Arrow<'a>> {
-    // The rows in which a message was sent, and the number of them that are paired.
-    let mut sendings: BTreeMap<&Message, (Vec<usize>, usize)> = BTreeMap::new();
+/// Pairs each receipt and loss with the earliest unpaired sending of an equal message, or else with the latest one.
+/// Row 0 sends the initial messages, and those that no step sends.
+fn arrows(initial: &[Message], scenes: &[Scene]) -> Vec<Arrow> {
+    let arrow = |message: &Message, during, delivery| {
+        let to = message.to.unwrap_or(usize::MAX);
+        Arrow { from: message.from, to, during, delivery, tooltip: message.text.clone() }
+    };
+    let mut sendings: BTreeMap<&Message, Sendings> = BTreeMap::new();
     for message in initial {
-        sendings.entry(message).or_default().0.push(0);
+        sendings.entry(message).or_default().rows.push(0);
     }
     let mut arrows = Vec::new();
     for (row, scene) in (1..).zip(scenes) {
-        let received = scene.received.iter().map(|message| (message, "received"));
-        for (message, class) in received.chain(scene.lost.iter().map(|message| (message, "lost"))) {
-            let (rows, paired) = sendings.entry(message).or_insert_with(|| (vec![0], 0));
-            let class = if *paired == rows.len() && class == "received" { "again" } else { class };
-            *paired = rows.len().min(*paired + 1);
-            arrows.push(Arrow { message, rows: (rows[*paired - 1], row), class });
+        let received = scene.received.iter().map(|message| (message, Delivery::Received));
+        for (message, mut delivery) in received.chain(scene.lost.iter().map(|message| (message, Delivery::Lost))) {
+            let sent = sendings.entry(message).or_insert_with(|| Sendings { rows: vec![0], paired: 0 });
+            if sent.paired < sent.rows.len() {
+                sent.paired += 1;
+            } else if delivery == Delivery::Received {
+                delivery = Delivery::Repeated;
+            }
+            arrows.push(arrow(message, sent.rows[sent.paired - 1]..row, delivery));
         }
         for message in &scene.sent {
-            sendings.entry(message).or_default().0.push(row);
+            sendings.entry(message).or_default().rows.push(row);
         }
     }
-    for (message, (rows, paired)) in sendings {
-        arrows.extend(rows[paired..].iter().map(|&row| Arrow { message, rows: (row, row), class: "in-flight" }));
+    for (message, Sendings { rows, paired }) in sendings {
+        arrows.extend(rows[paired..].iter().map(|&row| arrow(message, row..row, Delivery::InFlight)));
     }
     arrows
 }
 
-impl Arrow<'_> {
-    /// Returns the shaft and its end: a head, a cross for a loss, or a ring for a message in flight.
-    fn shape(&self, lanes: usize) -> Shape {
-        let Self { message, rows, class } = *self;
-        // A message may name an actor that does not exist. It then leads to the right edge.
-        let lane = |process| x(process).min(lanes * LANE) as f64;
-        let (x0, x1) = (lane(message.from.min(lanes)), lane(message.to.unwrap_or(lanes).min(lanes)));
-        let (y0, y1) = (y(rows.0) as f64, y(rows.1) as f64);
-        let is_to_itself = message.to == Some(message.from);
-        let path = match class {
-            "in-flight" => {
-                format!("M{x0} {y0}l{:.0} 10{DOT}", if is_to_itself { 12.0 } else { (x1 - x0).signum() * 26.0 })
-            }
-            "lost" => format!("M{x0} {y0}L{:.0} {y1}{CROSS}", x1 - (x1 - x0).signum() * 20.0),
-            _ if is_to_itself => format!("M{x0} {y0}C{0} {y0} {0} {y1} {1} {y1}m7 -4l-7 4l7 4", x0 + 30.0, x0 + 6.0),
-            _ => {
-                let length = (x1 - x0).hypot(y1 - y0);
-                let (dx, dy) = ((x1 - x0) / length, (y1 - y0) / length);
-                let point = |back: f64, side: f64| {
-                    format!("{:.1} {:.1}", x1 - dx * back - dy * side, y1 - dy * back + dx * side)
-                };
-                format!("M{x0} {y0}L{0}M{1}L{0}L{2}", point(6.0, 0.0), point(13.0, 3.5), point(13.0, -3.5))
-            }
-        };
-        Shape { class, path, title: message.text.clone() }
-    }
-}
-
-fn x(lane: usize) -> usize {
-    LANE / 2 + lane * LANE
-}
-
-fn y(row: usize) -> usize {
-    36 + row * ROW
-}
-
-fn shortened(text: &str, letters: usize) -> String {
-    if text.chars().count() <= letters {
-        text.to_owned()
-    } else {
-        text.chars().take(letters - 1).chain(['…']).collect()
-    }
-}
-
-// Outlines around the current point of a path.
-const DOT: &str = "m-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0 -7 0";
-const SQUARE: &str = "m-4 -4h8v8h-8z";
-const CROSS: &str = "m-5 -5l10 10m0 -10l-10 10";
-
-// The width of a lane, the height of a row, and a generous width of a letter.
-const LANE: usize = 104;
-const ROW: usize = 34;
-const LETTER: usize = 8;
-/// Letters of an action that are shown. The list of steps has them all.
-const WORDS: usize = 80;
+/// Number of characters of an action that are shown. The list of steps has them all.
+const LONGEST_ACTION: usize = 80;
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use Delivery::{InFlight, Lost, Received, Repeated};
 
     #[test]
     fn each_receipt_and_loss_is_paired_with_a_sending() {
@@ -174,9 +90,9 @@ mod tests {
         let answer = Scene::at(1).receives(0, "ping").sends(0, "pong");
         let scenes =
             [answer.clone(), answer.clone(), answer, Scene::default().loses(pong), Scene::at(0).receives(1, "pong")];
-        let arrows: Vec<_> = arrows(&[], &scenes).iter().map(|arrow| (arrow.class, arrow.rows)).collect();
-        let pings = [("received", (0, 1)), ("again", (0, 2)), ("again", (0, 3))];
-        assert_eq!(arrows, [pings, [("lost", (1, 4)), ("received", (2, 5)), ("in-flight", (3, 3))]].concat());
+        let arrows: Vec<_> = arrows(&[], &scenes).into_iter().map(|arrow| (arrow.delivery, arrow.during)).collect();
+        let pings = [(Received, 0..1), (Repeated, 0..2), (Repeated, 0..3)];
+        assert_eq!(arrows, [pings, [(Lost, 1..4), (Received, 2..5), (InFlight, 3..3)]].concat());
     }
 
     #[test]
@@ -184,7 +100,8 @@ mod tests {
         let send = Scene::at(0).sends(1, "ping");
         let initial = [send.sent[0].clone(), send.sent[0].clone()];
         let scenes = [send, Scene::at(1).receives(0, "ping")];
-        let arrows: Vec<_> = arrows(&initial, &scenes).iter().map(|arrow| (arrow.class, arrow.rows)).collect();
-        assert_eq!(arrows, [("received", (0, 2)), ("in-flight", (0, 0)), ("in-flight", (1, 1))]);
+        let arrows: Vec<_> =
+            arrows(&initial, &scenes).into_iter().map(|arrow| (arrow.delivery, arrow.during)).collect();
+        assert_eq!(arrows, [(Received, 0..2), (InFlight, 0..0), (InFlight, 1..1)]);
     }
 }
