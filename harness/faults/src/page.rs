@@ -1,31 +1,31 @@
-//! Draws a run as one HTML page. Its size does not depend on the number of operations.
+//! The page of a run. Its size does not depend on the number of operations.
 
+use crate::Verdict;
 use crate::record::Record;
 use crate::report::{LISTED_ERRORS, Report, describe, printable};
-use crate::verdict::{self, Finding, OUTCOMES, outcome_index, seconds, span};
+use crate::verdict::{self, Finding, OUTCOMES, seconds, span};
 use askama::Template;
+use proofmark_history::timeline::{self, Axis, Moment, Sample, Span, Style, Timeline};
+use proofmark_history::{Operation, Outcome};
 use proofmark_scenario::{Fault, FaultKind};
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
+use std::ops::Range;
 use std::time::Duration;
 
 pub(crate) fn html(report: &Report) -> String {
-    let (record, text) = (&report.record, report.to_string());
-    let (title, text) = text.split_once('\n').unwrap_or((&text, ""));
+    let record = &report.record;
     let finding = report.findings.first();
     let focus = finding.and_then(|it| it.at);
     let shown = finding.filter(|it| !it.operations.is_empty());
     let checked = record.checked.as_ref().ok().filter(|_| record.history.operations().len() <= EMBEDDED_OPERATIONS);
     let time = |time: Option<Duration>| time.map_or("none".to_owned(), seconds);
     let faults = record.faults.iter().take(MOST_FAULTS).map(|it| {
-        let [outage, recovery] = [report.availability.outage(it.start, it.end), report.availability.recovery(it.end)];
+        let outage = report.availability.outage(it.start, it.end);
+        let recovery = report.availability.recovery(it.end);
         let text = format!("{}{}", describe(&it.fault), if it.had_effect { "" } else { " (no effect)" });
         (text, [Some(it.start), Some(it.end), outage, recovery].map(time))
     });
-    let page = Page {
-        title,
-        text,
-        verdict: report.verdict().name(),
+    let sections = Sections {
         violation: shown.map(|finding| violation(report, finding)),
         overview: overview(record, focus),
         history: shown.and(checked).map(|it| proofmark_history::page::html("the history", &record.history, it)),
@@ -35,17 +35,16 @@ pub(crate) fn html(report: &Report) -> String {
         logs: logs(record, focus),
         focus: focus.map(seconds),
     };
-    page.render().expect("every part of the page is text or a number")
+    let sections = sections.render().expect("every part of the page is text or a number");
+    let is_violated = matches!(report.verdict(), Verdict::Violated | Verdict::NotRecovered | Verdict::Diverged);
+    timeline::run_page(&report.to_string(), is_violated, &sections)
 }
 
 #[derive(Template)]
 #[template(path = "run.html")]
-struct Page<'a> {
-    title: &'a str,
-    text: &'a str,
-    verdict: &'static str,
-    violation: Option<Chart>,
-    overview: Chart,
+struct Sections<'a> {
+    violation: Option<Timeline>,
+    overview: Timeline,
     /// The page of the history, with its explanation and its timeline.
     history: Option<String>,
     /// Each fault with its start, its end, its outage and its time to recover.
@@ -56,28 +55,6 @@ struct Page<'a> {
     focus: Option<String>,
 }
 
-/// A drawing with time from left to right. It grows downwards.
-struct Chart {
-    start: Duration,
-    end: Duration,
-    height: usize,
-    shapes: Vec<Shape>,
-    labels: Vec<Label>,
-}
-
-struct Shape {
-    class: &'static str,
-    path: String,
-    tooltip: String,
-}
-
-struct Label {
-    class: &'static str,
-    x: usize,
-    y: usize,
-    text: String,
-}
-
 /// The lines of a host's log before and after the violation, each with its time.
 struct Excerpt<'a> {
     host: &'a str,
@@ -86,158 +63,92 @@ struct Excerpt<'a> {
     after: Vec<(String, String)>,
 }
 
-/// Draws the latencies, the rate of each outcome, and the faults.
-fn overview(record: &Record, focus: Option<Duration>) -> Chart {
-    let operations = record.history.operations();
-    let ends = operations.iter().map(span).map(|(start, end)| end.unwrap_or(start));
-    let start = operations.first().map_or(Duration::ZERO, |it| span(it).0);
-    let mut chart =
-        Chart::new(start, ends.chain(record.faults.iter().map(|it| it.end)).chain(focus).max().unwrap_or(start));
-    let (floor, mut dots) = (chart.height + 5 * DECADE, OUTCOMES.map(|_| BTreeSet::new()));
-    let mut columns = vec![[0_usize; 3]; WIDTH / COLUMN + 1];
-    for operation in operations {
-        let ((start, end), outcome) = (span(operation), outcome_index(operation));
-        columns[(chart.x(start) - LEFT) / COLUMN][outcome] += 1;
-        let decades = end.map(|end| (end.saturating_sub(start).as_secs_f64() * 1e4).log10().clamp(0.0, 5.0));
-        // Dots that would cover each other are drawn once.
-        dots[outcome].extend(decades.map(|it| (chart.x(start) / 3 * 3, floor - pixels(it * DECADE as f64) / 3 * 3)));
-    }
-    for (decade, text) in ["0.1 ms", "1 ms", "10 ms", "100 ms", "1 s", "latency 10 s"].into_iter().enumerate() {
-        chart.level(floor - decade * DECADE, text.to_owned());
-    }
-    let (base, most) = (floor + 24 + RATES, columns.iter().map(|it| it.iter().sum()).max().unwrap_or(0).max(1));
-    let per_second = (most * WIDTH / COLUMN) as f64 / chart.length().as_secs_f64();
-    chart.level(base - RATES, format!("{per_second:.0} per second"));
-    chart.level(base, "0".to_owned());
-    for (outcome, dots) in dots.iter().enumerate() {
-        let mut path = String::new();
-        for (x, y) in dots {
-            _ = write!(path, "M{x} {y}h2v2h-2z");
-        }
-        for (column, counts) in columns.iter().enumerate().filter(|(_, counts)| counts[outcome] > 0) {
-            let [low, high] = [outcome, outcome + 1].map(|end| counts[..end].iter().sum::<usize>() * RATES / most);
-            path += &rectangle(LEFT + column * COLUMN, base - high, COLUMN - 1, (high - low).max(1));
-        }
-        chart.shape(OUTCOMES[outcome].name(), path, String::new());
-    }
-    chart.height = base + 12;
-    chart.finish(record, focus)
+/// Returns the whole run: the latencies, the rate of each outcome, and the faults.
+fn overview(record: &Record, focus: Option<Duration>) -> Timeline {
+    let samples: Vec<_> = record.history.operations().iter().map(sample).collect();
+    let start = samples.first().map_or(0, |it| it.invoked);
+    let ends = samples.iter().map(|it| it.completed.unwrap_or(it.invoked));
+    let end = ends.chain(record.faults.iter().map(|it| it.end).chain(focus).map(moment)).max().unwrap_or(start);
+    let shown = start..end.max(start + SHORTEST_AXIS);
+    let title = if samples.is_empty() { "No operation was invoked" } else { "Operations by the time of invocation" };
+    let mut timeline = Timeline::new(title, Axis::Time { shown: shown.clone(), samples });
+    timeline.violation = focus.map(|at| (moment(at), "the violation"));
+    timeline.key.extend(OUTCOMES.map(|outcome| (Style::Operation(outcome), outcome.name().to_owned())));
+    add_faults(&mut timeline, record, &shown);
+    timeline
 }
 
-/// Draws the operations of a violation with a lane for each, or for each holder of a lock.
-fn violation(report: &Report, finding: &Finding) -> Chart {
+/// Returns the operations of a violation with a lane for each, or for each holder of a lock.
+fn violation(report: &Report, finding: &Finding) -> Timeline {
     let operations = report.history().operations();
-    let shown = &finding.operations[..finding.operations.len().min(MOST_LANES)];
-    let start = shown.iter().map(|&index| span(&operations[index]).0).min().unwrap_or_default();
-    let end = finding.at.unwrap_or(start);
-    let margin = end.saturating_sub(start) / 12;
-    let mut chart = Chart::new(start.saturating_sub(margin), end + margin);
+    let involved = &finding.operations[..finding.operations.len().min(MOST_LANES)];
+    let start = involved.iter().map(|&index| sample(&operations[index]).invoked).min().unwrap_or(0);
+    let end = finding.at.map_or(start, moment).max(start + SHORTEST_AXIS);
+    let margin = (end - start) / 12;
+    let shown = start.saturating_sub(margin)..end + margin;
+    let axis = Axis::Time { shown: shown.clone(), samples: Vec::new() };
+    let mut timeline = Timeline::new("The operations of the violation, and the faults at that time", axis);
+    let bar = |lane, index: usize, label| {
+        let Sample { invoked, completed, outcome } = sample(&operations[index]);
+        let during = invoked..completed.unwrap_or(Moment::MAX);
+        Span { lane, during, style: Style::Involved(outcome), label, tooltip: report.operation(index) }
+    };
+    let is_hold = |index: usize| operations[index].function() == "hold";
     let client = |index: usize| operations[index].input().get("client");
-    let mut beliefs = Vec::new();
-    for &index in shown.iter().filter(|&&index| operations[index].function() != "hold") {
-        let (operation, top) = (&operations[index], chart.height);
-        let (invoked, completed) = span(operation);
-        let hold = shown.iter().copied().find(|&it| operations[it].function() == "hold" && client(it) == client(index));
-        let mut text = format!("{}: {operation}", report.history().label(index));
-        if let Some((hold, granted)) = hold.zip(completed) {
-            let confirmed = span(&operations[hold]).0;
-            text = format!("holds the lock from {} to {}", seconds(granted), seconds(confirmed));
-            chart.bar("holder", (granted, confirmed), (top + 18, 16), text.clone());
-            beliefs.push((granted, confirmed));
-        }
+    let mut holdings = Vec::new();
+    for &index in involved.iter().filter(|&&index| !is_hold(index)) {
         let (name, node) = report.record.client(index);
-        chart.label("name", LEFT - 8, top + if node.is_some() { 24 } else { 30 }, name.to_owned());
-        if let Some(node) = node {
-            chart.label("name", LEFT - 8, top + 36, format!("at {node}"));
+        let lane = timeline.add_lane(node.map_or_else(|| name.to_owned(), |node| format!("{name} at {node}")));
+        let hold = involved.iter().copied().find(|&it| is_hold(it) && client(it) == client(index));
+        let mut label = format!("{}: {}", report.history().label(index), operations[index]);
+        if let Some((hold, granted)) = hold.zip(span(&operations[index]).1) {
+            let (confirmed, _) = span(&operations[hold]);
+            let text = format!("holds the lock from {} to {}", seconds(granted), seconds(confirmed));
+            timeline.spans.push(labelled(lane, granted..confirmed, Style::Holder, text));
+            holdings.push(granted..confirmed);
+            label.clear();
         }
-        for index in [index].into_iter().chain(hold) {
-            let (invoked, completed) = span(&operations[index]);
-            let class = operations[index].outcome().name();
-            chart.bar(class, (invoked, completed.unwrap_or(chart.end)), (top + 18, 16), report.operation(index));
-        }
-        let x = chart.x(invoked).min((LEFT + WIDTH).saturating_sub(7 * text.chars().count())).max(LEFT);
-        chart.label("caption", x, top + 12, text);
-        chart.height += 44;
+        timeline.spans.push(bar(lane, index, label));
+        timeline.spans.extend(hold.map(|hold| bar(lane, hold, String::new())));
     }
-    if let [one, other] = beliefs[..] {
-        let both = (one.0.max(other.0), one.1.min(other.1));
-        chart.label("name alarm", LEFT - 8, chart.height + 12, "two holders".to_owned());
-        chart.bar(
-            "overlap",
-            both,
-            (chart.height, 16),
-            format!("for at least {}", seconds(both.1.saturating_sub(both.0))),
-        );
-        chart.height += 28;
+    if let [one, other] = &holdings[..] {
+        let both = one.start.max(other.start)..one.end.min(other.end);
+        let text = format!("for at least {}", seconds(both.end.saturating_sub(both.start)));
+        let lane = timeline.add_lane("two holders".to_owned());
+        timeline.spans.push(labelled(lane, both, Style::Involved(Outcome::Ok), text));
     }
-    chart.finish(&report.record, None)
+    add_faults(&mut timeline, &report.record, &shown);
+    timeline
 }
 
-impl Chart {
-    fn new(start: Duration, end: Duration) -> Self {
-        Self { start, end: end.max(start + Duration::from_millis(1)), height: 12, shapes: vec![], labels: vec![] }
-    }
-
-    fn length(&self) -> Duration {
-        self.end.saturating_sub(self.start)
-    }
-
-    fn x(&self, time: Duration) -> usize {
-        LEFT + pixels(time.min(self.end).saturating_sub(self.start).div_duration_f64(self.length()) * WIDTH as f64)
-    }
-
-    fn shape(&mut self, class: &'static str, path: String, tooltip: String) {
-        self.shapes.push(Shape { class, path, tooltip });
-    }
-
-    fn label(&mut self, class: &'static str, x: usize, y: usize, text: String) {
-        self.labels.push(Label { class, x, y, text });
-    }
-
-    fn level(&mut self, y: usize, text: String) {
-        self.shape("grid", format!("M{LEFT} {y}h{WIDTH}"), String::new());
-        self.label("name", LEFT - 8, y + 4, text);
-    }
-
-    fn bar(&mut self, class: &'static str, times: (Duration, Duration), (top, height): (usize, usize), text: String) {
-        let (from, to) = (self.x(times.0), self.x(times.1));
-        self.shape(class, rectangle(from, top, to.saturating_sub(from).max(3), height), text);
-    }
-
-    /// Adds a row for each kind of fault, a shade behind the rest for each fault, and the axis.
-    fn finish(mut self, record: &Record, focus: Option<Duration>) -> Self {
-        let faults = record.faults.iter().filter(|it| it.start <= self.end && it.end >= self.start);
-        let faults: Vec<_> = faults.take(MOST_FAULTS).collect();
-        let (front, top) = (std::mem::take(&mut self.shapes), self.height);
-        for kind in faults.iter().map(|it| verdict::kind(&it.fault)).collect::<BTreeSet<_>>() {
-            for fault in faults.iter().filter(|it| verdict::kind(&it.fault) == kind) {
-                let (times, class) = ((fault.start, fault.end), if fault.had_effect { "fault" } else { "idle" });
-                let hosts = victims(&fault.fault);
-                self.bar("shade", times, (4, top - 4), describe(&fault.fault));
-                self.bar(class, times, (self.height, 16), describe(&fault.fault));
-                if self.x(fault.end) >= self.x(fault.start) + 7 * hosts.chars().count() + 8 {
-                    self.label("caption", self.x(fault.start) + 4, self.height + 12, hosts);
-                }
-            }
-            self.label("name", LEFT - 8, self.height + 12, kind);
-            self.height += 20;
+/// Adds a lane for each kind of fault that occurs in the time that is shown.
+fn add_faults(timeline: &mut Timeline, record: &Record, shown: &Range<Moment>) {
+    let faults = record.faults.iter().filter(|it| moment(it.start) <= shown.end && moment(it.end) >= shown.start);
+    let faults: Vec<_> = faults.take(MOST_FAULTS).collect();
+    for kind in faults.iter().map(|it| verdict::kind(&it.fault)).collect::<BTreeSet<_>>() {
+        let lane = timeline.add_lane(kind.clone());
+        for it in faults.iter().filter(|it| verdict::kind(&it.fault) == kind) {
+            let style = if it.had_effect { Style::Fault } else { Style::IdleFault };
+            let during = moment(it.start)..moment(it.end);
+            timeline.spans.push(Span { lane, during, style, label: victims(&it.fault), tooltip: describe(&it.fault) });
         }
-        let steps = (0..9).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
-        let step =
-            steps.into_iter().find(|&step| u128::from(step) * 10 >= self.length().as_millis()).unwrap_or(u64::MAX);
-        for tick in (self.start.as_micros() as u64).div_ceil(1_000).div_ceil(step)..=self.end.as_millis() as u64 / step
-        {
-            let time = Duration::from_millis(tick * step);
-            self.shape("grid", format!("M{} 4V{}", self.x(time), self.height + 4), String::new());
-            self.label("tick", self.x(time), self.height + 18, format!("{} s", (tick * step) as f64 / 1e3));
-        }
-        self.shapes.extend(front);
-        if let Some(focus) = focus {
-            self.shape("focus", format!("M{} 0V{}", self.x(focus), self.height + 4), "the violation".to_owned());
-        }
-        self.height += 26;
-        self
     }
+    if faults.iter().any(|it| !it.had_effect) {
+        timeline.key.push((Style::IdleFault, "a fault that had no effect".to_owned()));
+    }
+}
+
+fn labelled(lane: usize, during: Range<Duration>, style: Style, text: String) -> Span {
+    Span { lane, during: moment(during.start)..moment(during.end), style, label: text.clone(), tooltip: text }
+}
+
+fn sample(operation: &Operation) -> Sample {
+    let (invoked, completed) = span(operation);
+    Sample { invoked: moment(invoked), completed: completed.map(moment), outcome: operation.outcome() }
+}
+
+fn moment(time: Duration) -> Moment {
+    time.as_nanos() as Moment
 }
 
 /// Returns the lines of each log around the violation, or the last ones if there is none.
@@ -261,23 +172,8 @@ fn victims(Fault { kind, hosts, peers, .. }: &Fault) -> String {
     format!("{}{}", if *kind == FaultKind::OneWayPartition { direction } else { "" }, side.join(", "))
 }
 
-fn rectangle(x: usize, y: usize, width: usize, height: usize) -> String {
-    format!("M{x} {y}h{width}v{height}h-{width}z")
-}
-
-#[expect(clippy::cast_sign_loss, reason = "lengths are not negative")]
-fn pixels(length: f64) -> usize {
-    length as usize
-}
-
-/// The width of the names left of a chart.
-const LEFT: usize = 140;
-const WIDTH: usize = 900;
-/// The height of a factor of ten in latency.
-const DECADE: usize = 36;
-/// The height of the chart of rates, and the width of each column in it.
-const RATES: usize = 80;
-const COLUMN: usize = 6;
+/// One millisecond.
+const SHORTEST_AXIS: Moment = 1_000_000;
 const MOST_LANES: usize = 24;
 const MOST_FAULTS: usize = 500;
 /// Largest number of operations for which the page includes that of the history, which lists them all.
