@@ -31,10 +31,11 @@
     canvas.width = view.width * devicePixelRatio;
     canvas.height = view.height * devicePixelRatio;
     pen.scale(devicePixelRatio, devicePixelRatio);
-    const colours = { card: "", ink: "", soft: "", line: "", accent: "", bad: "", open: "" };
+    const colours = { paper: "", plain: "", muted: "", lane: "", ok: "", fail: "", info: "", fault: "", involved: "" };
     for (const name of Object.keys(colours) as (keyof Colours)[]) {
-      canvas.style.color = `var(--${name})`;
+      canvas.classList.add(name);
       colours[name] = getComputedStyle(canvas).color;
+      canvas.classList.remove(name);
     }
     new Painter(pen, { ...view }, colours).draw(layout, new Set(marked), new Set(selected));
   });
@@ -154,7 +155,7 @@
   <span class="soft small">Filled: ok. Hollow, ✕: failed. Dashed, ?: may take effect at any later time.</span>
 </div>
 <div
-  class="scroller"
+  class="scroller timeline"
   bind:this={scroller}
   bind:clientWidth={view.width}
   bind:clientHeight={view.height}
@@ -185,7 +186,6 @@
     max-height: 60vh;
     overflow: hidden auto;
     border: 1px solid var(--line);
-    background: var(--card);
   }
   canvas {
     position: sticky;

@@ -1,4 +1,5 @@
 import { mount } from "svelte";
+import "../../../../history/templates/timeline.css";
 import "../style.css";
 import { read, type Data, type Entry } from "./data";
 import History from "./History.svelte";
