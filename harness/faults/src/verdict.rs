@@ -186,11 +186,6 @@ fn idle_faults(record: &Record) -> Option<String> {
     Some(reason.to_owned())
 }
 
-/// Returns the position of an operation's outcome in [`OUTCOMES`].
-pub(crate) fn outcome_index(operation: &Operation) -> usize {
-    OUTCOMES.iter().position(|&outcome| outcome == operation.outcome()).unwrap_or_default()
-}
-
 /// The successful updates of a run.
 pub(crate) struct Availability {
     /// The times of each update's invocation and completion, in the order of the completions.

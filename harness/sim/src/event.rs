@@ -1,6 +1,7 @@
 //! The events of a run. Two runs of one plan must have equal events.
 
 use crate::run::Run;
+use crate::servers::Status;
 use crate::{Fault, Request, Value};
 use bytes::Bytes;
 use proofmark_history::Outcome;
@@ -21,7 +22,9 @@ pub(crate) struct Event {
 pub(crate) enum EventKind {
     FaultStarts(usize),
     FaultEnds(usize),
-    /// A server starts or stops, or the run enters a phase.
+    /// A server restarts or stops.
+    Server(Status),
+    /// A fault has an effect on a host, or the run enters a phase.
     Status(&'static str),
     Exit(String),
     Send {
@@ -76,6 +79,7 @@ impl Event {
     /// Returns whether a report should show it although it lies far before the failure.
     pub(crate) fn is_notable(&self, run: &Run) -> bool {
         match self.kind {
+            EventKind::Server(_) => true,
             EventKind::Status(_) | EventKind::Exit(_) | EventKind::Unsynced(_) => self.host.is_some(),
             EventKind::Step(_) => run.plan.faults.iter().any(|fault| self.precedes(fault, run)),
             EventKind::Invoke { operation, .. } | EventKind::Complete { operation, .. } => run.is_involved(operation),
@@ -93,6 +97,10 @@ impl Event {
         let text = match &self.kind {
             EventKind::FaultStarts(fault) => run.plan.faults[*fault].to_string(),
             EventKind::FaultEnds(fault) => format!("end of the {}", run.plan.faults[*fault]),
+            EventKind::Server(Status::Running) => "restarts".to_owned(),
+            EventKind::Server(Status::Killed) => "is killed".to_owned(),
+            EventKind::Server(Status::Exited) => "is down".to_owned(),
+            EventKind::Server(Status::Crashed) => "crashes".to_owned(),
             EventKind::Status(text) => (*text).to_owned(),
             EventKind::Exit(reason) => format!("exits: {reason}"),
             EventKind::Send { to, ports: [source, destination], message } => {

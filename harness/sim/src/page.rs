@@ -2,6 +2,7 @@
 
 use crate::event::{Event, EventKind};
 use crate::run::Run;
+use crate::servers::Status;
 use askama::Template;
 use proofmark_history::Outcome;
 use proofmark_history::timeline::{self, Arrow, Axis, Delivery, Mark, Moment, Span, Step, Style, Timeline};
@@ -48,8 +49,8 @@ fn step(run: &Run, index: usize) -> Step {
         _ => Style::Fault,
     };
     let mark = match event.kind {
-        EventKind::Status("crashes" | "is killed" | "is down") => Mark::Crash,
-        EventKind::Status("restarts") => Mark::Restart,
+        EventKind::Server(Status::Running) => Mark::Restart,
+        EventKind::Server(_) => Mark::Crash,
         _ => Mark::Step,
     };
     Step { time: format!("{} ms", event.time_ms), lane: event.host, mark, style, text: event.text(run) }

@@ -24,8 +24,8 @@ pub(crate) struct Process {
     status: Rc<Cell<Status>>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Status {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Status {
     Running,
     /// The host is up without the process, so it refuses connections and keeps its unsynced writes.
     Killed,
@@ -102,13 +102,7 @@ impl Process {
             if is_crashed {
                 self.lose_power(world);
             }
-            let text = match status {
-                Status::Running => "restarts",
-                Status::Killed => "is killed",
-                Status::Exited => "is down",
-                Status::Crashed => "crashes",
-            };
-            world.record(self.host, EventKind::Status(text));
+            world.record(self.host, EventKind::Server(status));
         });
         world::drop_tasks(|| if is_crashed { sim.crash(self.name.as_str()) } else { sim.bounce(self.name.as_str()) });
         world::with(|world| {
