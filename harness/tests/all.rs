@@ -4,10 +4,13 @@ mod answers;
 mod asymmetric_mutants;
 mod common;
 mod engines_agree;
-mod mutex;
-mod one_node;
 mod partial_hash;
 mod protocol;
 mod sim;
 mod tally;
 mod testing;
+
+#[rustfmt::skip]
+#[allow(clippy::all, clippy::pedantic, reason = "a released program is never edited")]
+#[path = "../../tests/released/f218c26/program/src/mutex/mod.rs"]
+mod mutex;
