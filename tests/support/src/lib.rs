@@ -1,12 +1,14 @@
-//! Ports, public data and reports of skipped tests, for the tests of all packages.
+//! Processes, ports, public data and reports of skipped tests, for all tests and benchmarks.
 //!
 //! Rust's test harness cannot skip a test at run time, so a test that lacks something passes and prints a line that
 //! starts with `not tested:`. The scripts in `.ci` collect these lines in the file that `PROOFMARK_SKIPPED` names, and
 //! list them at their end.
 
 mod ports;
+mod process;
 
 pub use ports::{reserve_address, reserve_ports};
+pub use process::{PATIENCE, Process, wait_for, wait_until};
 
 use std::fs::File;
 use std::io::{self, Write};

@@ -2,8 +2,9 @@
 
 use crate::http::mask_identity;
 use crate::manual::{blocks, page, replace_ports};
-use crate::process::{Process, command, is_installed, wait_until};
+use crate::programs::{command, is_installed};
 use crate::servers::Servers;
+use proofmark_test_support::{Process, wait_until};
 use serde_json::{Deserializer, Value};
 
 #[test]

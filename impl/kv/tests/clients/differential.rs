@@ -12,8 +12,8 @@ mod requests;
 mod watches;
 
 use crate::http::{Call, mask, mask_identity, number, post};
-use crate::process::wait_until;
 use crate::servers::{Servers, has_etcd};
+use proofmark_test_support::wait_until;
 use requests::Generator;
 use serde_json::{Value, json};
 use std::ops::Range;

@@ -1,7 +1,8 @@
 //! Python's client of etcd's gateway, unchanged.
 
-use crate::process::{Process, command, is_installed};
+use crate::programs::{command, is_installed};
 use crate::servers::Servers;
+use proofmark_test_support::Process;
 
 #[test]
 fn etcd3gw_works_at_each_node() {

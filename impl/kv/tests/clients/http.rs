@@ -1,7 +1,7 @@
 //! A client of HTTP/1.1 that can leave a request unanswered, and read a stream one message at a time.
 
-use crate::process::PATIENCE;
 use base64::prelude::{BASE64_STANDARD, Engine};
+use proofmark_test_support::PATIENCE;
 use serde_json::Value;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, TcpStream};

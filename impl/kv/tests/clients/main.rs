@@ -10,5 +10,5 @@ mod etcd3gw;
 mod http;
 mod manual;
 mod patroni;
-mod process;
+mod programs;
 mod servers;

@@ -2,8 +2,9 @@
 
 use crate::http::{base64, number, post};
 use crate::manual::{blocks, page, replace_ports};
-use crate::process::{Process, command, is_installed, port, wait_for, wait_until};
+use crate::programs::{command, is_installed, port};
 use crate::servers::{PROGRAM, wait_until_ready};
+use proofmark_test_support::{Process, wait_for, wait_until};
 use proofmark_test_support::{is_deep, skip};
 use rustix::process::{Pid, Signal, geteuid, kill_process};
 use serde_json::{Value, json};

@@ -1,7 +1,8 @@
 //! New clusters of our store and of etcd.
 
 use crate::http::post;
-use crate::process::{Process, command, is_installed, port, wait_until};
+use crate::programs::{command, is_installed, port};
+use proofmark_test_support::{Process, wait_until};
 use serde_json::json;
 use tempfile::TempDir;
 

@@ -2,11 +2,10 @@
 
 use crate::cluster::{in_time, wait_for};
 use rustix::process::{Pid, Signal, kill_process};
-use std::fs::{self, File};
-use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
+use std::time::Duration;
 use tempfile::TempDir;
-use tokio::process::{Child, Command};
+use tokio::process::Command;
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_proofmark-kv");
 
@@ -16,11 +15,8 @@ pub(crate) struct Shell {
     endpoints: String,
 }
 
-/// A command in the background, which is killed when it is dropped.
-pub(crate) struct Process {
-    child: Child,
-    log: PathBuf,
-}
+/// A command in the background, which is killed when it is dropped. Waiting for it does not block the test's runtime.
+pub(crate) struct Process(proofmark_test_support::Process);
 
 impl Shell {
     pub(crate) fn new(endpoints: &[String]) -> Self {
@@ -58,14 +54,8 @@ impl Shell {
 
     /// Starts a command that has been prepared, with further arguments.
     pub(crate) fn start_with(&self, mut command: Command, line: &str) -> Process {
-        let log = self.directory.path().join(format!("{}.out", fastrand::u64(..)));
-        let file = File::create(&log).unwrap();
-        command
-            .args(shlex::split(line).unwrap())
-            .current_dir(&self.directory)
-            .env("PROOFMARK_ENDPOINTS", &self.endpoints);
-        command.stdin(Stdio::null()).stdout(file.try_clone().unwrap()).stderr(file).kill_on_drop(true);
-        Process { child: command.spawn().unwrap(), log }
+        command.args(shlex::split(line).unwrap()).env("PROOFMARK_ENDPOINTS", &self.endpoints);
+        Process(proofmark_test_support::Process::start(command.as_std_mut(), self.directory.path()))
     }
 
     /// Runs a command, checks its exit code, and returns its output.
@@ -82,11 +72,11 @@ impl Shell {
 
 impl Process {
     pub(crate) fn id(&self) -> i32 {
-        self.child.id().unwrap().cast_signed()
+        self.0.id().cast_signed()
     }
 
     pub(crate) fn output(&self) -> String {
-        fs::read_to_string(&self.log).unwrap()
+        self.0.output()
     }
 
     /// Waits for a text in the output, and returns all of that.
@@ -99,7 +89,15 @@ impl Process {
     }
 
     pub(crate) async fn status(&mut self) -> ExitStatus {
-        in_time(self.child.wait()).await.unwrap()
+        in_time(async {
+            loop {
+                if let Some(status) = self.0.status() {
+                    return status;
+                }
+                tokio::time::sleep(Duration::from_millis(2)).await;
+            }
+        })
+        .await
     }
 
     pub(crate) async fn stop(&mut self, signal: Signal) -> Option<i32> {
