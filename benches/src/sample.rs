@@ -1,12 +1,13 @@
 //! The measurement of one check of one model, in its own process.
 
 use crate::subjects::{Checked, Explored, Subject};
+use proofmark_measurement::options::name;
+use proofmark_measurement::print_line;
 use serde::{Deserialize, Serialize};
-use std::process::ExitCode;
 use std::time::Instant;
 
 /// Check one model once and print what it cost, as JSON.
-#[derive(Clone, Copy, Debug, clap::Args)]
+#[derive(Clone, Copy, Debug, clap::Parser)]
 pub struct Measure {
     /// The model.
     #[arg(long)]
@@ -31,35 +32,28 @@ pub struct Sample {
     pub distinct: u64,
     /// From the start of the check to its end.
     pub seconds: f64,
-    /// The most that the process has occupied.
+    /// The peak of the process's resident memory.
     pub peak_memory_bytes: u64,
 }
 
 impl Measure {
-    /// The command line that asks for it.
-    pub fn arguments(self) -> [String; 5] {
+    /// Returns the arguments of a helper program that makes this measurement.
+    pub fn arguments(self) -> [String; 4] {
         [
-            "check".to_owned(),
-            format!("--subject={}", self.subject.name()),
-            format!("--by={}", self.by.name()),
+            format!("--subject={}", name(&self.subject)),
+            format!("--by={}", name(&self.by)),
             format!("--threads={}", self.threads),
             format!("--participants={}", self.participants),
         ]
     }
 
     /// Checks, and prints the sample.
-    pub fn run(self) -> ExitCode {
+    pub fn run(self) {
         let started = Instant::now();
         let Explored { generated, distinct } =
             self.subject.explore(self.by, self.participants.into(), self.threads.into());
         let seconds = started.elapsed().as_secs_f64();
         let peak_memory_bytes = proofmark_harness::memory::high_water();
-        match crate::print(&Sample { generated, distinct, seconds, peak_memory_bytes }) {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(error) => {
-                eprintln!("{error}");
-                ExitCode::from(2)
-            }
-        }
+        print_line(&Sample { generated, distinct, seconds, peak_memory_bytes });
     }
 }

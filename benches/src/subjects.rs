@@ -2,6 +2,8 @@
 
 use clap::ValueEnum;
 use proofmark_harness::check::{Options, check};
+use proofmark_measurement::child::Allocator;
+use proofmark_measurement::options::name;
 use proofmark_models::two_phase::TwoPhase;
 use proofmark_vocabulary::{Catalogued, Constants, Describe, Plain};
 use stateright::{Checker, Model};
@@ -33,25 +35,6 @@ pub enum Checked {
     Dfs,
 }
 
-/// The memory allocator of a process.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Allocator {
-    /// The allocator of the `proofmark` program.
-    Mimalloc,
-    /// The default allocator, which Stateright and its examples use.
-    System,
-}
-
-impl Allocator {
-    /// The program of this package that works with it.
-    pub const fn program(self) -> &'static str {
-        match self {
-            Allocator::Mimalloc => "with-mimalloc",
-            Allocator::System => "with-system-allocator",
-        }
-    }
-}
-
 /// A checker in a process with that allocator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contender {
@@ -76,14 +59,17 @@ impl Contender {
         ]
     };
 
-    /// The name in every output; it tells the allocator where that is not the one that users find.
+    /// Returns the name in the output.
     pub fn name(self) -> String {
-        let note = match (self.by, self.allocator) {
-            (Checked::Proofmark, Allocator::Mimalloc) | (Checked::Bfs | Checked::Dfs, Allocator::System) => "",
-            (Checked::Proofmark, Allocator::System) => ", system allocator",
-            (Checked::Bfs | Checked::Dfs, Allocator::Mimalloc) => ", mimalloc",
-        };
-        format!("{}{note}", self.by.name())
+        name(&self.by) + self.allocator.suffix(self.by == Checked::Proofmark)
+    }
+
+    /// Returns the helper program that has the allocator.
+    pub fn program(self) -> &'static str {
+        match self.allocator {
+            Allocator::Mimalloc => "with-mimalloc",
+            Allocator::System => "with-system-allocator",
+        }
     }
 }
 
@@ -96,19 +82,7 @@ pub struct Explored {
     pub distinct: u64,
 }
 
-impl Checked {
-    /// The name in every output.
-    pub fn name(self) -> String {
-        crate::name(&self)
-    }
-}
-
 impl Subject {
-    /// The name of the suite that measures it.
-    pub fn name(self) -> String {
-        crate::name(&self)
-    }
-
     /// Explores the whole state space for a number of participants. Every checker checks the same properties of states.
     ///
     /// # Panics
@@ -136,7 +110,7 @@ fn explore<D: Describe>(model: D, by: Checked, threads: usize) -> Explored {
     }
 }
 
-/// Stateright judges properties of states alone, so ours does too.
+/// Checks only the properties of states, since Stateright has no others.
 fn ours<D: Describe>(model: D, threads: usize) -> Explored {
     let of_steps: Vec<_> = model.temporal().iter().map(|claim| claim.name).collect();
     let options = Options { threads, ..Options::default() };

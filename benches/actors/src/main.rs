@@ -4,23 +4,23 @@
 mod examples;
 mod run;
 
+use anyhow::Result;
 use clap::{Parser, ValueEnum};
 use examples::{EXAMPLES, Example};
-use proofmark_measurement::{Measurement, json};
+use proofmark_measurement::options::{Parts, Runs, name};
+use proofmark_measurement::{Measurement, child, json, print_line};
 use run::{Job, Run, Subject};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 #[derive(Parser)]
-struct Arguments {
-    /// Measure only the benchmarks whose names begin like this, such as `actors/paxos`.
-    #[arg(default_value = "actors")]
-    names: Vec<String>,
-    /// The number of runs of each search.
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
-    runs: u32,
+struct Options {
+    #[command(flatten)]
+    parts: Parts,
+    #[command(flatten)]
+    runs: Runs,
     /// The numbers of threads.
     #[arg(long, value_delimiter = ',', default_value = "1,2")]
     threads: Vec<usize>,
@@ -29,32 +29,32 @@ struct Arguments {
     only: Option<Subject>,
 }
 
-fn main() {
-    let arguments = Arguments::parse();
-    for example in &EXAMPLES {
-        let bench = format!("actors/{}", example.name);
-        if !arguments.names.iter().any(|name| bench.starts_with(name)) {
-            continue;
-        }
-        for &threads in &arguments.threads {
-            let Some(subject) = arguments.only else {
-                measure(&bench, example, threads, arguments.runs);
-                continue;
-            };
-            let run = (example.run)(&Job { subject, threads, depth: example.depth });
-            println!("{}", serde_json::to_string(&run).expect("a run has only numbers"));
+fn main() -> Result<()> {
+    let options = Options::parse();
+    for example in options.parts.choose(&EXAMPLES, bench_name) {
+        for &threads in &options.threads {
+            match options.only {
+                Some(subject) => print_line(&(example.run)(&Job { subject, threads, depth: example.depth })),
+                None => measure(example, threads, options.runs)?,
+            }
         }
     }
+    Ok(())
+}
+
+fn bench_name(example: &Example) -> String {
+    format!("actors/{}", example.name)
 }
 
 /// Measures all checkers in turn, so that a change in the machine's load affects them alike.
-fn measure(bench: &str, example: &Example, threads: usize, runs: u32) {
+fn measure(example: &Example, threads: usize, runs: Runs) -> Result<()> {
+    let bench = &bench_name(example);
     let subjects =
         Subject::value_variants().iter().filter(|&&subject| example.has_history || subject != Subject::History);
     let mut results: Vec<_> = subjects.map(|&subject| (subject, Vec::new())).collect();
-    for _ in 0..runs {
+    for _ in 0..runs.get() {
         for (subject, runs) in &mut results {
-            runs.push(in_own_process(bench, *subject, threads));
+            runs.push(in_own_process(bench, *subject, threads)?);
         }
     }
     let states = results[0].1[0].states;
@@ -70,14 +70,10 @@ fn measure(bench: &str, example: &Example, threads: usize, runs: u32) {
         print("states/s", |run| run.states as f64 / run.seconds);
         print("bytes per state", |run| run.peak_bytes as f64 / run.states as f64);
     }
+    Ok(())
 }
 
-fn in_own_process(bench: &str, subject: Subject, threads: usize) -> Run {
-    let subject = subject.to_possible_value().expect("each subject has a name");
-    let output = Command::new(std::env::current_exe().expect("the program has a path"))
-        .args([bench, "--only", subject.get_name(), "--threads", &threads.to_string()])
-        .stderr(Stdio::inherit())
-        .output()
-        .expect("the program can start itself");
-    serde_json::from_slice(&output.stdout).expect("a search prints its result")
+fn in_own_process(bench: &str, subject: Subject, threads: usize) -> Result<Run> {
+    let mut command = Command::new(std::env::current_exe()?);
+    child::run(command.args([bench, "--only", &name(&subject), "--threads", &threads.to_string()]), &[])
 }

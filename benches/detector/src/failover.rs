@@ -7,19 +7,18 @@ use cluster::Cluster;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Client, ClientOptions, Protocol};
 use proofmark_impl::locks::client as locks;
+use proofmark_measurement::options::{Runs, Scratch};
 use proofmark_measurement::{Measurement, json};
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
 #[derive(clap::Args)]
+#[command(mut_arg("runs", |runs| runs.default_value("8")))]
 pub struct Options {
-    /// The number of crashes for each case
-    #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..))]
-    rounds: u32,
-    /// The parent of the data directories. The system's temporary directory is no default, because it may be in memory
-    #[arg(long, default_value = ".")]
-    directory: PathBuf,
+    #[command(flatten)]
+    runs: Runs,
+    #[command(flatten)]
+    scratch: Scratch,
 }
 
 /// The seconds from a crash until a new leader is known, a put has succeeded, and a lock is acquired.
@@ -29,9 +28,9 @@ pub fn run(options: &Options) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     for protocol in [Protocol::Raft, Protocol::Paxos] {
         let (mut with, mut without) = (Vec::new(), Vec::new());
-        for _ in 0..options.rounds {
+        for _ in 0..options.runs.get() {
             for (probe_period, rounds) in [(None, &mut with), (Some(Duration::ZERO), &mut without)] {
-                let mut cluster = Cluster::start(protocol, probe_period, &options.directory)?;
+                let mut cluster = Cluster::start(protocol, probe_period, options.scratch.create()?);
                 let measured = runtime.block_on(async { timeout(ROUND_LIMIT, measure(&mut cluster)).await });
                 // The failure of a node explains that of a client.
                 cluster.stop()?;

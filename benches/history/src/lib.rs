@@ -1,14 +1,52 @@
-//! Measures processor time for the benchmarks of histories.
+//! Benchmarks of the checkers of histories. `docs/reference/benchmarks.md` describes the method.
 
+mod linearizability;
+mod register;
+mod transactions;
+
+use anyhow::Result;
+use clap::Parser;
 use rustix::time::{ClockId, clock_gettime};
 use std::time::Duration;
 
-/// Returns the result of some work, and the seconds of processor time that all threads spent meanwhile.
+/// Measure our checkers and their peers on the same histories, and compare their verdicts
+#[derive(Parser)]
+enum Suite {
+    /// Client histories of a register, compared with todc-utils and Stateright
+    History(register::Options),
+    /// Recorded histories of objects, compared with porcupine-rs
+    Linearizability {
+        /// Cases to run, or the beginnings of their names (default: all)
+        names: Vec<String>,
+    },
+    /// Recorded transactions, compared with adya
+    Transactions {
+        /// Numbers of transactions (default: 100,000, and a million for one case)
+        sizes: Vec<usize>,
+    },
+    /// Check the history on standard input, as a child process of `history`
+    #[command(hide = true)]
+    Judge { checker: register::Checker },
+}
+
+/// Runs the suite that the command line names. This package has a program for each allocator.
 ///
-/// # Panics
-/// If the clock is negative.
-pub fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
+/// # Errors
+/// If a child process fails, or the checkers disagree.
+pub fn run() -> Result<()> {
+    match Suite::parse() {
+        Suite::History(options) => register::run(&options)?,
+        Suite::Linearizability { names } => linearizability::run(&names),
+        Suite::Transactions { sizes } => transactions::run(&sizes),
+        Suite::Judge { checker } => checker.judge_standard_input()?,
+    }
+    Ok(())
+}
+
+/// Returns the result of some work, and the seconds of processor time that all threads spent meanwhile.
+fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
     let now = || Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).expect("processor time is positive");
-    let (start, result) = (now(), work());
+    let start = now();
+    let result = work();
     (result, now().saturating_sub(start).as_secs_f64())
 }

@@ -10,15 +10,15 @@ mod report;
 mod stateright;
 mod tlc;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use clap::{Parser, ValueEnum, value_parser};
 use measurement::{Measurement, Outcome};
 use proofmark::Mode;
 use proofmark_input::units::parse_positive_duration;
+use proofmark_measurement::options::Scratch;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
-use tempfile::TempDir;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -41,9 +41,8 @@ struct Options {
     /// Time after which a peer is stopped
     #[arg(long, value_name = "DUR", default_value = "10m", value_parser = parse_positive_duration)]
     peer_limit: Duration,
-    /// Directory for temporary files. It should be on a disk, not in memory
-    #[arg(long, default_value = ".")]
-    dir: PathBuf,
+    #[command(flatten)]
+    scratch: Scratch,
     /// Run Stateright's search in this process
     #[arg(long, value_name = "N", hide = true)]
     stateright_search: Option<u32>,
@@ -103,9 +102,7 @@ fn compare(options: &Options) -> Result<()> {
     for &participants in &options.participants {
         let mut baseline = None;
         for &contender in Contender::value_variants().iter().filter(|&&contender| options.includes(contender)) {
-            let directory = std::path::absolute(&options.dir)
-                .and_then(|parent| TempDir::with_prefix_in("proofmark-bench-", parent))
-                .context("--dir must be a writable directory")?;
+            let directory = options.scratch.create()?;
             let outcome = measure(contender, participants, baseline, &program, options.peer_limit, directory.path());
             child::check_signals()?;
             if let (Contender::Memory, Ok(Outcome::Finished(measurement))) = (contender, &outcome) {

@@ -1,4 +1,8 @@
-//! The lines of JSON that benchmark suites print on standard output, and that `proofmark bench` reads.
+//! The lines of JSON that benchmark suites print on standard output, and that `proofmark bench` reads. The modules have
+//! the other parts that suites share.
+
+pub mod child;
+pub mod options;
 
 use serde::{Deserialize, Serialize};
 pub use serde_json::{Value as Json, json};
@@ -42,7 +46,7 @@ impl Measurement {
     pub fn of(bench: &str, subject: &str, params: Json, metric: &str, mut values: Vec<f64>) -> Self {
         let last = values.len().checked_sub(1).expect("there is at least one run");
         values.sort_by(f64::total_cmp);
-        let (bench, subject, metric) = (bench.to_owned(), subject.to_owned(), metric.to_owned());
+        let [bench, subject, metric] = [bench, subject, metric].map(str::to_owned);
         let median = f64::midpoint(values[last / 2], values[last.div_ceil(2)]);
         Self { bench, subject, params, metric, median, low: values[0], high: values[last], better: None }
     }
@@ -85,6 +89,10 @@ impl Skipped {
     }
 }
 
-fn print_line(line: &impl Serialize) {
+/// Prints a line of JSON.
+///
+/// # Panics
+/// If the value has a map whose keys are not strings.
+pub fn print_line(line: &impl Serialize) {
     println!("{}", serde_json::to_string(line).expect("all keys are strings"));
 }

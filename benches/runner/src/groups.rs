@@ -63,11 +63,17 @@ impl<'a> Group<'a> {
 
     /// Returns the parameters as `name = value, …`.
     pub fn params(&self) -> String {
+        self.params_without("")
+    }
+
+    /// Returns the parameters except for one.
+    pub fn params_without(&self, omitted: &str) -> String {
         let pair = |(name, value): (&String, &Json)| match value {
             Json::String(text) => format!("{name} = {text}"),
             value => format!("{name} = {value}"),
         };
-        self.first().params.as_object().into_iter().flatten().map(pair).collect::<Vec<_>>().join(", ")
+        let params = self.first().params.as_object().into_iter().flatten();
+        params.filter(|(name, _)| *name != omitted).map(pair).collect::<Vec<_>>().join(", ")
     }
 
     pub fn title(&self) -> String {

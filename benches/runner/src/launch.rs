@@ -36,10 +36,14 @@ impl Launcher<'_> {
         if !missing.is_empty() && !wants_help {
             return Ok(receive(Line::Skipped(Skipped::new(self.suite.name, &missing.join("; "))))?);
         }
+        if let Some(helpers) = self.suite.helpers.filter(|_| !wants_help) {
+            self.build(workspace(), helpers)?;
+        }
         let mut command = self.command();
         if let Some((package, flag)) = self.suite.builds.filter(|(_, flag)| !wants_help && !self.options.has_own(flag))
         {
-            command.arg(flag).arg(self.build(package)?);
+            let checkout = workspace().parent().expect("the workspace is in a checkout");
+            command.arg(flag).arg(self.build(checkout, &format!("--release -p {package} --bin {package}"))?);
         }
         let mut child = command.stdout(Stdio::piped()).spawn().context("cannot start cargo")?;
         let mut received = Ok(());
@@ -88,15 +92,15 @@ impl Launcher<'_> {
         command
     }
 
-    /// Builds a package of the main workspace, and returns the path of its program.
-    fn build(&self, package: &str) -> Result<String> {
-        let mut cargo = self.cargo("build", workspace().parent().expect("the workspace is in a checkout"));
-        cargo.args(["--release", "--message-format=json-render-diagnostics", "-p", package, "--bin", package]);
+    /// Runs `cargo build` in a workspace, and returns the path of the last program that it names.
+    fn build(&self, workspace: &Path, arguments: &str) -> Result<String> {
+        let mut cargo = self.cargo("build", workspace);
+        cargo.args(arguments.split(' ')).arg("--message-format=json-render-diagnostics");
         let output = cargo.stderr(Stdio::inherit()).output().context("cannot start cargo")?;
-        ensure!(output.status.success(), "{package} does not build");
+        ensure!(output.status.success(), "`cargo build {arguments}` failed");
         let messages = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<Json>().map_while(Result::ok);
         let program = messages.filter_map(|message| message["executable"].as_str().map(str::to_owned)).last();
-        program.with_context(|| format!("cargo did not name the program of {package}"))
+        program.with_context(|| format!("`cargo build {arguments}` did not name a program"))
     }
 
     fn cargo(&self, verb: &str, workspace: &Path) -> Command {

@@ -7,6 +7,7 @@ mod launch;
 mod options;
 mod page;
 mod run;
+mod scaling;
 mod suites;
 mod text;
 
@@ -57,9 +58,16 @@ fn bench(options: &Options) -> Result<u8> {
     let baseline = baseline.or_else(|| compare::latest_comparable(&run, &directory));
     let comparison = baseline.as_ref().map(|baseline| Comparison::new(&run, baseline));
     let page = directory.join(run.path.with_extension("html").file_name().unwrap_or_default());
-    fs::write(&page, page::render(&run, comparison.as_ref())?).with_context(|| Unwritten(page.clone()))?;
+    write(&page, &page::render(&run, comparison.as_ref())?)?;
     eprint!("{}", text::summary(&run, comparison.as_ref()));
     eprintln!("Run:  {}\nPage: {}", run.path.display(), page.display());
+    if let Some(path) = &options.markdown {
+        write(path, &text::markdown(&run.measurements))?;
+    }
+    // A run that has failed or was interrupted may lack the rates, and keeps its own exit code.
+    if let Some(path) = options.svg.as_ref().filter(|_| code == OK) {
+        write(path, &scaling::render(&run.measurements)?)?;
+    }
     match comparison {
         Some(comparison) if code == OK && options.baseline.is_some() => {
             ensure!(!comparison.changes.is_empty(), "the baseline has no figure that can be compared with this run");
@@ -67,6 +75,10 @@ fn bench(options: &Options) -> Result<u8> {
         }
         _ => Ok(code),
     }
+}
+
+fn write(path: &Path, text: &str) -> Result<()> {
+    fs::write(path, text).with_context(|| Unwritten(path.to_owned()))
 }
 
 /// Reads a saved run, and prints it like a new one.

@@ -1,7 +1,6 @@
 //! The command line.
 
 use clap::{Parser, value_parser};
-use std::ffi::OsString;
 use std::path::PathBuf;
 
 /// Run benchmark suites, draw their results, and compare them with a saved run
@@ -36,12 +35,12 @@ pub struct Options {
     /// Leave out the small cases of `check` and `lock-table`
     #[arg(long)]
     large: bool,
-    /// Draw the throughput of `lock-table` into this file
+    /// Draw the rates that were measured with several numbers of threads into this file
     #[arg(long, value_name = "FILE")]
-    svg: Option<PathBuf>,
-    /// Write the results of `lock-table` into this file, as Markdown tables
+    pub svg: Option<PathBuf>,
+    /// Write the results into this file, as Markdown tables
     #[arg(long, value_name = "FILE")]
-    markdown: Option<PathBuf>,
+    pub markdown: Option<PathBuf>,
     /// Print lines of JSON instead of tables
     #[arg(long, hide = true)]
     pub json: bool,
@@ -55,13 +54,11 @@ pub struct Options {
 
 impl Options {
     /// Returns the given options that are meant for suites, each with its value if it has one.
-    pub fn shared(&self) -> Vec<(&'static str, Option<OsString>)> {
+    pub fn shared(&self) -> Vec<(&'static str, Option<String>)> {
         let valued = [
-            ("--runs", self.runs.map(|runs| runs.to_string().into())),
-            ("--milliseconds", self.milliseconds.map(|length| length.to_string().into())),
-            ("--participants", self.participants.map(|count| count.to_string().into())),
-            ("--svg", self.svg.clone().map(OsString::from)),
-            ("--markdown", self.markdown.clone().map(OsString::from)),
+            ("--runs", self.runs.map(|runs| runs.to_string())),
+            ("--milliseconds", self.milliseconds.map(|length| length.to_string())),
+            ("--participants", self.participants.map(|count| count.to_string())),
         ];
         let given = valued.into_iter().filter(|(_, value)| value.is_some());
         given.chain(self.large.then_some(("--large", None))).collect()

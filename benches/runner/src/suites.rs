@@ -1,13 +1,14 @@
 //! The table of suites. A suite is a program of this workspace that prints the lines of `proofmark-measurement`, and
-//! exits with 2 if an option is wrong.
+//! exits with 2 if an option is wrong. It only measures: the runner builds, saves and draws.
 
 use crate::options::Options;
 use anyhow::{Result, ensure};
 
 /// All suites, in the order in which they run.
 pub const SUITES: &[Suite] = &[
-    Suite::new("check", "two-phase commit, against Stateright", "--release -p proofmark-benches --")
+    Suite::new("check", "two-phase commit, against Stateright", "--release -p proofmark-benches --bin check --")
         .with_parts()
+        .with_helpers("--release -p proofmark-benches --bin with-mimalloc --bin with-system-allocator")
         .taking(&["--runs", "--participants", "--large"]),
     Suite::new("actors", "actor models, against Stateright", "--release -p proofmark-actor-benches --")
         .with_parts()
@@ -16,19 +17,25 @@ pub const SUITES: &[Suite] = &[
         .taking(&["--participants"])
         .needing(&[Need::Linux])
         .building("proofmark", "--program"),
-    Suite::new("history", "linearizability, against other checkers", "--release -p proofmark-benches --")
-        .with_parts()
-        .taking(&["--runs"]),
+    Suite::new(
+        "history",
+        "linearizability, against other checkers",
+        "--release -p proofmark-history-benches -- history",
+    )
+    .with_parts()
+    .with_helpers("--release -p proofmark-history-benches --bin history-with-mimalloc")
+    .taking(&["--runs"])
+    .needing(&[Need::Unix]),
     Suite::new(
         "linearizability",
         "recorded histories, against porcupine-rs",
-        "--release -p proofmark-history-benches --bin linearizability --",
+        "--release -p proofmark-history-benches -- linearizability",
     )
     .needing(&[Need::Unix]),
     Suite::new(
         "transactions",
         "transaction isolation, against adya",
-        "--release -p proofmark-history-benches --bin transactions --",
+        "--release -p proofmark-history-benches -- transactions",
     )
     .needing(&[Need::Unix]),
     Suite::new(
@@ -79,9 +86,14 @@ pub const SUITES: &[Suite] = &[
     .taking(&["--runs"])
     .needing(&[Need::Linux])
     .building("proofmark-kv", "--server"),
-    Suite::new("lock-table", "the lock table, against other tables", "--release -p proofmark-benches --")
-        .with_parts()
-        .taking(&["--runs", "--milliseconds", "--large", "--svg", "--markdown"]),
+    Suite::new(
+        "lock-table",
+        "the lock table, against other tables",
+        "--release -p proofmark-benches --bin lock-table --",
+    )
+    .with_parts()
+    .with_helpers("--release -p proofmark-benches --bin held-locks --bin busy")
+    .taking(&["--runs", "--milliseconds", "--large"]),
     Suite::new("ring", "consistent hashing, against other crates", "--release -p proofmark-ring-benches --"),
     Suite::new(
         "detector/simulate",
@@ -92,7 +104,8 @@ pub const SUITES: &[Suite] = &[
         "detector/failover",
         "the crash of a leader, with and without the detector",
         "--profile store -p proofmark-detector-benches -- failover",
-    ),
+    )
+    .taking(&["--runs"]),
 ];
 
 const TIMED: &[&str] = &["--runs", "--milliseconds"];
@@ -107,6 +120,8 @@ pub struct Suite {
     pub command: &'static str,
     /// Whether the program takes the beginnings of names, such as `check/two`, as arguments.
     pub has_parts: bool,
+    /// The arguments of `cargo build` for the other programs of this workspace that the suite starts.
+    pub helpers: Option<&'static str>,
     /// The options from [`Options::shared`] that the program takes.
     pub takes: &'static [&'static str],
     pub needs: &'static [Need],
@@ -128,11 +143,15 @@ pub enum Need {
 
 impl Suite {
     const fn new(name: &'static str, about: &'static str, command: &'static str) -> Self {
-        Self { name, about, command, has_parts: false, takes: &[], needs: &[], builds: None }
+        Self { name, about, command, has_parts: false, helpers: None, takes: &[], needs: &[], builds: None }
     }
 
     const fn with_parts(self) -> Self {
         Self { has_parts: true, ..self }
+    }
+
+    const fn with_helpers(self, helpers: &'static str) -> Self {
+        Self { helpers: Some(helpers), ..self }
     }
 
     const fn taking(self, takes: &'static [&'static str]) -> Self {

@@ -1,4 +1,4 @@
-//! The results as text for a terminal.
+//! The results as text for a terminal, or as Markdown.
 
 use crate::compare::{Change, Comparison};
 use crate::groups::{self, Group};
@@ -19,6 +19,23 @@ pub fn table(measurements: &[Measurement]) -> String {
             let (subject, ratio) = (&member.subject, ratio(&group, member).unwrap_or_default());
             let _ = writeln!(text, "  {subject:width$}  {bar}  {median:>10}  {low} to {high}{ratio}");
         }
+    }
+    text
+}
+
+/// Returns a Markdown table for each group of measurements.
+pub fn markdown(measurements: &[Measurement]) -> String {
+    let mut text = String::new();
+    for group in groups::of(measurements) {
+        let _ = writeln!(text, "| {} | median | range | ratio |\n| --- | --- | --- | --- |", group.title());
+        for member in &group.members {
+            // Markdown would take angle brackets for HTML.
+            let subject = member.subject.replace('<', r"\<");
+            let [median, low, high] = [member.median, member.low, member.high].map(figure);
+            let ratio = ratio(&group, member).unwrap_or_default();
+            let _ = writeln!(text, "| {subject} | {median} | {low} to {high} | {} |", ratio.trim_start());
+        }
+        text.push('\n');
     }
     text
 }

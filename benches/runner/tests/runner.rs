@@ -144,6 +144,21 @@ fn the_page_escapes_names() {
     assert!(page.contains("class=\"dot\" style=\"left: 75%\"") && page.contains("width: 25%"), "{page}");
 }
 
+#[test]
+fn a_run_is_exported_as_markdown_and_as_a_chart_of_its_rates() {
+    let bench = Bench::new();
+    let two_threads = lines("cycles/s", &[("proofmark", &[10.0]), ("Mutex<HashMap>", &[1.0])]);
+    bench.write("run.jsonl", &two_threads);
+    let output = bench.run("--from run.jsonl --markdown run.md --svg run.svg");
+    assert!(output.code == 2 && output.err.contains("several numbers of threads"), "{}", output.err);
+    assert!(bench.read("run.md").contains(r"| Mutex\<HashMap> | 1.00 | 1.00 to 1.00 | proofmark / it = 10.0 |"));
+
+    bench.write("run.jsonl", &(two_threads.replace("\"threads\":2", "\"threads\":8") + &two_threads));
+    assert_eq!(bench.run("--from run.jsonl --svg run.svg").code, 0);
+    let image = bench.read("run.svg");
+    assert!(image.contains("points=\"0,100 300,100 \"") && image.contains("Mutex&#60;HashMap&#62;"), "{image}");
+}
+
 /// This is one test, because a script cannot start while a process that another thread has forked holds it open.
 #[cfg(unix)]
 #[test]
@@ -165,8 +180,10 @@ fn suites_are_chosen_skipped_saved_and_compared() {
     };
 
     measuring(4.0);
-    let (output, calls) = run("--json lock-table/uni kv --runs 2 --participants 3 --large --svg a.svg");
-    assert_eq!(calls, "run --release -p proofmark-benches -- lock-table/uni --runs 2 --svg a.svg --large\n");
+    let (output, calls) = run("--json lock-table/uni kv --runs 2 --participants 3 --large");
+    let (build, suite) = calls.split_once('\n').unwrap();
+    assert!(build.starts_with("build --release -p proofmark-benches --bin held-locks --bin busy "), "{calls}");
+    assert_eq!(suite, "run --release -p proofmark-benches --bin lock-table -- lock-table/uni --runs 2 --large\n");
     assert_eq!((output.code, output.out.lines().count()), (0, 2), "{}", output.err);
     assert!(output.err.contains("Not measured in kv: cannot run etcd") && output.err.contains("no saved run"));
 
@@ -182,7 +199,7 @@ fn suites_are_chosen_skipped_saved_and_compared() {
     assert!(output.code == 70 && calls.contains("ring-benches") && output.err.contains("incomplete: log"));
 
     for (arguments, code, count) in
-        [("kv", 20, 0), ("check/none", 2, 1), ("ring nothing", 2, 0), ("-- --x", 2, 0), ("--baseline absent", 2, 0)]
+        [("kv", 20, 0), ("check/none", 2, 2), ("ring nothing", 2, 0), ("-- --x", 2, 0), ("--baseline absent", 2, 0)]
     {
         let (output, calls) = run(arguments);
         assert_eq!((output.code, calls.lines().count()), (code, count), "{arguments}: {}", output.err);

@@ -2,6 +2,7 @@
 
 use clap::Parser;
 use proofmark_benches::replication::{Load, measure, omnipaxos, proofmark, raft_rs};
+use proofmark_measurement::options::Runs;
 use proofmark_measurement::{Measurement, json};
 
 #[global_allocator]
@@ -9,10 +10,10 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Measure the replicated log in memory
 #[derive(Parser)]
+#[command(mut_arg("runs", |runs| runs.default_value("7")))]
 struct Options {
-    /// Number of runs of each case
-    #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u16).range(1..))]
-    runs: u16,
+    #[command(flatten)]
+    runs: Runs,
 }
 
 const SUBJECTS: [&str; 5] =
@@ -24,7 +25,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         for batch in [1, 64] {
             let load = Load { bytes, batch };
             let mut rates = [const { Vec::new() }; SUBJECTS.len()];
-            for _ in 0..runs {
+            for _ in 0..runs.get() {
                 rates[0].push(measure(proofmark::raft(), load));
                 rates[1].push(measure(proofmark::paxos(), load));
                 rates[2].push(measure(raft_rs::Cluster::new()?, load));

@@ -1,12 +1,11 @@
-//! Measures one check of a model or a history with the allocator of our shipped binary.
+//! Measures one check of a model with the allocator of the `proofmark` program.
 
 use clap::Parser;
-use proofmark_benches::Task;
-use std::process::ExitCode;
+use proofmark_benches::sample::Measure;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-fn main() -> ExitCode {
-    Task::parse().run()
+fn main() {
+    Measure::parse().run();
 }

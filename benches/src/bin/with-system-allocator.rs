@@ -1,9 +1,8 @@
-//! Measures one check of a model or a history with the allocator that a program has when it chooses none.
+//! Measures one check of a model with the system's allocator.
 
 use clap::Parser;
-use proofmark_benches::Task;
-use std::process::ExitCode;
+use proofmark_benches::sample::Measure;
 
-fn main() -> ExitCode {
-    Task::parse().run()
+fn main() {
+    Measure::parse().run();
 }

@@ -24,8 +24,6 @@ pub struct Contender {
     pub name: &'static str,
     /// The way in which its callers wait.
     pub calls: Calls,
-    /// Whether they wait in a queue.
-    pub queues: bool,
     /// Makes an empty one.
     make: fn() -> Box<dyn Locks>,
 }
@@ -55,18 +53,18 @@ impl Contender {
     /// Returns all tables.
     pub fn all() -> [Self; 10] {
         use Calls::{Async, Blocking};
-        let of = |name, calls, queues, make| Self { name, calls, queues, make };
+        let of = |name, calls, make| Self { name, calls, make };
         [
-            of(OURS, Blocking, true, || Box::new(Threads(ours()))),
-            of(EVENTUAL, Blocking, true, || Box::new(Threads(eventual()))),
-            of(SHARDED, Blocking, false, || Box::new(Threads(Sharded::<()>::default()))),
-            of(DASHMAP, Blocking, false, || Box::new(Threads(dash()))),
-            of(LOCKABLE, Blocking, true, || Box::new(Threads(LockPool::<u64>::new()))),
-            of(OURS, Async, true, || Box::new(Tasks(Arc::new(ours())))),
-            of(EVENTUAL, Async, true, || Box::new(Tasks(Arc::new(eventual())))),
-            of(LOCKABLE, Async, true, || Box::new(Tasks(Arc::new(LockPool::<u64>::new())))),
-            of(KEPT, Async, true, || Box::new(Tasks(Arc::new(Kept::default())))),
-            of(REMOVED, Async, true, || Box::new(Tasks(Arc::new(Removed::default())))),
+            of(OURS, Blocking, || Box::new(Threads(ours()))),
+            of(EVENTUAL, Blocking, || Box::new(Threads(eventual()))),
+            of(SHARDED, Blocking, || Box::new(Threads(Sharded::<()>::default()))),
+            of(DASHMAP, Blocking, || Box::new(Threads(dash()))),
+            of(LOCKABLE, Blocking, || Box::new(Threads(LockPool::<u64>::new()))),
+            of(OURS, Async, || Box::new(Tasks(Arc::new(ours())))),
+            of(EVENTUAL, Async, || Box::new(Tasks(Arc::new(eventual())))),
+            of(LOCKABLE, Async, || Box::new(Tasks(Arc::new(LockPool::<u64>::new())))),
+            of(KEPT, Async, || Box::new(Tasks(Arc::new(Kept::default())))),
+            of(REMOVED, Async, || Box::new(Tasks(Arc::new(Removed::default())))),
         ]
     }
 

@@ -5,11 +5,12 @@ mod openraft_storage;
 mod proofmark;
 
 use crate::load::{self, Client};
-use crate::results::{self, Sample, name};
+use crate::results::{self, Sample};
 use anyhow::{Context, Result, ensure};
 use proofmark_impl::paxos::Paxos;
 use proofmark_impl::raft::Raft;
 use proofmark_measurement::json;
+use proofmark_measurement::options::{TimedRuns, name};
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::ops::Range;
@@ -17,6 +18,8 @@ use std::time::Duration;
 use tokio::runtime::Builder;
 
 #[derive(clap::Args)]
+#[command(mut_arg("runs", |runs| runs.default_value("5")))]
+#[command(mut_arg("milliseconds", |length| length.default_value("1000")))]
 pub struct Options {
     /// Measure only these contenders
     #[arg(long, value_delimiter = ',')]
@@ -27,12 +30,8 @@ pub struct Options {
     /// Numbers of threads; the clients run on the first, and the nodes on the others if there are any
     #[arg(long, value_delimiter = ',', default_value = "1,2,3")]
     threads: Vec<NonZeroUsize>,
-    /// Length of a run
-    #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..))]
-    milliseconds: u32,
-    /// Number of runs of each case
-    #[arg(long, default_value = "5")]
-    runs: NonZeroUsize,
+    #[command(flatten)]
+    timed: TimedRuns,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
@@ -58,11 +57,11 @@ trait Leader: Clone + Send + 'static {
 
 /// Runs the suite and prints its measurements.
 pub fn run(options: &Options) -> Result<()> {
-    let duration = Duration::from_millis(options.milliseconds.into());
+    let duration = options.timed.duration();
     let mut results = BTreeMap::<_, Vec<_>>::new();
     for &threads in &options.threads {
         for &clients in &options.clients {
-            for contender in results::turns(&options.only, options.runs) {
+            for contender in options.timed.runs.turns(&options.only) {
                 let measure = match contender {
                     Contender::Proofmark => measure::<proofmark::Cluster<Raft<_>>>,
                     Contender::ProofmarkPaxos => measure::<proofmark::Cluster<Paxos<_>>>,

@@ -3,25 +3,24 @@
 mod etcd;
 mod http;
 pub mod locks;
-mod nodes;
-mod proofmark;
+pub mod proofmark;
 pub mod shards;
 mod workload;
 
-use crate::results::{self, Sample, name};
+use crate::nodes::{Addresses, BUILD_ADVICE, Nodes, Setup};
+use crate::results::{self, Sample};
 use crate::{load, log};
 use anyhow::{Context, Result, ensure};
 use clap::{ValueEnum, value_parser};
 use http::Http;
-use nodes::{Addresses, Nodes};
 use proofmark_impl::replicated::Bytes;
+use proofmark_measurement::options::{TimedRuns, chosen, name};
 use proofmark_measurement::{Measurement, json};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
 use workload::{FILLING_CLIENTS, KEYS, Operation, Workload};
 
 #[derive(clap::Args)]
@@ -43,10 +42,10 @@ pub struct HttpOptions {
 }
 
 #[derive(clap::Args)]
+#[command(mut_arg("milliseconds", |length| length.default_value("5000").help(LENGTH_HELP)))]
 struct Options {
-    /// Our server: proofmark-kv or proofmark
-    #[arg(long, value_name = "PROGRAM", default_value = "target/release/proofmark-kv")]
-    server: PathBuf,
+    #[command(flatten)]
+    setup: Setup,
     /// The server of etcd
     #[arg(long, value_name = "PROGRAM", default_value = "etcd")]
     etcd: PathBuf,
@@ -60,15 +59,8 @@ struct Options {
     #[arg(long, value_delimiter = ',', default_value = "1,16,64")]
     #[arg(value_parser = value_parser!(u16).range(1..=i64::from(KEYS)))]
     clients: Vec<u16>,
-    /// Length of a run of puts; gets run for a quarter of it
-    #[arg(long, default_value_t = 5_000, value_parser = value_parser!(u32).range(1..))]
-    milliseconds: u32,
-    /// Number of runs of each case
-    #[arg(long, default_value = "3")]
-    runs: NonZeroUsize,
-    /// Directory on the disk to measure
-    #[arg(long, default_value = ".")]
-    directory: PathBuf,
+    #[command(flatten)]
+    timed: TimedRuns,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
@@ -144,11 +136,11 @@ pub fn run_http(options: &HttpOptions) -> Result<()> {
 }
 
 fn run<Ours: Store, Etcd: Store>(options: &Options, route: Route) -> Result<()> {
-    for contender in results::turns(&options.only, NonZeroUsize::MIN) {
+    for contender in chosen(&options.only) {
         eprintln!("{}", options.version(contender)?);
     }
     let mut results = Results::new();
-    for contender in results::turns(&options.only, options.runs) {
+    for contender in options.timed.runs.turns(&options.only) {
         let runtime = load::runtime()?;
         match contender {
             Contender::Proofmark | Contender::ProofmarkPaxos => {
@@ -164,7 +156,7 @@ fn run<Ours: Store, Etcd: Store>(options: &Options, route: Route) -> Result<()> 
 impl Options {
     fn program(&self, contender: Contender) -> &Path {
         match contender {
-            Contender::Proofmark | Contender::ProofmarkPaxos => &self.server,
+            Contender::Proofmark | Contender::ProofmarkPaxos => &self.setup.server,
             Contender::Etcd => &self.etcd,
         }
     }
@@ -172,9 +164,7 @@ impl Options {
     /// Returns the version of a server, or an error that says how to get the program.
     fn version(&self, contender: Contender) -> Result<String> {
         let advice = match contender {
-            Contender::Proofmark | Contender::ProofmarkPaxos => {
-                "build it with `cargo build --release -p proofmark-kv`, or pass --server"
-            }
+            Contender::Proofmark | Contender::ProofmarkPaxos => BUILD_ADVICE,
             Contender::Etcd => "install it with `apt install etcd-server`, or pass --etcd or `--only proofmark`",
         };
         let program = self.program(contender);
@@ -187,10 +177,9 @@ impl Options {
 /// Starts a new cluster, and runs each case once on it.
 async fn turn<S: Store>(options: &Options, route: Route, contender: Contender, results: &mut Results) -> Result<()> {
     let flags: &[_] = if contender == Contender::ProofmarkPaxos { &["--protocol", "paxos"] } else { &[] };
-    let nodes = Nodes::start::<S>(options.program(contender), flags, &options.directory)?;
+    let nodes = Nodes::start(options.program(contender), S::configure, flags, &options.setup.scratch)?;
     let result = measure::<S>(options, route, contender, &nodes, results).await;
-    result
-        .with_context(|| format!("{} failed; the logs of its nodes end with:\n{}cause", name(&contender), nodes.logs()))
+    result.with_context(|| format!("{} failed; {}", name(&contender), nodes.logs()))
 }
 
 async fn measure<S: Store>(
@@ -211,11 +200,11 @@ async fn measure<S: Store>(
     for &operation in &options.operations {
         // Gets cause no periodic work such as checkpoints, so a shorter run is representative.
         let divisor = if operation == Operation::Get { 4 } else { 1 };
-        let duration = Duration::from_millis(options.milliseconds.into()) / divisor;
+        let duration = options.timed.duration() / divisor;
         for &clients in &options.clients {
             let runs = all.entry((operation, clients, contender)).or_default();
             if (operation, clients) == (Operation::Put, 1) {
-                runs.raw_syncs.push(log::raw_sync(&options.directory)?.p50);
+                runs.raw_syncs.push(log::raw_sync(&options.setup.scratch)?.p50);
             }
             workload.run(operation, clients, duration / 10).await?;
             let before = nodes.means([S::SYNCS, S::CHECKPOINTS])?;
@@ -257,3 +246,5 @@ fn print(results: Results, route: Route) {
         }
     }
 }
+
+const LENGTH_HELP: &str = "Length of a run of puts; gets run for a quarter of it";

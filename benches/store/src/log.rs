@@ -6,16 +6,18 @@ mod proofmark;
 mod raw;
 
 use crate::interrupt;
-use crate::results::{self, Sample, name};
+use crate::results::{self, Sample};
 use anyhow::{Context, Result, ensure};
 use proofmark_measurement::json;
+use proofmark_measurement::options::{Runs, Scratch, name};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::num::NonZeroUsize;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Instant;
 
 #[derive(clap::Args)]
+#[command(mut_arg("runs", |runs| runs.default_value("9")))]
 pub struct Options {
     /// Measure only these contenders
     #[arg(long, value_delimiter = ',')]
@@ -26,12 +28,10 @@ pub struct Options {
     /// Number of timed syncs in a run; a quarter as many come first, to warm up
     #[arg(long, default_value = "4096")]
     syncs: NonZeroUsize,
-    /// Number of runs of each case
-    #[arg(long, default_value = "9")]
-    runs: NonZeroUsize,
-    /// Directory on the disk to measure
-    #[arg(long, default_value = ".")]
-    directory: PathBuf,
+    #[command(flatten)]
+    runs: Runs,
+    #[command(flatten)]
+    scratch: Scratch,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
@@ -80,11 +80,11 @@ impl From<Vec<u8>> for Recovered {
 pub fn run(options: &Options) -> Result<()> {
     let mut results = BTreeMap::<_, Vec<_>>::new();
     for batch in options.records.iter().map(|records| records.get()) {
-        for contender in results::turns(&options.only, options.runs) {
+        for contender in options.runs.turns(&options.only) {
             if (batch, contender) == (1, Contender::ProofmarkFrames) {
                 continue;
             }
-            let sample = measure(contender, batch, options.syncs.get(), &options.directory);
+            let sample = measure(contender, batch, options.syncs.get(), &options.scratch);
             let sample = sample.with_context(|| name(&contender))?;
             eprintln!("{}, {batch} per sync: {sample}", name(&contender));
             results.entry((batch, contender)).or_default().push(sample);
@@ -96,15 +96,15 @@ pub fn run(options: &Options) -> Result<()> {
     Ok(())
 }
 
-/// Measures the write and sync of one record in a preallocated file below `parent`.
-pub fn raw_sync(parent: &Path) -> Result<Sample> {
-    measure(Contender::Raw, 1, 1_000, parent)
+/// Measures the write and sync of one record in a preallocated file.
+pub fn raw_sync(scratch: &Scratch) -> Result<Sample> {
+    measure(Contender::Raw, 1, 1_000, scratch)
 }
 
-fn measure(contender: Contender, batch: usize, syncs: usize, parent: &Path) -> Result<Sample> {
+fn measure(contender: Contender, batch: usize, syncs: usize, scratch: &Scratch) -> Result<Sample> {
     let records: Vec<_> = (1..).map(record).take((syncs / 4 + syncs) * batch).collect();
     let (warm_up, timed) = records.split_at(syncs / 4 * batch);
-    let directory = crate::scratch_directory(parent)?;
+    let directory = scratch.create()?;
     let mut log = create(contender, directory.path(), records.as_flattened().len() as u64)?;
     append_all(log.as_mut(), warm_up, batch)?;
     let start = Instant::now();
@@ -114,7 +114,7 @@ fn measure(contender: Contender, batch: usize, syncs: usize, parent: &Path) -> R
     ensure!(bytes == records[checkpointed * batch..].as_flattened(), "recovery returned wrong records");
     // The next contender must not pay for the deletion.
     directory.close()?;
-    File::open(parent)?.sync_all()?;
+    File::open(&scratch.directory)?.sync_all()?;
     Ok(sample)
 }
 

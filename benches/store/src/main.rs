@@ -6,14 +6,12 @@ mod interrupt;
 mod kv;
 mod load;
 mod log;
+mod nodes;
 mod results;
 mod stalls;
 
-use anyhow::{Context, Result};
 use clap::Parser;
-use std::path::Path;
 use std::process::ExitCode;
-use tempfile::TempDir;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -53,9 +51,4 @@ fn main() -> ExitCode {
         return ExitCode::FAILURE;
     }
     ExitCode::SUCCESS
-}
-
-/// Creates the data directory of a run. The system's temporary directory is no default, because it may be in memory.
-fn scratch_directory(parent: &Path) -> Result<TempDir> {
-    TempDir::with_prefix_in("proofmark-bench-", parent).context("--directory must be a writable directory")
 }

@@ -1,9 +1,7 @@
-//! The order of runs, and their statistics.
+//! The statistics of runs.
 
-use clap::ValueEnum;
 use proofmark_measurement::{Json, Measurement};
 use std::fmt;
-use std::num::NonZeroUsize;
 use std::time::Duration;
 
 /// The figures of one run.
@@ -34,17 +32,6 @@ impl fmt::Display for Sample {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:.1}/s, p50 {:.1} µs, p99 {:.1} µs", self.rate, self.p50, self.p99)
     }
-}
-
-/// Returns the contenders of all rounds in order; all of them if none is chosen. Each round starts with the next one.
-pub fn turns<C: ValueEnum + Copy + PartialEq>(only: &[C], rounds: NonZeroUsize) -> Vec<C> {
-    let chosen: Vec<_> = C::value_variants().iter().filter(|one| only.is_empty() || only.contains(one)).collect();
-    (0..rounds.get()).flat_map(|round| chosen.iter().cycle().skip(round).take(chosen.len())).map(|one| **one).collect()
-}
-
-/// Returns the name of a value on the command line.
-pub fn name(value: &impl ValueEnum) -> String {
-    value.to_possible_value().expect("no variant is skipped").get_name().to_owned()
 }
 
 /// Prints the rate and the latencies of a contender's runs. `rate` is the name of the first metric.

@@ -1,27 +1,26 @@
 //! Pauses, memory and restarts of three nodes with a full quota.
 
-mod nodes;
-
-use crate::results::name;
+use crate::kv::proofmark;
+use crate::nodes::{self, Addresses, BUILD_ADVICE, LONGEST_STALL, Nodes, Setup};
 use crate::{interrupt, load};
 use anyhow::{Context, Result, bail, ensure};
 use clap::{ValueEnum, value_parser};
-use nodes::Nodes;
-use proofmark_impl::kv::{Client, KeyRange, Op, OpResult, RangeOp};
+use proofmark_impl::kv::{Client, ClientOptions, KeyRange, Op, OpResult, RangeOp};
 use proofmark_impl::paxos::Ballot;
 use proofmark_impl::replicated::Bytes;
+use proofmark_measurement::options::{Runs, name};
 use proofmark_measurement::{Measurement, json};
-use std::num::NonZeroUsize;
-use std::path::PathBuf;
+use std::path::Path;
+use std::process::Command;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 #[derive(clap::Args)]
+#[command(mut_arg("runs", |runs| runs.default_value("1")))]
 pub struct Options {
-    /// Our server: proofmark-kv or proofmark
-    #[arg(long, value_name = "PROGRAM", default_value = "target/release/proofmark-kv")]
-    server: PathBuf,
+    #[command(flatten)]
+    setup: Setup,
     /// Quotas in MiB; the nodes together need up to nine times as much memory
     #[arg(long, value_delimiter = ',', default_value = "200", value_parser = value_parser!(u64).range(200..=2_048))]
     quotas: Vec<u64>,
@@ -31,12 +30,8 @@ pub struct Options {
     /// Consensus protocol
     #[arg(long, default_value = "raft", value_parser = ["raft", "paxos"])]
     protocol: String,
-    /// Number of runs of each case
-    #[arg(long, default_value = "1")]
-    runs: NonZeroUsize,
-    /// Directory on the disk to measure
-    #[arg(long, default_value = ".")]
-    directory: PathBuf,
+    #[command(flatten)]
+    runs: Runs,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -49,6 +44,7 @@ enum Values {
 
 /// One run on a new cluster.
 struct Run<'a> {
+    server: &'a Path,
     nodes: &'a mut Nodes,
     client: Client,
     values: Values,
@@ -76,16 +72,26 @@ pub fn run(options: &Options) -> Result<()> {
 
 fn run_once(options: &Options, quota: u64, values: Values) -> Result<Vec<(String, f64)>> {
     eprintln!("{quota} MiB of {} values", name(&values));
-    let flags = ["--quota", &format!("{quota}MiB"), "--protocol", &options.protocol].map(String::from);
-    let mut nodes = Nodes::start(&options.server, flags.into(), &options.directory)?;
+    let Setup { server, scratch } = &options.setup;
+    let flags = ["--quota", &format!("{quota}MiB"), "--protocol", &options.protocol];
+    let mut nodes = Nodes::start(server, proofmark::configure, &flags, scratch)
+        .with_context(|| format!("cannot start our server ({BUILD_ADVICE})"))?;
     let result = load::runtime()?.block_on(async {
-        let (client, keys) = (nodes.client(0..nodes::COUNT), (quota << 20) / (values.bytes() + KEY_BYTES));
+        let client = patient_client(&nodes.addresses);
+        let keys = (quota << 20) / (values.bytes() + KEY_BYTES);
         let round_of: fn(u64) -> u64 =
             if options.protocol == "paxos" { |term| Ballot::from_number(term).round() } else { |term| term };
         let term = round_of(client.member_list().await?.log.term);
-        Run { nodes: &mut nodes, client, values, keys, term, round_of, figures: Vec::new() }.measure().await
+        Run { server, nodes: &mut nodes, client, values, keys, term, round_of, figures: Vec::new() }.measure().await
     });
-    result.with_context(|| format!("the run failed; the logs of its nodes end with:\n{}cause", nodes.logs()))
+    result.with_context(|| format!("the run failed; {}", nodes.logs()))
+}
+
+/// Returns a client of some nodes that outlasts any pause.
+fn patient_client(nodes: &[Addresses]) -> Client {
+    let mut options = ClientOptions::default();
+    options.timeout = LONGEST_STALL;
+    Client::new(nodes.iter().map(|node| node.client.to_string()), options)
 }
 
 impl Run<'_> {
@@ -97,7 +103,7 @@ impl Run<'_> {
         self.nodes.kill(follower);
         self.phase("overwrite", async |run| run.put_all().await).await?;
         self.phase("catch up", async |run| run.start_again(follower).await).await?;
-        self.phase("save a snapshot", async |run| run.nodes.save_snapshot().await).await?;
+        self.phase("save a snapshot", async |run| run.save_snapshot().await).await?;
         self.phase("count", async |run| run.count().await).await?;
 
         // The log has entries after the last checkpoint again, which a node that restarts must apply.
@@ -174,17 +180,18 @@ impl Run<'_> {
     async fn follower(&self) -> Result<usize> {
         self.await_all().await?;
         let leader = self.client.member_list().await?.log.leader.context("no node leads")?;
-        Ok((leader.index() + 1) % nodes::COUNT)
+        // IDs start at 1, so the leader's ID is the index of the next node.
+        Ok(leader.index() % nodes::COUNT)
     }
 
     async fn start_again(&mut self, index: usize) -> Result<()> {
         let revision = self.touch().await?;
-        self.nodes.spawn(index)?;
+        self.nodes.start_node(index)?;
         self.await_revision(index, revision).await
     }
 
     async fn start_all_again(&mut self) -> Result<()> {
-        (0..nodes::COUNT).try_for_each(|index| self.nodes.spawn(index))?;
+        (0..nodes::COUNT).try_for_each(|index| self.nodes.start_node(index))?;
         self.await_all().await
     }
 
@@ -198,7 +205,8 @@ impl Run<'_> {
 
     /// Waits until a node has a revision, and the leader knows that all nodes have its log.
     async fn await_revision(&self, index: usize, revision: u64) -> Result<()> {
-        let (node, start) = (self.nodes.client(index..=index), Instant::now());
+        let node = patient_client(&self.nodes.addresses[index..=index]);
+        let start = Instant::now();
         loop {
             interrupt::check()?;
             if node.status().await.is_ok_and(|status| status.revision >= revision) {
@@ -207,7 +215,24 @@ impl Run<'_> {
                     return Ok(());
                 }
             }
-            ensure!(start.elapsed() < nodes::PATIENCE, "node {index} does not catch up");
+            ensure!(start.elapsed() < LONGEST_STALL, "node {} does not catch up", index + 1);
+            sleep(Duration::from_millis(20)).await;
+        }
+    }
+
+    /// Runs `kv snapshot save`. Its file stays, since deleting it would delay the syncs of the nodes.
+    async fn save_snapshot(&self) -> Result<()> {
+        let endpoints: Vec<_> = self.nodes.addresses.iter().map(|node| node.client.to_string()).collect();
+        let directory = self.nodes.directory.path();
+        let mut command = Command::new(self.server);
+        command.args(["kv", "--endpoints", &endpoints.join(","), "snapshot", "save"]).arg(directory.join("snapshot"));
+        let mut process = nodes::spawn(&mut command, directory)?;
+        loop {
+            interrupt::check()?;
+            if let Some(status) = process.status() {
+                ensure!(status.success(), "{status}: {}", process.output());
+                return Ok(());
+            }
             sleep(Duration::from_millis(20)).await;
         }
     }

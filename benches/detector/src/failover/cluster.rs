@@ -3,9 +3,8 @@
 use anyhow::{Context, Result, anyhow};
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Protocol, ServeOptions, serve};
+use proofmark_test_support::reserve_address;
 use std::collections::BTreeMap;
-use std::net::TcpListener;
-use std::path::Path;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 use tempfile::TempDir;
@@ -27,16 +26,15 @@ struct Node {
 
 impl Cluster {
     /// Starts a new cluster, whose other settings are the defaults.
-    pub fn start(protocol: Protocol, probe_period: Option<Duration>, parent: &Path) -> Result<Self> {
-        let directory =
-            TempDir::with_prefix_in("proofmark-bench-", parent).context("--directory must be a writable directory")?;
-        let addresses = free_addresses()?;
+    pub fn start(protocol: Protocol, probe_period: Option<Duration>, directory: TempDir) -> Self {
+        let addresses: BTreeMap<_, _> = (1..=3).map(|id| (NodeId(id), reserve_address().to_string())).collect();
         let start = |&id: &NodeId| {
             let mut options = ServeOptions::new(id, addresses.clone(), directory.path().join(id.0.to_string()));
-            (options.protocol, options.probe_period) = (Some(protocol), probe_period);
+            options.protocol = Some(protocol);
+            options.probe_period = probe_period;
             (id, Node::start(options))
         };
-        Ok(Self { nodes: addresses.keys().map(start).collect(), directory })
+        Self { nodes: addresses.keys().map(start).collect(), directory }
     }
 
     /// Returns the addresses of the nodes that have not crashed.
@@ -75,10 +73,4 @@ impl Node {
         drop(self.alive);
         self.thread.join().map_err(|_| anyhow!("the node at {} has panicked", self.address))?
     }
-}
-
-/// Returns an address for each node. All ports are held until the last is chosen, so they differ.
-fn free_addresses() -> Result<BTreeMap<NodeId, String>> {
-    let listeners = (0..3).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>()?;
-    (1..).zip(&listeners).map(|(id, listener)| Ok((NodeId(id), listener.local_addr()?.to_string()))).collect()
 }

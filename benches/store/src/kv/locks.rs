@@ -3,27 +3,26 @@
 mod cases;
 mod peers;
 
-use super::nodes::Nodes;
 use super::{Store, etcd, proofmark};
 use crate::load;
-use crate::results::{self, Sample, name};
+use crate::nodes::{Nodes, Setup};
+use crate::results::{self, Sample};
 use anyhow::{Context, Result};
 use cases::Case;
 use clap::ValueEnum;
 use peers::{Etcd, Redis, RedisServer};
 use proofmark_impl::locks::client::{self, Client, Guard};
 use proofmark_measurement::json;
+use proofmark_measurement::options::{TimedRuns, chosen, name};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 #[derive(clap::Args)]
 pub struct Options {
-    /// Our server: proofmark-kv or proofmark
-    #[arg(long, value_name = "PROGRAM", default_value = "target/release/proofmark-kv")]
-    server: PathBuf,
+    #[command(flatten)]
+    setup: Setup,
     /// The server of etcd
     #[arg(long, value_name = "PROGRAM", default_value = "etcd")]
     etcd: PathBuf,
@@ -36,15 +35,8 @@ pub struct Options {
     /// Measure only these cases
     #[arg(long, value_delimiter = ',')]
     cases: Vec<Case>,
-    /// Length of a run of cycles or hand-overs
-    #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..))]
-    milliseconds: u32,
-    /// Number of runs of each case
-    #[arg(long, default_value = "3")]
-    runs: NonZeroUsize,
-    /// Directory on the disk to measure
-    #[arg(long, default_value = ".")]
-    directory: PathBuf,
+    #[command(flatten)]
+    timed: TimedRuns,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
@@ -74,7 +66,7 @@ type Results = BTreeMap<(Case, Contender), Vec<Sample>>;
 /// Runs the suite and prints its measurements.
 pub fn run(options: &Options) -> Result<()> {
     let mut results = Results::new();
-    for contender in results::turns(&options.only, options.runs) {
+    for contender in options.timed.runs.turns(&options.only) {
         let samples = load::runtime()?.block_on(options.turn(contender));
         let advice =
             "the servers come from `cargo build --release -p proofmark-kv` and `apt install etcd-server redis-server`";
@@ -93,16 +85,16 @@ pub fn run(options: &Options) -> Result<()> {
 impl Options {
     /// Starts new servers, and runs each case once on them.
     async fn turn(&self, contender: Contender) -> Result<Vec<(Case, Sample)>> {
-        let mut cases = results::turns(&self.cases, NonZeroUsize::MIN);
-        let duration = Duration::from_millis(self.milliseconds.into());
+        let mut cases = chosen(&self.cases);
+        let duration = self.timed.duration();
         match contender {
             Contender::Proofmark => {
-                let (_nodes, leader) = self.start::<proofmark::Connection>(&self.server).await?;
+                let (_nodes, leader) = self.start::<proofmark::Connection>(&self.setup.server).await?;
                 cases::run::<Ours<true>>(&cases, leader, duration).await
             }
             Contender::ProofmarkDrop => {
                 cases.retain(|case| case.counts_cycles());
-                let (_nodes, leader) = self.start::<proofmark::Connection>(&self.server).await?;
+                let (_nodes, leader) = self.start::<proofmark::Connection>(&self.setup.server).await?;
                 cases::run::<Ours<false>>(&cases, leader, duration).await
             }
             Contender::Etcd => {
@@ -110,14 +102,14 @@ impl Options {
                 cases::run::<Etcd>(&cases, leader, duration).await
             }
             Contender::Redis => {
-                let server = RedisServer::start(&self.redis, &self.directory).await?;
+                let server = RedisServer::start(&self.redis, &self.setup.scratch).await?;
                 cases::run::<Redis>(&cases, server.address, duration).await
             }
         }
     }
 
     async fn start<S: Store>(&self, program: &Path) -> Result<(Nodes, SocketAddr)> {
-        let nodes = Nodes::start::<S>(program, &[], &self.directory)?;
+        let nodes = Nodes::start(program, S::configure, &[], &self.setup.scratch)?;
         let leader = load::retry(async || nodes.leader(S::IS_LEADER)).await.with_context(|| nodes.logs())?;
         Ok((nodes, leader))
     }

@@ -17,9 +17,7 @@ impl Store for Connection {
     const CHECKPOINTS: &str = "proofmark_checkpoints_total";
 
     fn configure(command: &mut Command, index: usize, nodes: &[Addresses], directory: &Path) {
-        let peers: Vec<_> = (1..).zip(nodes).map(|(id, node)| format!("{id}={}", node.client)).collect();
-        command.args(["serve", "--id", &(index + 1).to_string(), "--peers", &peers.join(",")]);
-        command.args(["--metrics", &nodes[index].metrics.to_string(), "--data-dir"]).arg(directory);
+        configure(command, index, nodes, directory);
     }
 
     fn configure_http(command: &mut Command, index: usize, nodes: &[Addresses], directory: &Path) {
@@ -42,4 +40,11 @@ impl Store for Connection {
     async fn get(&mut self, key: Bytes) -> Result<Option<(u64, Bytes)>> {
         Ok(self.0.get(key).await?.map(|found| (found.version, found.value.clone())))
     }
+}
+
+/// Adds the arguments of `serve` for the node at `index`, whose ID is `index + 1`.
+pub fn configure(command: &mut Command, index: usize, nodes: &[Addresses], directory: &Path) {
+    let peers: Vec<_> = (1..).zip(nodes).map(|(id, node)| format!("{id}={}", node.client)).collect();
+    command.args(["serve", "--id", &(index + 1).to_string(), "--peers", &peers.join(",")]);
+    command.args(["--metrics", &nodes[index].metrics.to_string(), "--data-dir"]).arg(directory);
 }

@@ -4,27 +4,27 @@ mod bank;
 mod postgres;
 
 use super::Store;
-use super::nodes::Nodes;
 use super::proofmark::Connection;
 use super::workload::{Operation, Workload};
 use crate::load;
-use crate::results::{self, Sample, name};
+use crate::nodes::{BUILD_ADVICE, Nodes, Setup};
+use crate::results::{self, Sample};
 use anyhow::{Context, Result, ensure};
 use bank::{Bank, Transfers};
 use clap::{ValueEnum, value_parser};
+use proofmark_measurement::options::{TimedRuns, chosen, name};
 use proofmark_measurement::{Better, Measurement, Skipped, json};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
 
 #[derive(clap::Args)]
+#[command(mut_arg("milliseconds", |length| length.help("Length of a run; the case `idle` takes three times as long")))]
 pub struct Options {
-    /// Our server: proofmark-kv or proofmark
-    #[arg(long, value_name = "PROGRAM", default_value = "target/release/proofmark-kv")]
-    server: PathBuf,
+    #[command(flatten)]
+    setup: Setup,
     /// Directory with Postgres's `initdb` (default: the latest version below /usr/lib/postgresql)
     #[arg(long, value_name = "DIR")]
     postgresql: Option<PathBuf>,
@@ -43,15 +43,8 @@ pub struct Options {
     /// Number of shards in the case `idle`
     #[arg(long, default_value_t = 256, value_parser = value_parser!(u16).range(1..=1_024))]
     idle_shards: u16,
-    /// Length of a run; the case `idle` takes three times as long
-    #[arg(long, default_value_t = 2_000, value_parser = value_parser!(u32).range(1..))]
-    milliseconds: u32,
-    /// Number of runs of each case
-    #[arg(long, default_value = "3")]
-    runs: NonZeroUsize,
-    /// Directory on the disk to measure
-    #[arg(long, default_value = ".")]
-    directory: PathBuf,
+    #[command(flatten)]
+    timed: TimedRuns,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
@@ -102,9 +95,9 @@ struct Suite<'a> {
 
 /// Runs the suite and prints its measurements.
 pub fn run(options: &Options) -> Result<()> {
-    let mut cases = results::turns(&options.cases, NonZeroUsize::MIN);
+    let mut cases = chosen(&options.cases);
     let has_idle = cases.pop_if(|case| *case == Case::Idle).is_some();
-    let mut turns = results::turns(&options.only, options.runs);
+    let mut turns = options.timed.runs.turns(&options.only);
     let programs = options.postgresql.clone().or_else(postgres::find);
     if programs.is_none() && turns.contains(&Contender::Postgresql) {
         Skipped::new("shards", "PostgreSQL is left out; on Debian, install postgresql, or pass --postgresql").print();
@@ -116,7 +109,7 @@ pub fn run(options: &Options) -> Result<()> {
             match (contender, &programs) {
                 (Contender::Postgresql, None) => Ok(()),
                 (Contender::Postgresql, Some(programs)) => {
-                    let servers = postgres::Servers::start(programs, &options.directory)?;
+                    let servers = postgres::Servers::start(programs, &options.setup.scratch)?;
                     suite.transfer(contender, None, servers.connect(TRANSFER_CLIENTS).await?).await
                 }
                 _ => suite.turn_of_store(contender, has_idle).await,
@@ -149,14 +142,16 @@ impl Suite<'_> {
     async fn turn_of_store(&mut self, contender: Contender, has_idle: bool) -> Result<()> {
         if !self.cases.is_empty() {
             let (nodes, leader) = self.start(contender, self.options.shards).await?;
-            self.put_and_transfer(contender, &nodes, leader).await.with_context(|| logs(&nodes))?;
+            self.put_and_transfer(contender, &nodes, leader).await.with_context(|| nodes.logs())?;
         }
         if has_idle {
             let (nodes, _) = self.start(contender, self.options.idle_shards).await?;
             sleep(SETTLING).await;
-            let (start, before) = (Instant::now(), nodes.processor_seconds()?);
-            sleep(3 * self.duration()).await;
-            let used = nodes.processor_seconds()?.into_iter().zip(before).map(|(after, before)| after - before);
+            let start = Instant::now();
+            let before = nodes.each(Nodes::processor_seconds)?;
+            sleep(3 * self.options.timed.duration()).await;
+            let after = nodes.each(Nodes::processor_seconds)?;
+            let used = after.into_iter().zip(before).map(|(after, before)| after - before);
             let percent = 100.0 * used.fold(0.0, f64::max) / start.elapsed().as_secs_f64();
             eprintln!("{}, idle: {percent:.1} % of a core", name(&contender));
             self.idle.entry(contender).or_default().push(percent);
@@ -166,18 +161,18 @@ impl Suite<'_> {
 
     /// Starts a cluster, and waits until each group has a leader. Returns the leader of all members too.
     async fn start(&self, contender: Contender, shards: u16) -> Result<(Nodes, SocketAddr)> {
-        let (count, is_sharded) = (shards.to_string(), contender == Contender::Proofmark);
-        let flags: &[_] = if is_sharded { &["--shards", &count] } else { &[] };
-        let nodes = Nodes::start::<Connection>(&self.options.server, flags, &self.options.directory).context(
-            "cannot start the nodes (build them with `cargo build --release -p proofmark-kv`, or pass --server)",
-        )?;
+        let is_sharded = contender == Contender::Proofmark;
+        let flags: &[_] = if is_sharded { &["--shards", &shards.to_string()] } else { &[] };
+        let Setup { server, scratch } = &self.options.setup;
+        let nodes = Nodes::start(server, Connection::configure, flags, scratch)
+            .with_context(|| format!("cannot start our server ({BUILD_ADVICE})"))?;
         let ready = load::retry(async || {
-            let leaders = nodes.each("proofmark_shard_leaders")?;
+            let leaders = nodes.values("proofmark_shard_leaders")?;
             let is_led = leaders.iter().sum::<f64>() >= f64::from(shards);
             ensure!(!is_sharded || is_led, "the nodes lead only {leaders:?} shards");
             nodes.leader(Connection::IS_LEADER)
         });
-        let leader = ready.await.with_context(|| logs(&nodes))?;
+        let leader = ready.await.with_context(|| nodes.logs())?;
         Ok((nodes, leader))
     }
 
@@ -214,8 +209,9 @@ impl Suite<'_> {
         nodes: Option<&Nodes>,
         run: impl AsyncFn(u16, Duration) -> Result<Sample>,
     ) -> Result<()> {
-        let (duration, chosen) = (self.duration(), &self.options.clients);
-        for &clients in case.clients().iter().filter(|clients| chosen.is_empty() || chosen.contains(clients)) {
+        let duration = self.options.timed.duration();
+        let only = &self.options.clients;
+        for &clients in case.clients().iter().filter(|clients| only.is_empty() || only.contains(clients)) {
             run(clients, duration / 10).await?;
             let before = nodes.map(costs).transpose()?;
             let sample = run(clients, duration).await?;
@@ -231,10 +227,6 @@ impl Suite<'_> {
             eprintln!();
         }
         Ok(())
-    }
-
-    fn duration(&self) -> Duration {
-        Duration::from_millis(self.options.milliseconds.into())
     }
 
     fn print(&self) {
@@ -264,11 +256,7 @@ impl Suite<'_> {
 /// Returns the syncs of a node so far, and the microseconds of processor time of all nodes.
 fn costs(nodes: &Nodes) -> Result<[f64; 2]> {
     let [syncs] = nodes.means([Connection::SYNCS])?;
-    Ok([syncs, nodes.processor_seconds()?.iter().sum::<f64>() * 1e6])
-}
-
-fn logs(nodes: &Nodes) -> String {
-    format!("the logs of its nodes end with:\n{}cause", nodes.logs())
+    Ok([syncs, nodes.each(Nodes::processor_seconds)?.iter().sum::<f64>() * 1e6])
 }
 
 const PUT_CLIENTS: u16 = 64;

@@ -2,16 +2,17 @@
 
 use super::Locker;
 use crate::kv::{Store, etcd};
-use crate::load;
+use crate::{load, nodes};
 use anyhow::{Result, ensure};
 use proofmark_impl::replicated::Bytes;
+use proofmark_measurement::options::Scratch;
+use proofmark_test_support::{Process, reserve_address};
 use prost::Message;
 use redis_async::client::{PairedConnection, paired_connect};
 use redis_async::resp_array;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
-use std::os::unix::process::CommandExt;
+use std::net::SocketAddr;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::time::Duration;
 use tempfile::TempDir;
 
@@ -33,7 +34,7 @@ pub(super) struct Redis {
 /// One server that syncs each write. Dropping it kills the process and deletes its files.
 pub(super) struct RedisServer {
     pub(super) address: SocketAddr,
-    process: Child,
+    _process: Process,
     _directory: TempDir,
 }
 
@@ -82,22 +83,16 @@ impl Locker for Redis {
 }
 
 impl RedisServer {
-    pub(super) async fn start(program: &Path, parent: &Path) -> Result<Self> {
-        let address = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
-        let (directory, mut command) = (crate::scratch_directory(parent)?, Command::new(program));
+    pub(super) async fn start(program: &Path, scratch: &Scratch) -> Result<Self> {
+        let address = reserve_address();
+        let directory = scratch.create()?;
+        let mut command = Command::new(program);
         command.args(["--bind", "127.0.0.1", "--port", &address.port().to_string(), "--save", ""]);
         command.args(["--appendonly", "yes", "--appendfsync", "always", "--dir"]).arg(directory.path());
-        let process = command.stdin(Stdio::null()).stdout(Stdio::null()).process_group(0).spawn()?;
-        let server = Self { address, process, _directory: directory };
+        let process = nodes::spawn(&mut command, directory.path())?;
+        let server = Self { address, _process: process, _directory: directory };
         load::retry(async || Redis::connect(address, POLL).await).await?;
         Ok(server)
-    }
-}
-
-impl Drop for RedisServer {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 

@@ -4,8 +4,9 @@
 
 use super::bank::{ACCOUNTS, Bank, Change, OPENING_BALANCE};
 use anyhow::{Context, Result, ensure};
+use proofmark_measurement::options::Scratch;
+use proofmark_test_support::reserve_ports;
 use std::fs::{self, Permissions};
-use std::net::{Ipv4Addr, TcpListener};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -42,9 +43,9 @@ pub fn find() -> Option<PathBuf> {
 }
 
 impl Servers {
-    /// Starts new servers with their files below `parent`.
-    pub fn start(programs: &Path, parent: &Path) -> Result<Self> {
-        Ok(Self([Server::start(programs, parent)?, Server::start(programs, parent)?]))
+    /// Starts new servers.
+    pub fn start(programs: &Path, scratch: &Scratch) -> Result<Self> {
+        Ok(Self([Server::start(programs, scratch)?, Server::start(programs, scratch)?]))
     }
 
     /// Connects some clients. The first one creates the tables.
@@ -58,8 +59,8 @@ impl Servers {
 }
 
 impl Server {
-    fn start(programs: &Path, parent: &Path) -> Result<Self> {
-        let directory = crate::scratch_directory(parent)?;
+    fn start(programs: &Path, scratch: &Scratch) -> Result<Self> {
+        let directory = scratch.create()?;
         let is_root = fs::metadata(&directory)?.uid() == 0;
         let password: String = std::iter::repeat_with(fastrand::alphanumeric).take(24).collect();
         fs::set_permissions(&directory, Permissions::from_mode(0o700))?;
@@ -68,7 +69,7 @@ impl Server {
             chown(&directory, Some(NOBODY), None)?;
             chown(directory.path().join("password"), Some(NOBODY), None)?;
         }
-        let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port();
+        let port = reserve_ports(1);
         let server = Self { programs: std::path::absolute(programs)?, directory, is_root, port, password };
         server.run("initdb", &["-D", "data", "-U", "bench", "--auth", "password", "--pwfile", "password"])?;
         let options = format!("-h 127.0.0.1 -p {port} -k '' -c max_prepared_transactions=100");

@@ -1,19 +1,19 @@
 //! Measures the processor time of checking linearizability, beside the crate `porcupine-rs`, and compares the verdicts.
 //!
-//! Reading is not measured. The arguments select cases by the beginning of their names; the default is all.
+//! Reading is not measured.
 
+use crate::timed;
 use fastrand::Rng;
 use porcupine_rs::CheckResult as PeerResult;
 use proofmark_history::objects::{Model, Options, check};
 use proofmark_history::{HistoryBuilder, Limits, Operation, Outcome, Place, RecordedHistory, Validity, Value};
-use proofmark_history_benches::timed;
 use proofmark_measurement::{Measurement, Skipped, json};
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
 use std::time::Duration;
 
-fn main() {
-    let names: Vec<_> = std::env::args().skip(1).collect();
+/// Runs the cases whose names begin with one of `names`, or all if there is none.
+pub fn run(names: &[String]) {
     let is_selected = |case: &str| names.is_empty() || names.iter().any(|name| case.starts_with(name));
     // The peak of the process only rises, so this comes first.
     if is_selected("memory") {

@@ -1,23 +1,18 @@
 //! Measures the processor time of checking transactions, beside the crate `adya`, and compares the verdicts.
 //!
-//! Both checkers read the same JSON lines. The arguments are the numbers of transactions. The default is 100,000 for
-//! all cases, and also a million for `list-append` on the serializable database.
+//! Both checkers read the same JSON lines.
 
+use crate::timed;
 use adya::r#gen::{GenOpts, Kind};
 use adya::sim::{Isolation, SimOpts};
 use proofmark_history::transactions::{Consistency, Workload, check};
 use proofmark_history::{Limits, RecordedHistory, Validity};
-use proofmark_history_benches::timed;
 use proofmark_measurement::{Measurement, json};
-use std::process::ExitCode;
 use std::time::Duration;
 
-fn main() -> ExitCode {
-    let Ok(sizes) = std::env::args().skip(1).map(|size| size.parse()).collect::<Result<Vec<usize>, _>>() else {
-        eprintln!("usage: transactions [NUMBER OF TRANSACTIONS]...");
-        return ExitCode::from(2);
-    };
-    for &size in if sizes.is_empty() { &[100_000] } else { sizes.as_slice() } {
+/// Runs all cases with these numbers of transactions, or with the default ones if there is none.
+pub fn run(sizes: &[usize]) {
+    for &size in if sizes.is_empty() { &[100_000] } else { sizes } {
         for (kind, isolation, levels) in CASES {
             measure(kind, isolation, levels, size);
         }
@@ -26,7 +21,6 @@ fn main() -> ExitCode {
         let (kind, isolation, levels) = CASES[0];
         measure(kind, isolation, levels, 1_000_000);
     }
-    ExitCode::SUCCESS
 }
 
 fn measure(kind: Kind, isolation: Isolation, levels: &[Consistency], size: usize) {

@@ -1,13 +1,13 @@
 //! Blocking threads that contend for few keys, on an idle machine or next to busy processes.
 
-use super::locks::{Effort, Entrant, TIMED_RUNS};
-use super::programs::Background;
+use crate::{Entrant, TIMED_RUNS};
+use anyhow::Result;
 use proofmark_benches::locks::contender::{Calls, EVENTUAL, LOCKABLE, OURS, SHARDED};
 use proofmark_benches::locks::crowd::{Crowd, Pass};
 use proofmark_benches::locks::keys::Keys;
-use proofmark_measurement::{Better, Measurement};
-use serde_json::{Value as Json, json};
-use std::time::Duration;
+use proofmark_measurement::options::TimedRuns;
+use proofmark_measurement::{Better, Measurement, child, json};
+use std::process::{Child, Stdio};
 
 /// Other work on the machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,34 +26,46 @@ impl Load {
     }
 }
 
+/// A process that keeps a core busy until this is dropped.
+struct Busy(Child);
+
+impl Busy {
+    fn start() -> Result<Self> {
+        Ok(Self(child::helper("busy")?.stdin(Stdio::piped()).spawn()?))
+    }
+}
+
+impl Drop for Busy {
+    fn drop(&mut self) {
+        // `wait` closes the standard input first, which ends the program.
+        let _ = self.0.wait();
+    }
+}
+
 /// Measures every case under a load.
-pub(crate) fn measure(load: Load, effort: Effort) -> Result<Vec<Measurement>, String> {
+pub(crate) fn measure(load: Load, timed: TimedRuns) -> Result<Vec<Measurement>> {
     let _busy = match load {
         Load::Idle => None,
-        Load::Busy => Some([Background::start(BUSY)?, Background::start(BUSY)?]),
+        Load::Busy => Some([Busy::start()?, Busy::start()?]),
     };
-    Ok(cases().flat_map(|(keys, threads)| measure_case(load.suite(), keys, threads, effort)).collect())
+    let mut measured = Vec::new();
+    for keys in [Keys::Zipf16, Keys::One] {
+        for threads in [2, 4, 8] {
+            measured.extend(measure_case(load.suite(), keys, threads, timed));
+        }
+    }
+    Ok(measured)
 }
 
-/// Returns the keys and the number of threads of each case.
-pub(crate) fn cases() -> impl Iterator<Item = (Keys, usize)> {
-    [Keys::Zipf16, Keys::One].into_iter().flat_map(|keys| [2, 4, 8].map(|threads| (keys, threads)))
-}
-
-/// Returns the parameters that name a case in the output.
-pub(crate) fn params(keys: Keys, threads: usize) -> Json {
-    json!({ "keys": keys.words(), "threads": threads })
-}
-
-fn measure_case(suite: &str, keys: Keys, threads: usize, effort: Effort) -> Vec<Measurement> {
+fn measure_case(suite: &str, keys: Keys, threads: usize, timed: TimedRuns) -> Vec<Measurement> {
     // Shares mean little unless a run spans many time slices of each thread.
-    let duration = 3 * Duration::from_millis(effort.milliseconds.into());
-    eprintln!("{suite}: {}, {threads} threads, {} runs of {duration:?} each", keys.words(), effort.runs);
+    let duration = 3 * timed.duration();
+    eprintln!("{suite}: {}, {threads} threads, {} runs of {duration:?} each", keys.words(), timed.runs.get());
     let crowd = Crowd::of(threads, keys);
     let mut entrants = Entrant::all();
     entrants.retain(|entrant| entrant.contender.calls == Calls::Blocking && SUBJECTS.contains(&entrant.contender.name));
     let mut figures = vec![[const { Vec::new() }; 3]; entrants.len()];
-    for _ in 0..effort.runs {
+    for _ in 0..timed.runs.get() {
         for (entrant, [rates, shares, _]) in entrants.iter().zip(&mut figures) {
             let done = entrant.run(&crowd, Pass::Count, duration);
             rates.push(done.rate());
@@ -68,19 +80,17 @@ fn measure_case(suite: &str, keys: Keys, threads: usize, effort: Effort) -> Vec<
     let mut measured = Vec::new();
     for (entrant, figures) in entrants.iter().zip(figures) {
         for (metric, values) in [RATE, LEAST_SHARE, LONGEST_WAIT].into_iter().zip(figures) {
-            let line = Measurement::of(suite, entrant.contender.name, params(keys, threads), metric, values);
+            let params = json!({ "keys": keys.words(), "threads": threads });
+            let line = Measurement::of(suite, entrant.contender.name, params, metric, values);
             measured.push(if metric == LEAST_SHARE { line.better(Better::Higher) } else { line });
         }
     }
     measured
 }
 
-/// The program that keeps a core busy.
-pub(crate) const BUSY: &str = "busy";
+const SUBJECTS: [&str; 4] = [OURS, EVENTUAL, SHARDED, LOCKABLE];
 
-pub(crate) const SUBJECTS: [&str; 4] = [OURS, EVENTUAL, SHARDED, LOCKABLE];
-
-pub(crate) const RATE: &str = "cycles/s";
-pub(crate) const LEAST_SHARE: &str = "least share";
+const RATE: &str = "cycles/s";
+const LEAST_SHARE: &str = "least share";
 /// The longest cycle. It includes the release, because a table may make its caller wait there too.
-pub(crate) const LONGEST_WAIT: &str = "longest wait nanoseconds";
+const LONGEST_WAIT: &str = "longest wait nanoseconds";
