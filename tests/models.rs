@@ -5,8 +5,8 @@
 use crate::scope;
 use proofmark::registry;
 use proofmark_harness::check::{Engine, Options};
-use proofmark_harness::judgement::{Judgement, Verdict};
 use proofmark_harness::registry::ModelEntry;
+use proofmark_harness::verdict::{Judgement, Verdict};
 use proofmark_vocabulary::{Bound, Counts, Profile};
 use std::collections::BTreeSet;
 

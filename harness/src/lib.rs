@@ -13,7 +13,7 @@
 pub mod cli;
 pub mod testing;
 
-pub use proofmark_check::{actors, judgement, memory, place};
+pub use proofmark_check::{actors, memory, source_location, verdict};
 pub use proofmark_conform::{
     alignment, cluster, cover, explain, external_trace, history, interleave, links, mapping, outcome as conform, sim,
     steps, trace,
@@ -66,3 +66,5 @@ struct ActorModels;
 pub use self::alignment as beside;
 #[doc(hidden)]
 pub use self::external_trace as outside;
+#[doc(hidden)]
+pub use self::{source_location as place, verdict as judgement};

@@ -23,8 +23,8 @@
 use crate::cli::trace::MOST_STATES;
 use crate::cli::{behaviour, human};
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
-use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
-use proofmark_check::{Options, Settings, Step, memory, panics, saved};
+use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
+use proofmark_check::{Options, Settings, Step, counterexample_file, memory, panics};
 use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_conform::steps::Protocol;
@@ -187,7 +187,8 @@ fn conform_system(system: &SystemEntry) {
     let mut explored = Vec::new();
     for bound in bounds {
         let judgement = judge(&system.cluster, Some(bound.name), failing_fast());
-        let missing = saved::counterexamples(&judgement).find_map(|(_, saved)| system.links.missing_step(&saved));
+        let missing =
+            counterexample_file::counterexamples(&judgement).find_map(|(_, saved)| system.links.missing_step(&saved));
         let advice = missing.map_or_else(|| next.clone(), |missing| format!("{missing}\n{next}"));
         accept(&human::title(&judgement), &judgement, &advice);
         explored.push(judgement);

@@ -5,12 +5,12 @@ use proofmark_harness::check::{Compared, Options, Settings};
 use proofmark_harness::cluster::Envelope;
 use proofmark_harness::explore::ExplorerState;
 use proofmark_harness::explore::view::{AskedCase, AskedPath, AskedStep, StartView};
-use proofmark_harness::judgement::Verdict;
 use proofmark_harness::links::CodeMutant;
 use proofmark_harness::registry::{Registry, SystemEntry};
 use proofmark_harness::steps::{Event, Node, Protocol, REFINES, Scenario};
 use proofmark_harness::store::Store;
 use proofmark_harness::testing;
+use proofmark_harness::verdict::Verdict;
 use proofmark_vocabulary::{
     Adapted, Bound, Catalogued, Constant, ConstantError, Constants, Describe, Model, Mutant, Profile, Property,
     PropertySet, Value,

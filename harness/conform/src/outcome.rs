@@ -5,8 +5,8 @@ use crate::history::Drawing;
 use crate::interleave::{self, CaseResult};
 use crate::links::Link;
 use crate::sim::{Fault, FaultCounts};
-use proofmark_check::judgement::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_check::text::count;
+use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -28,7 +28,7 @@ pub use recovery::{Checkpoint, SAME_RECOVERY, compare_recoveries};
 pub use rng::SimRng;
 
 use crate::cluster::{Cluster, Envelope, Event, Member, System};
-use proofmark_check::saved::hex;
+use proofmark_check::counterexample_file::hex;
 use proofmark_core::{Core, NodeId, Time, Wait};
 use schedule::Schedule;
 use serde::Serialize;

@@ -24,7 +24,7 @@ pub use validate::{AllowedState, Difference, ExplainedEvent, TraceCoverage, Trac
 
 use crate::cluster::{Envelope, Event, Member};
 use crate::mapping::{Field, Mapping, MessageOf, SpecState, initial};
-use proofmark_check::saved::hex;
+use proofmark_check::counterexample_file::hex;
 use proofmark_core::{Core, NodeId};
 use proofmark_vocabulary::{Constants, Describe, Value};
 use serde::{Deserialize, Serialize};

@@ -3,9 +3,9 @@
 use super::registry;
 use proofmark_harness::check::Options;
 use proofmark_harness::conform::ConformVerdict;
-use proofmark_harness::judgement::Verdict;
 use proofmark_harness::links::{Link, Plan};
 use proofmark_harness::mutants;
+use proofmark_harness::verdict::Verdict;
 
 #[test]
 fn the_model_and_the_code_are_sound() {

@@ -1,7 +1,7 @@
 //! Finds the first state in which two variants of a model differ.
 
 use super::{Budget, WalkGuard};
-use proofmark_check::walk::{Breadth, Edge, StateId, Step, Walk};
+use proofmark_check::state_space::{Breadth, Edge, StateId, Step, Walk};
 use std::collections::{HashMap, HashSet};
 
 /// Result of comparing two variants of a model.

@@ -5,7 +5,7 @@ use super::view::{
     CaseView, CounterexampleView, DisabledView, InitialMessagesView, ModelsView, PathView, StateName, StateView,
     fingerprint_in, name_of,
 };
-use proofmark_check::walk::{Breadth, StateId, Walk};
+use proofmark_check::state_space::{Breadth, StateId, Walk};
 use proofmark_registry::labels::{self, label};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,7 +3,7 @@
 use super::predicate::Predicate;
 use super::view::Goal;
 use super::{Budget, RequestError, WalkGuard};
-use proofmark_check::walk::{Breadth, Edge, StateId, Walk};
+use proofmark_check::state_space::{Breadth, Edge, StateId, Walk};
 use proofmark_registry::labels;
 
 /// Result of a search.

@@ -5,7 +5,7 @@ use super::view::{
     ClusterEdgeView, ClusterView, ClustersView, EdgeView, NeighbourhoodView, NodeView, PointsView, name_of,
 };
 use super::{Budget, RequestError, WalkGuard};
-use proofmark_check::walk::{Breadth, StateId, Walk};
+use proofmark_check::state_space::{Breadth, StateId, Walk};
 use std::collections::{BTreeMap, HashMap};
 
 /// Returns up to `nodes` states: those within `layers` steps of `around`, and its known predecessors.

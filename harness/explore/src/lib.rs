@@ -25,7 +25,7 @@ pub mod state;
 mod tests;
 pub mod view;
 
-pub use proofmark_check::walk::{Breadth, Disabled, Edge, Space, StateId, Step, Truth, Walk};
+pub use proofmark_check::state_space::{Breadth, Disabled, Edge, Space, StateId, Step, Truth, Walk};
 pub use state::ExplorerState;
 
 use proofmark_check::memory;

@@ -1,7 +1,7 @@
 //! A check that a page watches. It reports its progress many times a second, and can be paused.
 
 use super::view::{CheckView, CoverageView, ProgressView, PropertyView};
-use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
+use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{Details, Progress, Watch};
 use proofmark_registry::Case;
 use proofmark_registry::labels::{self, label};
@@ -181,13 +181,13 @@ fn show(status: &mut CheckView, case: &Case, judgement: &Judgement) {
         seconds: judgement.seconds,
         rate: judgement.distinct as f64 / judgement.seconds.max(1e-9),
     });
-    let coverage = |action: &proofmark_check::judgement::JudgedAction| CoverageView {
+    let coverage = |action: &proofmark_check::verdict::JudgedAction| CoverageView {
         name: action.name.to_owned(),
         generated: action.generated,
         distinct: action.distinct,
     };
     status.actions = judgement.actions.iter().map(coverage).collect();
-    let property = |property: &proofmark_check::judgement::JudgedProperty| PropertyView {
+    let property = |property: &proofmark_check::verdict::JudgedProperty| PropertyView {
         name: property.name.clone(),
         kind: property.kind,
         verdict: match property.verdict {

@@ -11,7 +11,7 @@ use super::view::{
 };
 use super::{RequestError, WalkGuard, known};
 use proofmark_check as check;
-use proofmark_check::walk::{Edge, StateId, Walk};
+use proofmark_check::state_space::{Edge, StateId, Walk};
 use proofmark_conform::sim::SimRng;
 use proofmark_registry::itf;
 use proofmark_registry::labels;

@@ -14,9 +14,9 @@ use super::view::{
 };
 use super::{Budget, RequestError};
 use proofmark_check::Options;
+use proofmark_check::counterexample_file;
 use proofmark_check::memory;
-use proofmark_check::saved;
-use proofmark_check::walk::Walk;
+use proofmark_check::state_space::Walk;
 use proofmark_conform::interleave::Runner;
 use proofmark_registry::store::{Saved, Store};
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
@@ -233,7 +233,7 @@ fn touch(open: &mut Vec<Arc<LoadedModel>>, name: &str) -> Option<Arc<LoadedModel
 fn case_name(case: &Case) -> String {
     let constants: BTreeMap<_, _> = case.constants.iter().collect();
     let identity = serde_json::json!([case.bound.name, constants, case.mutant]).to_string();
-    format!("{}-{}", case.model, saved::hex(&Sha256::digest(identity)[..5]))
+    format!("{}-{}", case.model, counterexample_file::hex(&Sha256::digest(identity)[..5]))
 }
 
 /// The model and its constants as the command line takes them.

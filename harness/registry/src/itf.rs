@@ -22,7 +22,7 @@ mod read;
 
 pub(crate) use read::read;
 
-use proofmark_check::saved::Saved;
+use proofmark_check::counterexample_file::Saved;
 use proofmark_vocabulary::Value;
 use serde_json::{Map, Value as Json, json};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
 //! Mutants: plants bugs on purpose and judges whether they are detected.
 
 use crate::{Case, InputError, ModelEntry, MutantEntry, SystemEntry};
-use proofmark_check::judgement::{PropertyVerdict, Verdict};
+use proofmark_check::verdict::{PropertyVerdict, Verdict};
 use proofmark_check::{Cut, Finding, Options, Outcome, Watch, panics};
 use proofmark_conform::interleave::{self, Explorer, Runner};
 use proofmark_conform::links::{GuardMutation, Link, Plan};

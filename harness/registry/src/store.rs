@@ -2,10 +2,10 @@
 //!
 //! A counterexample is kept twice: as `<ID>.json`, which `replay` reads, and as `<ID>.itf.json` for other tools.
 
-pub use proofmark_check::saved::{SCHEMA, Saved, counterexamples, id};
+pub use proofmark_check::counterexample_file::{SCHEMA, Saved, counterexamples, id};
 
 use crate::{WriteError, itf, write_atomically};
-use proofmark_check::judgement::Judgement;
+use proofmark_check::verdict::Judgement;
 use std::path::{Path, PathBuf};
 
 /// A directory of stored counterexamples.

@@ -4,7 +4,7 @@ pub use proofmark_check::text::{
     all_of, bytes, capitalised, changes, count, duration, median, plural, probability, prose, rate,
 };
 
-use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
+use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{LEFT, PENDING};
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::links::Link;

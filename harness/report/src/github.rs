@@ -7,7 +7,7 @@ pub(crate) mod text;
 
 use super::view::{BehaviourView, LinkView, Mark, PageView, SystemView, expectation, outcome};
 use super::{Report, Run, WriteError, format};
-use proofmark_check::judgement::{JudgedProperty, PropertyVerdict, violation_code};
+use proofmark_check::verdict::{JudgedProperty, PropertyVerdict, violation_code};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_registry::labels::label;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};

@@ -12,7 +12,7 @@
 
 use super::view::{BehaviourView, LinkView, SystemView, expectation};
 use super::{Checked, Report, Run, WriteError, format, write_atomically};
-use proofmark_check::judgement::{JudgedProperty, PropertyVerdict};
+use proofmark_check::verdict::{JudgedProperty, PropertyVerdict};
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus, TestSuite};
 use std::path::Path;

@@ -16,7 +16,7 @@ mod view;
 pub use proofmark_check::text::count;
 pub use proofmark_registry::{WriteError, write_atomically};
 
-use proofmark_check::judgement::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
+use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_registry::labels::label;

@@ -5,7 +5,7 @@ mod sample;
 
 use super::{Conclusion, Report, format, github, html, junit};
 use proofmark_check::Step;
-use proofmark_check::judgement::PropertyVerdict;
+use proofmark_check::verdict::PropertyVerdict;
 use proofmark_conform::outcome::Conformance;
 use proofmark_registry::labels;
 use proofmark_vocabulary::Divergence;

@@ -15,7 +15,7 @@ pub(super) use matrix::{expectation, outcome};
 
 use super::{Checked, Conclusion, Report, format};
 use matrix::{MatrixView, reported};
-use proofmark_check::judgement::{JudgedAction, JudgedProperty, Judgement, PropertyVerdict, Verdict};
+use proofmark_check::verdict::{JudgedAction, JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_registry::labels::{self, label};
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};

@@ -1,10 +1,10 @@
 //! A model that is built and ready to be checked.
 
 use crate::{Claim, Subject, labels};
-use proofmark_check::judgement::{CheckRequest, Judgement};
-use proofmark_check::place::Place;
+use proofmark_check::source_location::Place;
+use proofmark_check::verdict::{CheckRequest, Judgement};
 use proofmark_check::{Comparison, Counterexample, Options, Outcome, Settings, Watch, twin, two_of_one_name};
-use proofmark_check::{memory, saved};
+use proofmark_check::{counterexample_file, memory};
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Bound, Constants};
 
@@ -121,7 +121,7 @@ impl Case {
             threads: options.threads,
             symmetry: options.symmetry,
         };
-        let id = |property: &str, found: &Counterexample| saved::id(&check_request, property, found);
+        let id = |property: &str, found: &Counterexample| counterexample_file::id(&check_request, property, found);
         let stated = |property: &str, kind: &str| self.stated(property, kind);
         Judgement::new(&check_request, outcome, memory::high_water(), id, stated)
     }

@@ -13,8 +13,8 @@ pub use script::{ReplayedScript, Script, is_script, run_script};
 
 use proofmark_check::Step;
 use proofmark_check::behaviour::{Path, judge, judge_among};
+use proofmark_check::counterexample_file::Saved;
 use proofmark_check::distinct::same;
-use proofmark_check::saved::Saved;
 use proofmark_check::state_text::{alike, differences};
 use proofmark_vocabulary::{Change, Describe};
 use std::collections::BTreeSet;

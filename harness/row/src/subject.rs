@@ -2,9 +2,9 @@
 
 use crate::replay::{self, Replay, Script, ScriptMismatch, ScriptOutcome};
 use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
+use proofmark_check::counterexample_file::Saved;
 use proofmark_check::large::{self, Network, Part, Plan};
-use proofmark_check::saved::Saved;
-use proofmark_check::walk::{Space, Walk};
+use proofmark_check::state_space::{Space, Walk};
 use proofmark_check::{self as check, AnyModel, Comparison, Options, Outcome, Settings, Watch};
 use proofmark_vocabulary::{Describe, Model};
 use std::any::type_name;

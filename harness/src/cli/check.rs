@@ -5,7 +5,7 @@ use super::human::Extra;
 use super::large::Large;
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt, simulate, size};
-use proofmark_check::judgement::{Judgement, PropertyVerdict};
+use proofmark_check::verdict::{Judgement, PropertyVerdict};
 use proofmark_check::{Cut, Settings, Watch};
 use proofmark_conform::links::Link;
 use proofmark_registry::labels;

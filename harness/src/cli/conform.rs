@@ -6,8 +6,8 @@ use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain_lines};
 use super::session::Session;
 use super::{CommandResult, Failure, cases, exit, interrupt, panics, services};
 use anstyle::Style;
-use proofmark_check::judgement::{Judgement, Verdict};
-use proofmark_check::{Options, saved};
+use proofmark_check::verdict::{Judgement, Verdict};
+use proofmark_check::{Options, counterexample_file};
 use proofmark_conform::links::{Link, Links, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::trace;
@@ -269,7 +269,8 @@ fn explore(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Re
         ConformVerdict::Diverged => exit::DIVERGED,
     };
     if let Some(divergence) = found.divergence.as_mut().filter(|divergence| divergence.explanation.is_none()) {
-        let kept = judgements.iter().flat_map(saved::counterexamples).find(|(id, _)| *id == divergence.id);
+        let kept =
+            judgements.iter().flat_map(counterexample_file::counterexamples).find(|(id, _)| *id == divergence.id);
         divergence.explanation = caught(system, || Ok(kept.and_then(|(_, saved)| system.links.missing_step(&saved))))?;
     }
     record_link(session, found, shown)?;

@@ -3,7 +3,7 @@
 use super::behaviour;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain, plain_lines};
 use anstyle::Style;
-use proofmark_check::judgement::{JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
+use proofmark_check::verdict::{JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
 use proofmark_check::{Comparison, Undecided};
 use proofmark_registry::Case;
 use proofmark_registry::labels::{self, label};

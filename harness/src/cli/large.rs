@@ -11,8 +11,8 @@ use super::watch::Watcher;
 use super::{CommandResult, Failure, exit};
 #[cfg(feature = "distributed")]
 use processes::connect as connect_processes;
-use proofmark_check::judgement::Judgement;
 use proofmark_check::large::{self, Alone, Disk, Network, Part, Plan, Searched};
+use proofmark_check::verdict::Judgement;
 use proofmark_check::{Cut, Options, Watch};
 use proofmark_registry::Case;
 use proofmark_report::format::{bytes, plural};

@@ -1,8 +1,8 @@
 //! `check --simulate`: random walks.
 
 use super::human::Extra;
-use proofmark_check::judgement::Judgement;
 use proofmark_check::simulate::{Simulated, Walks, simulate};
+use proofmark_check::verdict::Judgement;
 use proofmark_check::{Options, Watch};
 use proofmark_registry::Case;
 use proofmark_registry::labels::label;

@@ -5,7 +5,7 @@ mod verify;
 
 use super::*;
 use clap::CommandFactory;
-use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
+use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{self as check, Engine, Options, Progress, Watch};
 use proofmark_vocabulary::{Model, Plain, Property};
 use std::sync::Arc;

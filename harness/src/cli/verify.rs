@@ -9,7 +9,7 @@ use super::mutants::{Effort, Shown};
 use super::output::{BAD, DOUBT, GOOD};
 use super::session::Session;
 use super::{CommandResult, Failure, conform, exit, human, interrupt, mutants, panics};
-use proofmark_check::judgement::{Verdict, violation_code};
+use proofmark_check::verdict::{Verdict, violation_code};
 use proofmark_conform::links::{Link, Plan};
 use proofmark_registry::corpus::{self, CORPUS, PinnedResult};
 use proofmark_registry::labels::label;

@@ -7,9 +7,9 @@ use super::{
 };
 use crate::cluster::{Event, State, System};
 use crate::outcome::FoundDivergence;
-use proofmark_check::judgement::CheckRequest;
-use proofmark_check::saved;
+use proofmark_check::counterexample_file;
 use proofmark_check::shrink::{self, Schedule};
+use proofmark_check::verdict::CheckRequest;
 use proofmark_check::{Counterexample, Engine, Step};
 use proofmark_core::Core;
 use proofmark_vocabulary::{Constant, Describe, Domain, Model, Value};
@@ -154,7 +154,7 @@ fn to_counterexample<S: Linked>(
         symmetry: false,
     };
     let found = Counterexample { steps, back_to: None, explanation };
-    let kept = saved::keep(&check_request, property, kind, found);
+    let kept = counterexample_file::keep(&check_request, property, kind, found);
     let drawing = (target.link == Link::L5).then(|| draw_history::<S>(&built.cluster.system().service(), &observation));
     Shrunk { kept, drawing: drawing.flatten() }
 }

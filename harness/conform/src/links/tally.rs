@@ -6,7 +6,7 @@ use crate::history::Drawing;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use crate::sim::{Course, Fault, FaultCounts, RecoveryCheck, SAME_RECOVERY};
 use crate::trace::TraceCoverage;
-use proofmark_check::saved::Saved;
+use proofmark_check::counterexample_file::Saved;
 use proofmark_check::{Progress, Watch, memory};
 use proofmark_core::Core;
 use proofmark_input::names::InputError;

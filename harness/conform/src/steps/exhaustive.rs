@@ -6,8 +6,8 @@ use super::{Cluster, Event, Protocol, REFINES, State, TAKES_ALL};
 use crate::counts::Counts;
 use crate::links::{Link, LinkResult, Plan};
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use proofmark_check::judgement::{CheckRequest, Judgement};
-use proofmark_check::saved::{self, Saved};
+use proofmark_check::counterexample_file::{self, Saved};
+use proofmark_check::verdict::{CheckRequest, Judgement};
 use proofmark_check::{Counterexample, Engine, Options, Outcome, Watch, check};
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Constants, Model};
@@ -63,7 +63,7 @@ fn explore<P: Protocol>(
 }
 
 fn judge(check_request: &CheckRequest, outcome: Outcome) -> Judgement {
-    let id = |name: &str, found: &Counterexample| saved::id(check_request, name, found);
+    let id = |name: &str, found: &Counterexample| counterexample_file::id(check_request, name, found);
     Judgement::new(check_request, outcome, 0, id, |_, _| None)
 }
 
@@ -92,7 +92,7 @@ pub(super) fn drive<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<L
 fn conclude(mut found: Conformance, judgement: &Judgement, missing: &dyn Fn(&Saved) -> Option<Missing>) -> LinkResult {
     found.mutant.clone_from(&judgement.mutant);
     found.seconds = judgement.seconds;
-    let kept = saved::counterexamples(judgement).next();
+    let kept = counterexample_file::counterexamples(judgement).next();
     if let Some((id, saved)) = &kept {
         let missing = missing(saved);
         let step = missing.as_ref();

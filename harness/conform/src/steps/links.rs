@@ -10,8 +10,8 @@ use crate::alignment::AlignedRun;
 use crate::links::{GuardMutation, Link, LinkResult, Links, Plan, Seeds, Shrunk, planted};
 use crate::outcome::Conformance;
 use crate::sim::{self, Course};
-use proofmark_check::judgement::Judgement;
-use proofmark_check::saved::{self, Saved};
+use proofmark_check::counterexample_file::{self, Saved};
+use proofmark_check::verdict::Judgement;
 use proofmark_check::{Counterexample, Step, Watch};
 use proofmark_input::excerpt::FileError;
 use proofmark_input::names::{self, InputError};
@@ -72,7 +72,8 @@ fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, course: &Course) -> Resul
         steps.push(Step { action, kind, state: cluster.value(&state) });
     }
     let found = why.map(|why| Counterexample { steps, back_to: None, explanation: Some(why) });
-    let kept = found.map(|found| saved::keep(&check_request::<P>(plan, constants), REFINES, "refinement", found));
+    let kept = found
+        .map(|found| counterexample_file::keep(&check_request::<P>(plan, constants), REFINES, "refinement", found));
     Ok(kept.map(|kept| Shrunk { kept, drawing: None }))
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Footer, Header, LineOf, Trace, TraceOf, VERSIONS, checksum};
 use crate::mapping::{Field, Mapping};
-use proofmark_check::saved::Saved;
+use proofmark_check::counterexample_file::Saved;
 use proofmark_core::NodeId;
 use proofmark_input::Kind;
 use proofmark_input::excerpt::{Wrong, describe, first_of, offset, place_of};

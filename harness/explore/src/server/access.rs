@@ -7,7 +7,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Method, Request, StatusCode, Uri, header};
 use axum::middleware::Next;
 use axum::response::Response;
-use proofmark_check::saved::hex;
+use proofmark_check::counterexample_file::hex;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 

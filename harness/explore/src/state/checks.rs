@@ -3,7 +3,7 @@
 use super::ExplorerState;
 use crate::loaded::LoadedModel;
 use proofmark_check::Options;
-use proofmark_check::judgement::Judgement;
+use proofmark_check::verdict::Judgement;
 use proofmark_registry::store;
 use std::sync::PoisonError;
 

@@ -1,7 +1,7 @@
 //! Views of a state and its steps.
 
 use super::StateName;
-use proofmark_check::walk;
+use proofmark_check::state_space;
 use proofmark_export::{MessageView, SceneView, fault_name};
 use proofmark_vocabulary::{Change, Value};
 use serde::Serialize;
@@ -138,9 +138,9 @@ pub struct DisabledStepView {
     pub guard_says: Option<&'static str>,
 }
 
-impl From<walk::Truth> for TruthView {
-    fn from(truth: walk::Truth) -> Self {
-        let walk::Truth { claim, kind, predicate, holds, clauses } = truth;
+impl From<state_space::Truth> for TruthView {
+    fn from(truth: state_space::Truth) -> Self {
+        let state_space::Truth { claim, kind, predicate, holds, clauses } = truth;
         let clauses = clauses.into_iter().map(|clause| ClauseView { name: clause.name, holds: clause.holds }).collect();
         Self { claim, kind, predicate, holds, clauses }
     }
@@ -148,8 +148,8 @@ impl From<walk::Truth> for TruthView {
 
 impl StepView {
     /// A step that leads to a state of this name.
-    pub fn new(step: walk::Step, to: Option<StateName>) -> Self {
-        let walk::Step { action, kind, to: _, changes, violates, scene, note } = step;
+    pub fn new(step: state_space::Step, to: Option<StateName>) -> Self {
+        let state_space::Step { action, kind, to: _, changes, violates, scene, note } = step;
         Self {
             action,
             kind,
@@ -162,9 +162,9 @@ impl StepView {
     }
 }
 
-impl From<walk::Disabled> for DisabledStepView {
-    fn from(disabled: walk::Disabled) -> Self {
-        let walk::Disabled { action, kind, guard, guard_says, scene } = disabled;
+impl From<state_space::Disabled> for DisabledStepView {
+    fn from(disabled: state_space::Disabled) -> Self {
+        let state_space::Disabled { action, kind, guard, guard_says, scene } = disabled;
         Self { action, kind, process: scene.process, fault: scene.fault.map(fault_name), guard, guard_says }
     }
 }

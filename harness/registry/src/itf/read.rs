@@ -7,7 +7,7 @@
 use super::WHOLE;
 use crate::replay::Spans;
 use proofmark_check::Step;
-use proofmark_check::saved::{SCHEMA, Saved};
+use proofmark_check::counterexample_file::{SCHEMA, Saved};
 use proofmark_input::excerpt::{Wrong, describe, first_of, offset, place_of};
 use proofmark_vocabulary::Value;
 use serde::Deserialize;

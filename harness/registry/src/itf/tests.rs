@@ -8,7 +8,7 @@ fn saved(states: Vec<Value>) -> Saved {
     let step =
         |(at, state)| Step { action: (at > 0).then(|| "goes on".into()), kind: (at > 0).then(|| "Go".into()), state };
     Saved {
-        schema: proofmark_check::saved::SCHEMA,
+        schema: proofmark_check::counterexample_file::SCHEMA,
         model: "toy".into(),
         bound: "ci".into(),
         constants: BTreeMap::from([("participants".into(), Value::Integer(2)), ("crashes".into(), false.into())]),

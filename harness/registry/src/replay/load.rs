@@ -2,7 +2,7 @@
 
 use crate::itf;
 use crate::{Case, InputError, Registry};
-use proofmark_check::saved::{SCHEMA, Saved};
+use proofmark_check::counterexample_file::{SCHEMA, Saved};
 use proofmark_input::excerpt::{FileError, Wrong, describe, first_of, offset, place_of};
 use proofmark_input::{self as input, Kind};
 use serde::Deserialize;

@@ -1,10 +1,8 @@
 //! Invented runs with every kind of result.
 
 use crate::{Checked, Conclusion, Machine, Report, Run};
-use proofmark_check::judgement::{
-    JudgedAction, JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict,
-};
-use proofmark_check::place::Place;
+use proofmark_check::source_location::Place;
+use proofmark_check::verdict::{JudgedAction, JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
 use proofmark_check::{Counterexample, Step};
 use proofmark_conform::history::{Drawing, History, Linearizability, Obstacle, Stuck};
 use proofmark_conform::interleave::CaseResult;

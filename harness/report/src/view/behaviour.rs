@@ -2,7 +2,7 @@
 
 use super::Entry;
 use crate::{Checked, Report, format};
-use proofmark_check::judgement::{JudgedProperty, PropertyVerdict};
+use proofmark_check::verdict::{JudgedProperty, PropertyVerdict};
 use proofmark_check::{Counterexample, Step, state_text};
 use proofmark_registry::labels::label;
 use proofmark_vocabulary::{Change, Value};

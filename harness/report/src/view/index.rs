@@ -2,7 +2,7 @@
 
 use super::{Mark, PageView, matrix, tone};
 use crate::{Checked, Conclusion, Report, format};
-use proofmark_check::judgement::Verdict;
+use proofmark_check::verdict::Verdict;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};

@@ -2,8 +2,8 @@
 
 use super::{Registry, ends, exit};
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
+use proofmark_check::state_space::{Space, Walk};
 use proofmark_check::state_text::differences;
-use proofmark_check::walk::{Space, Walk};
 use proofmark_check::{Step, steps_text::UNSTYLED};
 use proofmark_explore::predicate::Predicate;
 use proofmark_vocabulary::{Describe, Fault, Model, Plain, Scene, Value};

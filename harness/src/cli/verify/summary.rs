@@ -7,7 +7,7 @@ use crate::cli::output::{GOOD, STRONG, plain};
 use crate::cli::session::Session;
 use crate::cli::{exit, mutants};
 use proofmark_check::Compared;
-use proofmark_check::judgement::{Judgement, PropertyVerdict, Verdict};
+use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_registry::labels::label;
