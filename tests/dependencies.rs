@@ -177,7 +177,11 @@ const RULE: &[Row] = &[
         ours: &["proofmark-check", "proofmark-measurement", "proofmark-vocabulary"],
         stateright: true,
     },
-    Row { name: "proofmark-history-benches", ours: &["proofmark-history", "proofmark-measurement"], stateright: false },
+    Row {
+        name: "proofmark-history-benches",
+        ours: &["proofmark-check", "proofmark-history", "proofmark-measurement"],
+        stateright: true,
+    },
     Row { name: "proofmark-measurement", ours: &[], stateright: false },
     // Another workspace of its own, with the libraries that it records.
     Row {
