@@ -13,6 +13,9 @@
 //! - **An acceptor reports all slots that a candidate asks for, or none.** If it has trimmed some, it stands for
 //!   election itself, so no election waits for a snapshot.
 //!
+//! The fields of [`Paxos`], [`Log`], [`Leader`] and [`Progress`] state their invariants. Builds with debug assertions
+//! check them after each step.
+//!
 //! Left out: leases, and reads at followers.
 
 mod acceptor;
@@ -20,6 +23,7 @@ mod ballot;
 mod bug;
 mod config;
 mod elections;
+mod invariants;
 mod leader;
 mod log;
 mod members;
@@ -29,6 +33,7 @@ mod reads;
 mod recovery;
 mod snapshots;
 mod transfer;
+mod validation;
 mod votes;
 
 pub use ballot::Ballot;

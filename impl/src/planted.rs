@@ -53,6 +53,19 @@ impl<B> Planted<B> {
     pub const fn some(bug: B) -> Self {
         Self { bug: Some(bug), of: PhantomData }
     }
+
+    /// Returns whether no bug is planted.
+    ///
+    /// Only then does a core check its invariants, and ignore the messages that would break them. So a mutant runs on
+    /// until a link reports the evidence that it names.
+    #[inline]
+    #[cfg_attr(not(feature = "mutants"), allow(clippy::unused_self, reason = "the feature adds the field"))]
+    pub(crate) const fn is_none(&self) -> bool {
+        #[cfg(feature = "mutants")]
+        return self.bug.is_none();
+        #[cfg(not(feature = "mutants"))]
+        true
+    }
 }
 
 impl<B: Copy + PartialEq> Planted<B> {

@@ -11,11 +11,15 @@
 //! A leader sends entries to its followers while its own disk syncs (thesis, section 10.2.1). It counts itself towards
 //! a quorum when its log is durable, of which [`Message::Durable`] tells it: the message that a server sends to itself
 //! and that waits for the sync.
+//!
+//! The fields of [`Raft`], [`Log`] and [`Progress`] state their invariants. Builds with debug assertions check them
+//! after each step.
 
 mod bug;
 mod config;
 mod elections;
 mod follower_reads;
+mod invariants;
 mod leases;
 mod log;
 mod membership;
@@ -26,6 +30,7 @@ mod recovery;
 mod replication;
 mod snapshots;
 mod transfer;
+mod validation;
 
 pub use bug::Bug;
 pub use config::Config;

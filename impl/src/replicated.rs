@@ -24,7 +24,7 @@ pub use settings::{ConfigError, ENTRY_BYTES, Limits};
 pub(crate) use garbage::discard;
 pub(crate) use outbox::Outbox;
 pub(crate) use parts::{Assembly, Parts};
-pub(crate) use storage::SnapshotStorage;
+pub(crate) use storage::{Deferred, SnapshotStorage};
 pub(crate) use suffix::Suffix;
 
 use proofmark_core::{Core, Effects, NodeId, Part, Time, Wait};
@@ -204,3 +204,7 @@ pub(crate) fn encode_snapshot<S: StateMachine>(machine: &S) -> Bytes {
 pub(crate) fn size<T: Serialize>(value: &T) -> u64 {
     postcard::serialize_with_flavor(value, postcard::ser_flavors::Size::default()).unwrap_or(size_of::<T>()) as u64
 }
+
+/// The greatest term, ballot, index or version that is accepted from a peer. No cluster counts that far, and arithmetic
+/// on such a number cannot overflow.
+pub(crate) const MAX_COUNTER: u64 = 1 << 56;

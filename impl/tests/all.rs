@@ -4,6 +4,7 @@ mod checkpoints;
 mod clusters;
 mod deadlocks;
 mod driver;
+mod invalid_messages;
 mod lock_service;
 mod lock_table;
 mod paxos;

@@ -1,4 +1,5 @@
-//! Planted bugs enter production code only through `mutate!`, on lines that a reader can skip.
+//! Planted bugs enter production code only through `mutate!`, on lines that a reader can skip. Other code may only ask
+//! whether there is none, before it checks invariants or the messages that would break them.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -24,6 +25,7 @@ fn bugs_are_planted_only_by_the_macro() {
 #[test]
 fn other_ways_to_plant_a_bug_are_noticed() {
     assert_eq!(problem("    mutate!(self.config, VotesAgain => can_vote = true);"), None);
+    assert_eq!(problem("    if cfg!(debug_assertions) && self.config.planted.is_none() {"), None);
     assert_eq!(problem("    /// See [`Bug::VotesAgain`]."), None);
     assert_eq!(problem("    let can_vote = is_free || self.has(Bug::VotesAgain);"), Some(USE_THE_MACRO));
     assert_eq!(problem("    self.config.planted.is(bug)"), Some(USE_THE_MACRO));

@@ -82,7 +82,8 @@ impl<C: Part> Paxos<C> {
         round: u64,
         out: &mut Outbox<C>,
     ) {
-        let (had, last) = (self.log.accepted(), after.saturating_add(values.len() as u64));
+        let had = self.log.accepted();
+        let last = after.saturating_add(values.len() as u64);
         if last > after.max(had) && after.saturating_sub(had) < self.config.limits.window_entries {
             if had > after {
                 values = values[(had - after) as usize..].into();
@@ -108,7 +109,8 @@ impl<C: Part> Paxos<C> {
     /// Acknowledges all votes so far, once they are durable.
     #[inline]
     pub(super) fn acknowledge(&self, to: NodeId, out: &mut Outbox<C>) {
-        let (ballot, accepted) = (self.log.promised(), self.log.accepted());
+        let ballot = self.log.promised();
+        let accepted = self.log.accepted();
         out.send(to, Message::Accepted { ballot, accepted, gap: false, round: 0 });
     }
 
@@ -119,6 +121,7 @@ impl<C: Part> Paxos<C> {
         if slot <= known {
             return false;
         }
+        assert!(slot <= self.log.accepted(), "a value would be learned from the vote of an earlier ballot");
         self.log.learn(slot);
         out.reply(Reply::Committed { first: known + 1, commands: self.log.commands(known) });
         let has_stopped = self.log.stop().is_some_and(|stop| stop.slot > known);

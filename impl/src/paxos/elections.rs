@@ -42,7 +42,7 @@ impl<C: Part> Paxos<C> {
         for voter in self.other_voters() {
             out.send_early(voter, Message::PreVote { ballot, chosen: self.log.chosen() });
         }
-        self.count_pre_vote(self.config.id, ballot, out);
+        self.handle_pre_vote_granted(self.config.id, ballot, out);
     }
 
     /// Agrees unless it hears from another leader or knows more chosen slots. So promises stay short, and removed
@@ -56,7 +56,7 @@ impl<C: Part> Paxos<C> {
     }
 
     /// A ballot is of use only if its proposer reaches a quorum of each kind.
-    pub(super) fn count_pre_vote(&mut self, from: NodeId, ballot: Ballot, out: &mut Outbox<C>) {
+    pub(super) fn handle_pre_vote_granted(&mut self, from: NodeId, ballot: Ballot, out: &mut Outbox<C>) {
         let counts = ballot == self.next_ballot() && self.members().voters().contains(&from);
         let needed = self.members().prepare_quorum().max(self.members().accept_quorum());
         if let Role::PreCandidate(granted) = &mut self.role
@@ -70,14 +70,18 @@ impl<C: Part> Paxos<C> {
 
     /// Phase 1a. The ballot is durable before others hear of it, so it is never used twice.
     pub(super) fn prepare(&mut self, out: &mut Outbox<C>) {
-        let (ballot, after) = (self.next_ballot(), self.log.chosen());
-        (self.role, self.leader) = (Role::Candidate(BTreeMap::new()), None);
+        let ballot = self.next_ballot();
+        let after = self.log.chosen();
+        self.role = Role::Candidate(BTreeMap::new());
+        self.leader = None;
         self.promise(ballot);
         self.persist_ballot(out);
         out.arm(Timer::Election, self.config.election);
         // Its own votes are in its log.
         out.send(self.config.id, Message::Promise { ballot, after, votes: Vec::new(), last: after });
-        self.other_voters().for_each(|voter| out.send(voter, Message::Prepare { ballot, after }));
+        for voter in self.other_voters() {
+            out.send(voter, Message::Prepare { ballot, after });
+        }
     }
 
     fn persist_ballot(&self, out: &mut Outbox<C>) {
@@ -93,7 +97,8 @@ impl<C: Part> Paxos<C> {
         page: Report<C>,
         out: &mut Outbox<C>,
     ) {
-        let (chosen, members) = (self.log.chosen(), self.members());
+        let chosen = self.log.chosen();
+        let members = self.members();
         let mut is_current = ballot == self.log.promised();
         mutate!(self.config, StalePromiseCounted => is_current = true);
         let counts = is_current && members.voters().contains(&from);
@@ -157,7 +162,8 @@ impl<C: Part> Paxos<C> {
 
     /// Becomes a follower without a leader.
     pub(super) fn step_down(&mut self, out: &mut Outbox<C>) {
-        (self.leader, self.target) = (None, None);
+        self.leader = None;
+        self.target = None;
         if let Role::Leader(leader) = std::mem::replace(&mut self.role, Role::Follower) {
             out.disarm(Timer::Heartbeat);
             out.disarm(Timer::Transfer);

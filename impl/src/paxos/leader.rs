@@ -6,12 +6,17 @@ use proofmark_core::{NodeId, Part};
 /// The state of a leader. Its members never change.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Leader {
-    /// Itself first, then the other members.
+    /// Invariant: its own comes first. The voters among them are those of the server's current members.
     pub(super) progress: Vec<Progress>,
     accept_quorum: usize,
+    /// The last slot that an earlier ballot may have chosen.
+    ///
+    /// Invariant: `recovered <= log.accepted()`.
     recovered: u64,
     pub(super) reads: Reads,
     /// The server to which it hands over.
+    ///
+    /// Invariant: it is another server.
     pub(super) transferee: Option<NodeId>,
 }
 
@@ -46,7 +51,9 @@ impl Leader {
 impl<C: Part> Paxos<C> {
     /// Becomes the leader, and proposes the values that phase 1 has found.
     pub(super) fn become_leader(&mut self, mut values: Batch<Value<C>>, out: &mut Outbox<C>) {
-        let (id, members, chosen) = (self.config.id, self.members(), self.log.chosen());
+        let id = self.config.id;
+        let members = self.members();
+        let chosen = self.log.chosen();
         let others = members.voters().union(members.learners()).copied().filter(|&other| other != id);
         let is_voter = |id| {
             let mut is_voter = members.voters().contains(&id);
@@ -88,7 +95,8 @@ impl<C: Part> Paxos<C> {
         if commands.is_empty() {
             return;
         }
-        let (limits, chosen, last) = (&self.config.limits, self.log.chosen(), self.log.accepted());
+        let limits = &self.config.limits;
+        let (chosen, last) = (self.log.chosen(), self.log.accepted());
         let mut is_stopping = self.is_stopping();
         mutate!(self.config, ProposesAfterStop => is_stopping = false);
         if last - chosen >= limits.uncommitted_entries
@@ -115,7 +123,7 @@ impl<C: Part> Paxos<C> {
 
     pub(super) fn broadcast_heartbeat(&mut self, out: &mut Outbox<C>) {
         let Role::Leader(leader) = &mut self.role else { return };
-        leader.progress[1..].iter_mut().for_each(Progress::retry);
+        leader.progress[1..].iter_mut().for_each(Progress::allow_probe);
         self.rearm_heartbeat(out);
         self.broadcast_accept(true, out);
         self.maybe_send_take_over(out);
@@ -139,13 +147,18 @@ impl<C: Part> Paxos<C> {
     /// a leader that crashes never uses its ballot again.
     pub(super) fn send_accept(&mut self, position: usize, mut always: bool, out: &mut Outbox<C>) {
         let Role::Leader(leader) = &mut self.role else { return };
-        let (peer, log, limits) = (&mut leader.progress[position], &self.log, &self.config.limits);
-        let (ballot, chosen, round) = (log.promised(), log.chosen(), leader.reads.round());
+        let peer = &mut leader.progress[position];
+        let log = &self.log;
+        let limits = &self.config.limits;
+        let ballot = log.promised();
+        let chosen = log.chosen();
+        let round = leader.reads.round();
         if peer.sent < log.start() {
             Self::send_parts(peer, log, limits, out);
         }
         while peer.sent < log.accepted() || always {
-            let (after, count) = (peer.sent, peer.take(log, limits));
+            let after = peer.sent;
+            let count = peer.take_batch(log, limits);
             if count == 0 && !always {
                 return;
             }
@@ -170,12 +183,13 @@ impl<C: Part> Paxos<C> {
         let accepted = accepted.min(self.log.accepted());
         mutate!(self.config, NeverResends => gap = false);
         let is_new = peer.acknowledge(accepted, gap);
-        (peer.is_active, peer.is_alive) = (self.config.pre_vote, self.target.is_some() && !peer.is_voter);
+        peer.is_active = self.config.pre_vote;
+        peer.is_alive = self.target.is_some() && !peer.is_voter;
         peer.round = peer.round.max(round);
         let lacks = position > 0 && peer.sent < self.log.accepted();
         let has_reads = leader.reads.round() > 0;
         let is_leaving = leader.transferee.is_some() || !leader.progress[0].is_voter;
-        if is_new && accepted > self.log.chosen() && self.count_votes(out) {
+        if is_new && accepted > self.log.chosen() && self.learn_from_quorum(out) {
             return self.end_ballot(out);
         }
         if lacks {
@@ -194,7 +208,7 @@ impl<C: Part> Paxos<C> {
 
     /// Learns the slots that an accept quorum has accepted. Returns whether the members have changed.
     #[inline]
-    fn count_votes(&mut self, out: &mut Outbox<C>) -> bool {
+    fn learn_from_quorum(&mut self, out: &mut Outbox<C>) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
         let has_accepted = |peer: &Progress, slot: u64| {
             let mut has_accepted = peer.accepted >= slot;

@@ -9,14 +9,21 @@ use serde::{Deserialize, Serialize};
 /// A server's promise and votes. `start() <= chosen() <= accepted() <= last()`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Log<C> {
+    /// Invariant: it never decreases, and no vote has a higher ballot.
     promised: Ballot,
     snapshot: Snapshot,
-    /// The votes for the slots after the snapshot.
+    /// Invariant: they are for the slots after the snapshot.
     votes: Votes<C>,
     /// For each slot up to [`Self::accepted`], the size of all slots up to it.
+    ///
+    /// Invariant: each of these slots is chosen, or has a vote of the promised ballot. Only a new promise shortens that
+    /// prefix.
     ends: Vec<u64>,
+    /// Invariant: `start() <= chosen <= accepted()`, and it never decreases.
     chosen: u64,
     /// The last chosen stop sign.
+    ///
+    /// Invariant: `stop.slot <= chosen`.
     stop: Option<StopSign>,
 }
 
@@ -53,8 +60,14 @@ pub struct Snapshot {
 
 impl<C: Part> Log<C> {
     pub(super) fn new() -> Self {
-        let (votes, ends) = (Votes::new(), Vec::new());
-        Self { promised: Ballot::NONE, snapshot: Snapshot::default(), votes, ends, chosen: 0, stop: None }
+        Self {
+            promised: Ballot::NONE,
+            snapshot: Snapshot::default(),
+            votes: Votes::new(),
+            ends: Vec::new(),
+            chosen: 0,
+            stop: None,
+        }
     }
 
     /// Returns the highest ballot that the server has promised.
@@ -183,6 +196,7 @@ impl<C: Part> Log<C> {
 
     /// Replaces slots by a later snapshot than the current one.
     pub(super) fn trim(&mut self, snapshot: Snapshot) {
+        assert!(snapshot.slot > self.start(), "a snapshot would replace a later one");
         let count = (snapshot.slot - self.start()) as usize;
         self.votes.trim(snapshot.slot);
         let trimmed = self.ends.drain(..count.min(self.ends.len())).next_back().unwrap_or(0);
@@ -204,6 +218,21 @@ impl<C: Part> Log<C> {
     /// Removes the votes after [`Self::accepted`]. Only a planted bug does that.
     pub(super) fn drop_later_votes(&mut self) {
         self.votes.truncate(self.accepted());
+    }
+
+    pub(super) fn check_invariants(&self) {
+        let accepted = self.accepted();
+        assert!(self.start() <= self.chosen, "the snapshot replaces slots that are not chosen");
+        assert!(self.chosen <= accepted, "the log lacks chosen slots");
+        assert!(accepted <= self.last(), "an accepted slot has no vote");
+        assert!(self.votes.start() == self.start(), "the votes do not begin after the snapshot");
+        assert!(self.stop().is_none_or(|stop| stop.slot <= self.chosen), "the stop sign is not chosen");
+        if self.last() > self.start() {
+            assert!(self.votes.ballot(self.last()) <= self.promised, "a vote is above the promise");
+        }
+        if accepted > self.chosen {
+            assert!(self.votes.ballot(accepted) == self.promised, "a vote of an earlier ballot counts as accepted");
+        }
     }
 
     /// Moves [`Self::accepted`] as far as possible.

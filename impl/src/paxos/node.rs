@@ -2,7 +2,7 @@
 
 use super::snapshots::Incoming;
 use super::{Bug, Bytes, Config, Leader, Log, Members, Message, Outbox, Record, Reply, Report, Request, Timer};
-use crate::replicated::{ReplicatedLog, SnapshotStorage, Status};
+use crate::replicated::{Deferred, ReplicatedLog, SnapshotStorage, Status};
 use proofmark_core::{Core, Effects, Input, NodeId, Part, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,13 +11,20 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Paxos<C> {
     pub(super) config: Config,
     pub(super) log: Log<C>,
+    /// Invariant: a candidate or leader is the proposer of the promised ballot. A candidate has not voted in it. Only
+    /// the pre-votes and promises of voters are kept.
     pub(super) role: Role<C>,
     /// The leader, if the server is it or has heard from it recently.
+    ///
+    /// Invariant: it is the server itself if and only if that leads. A candidate or pre-candidate knows none.
     pub(super) leader: Option<NodeId>,
     /// The members that the server was asked for as the leader. A change takes several ballots.
     pub(super) target: Option<Members>,
-    /// A snapshot, with its slot, that waits because a follower still needs the slots.
-    pub(super) deferred: Option<(u64, Bytes)>,
+    /// A later snapshot, whose slots a follower still needs.
+    ///
+    /// Invariant: `log.start() < deferred.index <= log.chosen()`.
+    pub(super) deferred: Option<Deferred>,
+    /// Invariant: a candidate or leader has none.
     pub(super) incoming: Option<Incoming>,
 }
 
@@ -58,8 +65,19 @@ impl<C: Part> Core for Paxos<C> {
         if log.chosen() > log.start() {
             effects = effects.reply(Reply::Committed { first: log.start() + 1, commands: log.commands(log.start()) });
         }
-        let (config, role) = (config.clone(), Role::Follower);
-        (Self { config, log, role, leader: None, target: None, deferred: None, incoming: None }, effects)
+        let server = Self {
+            config: config.clone(),
+            log,
+            role: Role::Follower,
+            leader: None,
+            target: None,
+            deferred: None,
+            incoming: None,
+        };
+        if cfg!(debug_assertions) && config.planted.is_none() {
+            server.check_invariants();
+        }
+        (server, effects)
     }
 
     fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self> {
@@ -69,17 +87,22 @@ impl<C: Part> Core for Paxos<C> {
     }
 
     fn step_into(&mut self, now: Time, input: Input<Self>, effects: &mut Effects<Self>) {
+        let before = self.summary();
         let out = &mut Outbox::new(now, effects);
         match input {
             Input::Receive { from, message } => self.receive(from, message, out),
             Input::Request(Request::Propose(commands)) => self.propose_commands(commands, out),
-            Input::Request(Request::Read(reads)) => self.read(reads, out),
+            Input::Request(Request::Read(reads)) => self.handle_reads(reads, out),
             Input::Request(Request::Transfer(to)) => self.transfer_leadership(to, out),
             Input::Request(Request::SetMembers { voters, learners }) => self.set_members(voters, learners, out),
             Input::Request(Request::Compact { index, snapshot }) => self.take_snapshot(index, snapshot, out),
             Input::Fired(Timer::Election) => self.handle_election_timeout(out),
             Input::Fired(Timer::Heartbeat) => self.broadcast_heartbeat(out),
             Input::Fired(Timer::Transfer) => self.abort_transfer(out),
+        }
+        if cfg!(debug_assertions) && self.config.planted.is_none() {
+            self.check_invariants();
+            self.check_step(&before);
         }
     }
 
@@ -111,9 +134,12 @@ impl<C: Part> Paxos<C> {
     }
 
     fn receive(&mut self, from: NodeId, message: Message<C>, out: &mut Outbox<C>) {
+        if self.config.planted.is_none() && !self.is_valid(from, &message) {
+            return;
+        }
         match message {
             Message::PreVote { ballot, chosen } => self.handle_pre_vote(from, ballot, chosen, out),
-            Message::PreVoteGranted(ballot) => self.count_pre_vote(from, ballot, out),
+            Message::PreVoteGranted(ballot) => self.handle_pre_vote_granted(from, ballot, out),
             Message::Prepare { ballot, after } => self.handle_prepare(from, ballot, after, out),
             Message::Promise { ballot, after, votes, last } => {
                 self.handle_promise(from, ballot, after, Report { votes, last }, out);

@@ -11,8 +11,12 @@ pub struct Progress {
     /// The member.
     pub id: NodeId,
     /// Its durable [`Log::accepted`].
+    ///
+    /// Invariant: `accepted <= sent`.
     pub accepted: u64,
     /// The last round of reads that it has confirmed.
+    ///
+    /// Invariant: that round has begun.
     pub round: u64,
     pub(super) is_voter: bool,
     /// Whether it has answered since the last check of the quorum.
@@ -20,9 +24,13 @@ pub struct Progress {
     /// Whether this learner has answered since the leader was asked to change the members.
     pub(super) is_alive: bool,
     /// The slot after which the next message begins.
+    ///
+    /// Invariant: `sent <= log.accepted()`, for the leader's log.
     pub(super) sent: u64,
     pub(super) flow: Flow,
-    /// The last slot of each message in the window.
+    /// The last slot of each message in the window, in ascending order.
+    ///
+    /// Invariant: the first is after `accepted`, the last is `sent`, and there are at most `window_messages`.
     in_flight: VecDeque<u64>,
     pub(super) parts: Parts,
 }
@@ -40,14 +48,25 @@ pub(super) enum Flow {
 
 impl Progress {
     pub(super) fn new(id: NodeId, is_voter: bool, sent: u64) -> Self {
-        let (flow, in_flight, parts) = (Flow::Probe(1), VecDeque::new(), Parts::default());
-        Self { id, accepted: 0, round: 0, is_voter, is_active: false, is_alive: false, sent, flow, in_flight, parts }
+        Self {
+            id,
+            accepted: 0,
+            round: 0,
+            is_voter,
+            is_active: false,
+            is_alive: false,
+            sent,
+            flow: Flow::Probe(1),
+            in_flight: VecDeque::new(),
+            parts: Parts::default(),
+        }
     }
 
     /// Returns the number of values in the next message, and counts them as sent.
     #[inline]
-    pub(super) fn take<C: Part>(&mut self, log: &Log<C>, limits: &Limits) -> usize {
-        let (after, is_probe) = (self.sent, matches!(self.flow, Flow::Probe(_)));
+    pub(super) fn take_batch<C: Part>(&mut self, log: &Log<C>, limits: &Limits) -> usize {
+        let after = self.sent;
+        let is_probe = matches!(self.flow, Flow::Probe(_));
         if self.flow == Flow::Paused || after < log.start() || self.in_flight.len() as u64 >= limits.window_messages {
             return 0;
         }
@@ -70,7 +89,7 @@ impl Progress {
     }
 
     /// Allows another probe. Each heartbeat does that, also for a member that is down, so it has one value.
-    pub(super) fn retry(&mut self) {
+    pub(super) fn allow_probe(&mut self) {
         if self.flow == Flow::Paused {
             self.flow = Flow::Probe(1);
         }
@@ -87,10 +106,13 @@ impl Progress {
         let is_new = accepted > std::mem::replace(&mut self.accepted, accepted);
         if gap && accepted < self.sent {
             let lost = self.in_flight.iter().find(|&&last| last > accepted).map_or(1, |last| last - accepted);
-            (self.flow, self.sent) = (Flow::Probe(lost), accepted);
+            self.flow = Flow::Probe(lost);
+            self.sent = accepted;
             self.in_flight.clear();
         } else if accepted > self.sent || accepted == self.sent && matches!(self.flow, Flow::Probe(_)) {
-            (self.flow, self.sent, self.parts) = (Flow::Stream, accepted, Parts::default());
+            self.flow = Flow::Stream;
+            self.sent = accepted;
+            self.parts = Parts::default();
         }
         while self.in_flight.front().is_some_and(|&last| last <= accepted) {
             self.in_flight.pop_front();
@@ -104,5 +126,14 @@ impl Progress {
             && self.accepted >= log.start()
             && log.chosen().saturating_sub(self.accepted) <= limits.window_entries
             && log.bytes(self.accepted, log.chosen()) <= limits.window_bytes
+    }
+
+    pub(super) fn check_invariants<C: Part>(&self, log: &Log<C>, limits: &Limits) {
+        assert!(self.accepted <= self.sent, "accepted slots would be sent again");
+        assert!(self.sent <= log.accepted(), "slots were sent but not proposed");
+        assert!(self.in_flight.front().is_none_or(|&last| last > self.accepted), "an accepted message is in flight");
+        assert!(self.in_flight.back().is_none_or(|&last| last == self.sent), "the window ends before the sent slots");
+        assert!(self.in_flight.len() as u64 <= limits.window_messages, "too many messages are in flight");
+        self.parts.check_invariants(&log.snapshot().bytes);
     }
 }

@@ -10,7 +10,11 @@ use proofmark_core::Part;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Reads {
     rounds: u64,
+    /// The reads of the current round. Without any, no round is under way.
     confirming: Vec<u64>,
+    /// The reads of the next round.
+    ///
+    /// Invariant: it is empty between rounds.
     waiting: Vec<u64>,
 }
 
@@ -38,7 +42,7 @@ impl Reads {
 }
 
 impl<C: Part> Paxos<C> {
-    pub(super) fn read(&mut self, new: Vec<u64>, out: &mut Outbox<C>) {
+    pub(super) fn handle_reads(&mut self, new: Vec<u64>, out: &mut Outbox<C>) {
         let Role::Leader(leader) = &mut self.role else {
             return out.reply(Reply::ReadRefused { reads: new, leader: self.leader });
         };

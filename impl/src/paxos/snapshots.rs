@@ -2,7 +2,7 @@
 
 use super::progress::Flow;
 use super::{Bug, Bytes, Limits, Log, Message, Outbox, Paxos, Progress, Record, Reply, Role, Snapshot};
-use crate::replicated::{Assembly, Parts, SnapshotStorage};
+use crate::replicated::{Assembly, Deferred, Parts, SnapshotStorage};
 use proofmark_core::{NodeId, Part};
 use std::ops::Range;
 
@@ -24,16 +24,19 @@ impl<C: Part> Paxos<C> {
         if !self.is_needed_by_follower(slot) {
             return self.trim(self.log.snapshot_at(slot, bytes), out);
         }
-        if let Some((slot, bytes)) = self.deferred.clone().filter(|(slot, _)| !self.is_needed_by_follower(*slot)) {
-            self.trim(self.log.snapshot_at(slot, bytes), out);
+        if let Some(earlier) = self.deferred.clone()
+            && !self.is_needed_by_follower(earlier.index)
+        {
+            self.trim(self.log.snapshot_at(earlier.index, earlier.snapshot), out);
         }
-        self.deferred.get_or_insert((slot, bytes));
+        self.deferred.get_or_insert(Deferred { index: slot, snapshot: bytes });
     }
 
     /// Whether a member that is not too far behind lacks a slot. Only a leader can rule that out. A member that has
     /// acknowledged nothing yet may have all slots before the next one that it is sent.
     fn is_needed_by_follower(&self, slot: u64) -> bool {
-        let (limits, last) = (&self.config.limits, self.log.accepted());
+        let limits = &self.config.limits;
+        let last = self.log.accepted();
         let needs = |has: u64| {
             has < slot && last - has <= limits.keep_entries && self.log.bytes(has, last) <= limits.keep_bytes
         };
@@ -45,7 +48,7 @@ impl<C: Part> Paxos<C> {
     }
 
     fn trim(&mut self, snapshot: Snapshot, out: &mut Outbox<C>) {
-        self.deferred.take_if(|(slot, _)| *slot <= snapshot.slot);
+        self.deferred.take_if(|deferred| deferred.index <= snapshot.slot);
         out.write(Record::Snapshot(Box::new(snapshot.clone())));
         self.log.trim(snapshot);
         mutate!(self.config, SnapshotDropsVotes => self.log.drop_later_votes());
@@ -62,7 +65,8 @@ impl<C: Part> Paxos<C> {
 
     /// Sends parts until the window is full. If it is full at a heartbeat, a probe finds out whether parts were lost.
     pub(super) fn send_parts(peer: &mut Progress, log: &Log<C>, limits: &Limits, out: &mut Outbox<C>) {
-        let (ballot, snapshot) = (log.promised(), log.snapshot());
+        let ballot = log.promised();
+        let snapshot = log.snapshot();
         let length = snapshot.bytes.len() as u64;
         let probes = std::mem::replace(&mut peer.flow, Flow::Paused) != Flow::Paused;
         let mut next = peer.parts.take(length, limits).or_else(|| probes.then(|| peer.parts.probe()));
@@ -114,8 +118,8 @@ impl<C: Part> Paxos<C> {
         if offset == had {
             parts.push(&part.bytes, &self.config.limits);
         }
-        let (ballot, gap) = (self.log.promised(), offset > had);
-        out.send_early(from, Message::NextPart { ballot, slot, offset: parts.received(), gap });
+        let ballot = self.log.promised();
+        out.send_early(from, Message::NextPart { ballot, slot, offset: parts.received(), gap: offset > had });
         self.incoming = Some(Incoming { slot, parts });
     }
 }
@@ -126,7 +130,7 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Paxos<C> {
     }
 
     fn deferred(&self) -> Option<u64> {
-        self.deferred.as_ref().map(|(slot, _)| *slot)
+        self.deferred.as_ref().map(|deferred| deferred.index)
     }
 
     fn bytes_after(&self, slot: u64) -> u64 {

@@ -13,7 +13,7 @@ pub type Values<C> = Arc<[Value<C>]>;
 #[derive(Clone)]
 pub(super) struct Votes<C> {
     start: u64,
-    /// Adjacent and not empty.
+    /// Invariant: the first begins after `start`, each other one where the one before it ends, and none is empty.
     runs: Suffix<Run<C>>,
 }
 
@@ -33,9 +33,18 @@ impl<C> Votes<C> {
         Self { start: 0, runs: Suffix::new() }
     }
 
+    pub(super) fn start(&self) -> u64 {
+        self.start
+    }
+
     #[inline]
     pub(super) fn last(&self) -> u64 {
         self.runs.last().map_or(self.start, |run| run.last)
+    }
+
+    /// Returns the ballot of the vote for a slot, which must have one.
+    pub(super) fn ballot(&self, slot: u64) -> Ballot {
+        self.runs[self.position(slot - 1)].ballot
     }
 
     /// Returns the votes after a slot and up to another, in groups of one ballot.

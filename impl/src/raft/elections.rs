@@ -2,6 +2,7 @@
 //!
 //! Functions have the names of their counterparts in etcd's `raft.go`, where there is one.
 
+use super::log::EntryId;
 use super::replication::SendIf;
 use super::{Bug, Entry, Message, Outbox, Payload, Raft, Role, Timer};
 use proofmark_core::{NodeId, Part, Wait};
@@ -130,9 +131,12 @@ impl<C: Part> Raft<C> {
         if self.has_vote_quorum() {
             return self.campaign(out);
         }
-        let (term, last, last_term) = (self.term + 1, self.log.last(), self.log.last_term());
+        let term = self.term + 1;
+        let EntryId { term: last_term, index: last } = self.log.last_id();
         out.arm(Timer::Election, self.election_timeout());
-        self.other_voters().for_each(|other| out.send_early(other, Message::PreVote { term, last, last_term }));
+        for other in self.other_voters() {
+            out.send_early(other, Message::PreVote { term, last, last_term });
+        }
     }
 
     /// Becomes a candidate: increments the term and votes for itself (section 3.4). `handle_durable` requests the other
@@ -165,7 +169,7 @@ impl<C: Part> Raft<C> {
 /// Votes.
 impl<C: Part> Raft<C> {
     /// Grants a pre-vote for a later term to a server whose log is up-to-date. This changes no state.
-    pub(super) fn handle_pre_vote(&mut self, from: NodeId, term: u64, last: (u64, u64), out: &mut Outbox<C>) {
+    pub(super) fn handle_pre_vote(&mut self, from: NodeId, term: u64, last: EntryId, out: &mut Outbox<C>) {
         let is_later = term > self.term;
         if is_later && self.has_recent_leader() {
             return;
@@ -200,7 +204,7 @@ impl<C: Part> Raft<C> {
         &mut self,
         from: NodeId,
         term: u64,
-        last: (u64, u64),
+        last: EntryId,
         transfer: bool,
         out: &mut Outbox<C>,
     ) {
@@ -249,10 +253,10 @@ impl<C: Part> Raft<C> {
         }
     }
 
-    /// Returns whether a log whose last entry has this term and index is at least as up-to-date as the server's own.
-    fn is_up_to_date(&self, (term, index): (u64, u64)) -> bool {
-        let mut is_up_to_date = (term, index) >= (self.log.last_term(), self.log.last());
-        mutate!(self.config, ComparesCommitIndex => is_up_to_date = index >= self.commit);
+    /// Returns whether a log with this last entry is at least as up-to-date as the server's own.
+    fn is_up_to_date(&self, last: EntryId) -> bool {
+        let mut is_up_to_date = last >= self.log.last_id();
+        mutate!(self.config, ComparesCommitIndex => is_up_to_date = last.index >= self.commit);
         is_up_to_date
     }
 
@@ -264,7 +268,8 @@ impl<C: Part> Raft<C> {
 
     /// Returns a new candidate's votes: its own, if it is a voter in its latest membership (section 4.2.2).
     fn own_vote(&self) -> BTreeSet<NodeId> {
-        Some(self.config.id).filter(|&id| self.membership().is_voter(id)).into_iter().collect()
+        let id = self.config.id;
+        if self.membership().is_voter(id) { BTreeSet::from([id]) } else { BTreeSet::new() }
     }
 
     /// Returns the servers that a candidate asks for votes.
@@ -274,7 +279,7 @@ impl<C: Part> Raft<C> {
     }
 
     pub(super) fn vote_request(&self) -> Message<C> {
-        let (last, last_term) = (self.log.last(), self.log.last_term());
+        let EntryId { term: last_term, index: last } = self.log.last_id();
         Message::RequestVote { term: self.term, last, last_term, transfer: self.is_successor }
     }
 }

@@ -9,8 +9,15 @@ use proofmark_core::Part;
 /// The reads that a follower has taken.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct FollowerReads {
+    /// The reads that the leader was asked to confirm.
     pub(super) asked: Vec<u64>,
+    /// The commit index that they must show, once the leader has confirmed them.
+    ///
+    /// Invariant: it is beyond the follower's commit index, and `None` if `asked` is empty.
     index: Option<u64>,
+    /// The reads of the next request.
+    ///
+    /// Invariant: it is empty if `asked` is.
     pub(super) waiting: Vec<u64>,
 }
 

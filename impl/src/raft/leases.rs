@@ -17,7 +17,7 @@ impl<C: Part> Raft<C> {
     }
 
     /// Returns the stamp of an answer. A server without leases would not keep a promise, so it makes none.
-    pub(super) fn promise(&self, stamp: Stamp) -> Stamp {
+    pub(super) fn stamp_of_answer(&self, stamp: Stamp) -> Stamp {
         Stamp { sent: self.config.lease.and(stamp.sent), ..stamp }
     }
 

@@ -31,6 +31,13 @@ impl<C> Entry<C> {
     }
 }
 
+/// The term and the index of an entry. Of two logs, the one whose last entry has the greater is more up-to-date.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct EntryId {
+    pub(super) term: u64,
+    pub(super) index: u64,
+}
+
 /// The members of a cluster, with the index of the entry that says so, 0 for the first members.
 pub type IndexedMembership = (u64, Membership);
 
@@ -43,8 +50,12 @@ pub struct Log<C> {
     start_term: u64,
     entries: Suffix<Entry<C>>,
     /// For each of the entries, the size of all commands up to it.
+    ///
+    /// Invariant: it has the length of `entries`.
     ends: Vec<u64>,
-    /// The memberships of the log in order, of which the first one holds at its start.
+    /// The memberships of the log, in order.
+    ///
+    /// Invariant: the first one holds at `start`, and each other one is that of an entry in `entries`.
     memberships: Vec<IndexedMembership>,
 }
 
@@ -67,6 +78,10 @@ impl<C: Clone + Serialize> Log<C> {
     /// Returns the term of the last entry, 0 if there was none yet.
     pub fn last_term(&self) -> u64 {
         self.entries.last().map_or(self.start_term, |entry| entry.term)
+    }
+
+    pub(super) fn last_id(&self) -> EntryId {
+        EntryId { term: self.last_term(), index: self.last() }
     }
 
     /// Returns the term of the entry at `index`, 0 if there is none. Of those that a snapshot has replaced, only the
@@ -158,12 +173,25 @@ impl<C: Clone + Serialize> Log<C> {
         let replaced = if has_entry { (index - self.start) as usize } else { self.entries.len() };
         self.entries.remove_first(replaced);
         let freed = self.ends.drain(..replaced).next_back().unwrap_or_default();
-        self.ends.iter_mut().for_each(|end| *end -= freed);
+        for end in &mut self.ends {
+            *end -= freed;
+        }
         (self.start, self.start_term) = (index, term);
         let last = self.last();
         self.memberships.retain(|(at, _)| (index + 1..=last).contains(at));
         self.memberships.insert(0, members);
         true
+    }
+
+    pub(super) fn check_invariants(&self) {
+        assert!(self.ends.len() == self.entries.len(), "the sizes are not those of the entries");
+        let (first, _) = self.memberships[0];
+        assert!(first <= self.start, "no membership holds at the start of the log");
+        if let [_, .., (index, members)] = &self.memberships[..] {
+            let payload = self.get(*index).map(|entry| &entry.payload);
+            let is_in_log = matches!(payload, Some(Payload::Membership(logged)) if **logged == *members);
+            assert!(is_in_log, "the latest membership is not in the log");
+        }
     }
 }
 

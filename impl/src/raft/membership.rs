@@ -18,7 +18,7 @@ pub struct Membership {
     learners: Servers,
 }
 
-/// Servers in ascending order, each once.
+/// Servers in ascending order, each once. [`Membership::is_well_formed`] checks that for those of a peer.
 type Servers = Vec<NodeId>;
 
 fn sorted(servers: impl IntoIterator<Item = NodeId>) -> Servers {
@@ -66,6 +66,11 @@ impl Membership {
         self.is_voter(server) || self.learners.contains(&server)
     }
 
+    /// Returns whether each list is in ascending order. A voter that was listed twice would count twice for a quorum.
+    pub(super) fn is_well_formed(&self) -> bool {
+        [&self.voters, &self.outgoing, &self.learners].iter().all(|servers| servers.is_sorted_by(|a, b| a < b))
+    }
+
     /// Returns the voters, old and new.
     pub(super) fn all_voters(&self) -> Servers {
         sorted(self.voters.iter().chain(&self.outgoing).copied())
@@ -83,7 +88,7 @@ impl Membership {
         is_majority(&self.voters) && (self.outgoing.is_empty() || is_majority(&self.outgoing))
     }
 
-    /// The next membership on the way to another one. Without other voters, that is the other one.
+    /// Returns the joint membership that leads to a target, or the target itself if it has the same voters.
     fn towards(&self, target: Self) -> Self {
         let outgoing = if target.voters == self.voters { Servers::new() } else { self.voters.clone() };
         Self { outgoing, ..target }
@@ -112,7 +117,8 @@ impl<C: Part> Raft<C> {
     /// Returns whether the server may campaign: it is a voter, or an uncommitted change removes it. Until that change
     /// is committed, no other server may have a log that wins (section 4.2.2).
     pub(super) fn promotable(&self) -> bool {
-        let (id, (index, members)) = (self.config.id, self.log.membership());
+        let id = self.config.id;
+        let (index, members) = self.log.membership();
         let mut is_uncommitted = *index > self.commit;
         mutate!(self.config, RemovedStandsNoMore => is_uncommitted = false);
         members.is_voter(id) || is_uncommitted && self.log.membership_at(index - 1).1.is_voter(id)
@@ -145,7 +151,8 @@ impl<C: Part> Raft<C> {
     /// leader, steps down if it is removed, or appends the next members.
     pub(super) fn continue_change(&mut self, out: &mut Outbox<C>) {
         let (index, members) = self.log.membership();
-        let (mut is_committed, mut is_joint) = (*index <= self.commit, members.is_joint());
+        let mut is_committed = *index <= self.commit;
+        let mut is_joint = members.is_joint();
         mutate!(self.config, JointLeftTwice if self.is_leaving_joint() => (is_committed, is_joint) = (true, true));
         // Until then, the leader may not know whether another change is committed (Ongaro, raft-dev, July 2015).
         let mut has_committed_in_term = self.has_committed_in_term();

@@ -1,11 +1,12 @@
 //! A Raft server: its state, recovery and inputs.
 
+use super::log::EntryId;
 use super::snapshots::{Incoming, SnapshotPart};
 use super::{
     Bug, Bytes, Config, FollowerReads, IndexedMembership, Log, Membership, Message, Outbox, Progress, Reads, Record,
     Reply, Request, Timer,
 };
-use crate::replicated::{ReplicatedLog, SnapshotStorage, Status};
+use crate::replicated::{Deferred, ReplicatedLog, SnapshotStorage, Status};
 use proofmark_core::{Core, Effects, Input, NodeId, Part, Symmetric, Time, Wait};
 use std::collections::BTreeSet;
 
@@ -13,29 +14,56 @@ use std::collections::BTreeSet;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Raft<C> {
     pub(super) config: Config,
+    /// `currentTerm`: the latest term that the server has seen.
+    ///
+    /// Invariant: it never decreases, and no new entry has a later term.
     pub(super) term: u64,
+    /// `votedFor`: the server that got its vote in this term.
+    ///
+    /// Invariant: once set, it changes only with the term. A candidate or leader has voted for itself.
     pub(super) voted_for: Option<NodeId>,
+    /// Invariant: a leader only appends to it, and its last entry is of the leader's term.
     pub(super) log: Log<C>,
+    /// `commitIndex`. It is also `lastApplied`, since the step that commits an entry reports it to the application.
+    ///
+    /// Invariant: `log.start() <= commit <= log.last()`. It never decreases, and entries up to it never change.
     pub(super) commit: u64,
     /// The state of the application after the entries that are no longer in the log.
     pub(super) snapshot: Bytes,
-    /// A later snapshot, with its index, whose entries a follower still needs.
-    pub(super) deferred: Option<(u64, Bytes)>,
+    /// A later snapshot, whose entries a follower still needs.
+    ///
+    /// Invariant: `log.start() < deferred.index <= commit`.
+    pub(super) deferred: Option<Deferred>,
     pub(super) incoming: Option<Incoming>,
+    /// Invariant: a leader has one progress for itself and one for each of the latest members, in ascending order.
     pub(super) role: Role,
     /// The leader of the term, once the server has heard from it.
+    ///
+    /// Invariant: it is the server itself if and only if that leads. A candidate or pre-candidate knows none.
     pub(super) leader: Option<NodeId>,
     /// With check-quorum: whether the server has heard from a leader within the shortest election timeout.
+    ///
+    /// Invariant: true only for a follower.
     pub(super) hears_leader: bool,
     /// The server to which this leader hands over.
+    ///
+    /// Invariant: only a leader has one, and it is another server.
     pub(super) transferee: Option<NodeId>,
     /// Whether a leader told this candidate to stand.
+    ///
+    /// Invariant: true only for a candidate.
     pub(super) is_successor: bool,
     /// The members that this leader was asked for.
+    ///
+    /// Invariant: only a leader has them.
     pub(super) target: Option<Membership>,
+    /// Invariant: only a leader has reads here, and a round begins only after a commit in its term.
     pub(super) reads: Reads,
+    /// Invariant: only a follower that knows its leader has reads here.
     pub(super) follower_reads: FollowerReads,
     /// Whether this leader has given up its lease for the rest of the term, by telling another server to stand.
+    ///
+    /// Invariant: true only for a leader.
     pub(super) yielded: bool,
 }
 
@@ -52,6 +80,15 @@ pub enum Role {
     Leader(Vec<Progress>),
 }
 
+/// The state of a server before a step, as far as it is compared afterwards.
+pub(super) struct Summary {
+    pub(super) term: u64,
+    pub(super) voted_for: Option<NodeId>,
+    pub(super) commit: u64,
+    pub(super) last: EntryId,
+    pub(super) is_leader: bool,
+}
+
 impl<C: Part> Core for Raft<C> {
     type Config = Config;
     type Message = Message<C>;
@@ -66,8 +103,9 @@ impl<C: Part> Core for Raft<C> {
         if let Err(error) = config.validate() {
             panic!("{error}");
         }
-        let (mut term, mut voted_for, mut log, mut snapshot) =
-            (0, None, Log::new(config.members.clone()), Bytes::new());
+        let (mut term, mut voted_for) = (0, None);
+        let mut log = Log::new(config.members.clone());
+        let mut snapshot = Bytes::new();
         for record in records {
             match record {
                 Record::Vote { term: written, voted_for: vote } => (term, voted_for) = (*written, *vote),
@@ -81,9 +119,8 @@ impl<C: Part> Core for Raft<C> {
                 }
             }
         }
-        let config = config.clone();
         let mut server = Self {
-            config,
+            config: config.clone(),
             term,
             voted_for,
             commit: log.start(),
@@ -111,6 +148,9 @@ impl<C: Part> Core for Raft<C> {
         if server.commit > 0 {
             out.reply(Reply::Restored { index: server.commit, snapshot: server.snapshot.clone() });
         }
+        if cfg!(debug_assertions) && config.planted.is_none() {
+            server.check_invariants();
+        }
         (server, effects)
     }
 
@@ -122,12 +162,13 @@ impl<C: Part> Core for Raft<C> {
 
     /// A changed term or vote is durable before any answer leaves, and before the entries of that term.
     fn step_into(&mut self, now: Time, input: Input<Self>, effects: &mut Effects<Self>) {
-        let (before, written) = ((self.term, self.voted_for), effects.writes());
+        let before = self.summary();
+        let written = effects.writes();
         let out = &mut Outbox::new(now, effects);
         match input {
             Input::Receive { from, message } => self.receive(from, message, out),
             Input::Request(Request::Propose(commands)) => self.propose(commands, out),
-            Input::Request(Request::Read(reads)) => self.read(reads, out),
+            Input::Request(Request::Read(reads)) => self.handle_reads(reads, out),
             Input::Request(Request::Transfer(to)) => self.transfer_leadership(to, out),
             Input::Request(Request::SetMembers { voters, learners }) => self.set_members(voters, learners, out),
             Input::Request(Request::Compact { index, snapshot }) => self.take_snapshot(index, snapshot, out),
@@ -137,15 +178,21 @@ impl<C: Part> Core for Raft<C> {
             Input::Fired(Timer::Transfer) => self.abort_transfer(out),
             Input::Fired(Timer::Read) => self.send_read_index(out),
         }
-        if before != (self.term, self.voted_for) {
-            mutate!(self.config, VoteNotPersisted if before.0 == self.term => return);
+        if self.term != before.term || self.voted_for != before.voted_for {
+            mutate!(self.config, VoteNotPersisted if self.term == before.term => return);
             effects.insert_record(written, Record::Vote { term: self.term, voted_for: self.voted_for });
+        }
+        if cfg!(debug_assertions) && self.config.planted.is_none() {
+            self.check_invariants();
+            self.check_step(&before);
         }
     }
 
     /// The last vote, the snapshot with the greatest index and the log after it are enough.
     fn compact(records: &mut Vec<Record<C>>) {
-        let (mut vote, mut log, mut snapshot) = (None, Log::new(Membership::default()), None);
+        let mut vote = None;
+        let mut log = Log::new(Membership::default());
+        let mut snapshot = None;
         for record in records.drain(..) {
             match record {
                 Record::Vote { .. } => vote = Some(record),
@@ -166,14 +213,29 @@ impl<C: Part> Core for Raft<C> {
 }
 
 impl<C: Part> Raft<C> {
+    #[inline]
+    fn summary(&self) -> Summary {
+        Summary {
+            term: self.term,
+            voted_for: self.voted_for,
+            commit: self.commit,
+            last: self.log.last_id(),
+            is_leader: self.leads(),
+        }
+    }
+
     fn receive(&mut self, from: NodeId, message: Message<C>, out: &mut Outbox<C>) {
+        if self.config.planted.is_none() && !self.is_valid(from, &message) {
+            return;
+        }
         match message {
-            Message::Durable { term, last } if from == self.config.id => self.handle_durable(term, last, out),
-            Message::Durable { .. } => {}
-            Message::PreVote { term, last, last_term } => self.handle_pre_vote(from, term, (last_term, last), out),
+            Message::Durable { term, last } => self.handle_durable(term, last, out),
+            Message::PreVote { term, last, last_term } => {
+                self.handle_pre_vote(from, term, EntryId { term: last_term, index: last }, out);
+            }
             Message::PreVoteResponse { term, granted } => self.handle_pre_vote_response(from, term, granted, out),
             Message::RequestVote { term, last, last_term, transfer } => {
-                self.handle_request_vote(from, term, (last_term, last), transfer, out);
+                self.handle_request_vote(from, term, EntryId { term: last_term, index: last }, transfer, out);
             }
             Message::RequestVoteResponse { term, granted } => self.handle_vote_response(from, term, granted, out),
             Message::AppendEntries { term, previous, previous_term, entries, commit, stamp } => {
@@ -183,11 +245,12 @@ impl<C: Part> Raft<C> {
                     return self.reject_stale_leader(from, previous, out);
                 }
                 self.follow_leader(from, term, out);
-                self.handle_append_entries(from, (previous, previous_term), entries, commit, stamp, out);
+                let previous = EntryId { term: previous_term, index: previous };
+                self.handle_append_entries(from, previous, entries, commit, stamp, out);
             }
             Message::Match { term, index, stamp } => self.handle_match(from, term, index, stamp, out),
             Message::Mismatch { term, index, hint, hint_term, stamp } => {
-                self.handle_mismatch(from, term, index, (hint, hint_term), stamp, out);
+                self.handle_mismatch(from, term, index, EntryId { term: hint_term, index: hint }, stamp, out);
             }
             Message::InstallSnapshot { term, index, .. } if term < self.term => {
                 self.reject_stale_leader(from, index, out);
@@ -223,7 +286,9 @@ impl<C: Part> Raft<C> {
                 self.resume_pending(out);
             }
         } else if matches!(self.role, Role::Candidate(_)) {
-            self.other_voters().for_each(|other| out.send(other, self.vote_request()));
+            for other in self.other_voters() {
+                out.send(other, self.vote_request());
+            }
             if self.has_vote_quorum() {
                 self.become_leader(out);
             }

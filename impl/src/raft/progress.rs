@@ -10,9 +10,13 @@ use std::collections::VecDeque;
 pub struct Progress {
     /// The server.
     pub id: NodeId,
-    /// `nextIndex`: the index of the next entry to send.
+    /// `nextIndex`: the index of the next entry to send. The leader does not use its own.
+    ///
+    /// Invariant: `matched < next <= log.last() + 1`. In the state `Snapshot`, `next <= log.start() + 1`.
     pub next: u64,
     /// `matchIndex`: the index up to which the server's log is durable and matches the leader's.
+    ///
+    /// Invariant: `matched <= log.last()`.
     pub matched: u64,
     /// The way in which the leader brings it up to date.
     pub state: ProgressState,
@@ -26,7 +30,10 @@ pub struct Progress {
     /// Whether this learner has answered since the leader was asked to change the members.
     pub(super) is_alive: bool,
     pub(super) parts: Parts,
-    /// The last index of each message in the window.
+    /// The last index of each message in the window, in ascending order.
+    ///
+    /// Invariant: in the state `Replicate`, the messages have exactly the entries between `matched` and `next`, and
+    /// exceed neither `window_messages` nor `window_entries`. In other states there are none.
     in_flight: VecDeque<u64>,
 }
 
@@ -44,24 +51,25 @@ pub enum ProgressState {
 impl Progress {
     /// Returns the progress of a server of which nothing is known.
     pub(super) fn new(id: NodeId, next: u64) -> Self {
-        let (state, in_flight) = (ProgressState::Probe, VecDeque::new());
         Self {
             id,
             next,
             matched: 0,
-            state,
+            state: ProgressState::Probe,
             paused: false,
             active: false,
             promised: None,
             is_alive: false,
             parts: Parts::default(),
-            in_flight,
+            in_flight: VecDeque::new(),
         }
     }
 
     /// Changes the state, with an empty window.
     pub(super) fn enter(&mut self, state: ProgressState, next: u64) {
-        (self.state, self.next, self.paused) = (state, next, false);
+        self.state = state;
+        self.next = next;
+        self.paused = false;
         self.in_flight.clear();
     }
 
@@ -72,7 +80,7 @@ impl Progress {
     }
 
     /// Returns the number of entries in the next message.
-    pub(super) fn sendable<C: Part>(&self, log: &Log<C>, config: &Config) -> u64 {
+    pub(super) fn next_batch_size<C: Part>(&self, log: &Log<C>, config: &Config) -> u64 {
         let previous = self.next - 1;
         let most = if self.state == ProgressState::Replicate { config.limits.message_entries } else { 1 };
         let most = most.min(log.after(previous).len() as u64);
@@ -84,7 +92,7 @@ impl Progress {
     }
 
     /// Records a message with this number of entries.
-    pub(super) fn sent_entries<C: Part>(&mut self, count: u64, log: &Log<C>, config: &Config) {
+    pub(super) fn record_sent<C: Part>(&mut self, count: u64, log: &Log<C>, config: &Config) {
         if self.state != ProgressState::Replicate {
             self.paused = count > 0;
             return;
@@ -129,6 +137,23 @@ impl Progress {
             && self.matched >= log.start()
             && commit.saturating_sub(self.matched) <= entries
             && log.bytes(self.matched, commit) <= limits.window_bytes
+    }
+
+    /// Checks the progress of a follower.
+    pub(super) fn check_invariants<C: Part>(&self, log: &Log<C>, limits: &Limits) {
+        assert!(self.matched < self.next, "the next index is not after the match index");
+        assert!(self.next <= log.last() + 1, "the next index is beyond the log");
+        if self.state == ProgressState::Snapshot {
+            assert!(self.next <= log.start() + 1, "a follower gets a snapshot in place of entries that the log has");
+        }
+        if self.state != ProgressState::Replicate {
+            return assert!(self.in_flight.is_empty(), "a window is open without replication");
+        }
+        let sent = self.in_flight.back().copied().unwrap_or(self.matched);
+        assert!(sent == self.next - 1, "the window does not end before the next index");
+        assert!(self.in_flight.front().is_none_or(|&last| last > self.matched), "an acknowledged message is in flight");
+        assert!(self.in_flight.len() as u64 <= limits.window_messages, "too many messages are in flight");
+        assert!(sent - self.matched <= limits.window_entries, "too many entries are in flight");
     }
 
     /// Whether the window is full when the entries up to `last` are in flight.

@@ -14,10 +14,17 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Reads {
     /// The number of the latest round.
     round: u64,
+    /// The commit index at the start of the current round.
+    ///
+    /// Invariant: it is at most the commit index, and 0 between rounds.
     index: u64,
-    /// Without any, no round is under way.
+    /// The reads of the current round. Without any, no round is under way.
     asked: ByServer,
+    /// The servers that have answered in the current round.
+    ///
+    /// Invariant: it is empty between rounds.
     confirmed: BTreeSet<NodeId>,
+    /// The reads of the next round.
     waiting: ByServer,
 }
 
@@ -74,7 +81,7 @@ impl<C: Part> Raft<C> {
         as_leader.into_iter().flatten().chain([&self.follower_reads.asked, &self.follower_reads.waiting])
     }
 
-    pub(super) fn read(&mut self, reads: Vec<u64>, out: &mut Outbox<C>) {
+    pub(super) fn handle_reads(&mut self, reads: Vec<u64>, out: &mut Outbox<C>) {
         if reads.is_empty() {
             return;
         }

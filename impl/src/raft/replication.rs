@@ -1,6 +1,6 @@
 //! Log replication and commitment (thesis, section 3.5).
 
-use super::log::clone_into;
+use super::log::{EntryId, clone_into};
 use super::{Batch, Bug, Entry, Message, Outbox, Payload, ProgressState, Raft, Record, Reply, Role, Stamp, Timer};
 use proofmark_core::{NodeId, Part};
 
@@ -28,7 +28,8 @@ impl<C: Part> Raft<C> {
         if commands.is_empty() {
             return;
         }
-        let (limits, last) = (&self.config.limits, self.log.last());
+        let limits = &self.config.limits;
+        let last = self.log.last();
         if last.saturating_sub(self.commit) >= limits.uncommitted_entries
             || self.log.bytes(self.commit, last) >= limits.uncommitted_bytes
         {
@@ -38,9 +39,9 @@ impl<C: Part> Raft<C> {
         let entry = move |command| Entry { term, payload: Payload::Command(command) };
         // A vector's iterator is faster than a batch's, since its length is trusted.
         let entries = if commands.spilled() {
-            batch(commands.into_vec().into_iter().map(entry))
+            collect_batch(commands.into_vec().into_iter().map(entry))
         } else {
-            batch(commands.into_iter().map(entry))
+            collect_batch(commands.into_iter().map(entry))
         };
         self.append_entries(entries, out);
         self.broadcast_append(SendIf::LacksEntries, out);
@@ -56,6 +57,10 @@ impl<C: Part> Raft<C> {
     /// Replaces all entries after `previous`, in memory and on disk.
     #[inline]
     pub(super) fn truncate_and_append(&mut self, previous: u64, entries: Batch<Entry<C>>, out: &mut Outbox<C>) {
+        if self.config.planted.is_none() {
+            assert!(previous >= self.commit, "committed entries would be replaced");
+            assert!(previous <= self.log.last(), "the log would have a gap");
+        }
         self.log.replace(previous, &entries);
         out.write(Record::Entries { previous, entries });
     }
@@ -105,21 +110,22 @@ impl<C: Part> Raft<C> {
         if needs_snapshot {
             return self.send_snapshot(other, out);
         }
-        let mut count = peer.sendable(&self.log, &self.config);
+        let mut count = peer.next_batch_size(&self.log, &self.config);
         if count == 0 && send_if == SendIf::LacksEntries {
             return;
         }
-        let (term, commit) = (self.term, self.commit);
+        let Self { term, commit, .. } = *self;
         let stamp = Stamp { round: self.reads.round(), sent: self.config.lease.map(|_| out.now) };
         loop {
-            let (previous, previous_term) = (peer.next - 1, self.log.term(peer.next - 1));
+            let previous = peer.next - 1;
+            let previous_term = self.log.term(previous);
             let entries = clone_entries(&self.log.after(previous)[..count as usize]);
             out.send_early(other, Message::AppendEntries { term, previous, previous_term, entries, commit, stamp });
-            peer.sent_entries(count, &self.log, &self.config);
+            peer.record_sent(count, &self.log, &self.config);
             if count == 0 || peer.paused || peer.next > self.log.last() {
                 return;
             }
-            count = peer.sendable(&self.log, &self.config);
+            count = peer.next_batch_size(&self.log, &self.config);
         }
     }
 
@@ -132,13 +138,14 @@ impl<C: Part> Raft<C> {
     pub(super) fn handle_append_entries(
         &mut self,
         from: NodeId,
-        (mut previous, previous_term): (u64, u64),
+        EntryId { term: previous_term, index: mut previous }: EntryId,
         entries: Batch<Entry<C>>,
         commit: u64,
         stamp: Stamp,
         out: &mut Outbox<C>,
     ) {
-        let (term, stamp) = (self.term, self.promise(stamp));
+        let term = self.term;
+        let stamp = self.stamp_of_answer(stamp);
         let mut is_compacted = previous < self.log.start();
         mutate!(self.config, ReplacedIsConflict => is_compacted = false);
         if is_compacted {
@@ -202,7 +209,7 @@ impl<C: Part> Raft<C> {
         from: NodeId,
         term: u64,
         index: u64,
-        (hint, hint_term): (u64, u64),
+        hint: EntryId,
         stamp: Stamp,
         out: &mut Outbox<C>,
     ) {
@@ -213,8 +220,9 @@ impl<C: Part> Raft<C> {
         if peer.state == ProgressState::Replicate && index > peer.matched {
             peer.enter(ProgressState::Probe, peer.matched + 1);
         } else if peer.state == ProgressState::Probe && index == peer.next - 1 {
-            peer.enter(ProgressState::Probe, self.log.last_up_to_term(hint, hint_term).max(peer.matched) + 1);
-            mutate!(self.config, HintIsMatch => peer.matched = hint);
+            let may_match = self.log.last_up_to_term(hint.index, hint.term);
+            peer.enter(ProgressState::Probe, may_match.max(peer.matched) + 1);
+            mutate!(self.config, HintIsMatch => peer.matched = hint.index);
         }
         // A follower that has lost its disk refuses the same probe again and again.
         let goes_back = peer.next < refused;
@@ -230,7 +238,8 @@ impl<C: Part> Raft<C> {
         if term > self.term {
             self.become_follower(term, out);
         } else if let Some(peer) = self.role.progress_mut(from).filter(|_| term == self.term) {
-            peer.is_alive = self.target.is_some() && !self.log.membership().1.is_voter(from);
+            let (_, members) = self.log.membership();
+            peer.is_alive = self.target.is_some() && !members.is_voter(from);
             peer.active |= self.config.check_quorum;
             mutate!(self.config, LeaseFromAnswer => stamp.sent = stamp.sent.and(Some(out.now)));
             peer.promised = peer.promised.max(stamp.sent);
@@ -239,14 +248,14 @@ impl<C: Part> Raft<C> {
 
     /// Commits the latest entry that a majority has, if it is of the leader's own term (section 3.6.2).
     pub(super) fn maybe_commit(&mut self, out: &mut Outbox<C>) {
-        let has = |server: NodeId, index: u64| {
-            let mut has_entry = self.progress(server).is_some_and(|peer| peer.matched >= index);
-            mutate!(self.config, UnsyncedCounted if server == self.config.id => has_entry = true);
-            has_entry
+        let has_entry = |server: NodeId, index: u64| {
+            let mut is_durable = self.progress(server).is_some_and(|peer| peer.matched >= index);
+            mutate!(self.config, UnsyncedCounted if server == self.config.id => is_durable = true);
+            is_durable
         };
         let mut index = self.commit;
         for peer in self.role.progress() {
-            if peer.matched > index && self.is_quorum(|server| has(server, peer.matched)) {
+            if peer.matched > index && self.is_quorum(|server| has_entry(server, peer.matched)) {
                 index = peer.matched;
             }
         }
@@ -264,7 +273,7 @@ impl<C: Part> Raft<C> {
         }
         let previous = std::mem::replace(&mut self.commit, index);
         let entries = &self.log.after(previous)[..(index - previous) as usize];
-        let commands = batch(entries.iter().map(|entry| entry.command().cloned()));
+        let commands = collect_batch(entries.iter().map(|entry| entry.command().cloned()));
         out.reply(Reply::Committed { first: previous + 1, commands });
         self.answer_reads(out);
     }
@@ -283,7 +292,7 @@ fn clone_entries<C: Clone>(entries: &[Entry<C>]) -> Batch<Entry<C>> {
 
 /// Collects items. This is faster than `collect`, both for one item and for many.
 #[inline]
-fn batch<T>(mut items: impl ExactSizeIterator<Item = T>) -> Batch<T> {
+fn collect_batch<T>(mut items: impl ExactSizeIterator<Item = T>) -> Batch<T> {
     if items.len() == 1
         && let Some(item) = items.next()
     {

@@ -6,7 +6,7 @@
 use super::replication::SendIf;
 use super::{Batch, Bug, Bytes, IndexedMembership, Message, Outbox, Progress, ProgressState};
 use super::{Raft, Record, Reply, Role, Stamp};
-use crate::replicated::{Assembly, Parts, SnapshotStorage, discard};
+use crate::replicated::{Assembly, Deferred, Parts, SnapshotStorage, discard};
 use proofmark_core::{NodeId, Part};
 use std::ops::Range;
 
@@ -43,18 +43,20 @@ impl<C: Part> Raft<C> {
         if !self.is_needed_by_follower(index) {
             return self.compact_log(index, snapshot, out);
         }
-        if let Some((index, snapshot)) = self.deferred.clone().filter(|(index, _)| !self.is_needed_by_follower(*index))
+        if let Some(earlier) = self.deferred.clone()
+            && !self.is_needed_by_follower(earlier.index)
         {
-            self.compact_log(index, snapshot, out);
+            self.compact_log(earlier.index, earlier.snapshot, out);
         }
-        self.deferred.get_or_insert((index, snapshot));
+        self.deferred.get_or_insert(Deferred { index, snapshot });
     }
 
     /// Whether a follower that is not too far behind needs the entry at `index`. One that gets the current snapshot
     /// needs all entries after it. One that has acknowledged nothing yet may have all before its next entry. A server
     /// that does not lead may soon, and must assume that there is such a follower.
     fn is_needed_by_follower(&self, index: u64) -> bool {
-        let (limits, last) = (&self.config.limits, self.log.last());
+        let limits = &self.config.limits;
+        let last = self.log.last();
         let needs = |has: u64| {
             has < index
                 && last.saturating_sub(has) <= limits.keep_entries
@@ -68,7 +70,9 @@ impl<C: Part> Raft<C> {
     }
 
     fn compact_log(&mut self, index: u64, snapshot: Bytes, out: &mut Outbox<C>) {
-        let (term, members) = (self.log.term(index), self.log.membership_at(index).clone());
+        assert!(index <= self.commit, "a snapshot would replace uncommitted entries");
+        let term = self.log.term(index);
+        let members = self.log.membership_at(index).clone();
         self.begin_after(index, term, &members, &snapshot);
         out.write(Record::Snapshot { index, term, members: Box::new(members), snapshot });
         self.restart_transfers();
@@ -89,19 +93,23 @@ impl<C: Part> Raft<C> {
     fn begin_after(&mut self, index: u64, term: u64, members: &IndexedMembership, snapshot: &Bytes) {
         self.log.begin_after(index, term, members.clone());
         discard(std::mem::replace(&mut self.snapshot, snapshot.clone()));
-        self.deferred.take_if(|(deferred, _)| *deferred <= index);
+        self.deferred.take_if(|deferred| deferred.index <= index);
     }
 
     /// Sends a follower the next parts of the snapshot.
     pub(super) fn send_snapshot(&mut self, to: NodeId, out: &mut Outbox<C>) {
         let Some(peer) = self.role.progress_mut(to) else { return };
-        let (term, index, length) = (self.term, self.log.start(), self.snapshot.len() as u64);
+        let term = self.term;
+        let index = self.log.start();
+        let last_term = self.log.term(index);
+        let length = self.snapshot.len() as u64;
         peer.enter(ProgressState::Snapshot, index + 1);
         let limits = &self.config.limits;
         let mut next = peer.parts.take(length, limits).or_else(|| Some(peer.parts.probe()));
         while let Some(Range { start: offset, end }) = next {
-            let (part, is_last) = (self.snapshot.slice(offset as usize..end as usize), end == length);
-            let (last_term, members) = (self.log.term(index), Box::new(self.log.membership_at(index).clone()));
+            let part = self.snapshot.slice(offset as usize..end as usize);
+            let is_last = end == length;
+            let members = Box::new(self.log.membership_at(index).clone());
             out.send_early(to, Message::InstallSnapshot { term, index, last_term, members, offset, part, is_last });
             next = peer.parts.take(length, limits);
         }
@@ -152,6 +160,7 @@ impl<C: Part> Raft<C> {
 
     /// Continues from the leader's snapshot.
     fn restore(&mut self, index: u64, term: u64, mut members: IndexedMembership, snapshot: Bytes, out: &mut Outbox<C>) {
+        assert!(index > self.commit, "a snapshot would undo committed entries");
         mutate!(self.config, SnapshotWithoutMembers => members = self.own_members_up_to(members.0));
         mutate!(self.config, SnapshotDropsJoint => members.1 = members.1.leave_joint());
         let mut last_term = term;
@@ -204,7 +213,7 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Raft<C> {
     }
 
     fn deferred(&self) -> Option<u64> {
-        self.deferred.as_ref().map(|(index, _)| *index)
+        self.deferred.as_ref().map(|deferred| deferred.index)
     }
 
     fn bytes_after(&self, index: u64) -> u64 {
@@ -250,7 +259,8 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Raft<C> {
 
     fn limit_commit(&self, message: &mut Message<C>, entries: u64) -> Option<u64> {
         let Message::AppendEntries { previous, previous_term, commit, .. } = message else { return None };
-        let (committed, most) = ((*commit).min(*previous), self.commit + entries);
+        let committed = (*commit).min(*previous);
+        let most = self.commit + entries;
         // By the Log Matching Property, all entries up to a matching one are those of the sender.
         if committed <= most || self.log.get(*previous)?.term != *previous_term {
             return None;
@@ -261,8 +271,14 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Raft<C> {
 
     fn heartbeat(&self, commit: u64) -> Option<(NodeId, Message<C>)> {
         let leader = self.leader.filter(|leader| *leader != self.config.id)?;
-        let (term, previous_term) = (self.term, self.log.get(commit)?.term);
-        let (entries, stamp) = (Batch::new(), Stamp::default());
-        Some((leader, Message::AppendEntries { term, previous: commit, previous_term, entries, commit, stamp }))
+        let heartbeat = Message::AppendEntries {
+            term: self.term,
+            previous: commit,
+            previous_term: self.log.get(commit)?.term,
+            entries: Batch::new(),
+            commit,
+            stamp: Stamp::default(),
+        };
+        Some((leader, heartbeat))
     }
 }

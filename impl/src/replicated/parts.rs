@@ -11,6 +11,8 @@ pub(crate) struct Parts {
     /// The number of bytes that the follower has.
     received: u64,
     /// The number of bytes that were sent.
+    ///
+    /// Invariant: `received <= sent <=` the length of the snapshot.
     sent: u64,
     /// The number of parts by which the window has grown since the last loss.
     grown: u64,
@@ -52,6 +54,11 @@ impl Parts {
         } else if offset > self.received {
             *self = Self { received: offset, sent: self.sent.max(offset), grown: self.grown + 1 };
         }
+    }
+
+    pub(crate) fn check_invariants(&self, snapshot: &[u8]) {
+        assert!(self.received <= self.sent, "bytes of a snapshot were received but not sent");
+        assert!(self.sent <= snapshot.len() as u64, "a transfer is beyond the end of the snapshot");
     }
 }
 

@@ -26,8 +26,12 @@ pub struct Server<L, S: StateMachine> {
     log: L,
     machine: S,
     /// The index of the last entry that was applied.
+    ///
+    /// Invariant: entries are applied in order, each once, and no snapshot takes it back. All builds assert that.
     applied: u64,
     /// The index of the last snapshot that the log was given.
+    ///
+    /// Invariant: `saved <= applied`.
     saved: u64,
     /// The size of the last snapshot. The first one is read back, unless one was restored.
     snapshot_bytes: Option<usize>,
@@ -158,7 +162,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
     }
 
     fn submit(&mut self, now: Time, operations: impl IntoIterator<Item = Self::Request>, effects: &mut Effects<Self>) {
-        let (mut reads, mut proposals) = (Vec::new(), Batch::new());
+        let mut reads = Vec::new();
+        let mut proposals = Batch::new();
         for operation in operations {
             if self.writes(&operation.command) {
                 self.waiting.insert(operation.id);
@@ -186,7 +191,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
     }
 
     fn checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Vec<Self::Record> {
-        let (index, snapshot) = (self.applied, self.snapshot());
+        let index = self.applied;
+        let snapshot = self.snapshot();
         self.compact_in_memory(now, snapshot.clone(), effects);
         self.log.checkpoint(index, snapshot)
     }
@@ -289,6 +295,9 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         server.set_decoded(decoded);
         server.carry_out(effects, &mut all);
         server.set_decoded(None);
+        if cfg!(debug_assertions) {
+            server.check_invariants();
+        }
         (server, all)
     }
 
@@ -312,6 +321,17 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
             for id in std::mem::take(&mut self.waiting) {
                 effects.push_early_reply(Response::Unknown { id });
             }
+        }
+        if cfg!(debug_assertions) {
+            self.check_invariants();
+        }
+    }
+
+    /// Checks the server without its log, which checks itself. No bug that is planted in the log breaks these.
+    fn check_invariants(&self) {
+        assert!(self.saved <= self.applied, "a snapshot is ahead of the state machine");
+        if let Some(snapshots) = &self.snapshots {
+            snapshots.check_invariants(self.applied);
         }
     }
 
@@ -352,14 +372,18 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
     fn take_reply(&mut self, reply: Reply<ProposalOf<S>>, effects: &mut Effects<Self>) {
         match reply {
             Reply::Restored { index, snapshot } => {
+                assert!(index >= self.applied, "a snapshot would undo applied entries");
                 let machine = match &mut self.snapshots {
                     Some(snapshots) => snapshots.restore(index, &snapshot),
                     None => decode(&snapshot),
                 };
                 discard(std::mem::replace(&mut self.machine, machine));
-                (self.applied, self.saved, self.snapshot_bytes) = (index, index, Some(snapshot.len()));
+                self.applied = index;
+                self.saved = index;
+                self.snapshot_bytes = Some(snapshot.len());
             }
             Reply::Committed { first, commands } => {
+                assert!(first == self.applied + 1, "entries would be applied out of order");
                 let backlog = self.snapshots.as_deref().map_or(0, Snapshots::backlog);
                 for (index, proposal) in (first..).zip(commands) {
                     self.apply(index, proposal, effects);

@@ -18,11 +18,15 @@ pub struct Sessions<S: StateMachine> {
     machine: S,
     /// The open sessions.
     open: BTreeMap<u64, Session<S::Output>>,
-    /// The same by their last use.
+    /// The identifiers of the open sessions, by their last use.
+    ///
+    /// Invariant: it has one entry for each open session, under its `used`, which is at most `applied`.
     by_use: BTreeMap<u64, u64>,
     /// The number of commands that were applied. It gives sessions their identifiers, and tells how long one is unused.
     applied: u64,
     /// The size of the answers that the sessions keep.
+    ///
+    /// Invariant: it is the sum of their `bytes`.
     bytes: u64,
 }
 
@@ -101,6 +105,46 @@ impl<S: StateMachine> Sessions<S> {
         &mut self.machine
     }
 
+    fn execute(&mut self, command: &SessionCommand<S::Command>) -> SessionOutput<S::Output> {
+        match command {
+            SessionCommand::Open { most } => SessionOutput::Opened { session: self.open_session(*most) },
+            SessionCommand::Close { session } => {
+                self.close(*session);
+                SessionOutput::Closed
+            }
+            SessionCommand::Idempotent(command) => SessionOutput::Done(self.machine.apply(command)),
+            SessionCommand::Apply { session: id, number, command } => {
+                let Some(session) = self.open.get_mut(id) else { return SessionOutput::NoSession };
+                self.by_use.remove(&session.used);
+                self.by_use.insert(self.applied, *id);
+                session.used = self.applied;
+                match &session.last {
+                    Some((last, output)) if last == number => SessionOutput::Done(S::Output::clone(output)),
+                    Some((last, _)) if last > number => SessionOutput::Outdated,
+                    _ => {
+                        let output = self.machine.apply(command);
+                        session.last = Some((*number, Arc::new(output.clone())));
+                        let bytes = size(&output);
+                        self.bytes = self.bytes - std::mem::replace(&mut session.bytes, bytes) + bytes;
+                        self.evict(usize::MAX);
+                        SessionOutput::Done(output)
+                    }
+                }
+            }
+        }
+    }
+
+    /// Checks the session that was used last.
+    fn check_invariants(&self) {
+        assert!(self.by_use.len() == self.open.len(), "the order of use does not have each session once");
+        let Some((&used, id)) = self.by_use.last_key_value() else {
+            return assert!(self.bytes == 0, "closed sessions take space");
+        };
+        let session = self.open.get(id).expect("a closed session is in the order of use");
+        assert!(session.used == used && used <= self.applied, "a session is misplaced in the order of use");
+        assert!(session.bytes <= self.bytes, "an answer is not counted");
+    }
+
     fn open_session(&mut self, most: u32) -> u64 {
         let session = self.applied;
         self.open.insert(session, Session { last: None, used: self.applied, bytes: 0 });
@@ -140,32 +184,11 @@ impl<S: StateMachine> StateMachine for Sessions<S> {
 
     fn apply(&mut self, command: &Self::Command) -> Self::Output {
         self.applied += 1;
-        match command {
-            SessionCommand::Open { most } => SessionOutput::Opened { session: self.open_session(*most) },
-            SessionCommand::Close { session } => {
-                self.close(*session);
-                SessionOutput::Closed
-            }
-            SessionCommand::Idempotent(command) => SessionOutput::Done(self.machine.apply(command)),
-            SessionCommand::Apply { session: id, number, command } => {
-                let Some(session) = self.open.get_mut(id) else { return SessionOutput::NoSession };
-                self.by_use.remove(&session.used);
-                self.by_use.insert(self.applied, *id);
-                session.used = self.applied;
-                match &session.last {
-                    Some((last, output)) if last == number => SessionOutput::Done(S::Output::clone(output)),
-                    Some((last, _)) if last > number => SessionOutput::Outdated,
-                    _ => {
-                        let output = self.machine.apply(command);
-                        session.last = Some((*number, Arc::new(output.clone())));
-                        let bytes = size(&output);
-                        self.bytes = self.bytes - std::mem::replace(&mut session.bytes, bytes) + bytes;
-                        self.evict(usize::MAX);
-                        SessionOutput::Done(output)
-                    }
-                }
-            }
+        let output = self.execute(command);
+        if cfg!(debug_assertions) {
+            self.check_invariants();
         }
+        output
     }
 
     /// A command that changes nothing can be repeated without harm, and needs no session.

@@ -54,3 +54,11 @@ pub trait SnapshotStorage<M, R> {
         None
     }
 }
+
+/// A snapshot that does not replace its entries yet, because a follower still needs them.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Deferred {
+    /// The index of the last entry that it will replace.
+    pub(crate) index: u64,
+    pub(crate) snapshot: Bytes,
+}

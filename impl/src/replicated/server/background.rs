@@ -54,6 +54,8 @@ impl<M> Prepared<M> {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Snapshots<S> {
     /// The state machine at the index of each snapshot that the log holds.
+    ///
+    /// Invariant: there are at most two, for the current and the deferred snapshot, and their entries are applied.
     clones: BTreeMap<u64, S>,
     /// The followers that catch up by a snapshot.
     receivers: BTreeMap<NodeId, Receiver>,
@@ -150,7 +152,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         if !snapshots.keeps_log {
             self.trim(now, effects);
         }
-        let (mut records, machine) = (self.log.checkpoint(self.applied, Bytes::new()), self.machine.clone());
+        let mut records = self.log.checkpoint(self.applied, Bytes::new());
+        let machine = self.machine.clone();
         let is_first = self.snapshot_bytes.is_none();
         self.snapshot_bytes.get_or_insert(0);
         Some(Box::new(move || {
@@ -174,7 +177,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         if self.is_replaying() {
             return self.replay(now, effects);
         }
-        let (status, saved, applied) = (self.log.status(), self.saved, self.applied);
+        let status = self.log.status();
+        let (saved, applied) = (self.saved, self.applied);
         let (snapshots, storage) = self.snapshots()?;
         if snapshots.has_become_idle(applied)
             && let Some(record) = storage.commit_record()
@@ -259,7 +263,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
 
     /// Takes the result of a task. Returns the last part of a snapshot that is now decoded.
     pub(super) fn finish_task(&mut self, prepared: Prepared<L::Message>) -> Option<(NodeId, L::Message)> {
-        let (Prepared { index, contents }, (snapshots, storage)) = (prepared, self.snapshots()?);
+        let Prepared { index, contents } = prepared;
+        let (snapshots, storage) = self.snapshots()?;
         match contents {
             Contents::Encoded(snapshot) => {
                 snapshots.is_encoding = false;
@@ -293,7 +298,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
             discard(incoming);
             return None;
         }
-        let (index, snapshot) = (storage.current().0, storage.replace(Bytes::new()));
+        let (index, _) = storage.current();
+        let snapshot = storage.replace(Bytes::new());
         Some(self.log.checkpoint(index, snapshot))
     }
 
@@ -338,6 +344,11 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine> Server<L, S> {
 }
 
 impl<S: StateMachine> Snapshots<S> {
+    pub(super) fn check_invariants(&self, applied: u64) {
+        assert!(self.clones.len() <= 2, "clones of the state machine have outlived their snapshots");
+        assert!(self.clones.keys().all(|&index| index <= applied), "a clone is ahead of the state machine");
+    }
+
     pub(super) fn keeps_log(&self) -> bool {
         self.keeps_log
     }
